@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// One node of a cluster, as the server sees it. A standby is a start that has not finished: it
+// copies frames from the journal to its log and store until its claim is accepted. Then TakeOver
+// gives an ordinary engine, whose frames go through the journal. There is no way back: a node that
+// was the owner starts anew.
+//
+// Threading: any thread, but not from within the listener, except `view`.
+// Ownership: the node outlives the engine that it gave. Listener, random and what
+// Engine::Dependencies points to outlive the node.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "engine/engine.h"
+#include "journal/journal.h"
+#include "journal/member_options.h"
+#include "sluice/env/random.h"
+#include "sluice/status.h"
+
+namespace sluice::engine {
+
+/// What a node knows of its cluster.
+struct ClusterView {
+  /// 32 random bytes that only readers of the journal know. Empty before the first claim is read.
+  std::string secret;
+  std::uint32_t format = 0;
+  std::uint64_t epoch = 0;  // counts the owners
+  /// The address in the last claim; empty after its writer has left. On a standby it may be the
+  /// node's own, from an earlier process.
+  std::string owner;
+  bool is_owner = false;
+  bool has_lease = false;             // it is the owner, and may answer
+  journal::Offset offset = -1;        // of the last accepted record that this node has
+  std::uint64_t foreign_records = 0;  // in the journal, and skipped by this process
+};
+
+/// Called on the node's thread. Must not block.
+class ClusterListener {
+ public:
+  virtual ~ClusterListener() = default;
+  /// Something other than `offset` has changed. Once `is_owner`, call TakeOver from another thread.
+  virtual void OnChanged(const ClusterView& view) = 0;
+  /// The node cannot go on, and its engine can neither answer nor stop any more: end the process
+  /// without destructors, which loses nothing. ABORTED: another node has taken over; start again.
+  /// UNAVAILABLE: the journal was away during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and
+  /// data do not fit. Called once.
+  virtual void OnFailed(const Status& status) = 0;
+};
+
+class ClusterNode {
+ public:
+  struct Dependencies {
+    std::unique_ptr<journal::PolledJournal> journal;
+    ClusterListener* listener = nullptr;
+    env::Random* random = nullptr;  // for the node alone
+    Engine::Dependencies engine;    // with the system's clock
+  };
+
+  /// Recovers the local data, checks that the journal continues them, and follows it. The listener
+  /// may be called before it returns. Errors, which say what to do: DATA_LOSS, FAILED_PRECONDITION;
+  /// UNAVAILABLE if the journal cannot be read.
+  static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
+                                                     const Options& options,
+                                                     Dependencies dependencies,
+                                                     log::RecoveryReport* report);
+  /// Stops following, and flushes the data of a standby.
+  virtual ~ClusterNode() = default;
+
+  [[nodiscard]] virtual ClusterView view() const = 0;
+
+  /// From now on the node claims a cluster whose owner is gone. Call it once the port is bound.
+  virtual void AllowClaims() = 0;
+
+  /// As Engine::Backup, on a standby. Errors: also UNAVAILABLE when the node takes over.
+  virtual Status Backup(const std::string& dir) = 0;
+
+  /// Finishes the start. The engine's Stop leaves the cluster, so that a standby claims at once.
+  /// Requires: view().is_owner; called once. Errors: those of Engine::Open.
+  virtual StatusOr<std::unique_ptr<Engine>> TakeOver() = 0;
+
+  // --- Between TakeOver and the end of its engine ---
+
+  /// Starts no more attempts and pushes, and waits up to `grace` for open attempts, while commands
+  /// are still answered. `successor`: the address of the node that may claim first, or empty.
+  virtual void PrepareHandOver(std::string successor, Duration grace) = 0;
+
+  /// Blocks until the journal has the new format. Errors: INVALID_ARGUMENT for one below the
+  /// current or above MemberOptions::format_max; UNAVAILABLE.
+  virtual Status RaiseFormat(std::uint32_t format) = 0;
+
+  /// Small values that later owners need, such as signing keys. Both block.
+  /// Errors: NOT_FOUND for a value that was never written; UNAVAILABLE, after which a write may
+  /// still take effect.
+  virtual StatusOr<std::string> ReadShared(std::string_view name) = 0;
+  virtual Status WriteShared(std::string_view name, std::string value) = 0;
+};
+
+/// Engine::Open for data that may be those of a node, which Engine::Open refuses. They do not
+/// belong to their cluster afterwards.
+StatusOr<std::unique_ptr<Engine>> OpenDetached(const Options& options,
+                                               Engine::Dependencies dependencies,
+                                               log::RecoveryReport* report);
+
+}  // namespace sluice::engine
