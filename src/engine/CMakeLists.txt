@@ -8,7 +8,8 @@ sluice_library(sluice_engine
     message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reader_pool.cc reads.cc
     recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc
     task_records.cc task_repair.cc threaded_engine.cc
-  DEPS sluice_commands sluice_core sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
+    cluster_node.cc cluster_records.cc member_thread.cc replica.cc standby.cc
+  DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
        Threads::Threads)
 
 sluice_test(engine_test

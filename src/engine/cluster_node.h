@@ -8,13 +8,14 @@
 //
 // Threading: any thread, but not from within the listener, except `view`.
 // Ownership: the node outlives the engine that it gave. Listener, random and what
-// Engine::Dependencies points to outlive the node.
+// Options and Engine::Dependencies point to outlive the node.
 
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include "engine/cluster_view.h"
 #include "engine/engine.h"
 #include "journal/journal.h"
 #include "journal/member_options.h"
@@ -22,34 +23,6 @@
 #include "sluice/status.h"
 
 namespace sluice::engine {
-
-/// What a node knows of its cluster.
-struct ClusterView {
-  /// 32 random bytes that only readers of the journal know. Empty before the first claim is read.
-  std::string secret;
-  std::uint32_t format = 0;
-  std::uint64_t epoch = 0;  // counts the owners
-  /// The address in the last claim; empty after its writer has left. On a standby it may be the
-  /// node's own, from an earlier process.
-  std::string owner;
-  bool is_owner = false;
-  bool has_lease = false;             // it is the owner, and may answer
-  journal::Offset offset = -1;        // of the last accepted record that this node has
-  std::uint64_t foreign_records = 0;  // in the journal, and skipped by this process
-};
-
-/// Called on the node's thread. Must not block.
-class ClusterListener {
- public:
-  virtual ~ClusterListener() = default;
-  /// Something other than `offset` has changed. Once `is_owner`, call TakeOver from another thread.
-  virtual void OnChanged(const ClusterView& view) = 0;
-  /// The node cannot go on, and its engine can neither answer nor stop any more: end the process
-  /// without destructors, which loses nothing. ABORTED: another node has taken over; start again.
-  /// UNAVAILABLE: the journal was away during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and
-  /// data do not fit. Called once.
-  virtual void OnFailed(const Status& status) = 0;
-};
 
 class ClusterNode {
  public:

@@ -32,13 +32,15 @@ void EndProcess(std::string_view what, const Status& status) {
 }
 
 Committer::Committer(const CommitterOptions& options, log::Log& log, store::Store& store,
-                     Inbox& inbox, env::FileSystem* files, std::string log_dir)
+                     Inbox& inbox, env::FileSystem* files, std::string log_dir,
+                     Replication* replication)
     : options_(options),
       log_(log),
       store_(store),
       inbox_(inbox),
       files_(files),
       log_dir_(std::move(log_dir)),
+      replication_(replication),
       commits_([this] { RunCommits(); }),
       applies_([this] { RunApplies(); }),
       flushes_([this] { RunFlushes(); }) {}
@@ -62,7 +64,7 @@ void Committer::RunCommits() {
       const auto is_ready = [this] { return to_commit_ || is_commit_stopping_ || is_seal_wanted_; };
       const auto seal = [this, &lock] {
         lock.unlock();
-        RequireOk(log_.Seal(), "sealing the log");
+        Seal();
         lock.lock();
       };
       if (!commit_changed_.wait_for(lock, idle, is_ready)) {
@@ -78,23 +80,51 @@ void Committer::RunCommits() {
       }
       frame = std::exchange(to_commit_, std::nullopt);
     }
-    std::vector<LogLocation> locations;
-    const std::string payload = EncodeFrame(*frame, &locations);
-    StatusOr<log::Position> position = log_.Append(payload);
-    if (!position.ok()) EndProcess("appending to the log", position.status());
-    RequireOk(log_.Sync(), "syncing the log");
-    ++frames_;
-    frame_bytes_ += payload.size();
-    bytes_since_flush_ += payload.size();
-    // The frame is durable. The lane gets this event before the store gets the frame, so that
-    // Applied never overtakes Committed.
-    inbox_.PutEvent(Committed{frame->number, *position});
-    {
-      const std::lock_guard lock(apply_mutex_);
-      to_apply_.push_back({*position, std::move(locations), *std::move(frame)});
-    }
-    apply_changed_.notify_one();
+    Write(*std::move(frame));
   }
+}
+
+void Committer::Write(Frame frame) {
+  ToApply item{.frame = std::move(frame)};
+  std::string payload = EncodeFrame(item.frame, &item.locations);
+  if (replication_ != nullptr) payload = Replicate(payload, &item);
+  const StatusOr<log::Position> position = log_.Append(payload);
+  if (!position.ok()) EndProcess("appending to the log", position.status());
+  item.position = *position;
+  if (replication_ == nullptr) RequireOk(log_.Sync(), "syncing the log");
+  ++frames_;
+  frame_bytes_ += payload.size();
+  bytes_since_flush_ += payload.size();
+  // The frame is durable. The lane gets this event before the store gets the frame, so that
+  // Applied never overtakes Committed.
+  inbox_.PutEvent(Committed{item.frame.number, item.position});
+  unsynced_.push_back(std::move(item));
+  if (replication_ == nullptr) PassToStore();
+}
+
+// Returns the payload for the log. Earlier frames are synced while the journal works on this one.
+std::string Committer::Replicate(std::string_view payload, ToApply* item) {
+  replication_->Send(payload);
+  if (std::chrono::steady_clock::now() >= sync_at_) {
+    Seal();
+    sync_at_ = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(kReplicaSyncInterval);
+  }
+  item->frame.journal_position = journal::EncodePosition(replication_->AwaitAccepted());
+  return WithJournalPosition(item->frame.journal_position, payload, &item->locations);
+}
+
+void Committer::Seal() {
+  RequireOk(log_.Seal(), "sealing the log");
+  if (!unsynced_.empty()) PassToStore();
+}
+
+void Committer::PassToStore() {
+  {
+    const std::lock_guard lock(apply_mutex_);
+    for (ToApply& item : unsynced_) to_apply_.push_back(std::move(item));
+  }
+  unsynced_.clear();
+  apply_changed_.notify_one();
 }
 
 void Committer::SyncLog() {

@@ -8,11 +8,15 @@
 // This order is the write-ahead rule (ARCHITECTURE.md, rule 1): the second thread gets a frame only
 // after its sync returned.
 //
+// In a cluster a frame is committed when the journal has accepted it. The log gets it only then,
+// and is synced for many frames at once, for which the store waits.
+//
 // Threading: the lane's thread calls Commit; see each method for the others.
 // Failure: any failed write, sync or store error ends the process (rule 5). No later frame could be
 // trusted, and a second sync that succeeds proves nothing.
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -20,10 +24,13 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <thread>
+#include <vector>
 
 #include "engine/frame.h"
 #include "engine/inbox.h"
+#include "engine/replication.h"
 #include "log/log.h"
 #include "store/store.h"
 
@@ -52,9 +59,9 @@ struct CommitterStats {
 
 class Committer {
  public:
-  /// `files` may be null: then only the log reports low space.
+  /// `files` may be null: then only the log reports low space. `replication`: null on one machine.
   Committer(const CommitterOptions& options, log::Log& log, store::Store& store, Inbox& inbox,
-            env::FileSystem* files, std::string log_dir);
+            env::FileSystem* files, std::string log_dir, Replication* replication = nullptr);
   ~Committer();
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
@@ -84,6 +91,10 @@ class Committer {
   };
 
   void RunCommits();
+  void Write(Frame frame);
+  std::string Replicate(std::string_view payload, ToApply* item);
+  void Seal();
+  void PassToStore();
   void RunApplies();
   void RunFlushes();
   void FlushNow();
@@ -95,6 +106,11 @@ class Committer {
   Inbox& inbox_;
   env::FileSystem* const files_;
   const std::string log_dir_;
+  Replication* const replication_;
+
+  // Of the thread that commits.
+  std::vector<ToApply> unsynced_;
+  std::chrono::steady_clock::time_point sync_at_;
 
   std::atomic<std::uint64_t> frames_ = 0;
   std::atomic<std::uint64_t> frame_bytes_ = 0;

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
+#include "engine/cluster_records.h"
 #include "engine/record_codec.h"
 #include "store/keys.h"
 
@@ -13,6 +14,8 @@ namespace {
 
 // Before each batch: first sequence u64, time i64, size u32.
 constexpr std::size_t kBatchHeaderBytes = 20;
+// A position in the journal, followed by a frame of version 1.
+constexpr std::uint8_t kReplicatedFrameVersion = 2;
 
 std::uint64_t BytesOf(const TopicMessages& messages) {
   std::uint64_t bytes = 0;
@@ -51,6 +54,11 @@ void PutLocation(core::Incarnation topic, core::MessageSequence last, LogLocatio
              EncodeLogLocation(location));
 }
 
+void PutProgress(const Meta& meta, std::string_view journal_position, store::Batch* batch) {
+  if (!journal_position.empty()) PutJournalPosition(journal_position, meta.checkpoint.epoch, batch);
+  batch->Put(store::kMetaKey, EncodeMeta(meta));
+}
+
 }  // namespace
 
 template <typename Codec>
@@ -85,10 +93,26 @@ std::string EncodeFrame(const Frame& frame, std::vector<LogLocation>* locations)
   return out;
 }
 
+std::string WithJournalPosition(std::string_view position, std::string_view payload,
+                                std::vector<LogLocation>* locations) {
+  std::string out = BeginRecord(kReplicatedFrameVersion);
+  ByteWriter(&out).Bytes(position);
+  if (locations != nullptr) {
+    for (LogLocation& location : *locations) location.offset += out.size();
+  }
+  out += payload;
+  return out;
+}
+
 StatusOr<DecodedFrame> DecodeFrame(std::string_view payload) {
   ByteReader r(payload);
-  SLUICE_RETURN_IF_ERROR(CheckRecordVersion(r, "frame"));
+  SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version,
+                          ReadRecordVersion(r, "frame", kReplicatedFrameVersion));
   DecodedFrame frame;
+  if (version == kReplicatedFrameVersion) {
+    frame.journal_position = r.Bytes();
+    SLUICE_RETURN_IF_ERROR(CheckRecordVersion(r, "frame"));
+  }
   frame.checkpoint = GetCheckpoint(r);
   frame.batch_bytes = r.Bytes();
   while (r.ok() && !r.rest().empty()) {
@@ -134,7 +158,7 @@ store::Batch BatchForStore(Frame frame, const std::vector<LogLocation>& location
   for (std::size_t i = 0; i < frame.messages.size(); ++i) {
     PutLocation(frame.messages[i].topic, frame.messages[i].last(), locations[i], position, &batch);
   }
-  batch.Put(store::kMetaKey, EncodeMeta({position, frame.checkpoint}));
+  PutProgress({position, frame.checkpoint}, frame.journal_position, &batch);
   return batch;
 }
 
@@ -143,7 +167,7 @@ store::Batch BatchForStore(const DecodedFrame& frame, log::Position position) {
   for (const DecodedFrame::Messages& messages : frame.messages) {
     PutLocation(messages.topic, messages.last, messages.location, position, &batch);
   }
-  batch.Put(store::kMetaKey, EncodeMeta({position, frame.checkpoint}));
+  PutProgress({position, frame.checkpoint}, frame.journal_position, &batch);
   return batch;
 }
 

@@ -38,6 +38,7 @@ struct Frame {
   Checkpoint checkpoint;
   store::Batch batch;
   std::vector<TopicMessages> messages;  // one entry for each topic
+  std::string journal_position = {};    // in a cluster, once the frame is accepted
 };
 
 /// Where the log has some consecutive messages of a topic: the value of a record of
@@ -60,7 +61,12 @@ struct LogLocation {
 [[nodiscard]] std::string EncodeFrame(const Frame& frame,
                                       std::vector<LogLocation>* locations = nullptr);
 
+/// The payload as the node of a cluster logs it. Corrects `locations`, if not null.
+[[nodiscard]] std::string WithJournalPosition(std::string_view position, std::string_view payload,
+                                              std::vector<LogLocation>* locations = nullptr);
+
 struct DecodedFrame {
+  std::string_view journal_position;  // empty on one machine
   Checkpoint checkpoint;
   std::string_view batch_bytes;
   struct Messages {

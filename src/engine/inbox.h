@@ -9,6 +9,7 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <utility>
 #include <variant>
@@ -41,8 +42,13 @@ struct PushFinished {
   core::PushId id = 0;
   core::PushOutcome outcome;
 };
+class Lane;
+/// Rare work for the lane's thread.
+struct LaneCall {
+  std::function<void(Lane&)> run;
+};
 using LaneEvent = std::variant<Committed, Applied, ReadResult, AttemptFinished, PushFinished,
-                               SpaceChanged, DispatchStarted>;
+                               SpaceChanged, DispatchStarted, LaneCall>;
 
 struct InboundCommand {
   InboundCommand(Command&& its_command, Done&& its_done)

@@ -47,9 +47,8 @@ Status Lane::Recover(const Checkpoint& checkpoint, log::Position log_end,
   epoch_ = checkpoint.epoch;
   SLUICE_RETURN_IF_ERROR(tasks_.Recover(store_, checkpoint));
   // Until a frame with the epoch of this start is on disk, the next start could use the same
-  // epoch, and the leases of both would look alike. This change makes sure that there is a frame,
-  // for which the first reply waits.
-  overlay_.Put(std::string(store::kMetaKey), "");
+  // epoch, and the leases of both would look alike. The first reply waits for this one.
+  RequestFrame();
   SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint, log_end));
   messages_.AddDowntime(time_.TakeDowntime());
   return absl::OkStatus();
@@ -128,11 +127,18 @@ void Lane::OnPushFinished(core::PushId id, const core::PushOutcome& outcome,
 
 // --- Frames ---
 
+void Lane::RequestFrame() { overlay_.Put(std::string(store::kMetaKey), ""); }
+
+void Lane::PutRecord(std::string key, std::string value, Outbox::Action done) {
+  overlay_.Put(std::move(key), std::move(value));
+  outbox_.AddAction(std::move(done));
+}
+
 void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
   Observe(clock);
   tasks_.FinishRound();
   messages_.FinishRound();
-  outbox_.SendThrough(committed_);
+  if (host_.HasLease(clock.passed)) outbox_.SendThrough(committed_);
   if (may_close && has_frame_to_close()) CloseFrame();
 }
 
@@ -184,8 +190,7 @@ void Lane::StartDispatch(const env::ClockReading& clock) {
 void Lane::StopDispatch() {
   tasks_.StopDispatch();
   messages_.HoldPushes();
-  overlay_.Put(std::string(store::kMetaKey),
-               "");  // a last frame, whose checkpoint says when the server stopped
+  RequestFrame();  // its checkpoint says when the server stopped
 }
 
 bool Lane::is_idle() const {

@@ -19,6 +19,7 @@
 // Threading: one thread. Ownership: store and host outlive the lane.
 
 #include <cstdint>
+#include <string>
 
 #include "core/messages/machine.h"
 #include "core/tasks/machine.h"
@@ -73,6 +74,11 @@ class Lane {
     return overlay_.open_frame_bytes() + messages_.open_frame_bytes();
   }
   [[nodiscard]] std::size_t frame_bytes_left() const;
+
+  /// Makes sure that there is another frame, even if nothing changes.
+  void RequestFrame();
+  /// Writes a record of neither machine, and calls `done` when it is durable.
+  void PutRecord(std::string key, std::string value, Outbox::Action done);
 
   /// The frame is durable. What waited for it leaves in the next FinishRound.
   void OnCommitted(FrameNumber frame, log::Position position);

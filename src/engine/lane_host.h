@@ -27,6 +27,9 @@ class LaneHost {
   /// No message in frames before this position will be read again. log::kBeginning: no message
   /// in the whole log will.
   virtual void TrimLogBefore(log::Position position) = 0;
+  /// False while another node may have taken over: nothing leaves the lane, not even the reply to a
+  /// read. The host starts a round when it becomes true again. `passed`: as in env::ClockReading.
+  [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
 
   // Notifications for the operator; nothing depends on them.
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& /*letters*/) {}

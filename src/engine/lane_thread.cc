@@ -129,6 +129,8 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
     if (listener_ != nullptr) listener_->OnSpaceLow(space->is_low);
   } else if (std::holds_alternative<DispatchStarted>(event)) {
     if (!is_stopping_) lane_.StartDispatch(now);
+  } else if (auto* call = std::get_if<LaneCall>(&event)) {
+    call->run(lane_);
   }
 }
 

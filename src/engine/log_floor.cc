@@ -9,20 +9,30 @@ namespace sluice::engine {
 
 using store::Family;
 
+StatusOr<std::optional<log::Position>> ReadTopicFloor(const store::Store& store,
+                                                      core::Incarnation topic,
+                                                      const core::TopicExtent& extent) {
+  store::KeyRange range = store::IncarnationRange(Family::kMessages, topic);
+  range.from = store::SequenceKey(Family::kMessages, topic, extent.first_kept);
+  Status status;
+  std::optional<log::Position> floor;
+  const auto visit = [&](std::string_view, std::string_view value) {
+    const StatusOr<LogLocation> location = DecodeLogLocation(value);
+    status = location.status();
+    if (location.ok()) floor = location->frame;
+    return false;  // the first one is enough
+  };
+  SLUICE_RETURN_IF_ERROR(store.Scan({range.from, range.to, 1, 0}, visit).status());
+  SLUICE_RETURN_IF_ERROR(status);
+  return floor;
+}
+
 Status LogFloor::Recover(const store::Store& store, log::Position log_end) {
   committed_ = log_end;
   for (const auto& [topic, extent] : ledger_.extents()) {
-    store::KeyRange range = store::IncarnationRange(Family::kMessages, topic);
-    range.from = store::SequenceKey(Family::kMessages, topic, extent.first_kept);
-    Status status;
-    const auto visit = [&, id = topic](std::string_view, std::string_view value) {
-      const StatusOr<LogLocation> location = DecodeLogLocation(value);
-      status = location.status();
-      if (location.ok()) SetTopicFloor(id, location->frame);
-      return false;  // the first one is enough
-    };
-    SLUICE_RETURN_IF_ERROR(store.Scan({range.from, range.to, 1, 0}, visit).status());
-    SLUICE_RETURN_IF_ERROR(status);
+    SLUICE_ASSIGN_OR_RETURN(const std::optional<log::Position> floor,
+                            ReadTopicFloor(store, topic, extent));
+    SetTopicFloor(topic, floor);
   }
   Report();
   return absl::OkStatus();

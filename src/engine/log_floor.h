@@ -26,6 +26,11 @@
 
 namespace sluice::engine {
 
+/// By the store. Nothing: no message of the topic is needed. Errors: those of the records.
+StatusOr<std::optional<log::Position>> ReadTopicFloor(const store::Store& store,
+                                                      core::Incarnation topic,
+                                                      const core::TopicExtent& extent);
+
 class LogFloor {
  public:
   LogFloor(const StoreMessageLedger& ledger, PendingReads& reads, LaneHost& host)

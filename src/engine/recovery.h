@@ -25,7 +25,7 @@ class FileSystem;
 namespace sluice::engine {
 
 struct Recovered {
-  std::unique_ptr<log::Log> log;
+  std::shared_ptr<log::Log> log;
   Checkpoint checkpoint;  // of the last frame, with the epoch of this start
   log::RecoveryReport report;
 };

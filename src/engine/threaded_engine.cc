@@ -3,6 +3,8 @@
 // The engine of the server: opens and recovers the data, connects the lane to the log, the store,
 // the readers and the dispatchers, and stops them in order. lane_thread.cc runs the lane.
 
+#include "engine/threaded_engine.h"
+
 #include <atomic>
 #include <memory>
 #include <mutex>
@@ -10,6 +12,8 @@
 #include <utility>
 
 #include "engine/backup.h"
+#include "engine/cluster_format.h"
+#include "engine/cluster_records.h"
 #include "engine/committer.h"
 #include "engine/engine.h"
 #include "engine/inbox.h"
@@ -47,13 +51,15 @@ LaneOptions LaneOptionsOf(const Options& options) {
 
 class ThreadedEngine final : public Engine, private LaneHost {
  public:
-  ThreadedEngine(const Options& options, Dependencies dependencies)
+  ThreadedEngine(const Options& options, const Dependencies& dependencies,
+                 std::shared_ptr<store::Store> store, Replication* replication)
       : options_(options),
         clock_(*dependencies.clock),
         files_(*dependencies.files),
-        log_dir_(std::move(dependencies.log_dir)),
-        backup_files_(std::move(dependencies.backup_files)),
-        store_(std::move(dependencies.store)),
+        log_dir_(dependencies.log_dir),
+        backup_files_(dependencies.backup_files),
+        store_(std::move(store)),
+        replication_(replication),
         dispatcher_(*dependencies.dispatcher),
         push_dispatcher_(dependencies.push_dispatcher),
         listener_(dependencies.listener),
@@ -63,28 +69,23 @@ class ThreadedEngine final : public Engine, private LaneHost {
 
   ~ThreadedEngine() override { Stop(absl::ZeroDuration()); }
 
-  Status Start(std::uint64_t random_seed, log::RecoveryReport* report) {
-    log::Options log_options = options_.log;
-    log_options.free_bytes_min = options_.free_bytes_reserve;
-    if (log_options.clock == nullptr) log_options.clock = &clock_;
-    if (log_options.new_log_id == 0) log_options.new_log_id = ~random_seed;
-    SLUICE_ASSIGN_OR_RETURN(Recovered recovered,
-                            Recover(files_, log_dir_, log_options, *store_, random_seed));
-    if (report != nullptr) *report = recovered.report;
+  Status Start(const Recovered& recovered) {
     identity_key_ = recovered.checkpoint.generated_id_key;
-    log_ = std::move(recovered.log);
+    log_ = recovered.log;
     SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, log_->stats().end, clock_.Read()));
     if (!options_.is_dispatching) lane_.HoldDispatch();
     committer_.emplace(CommitterOptions{options_.flush_log_bytes, options_.flush_interval,
                                         options_.seal_after_idle, options_.free_bytes_reserve},
-                       *log_, *store_, inbox_, &files_, log_dir_);
+                       *log_, *store_, inbox_, &files_, log_dir_, replication_);
     committer_->TrimLogBefore(recovered_log_floor_);
     readers_.emplace(kReaderThreads, *store_, *log_, inbox_);
+    if (replication_ != nullptr) replication_->OnStarted(inbox_);
     lane_thread_.Start();
     return absl::OkStatus();
   }
 
   void Submit(Command command, Done done) override {
+    if (replication_ != nullptr) FitToFormat(replication_->format(), &command);
     switch (inbox_.PutCommand(command, done)) {
       case Inbox::Refusal::kNone:
         return;
@@ -110,7 +111,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
     if (!lane_thread_.is_running()) return;
     inbox_.Close();
     is_stopping_ = true;
+    if (replication_ != nullptr) replication_->OnStopping();
     lane_thread_.Stop(grace);
+    if (replication_ != nullptr) replication_->Leave();
     readers_.reset();
     // A running backup ends at its next chunk. Until then it needs the committer.
     const std::lock_guard lock(backup_mutex_);
@@ -171,6 +174,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
       recovered_log_floor_ = position;  // Start passes it on
     }
   }
+  bool HasLease(Duration passed) const override {
+    return replication_ == nullptr || replication_->HasLease(passed);
+  }
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override {
     if (listener_ != nullptr) listener_->OnUnreadDeadLetters(letters);
   }
@@ -192,14 +198,15 @@ class ThreadedEngine final : public Engine, private LaneHost {
   env::FileSystem& files_;
   const std::string log_dir_;
   const std::vector<std::string> backup_files_;
-  const std::unique_ptr<store::Store> store_;
+  const std::shared_ptr<store::Store> store_;
+  Replication* const replication_;
   Dispatcher& dispatcher_;
   PushDispatcher* const push_dispatcher_;
   EngineListener* const listener_;
 
   Inbox inbox_;
   Lane lane_;
-  std::unique_ptr<log::Log> log_;
+  std::shared_ptr<log::Log> log_;
   std::uint64_t identity_key_ = 0;
   log::Position recovered_log_floor_ = log::kBeginning;
   std::optional<Committer> committer_;
@@ -213,12 +220,42 @@ class ThreadedEngine final : public Engine, private LaneHost {
 
 }  // namespace
 
+StatusOr<Recovered> RecoverData(const Options& options, const Engine::Dependencies& dependencies,
+                                log::RecoveryReport* report) {
+  log::Options log_options = options.log;
+  log_options.free_bytes_min = options.free_bytes_reserve;
+  if (log_options.clock == nullptr) log_options.clock = dependencies.clock;
+  if (log_options.new_log_id == 0) log_options.new_log_id = ~dependencies.random_seed;
+  SLUICE_ASSIGN_OR_RETURN(Recovered recovered,
+                          Recover(*dependencies.files, dependencies.log_dir, log_options,
+                                  *dependencies.store, dependencies.random_seed));
+  if (report != nullptr) *report = recovered.report;
+  return recovered;
+}
+
+StatusOr<std::unique_ptr<Engine>> StartEngine(const Options& options,
+                                              const Engine::Dependencies& dependencies,
+                                              std::shared_ptr<store::Store> store,
+                                              const Recovered& recovered,
+                                              Replication* replication) {
+  auto engine =
+      std::make_unique<ThreadedEngine>(options, dependencies, std::move(store), replication);
+  SLUICE_RETURN_IF_ERROR(engine->Start(recovered));
+  return std::unique_ptr<Engine>(std::move(engine));
+}
+
 StatusOr<std::unique_ptr<Engine>> Engine::Open(const Options& options, Dependencies dependencies,
                                                log::RecoveryReport* report) {
-  const std::uint64_t seed = dependencies.random_seed;
-  auto engine = std::make_unique<ThreadedEngine>(options, std::move(dependencies));
-  SLUICE_RETURN_IF_ERROR(engine->Start(seed, report));
-  return std::unique_ptr<Engine>(std::move(engine));
+  SLUICE_ASSIGN_OR_RETURN(const Recovered recovered, RecoverData(options, dependencies, report));
+  std::shared_ptr<store::Store> store = std::move(dependencies.store);
+  SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, ReadLocalData(*store));
+  if (!data.position.is_beginning()) {
+    return FailedPrecondition(
+        "they belong to a node of the cluster \"{}\", at offset {} of its topic: start with "
+        "--journal, or with --cluster-detach to run them alone from now on",
+        data.position.terms.cluster, data.position.link.offset);
+  }
+  return StartEngine(options, dependencies, std::move(store), recovered, nullptr);
 }
 
 }  // namespace sluice::engine

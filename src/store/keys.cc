@@ -253,6 +253,7 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
     case Family::kProgress:
     case Family::kSchedule:
       return PrefixRange(OfIncarnation(family, incarnation));
+    case Family::kCluster:
     case Family::kExpiry:
     case Family::kMeta:
     case Family::kOperation:

@@ -26,6 +26,7 @@ enum class Family : char {
   kExtent = 'E',        // incarnation: first and last message of a topic
   kDeadHead = 'H',      // incarnation, sequence: the summary of a dead letter
   kMessages = 'I',      // incarnation, last sequence: the location of messages in the log
+  kCluster = 'J',       // name: a value that owners share; no name: the position in the journal
   kDelivery = 'L',      // delivery, sequence: progress of an unacknowledged message
   kMeta = 'M',          // no fields: the applied position
   kName = 'N',          // incarnation, task id: the sequence of the task

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What each format of a cluster adds (docs/format/journal.md). An owner writes nothing that a node
+// of the cluster's format could not read, so a new version of any record needs a new format, and a
+// line here that drops or refuses what it stores.
+
+#include <cstdint>
+#include <variant>
+
+#include "engine/commands.h"
+#include "journal/member_options.h"
+
+namespace sluice::engine {
+
+inline constexpr std::uint32_t kFormatWithTraces = 2;
+static_assert(kFormatWithTraces == journal::kFormatNewest);
+
+/// Removes from `command` what only a later format than `format` stores.
+inline void FitToFormat(std::uint32_t format, Command* command) {
+  if (format >= kFormatWithTraces) return;
+  if (auto* one = std::get_if<CreateTask>(command)) {
+    one->task.request.trace_parent.clear();
+  } else if (auto* many = std::get_if<CreateTasks>(command)) {
+    for (core::BatchTask& each : many->tasks) each.task.request.trace_parent.clear();
+  }
+}
+
+}  // namespace sluice::engine

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// When the replica of a real standby is synced and flushed, and its old log segments are deleted.
+// Flushes have a thread of their own, so that the standby keeps up meanwhile.
+//
+// Threading: one thread at a time. Ownership: the store outlives it.
+// Failure: a failed flush ends the process; other errors are returned, and final.
+
+#include <atomic>
+#include <cstdint>
+#include <string_view>
+
+#include "engine/engine.h"
+#include "engine/replica.h"
+#include "env/posix/thread_executor.h"
+#include "sluice/env/clock.h"
+
+namespace sluice::engine {
+
+class Standby {
+ public:
+  /// Times are env::ClockReading::passed.
+  Standby(const Options& options, Recovered recovered, store::Store& store, Duration now);
+
+  Status Keep(const journal::Position& position, std::string_view frame);
+  /// Does what is due. Call it at least every kReplicaSyncInterval.
+  Status Tick(const env::Clock& clock);
+  /// Brings the store up to date.
+  StatusOr<Recovered> Finish();
+
+ private:
+  Status BeginFlush(Duration now);
+
+  const std::uint64_t flush_log_bytes_;
+  const Duration flush_interval_;
+  store::Store& store_;
+  Replica replica_;
+  Duration synced_at_;
+  Duration flushed_at_;
+  std::uint64_t bytes_since_flush_ = 0;
+  std::atomic<bool> is_flushing_ = false;
+  env::ThreadExecutor flusher_{"store-flush"};
+};
+
+}  // namespace sluice::engine

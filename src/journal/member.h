@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What one node does with the journal (README.md): it follows the chain, claims it when the owner
+// is gone, and as the owner extends it, one link at a time.
+//
+// It has no thread and never waits: the server and the simulator drive it by the same calls. Times
+// are ClockReading::passed; only their rate matters.
+//
+// Threading: one call at a time. Ownership: the dependencies outlive it.
+// Failure: after MemberHost::OnFailed every call does nothing.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "journal/chain.h"
+#include "journal/journal.h"
+#include "journal/member_options.h"
+#include "journal/outgoing_link.h"
+#include "sluice/env/clock.h"
+#include "sluice/env/random.h"
+
+namespace sluice::journal {
+
+/// Called within the JournalListener calls of a member, whose `end` is the link in question.
+class MemberHost {
+ public:
+  /// An accepted frame of another node. An error ends the member.
+  virtual Status OnFrame(std::string_view frame) = 0;
+  /// A link of this node is accepted.
+  virtual void OnAccepted(Kind kind) = 0;
+  /// ABORTED: another node has taken over. Else an error of refusals.h, the journal or OnFrame.
+  virtual void OnFailed(const Status& status) = 0;
+
+ protected:
+  ~MemberHost() = default;
+};
+
+/// What a node has on its disk.
+struct LocalData {
+  bool is_empty = true;
+  Position position;  // of its last frame; the beginning if that is not from a cluster
+};
+
+class Member final : public JournalListener {
+ public:
+  enum class Role : std::uint8_t {
+    kJoining,  // has not yet seen that the journal continues its data
+    kStandby,
+    kOwner,
+    kEnded,  // has left or failed
+  };
+  struct Dependencies {
+    Journal& journal;
+    const env::Clock& clock;
+    env::Random& random;
+    MemberHost& host;
+  };
+
+  Member(MemberOptions options, const Dependencies& dependencies);
+  virtual ~Member() = default;
+
+  /// Errors: those of refusals.h that need no record to be read.
+  Status Start(const LocalData& data);
+  void AllowClaims() { may_claim_ = true; }
+
+  /// Sends what is due. Call it after other calls, and at NextDeadline.
+  void Tick();
+  [[nodiscard]] Duration NextDeadline() const;
+
+  // --- Of the owner; OnAccepted follows each ---
+  /// `frame` must stay valid until then. Requires: the frame before is accepted.
+  void AppendFrame(std::string_view frame) { next_frame_ = frame; }
+  /// With a heartbeat. Errors: INVALID_ARGUMENT.
+  Status RaiseFormat(std::uint32_t format);
+  /// `successor` may be empty. Requires: the node answers no more, whatever its lease says.
+  void Leave(std::string successor) { successor_ = std::move(successor); }
+
+  [[nodiscard]] Role role() const { return role_; }
+  [[nodiscard]] const Position& end() const { return chain_.end(); }
+  /// Before this time no other node is the owner.
+  [[nodiscard]] Duration lease_end() const;
+  [[nodiscard]] std::uint64_t foreign_records() const { return foreign_records_; }
+
+  void OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) override;
+  void OnRecord(Offset offset, std::string_view record) override;
+  void OnReadFailed(const Status& status) override;
+
+ private:
+  struct Plan {
+    Kind kind = Kind::kProbe;
+    Duration at = absl::InfiniteDuration();
+  };
+
+  [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }
+  [[nodiscard]] Plan NextLink() const;
+  [[nodiscard]] Terms TermsOf(Kind kind);
+  void BeginLink(Kind kind);
+  Status OnStored(Offset offset);
+  void ReadBack();
+
+  Status Read(Offset offset, std::string_view bytes);
+  Status CheckEnd(const Header& header);
+  [[nodiscard]] Status CheckTerms() const;
+  void OnOwnLink();
+  Status OnOtherLink(const Header& header);
+  void WaitForOwner();
+  void FailIfError(const Status& status);
+
+  const MemberOptions options_;
+  const Dependencies deps_;
+  Role role_ = Role::kJoining;
+  Chain chain_;
+  bool has_data_ = false;
+  std::uint64_t foreign_records_ = 0;
+
+  std::optional<Offset> next_to_read_;  // nothing: it does not read
+  std::optional<OutgoingLink> outgoing_;
+  std::string outgoing_terms_;  // its body, unless it is a frame
+  std::uint64_t next_tag_ = 0;
+
+  // Of a standby.
+  bool may_claim_ = false;
+  Plan after_silence_;
+
+  // Of the owner.
+  Duration lease_start_;
+  Duration read_until_;
+  std::optional<std::string_view> next_frame_;
+  std::uint32_t next_format_ = 0;
+  std::optional<std::string> successor_;  // set: it leaves
+};
+
+}  // namespace sluice::journal

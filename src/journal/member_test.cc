@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+// Times and refusals. Random orders of events are for the simulator.
+#include "journal/member.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "env/virtual_clock.h"
+
+namespace sluice::journal {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+struct Topic : env::Random {
+  std::uint64_t Bits() override { return ids += 2; }
+
+  env::VirtualClock clock{absl::UnixEpoch()};
+  std::vector<std::string> records;
+  Offset first = 0;
+  std::uint64_t ids = 0;
+};
+
+struct Node final : Journal, MemberHost {
+  Node(Topic& its_topic, const MemberOptions& options, const LocalData& its_data)
+      : topic(its_topic), data(its_data), member(options, {*this, topic.clock, topic, *this}) {
+    failure = Message(member.Start(data));
+    member.AllowClaims();
+  }
+
+  void Step() {
+    member.Tick();
+    if (is_cut_off) return;
+    for (auto& [tag, record] : std::exchange(unsent, {})) {
+      topic.records.push_back(record);
+      member.OnAppended(tag, std::ssize(topic.records) - 1);
+    }
+    while (next && *next < std::ssize(topic.records)) {
+      const Offset offset = (*next)++;
+      member.OnRecord(offset, topic.records[offset]);
+    }
+  }
+  bool is_owner() const { return member.role() == Member::Role::kOwner; }
+  bool has_lease() const { return topic.clock.Read().passed < member.lease_end(); }
+
+  Bounds bounds() const override { return at_start; }
+  void Append(std::uint64_t tag, std::string_view header, std::string_view body) override {
+    unsent.emplace_back(tag, std::string(header).append(body));
+  }
+  void ReadFrom(Offset offset) override { next = offset; }
+  void StopReading() override { next.reset(); }
+  Status OnFrame(std::string_view frame) override {
+    frames.emplace_back(frame);
+    OnAccepted(Kind::kFrame);
+    return absl::OkStatus();
+  }
+  void OnAccepted(Kind kind) override {
+    if (kind == Kind::kFrame) data = {false, member.end()};
+  }
+  void OnFailed(const Status& status) override { failure = Message(status); }
+
+  Topic& topic;
+  const Bounds at_start{topic.first, std::ssize(topic.records)};
+  LocalData data;
+  Member member;
+  bool is_cut_off = false;
+  std::vector<std::pair<std::uint64_t, std::string>> unsent;
+  std::optional<Offset> next;
+  std::vector<std::string> frames;
+  std::string failure;
+};
+
+class MemberTest : public testing::Test {
+ protected:
+  Node& Start(MemberOptions options = {}, const LocalData& data = {}) {
+    options.address = fmt::format("node{}", nodes_.size());
+    Node& node = nodes_.emplace_back(topic_, options, data);
+    Run(10);
+    return node;
+  }
+  void Run(int milliseconds) {
+    for (; milliseconds > 0; milliseconds -= 10) {
+      for (Node& node : nodes_) node.Step();
+      topic_.clock.Advance(absl::Milliseconds(10));
+    }
+  }
+  void Write(Node& owner, std::string_view frame) {
+    owner.member.AppendFrame(frame);
+    Run(50);
+  }
+  /// The data of a cluster that has stopped.
+  LocalData StoppedCluster() {
+    Write(Start(), "frame");
+    LocalData data = nodes_.front().data;
+    nodes_.clear();
+    return data;
+  }
+  /// Why a node does not start; it must not have written anything.
+  std::string Refusal(const MemberOptions& options, const LocalData& data = {}) {
+    const std::size_t records = topic_.records.size();
+    const Node& node = Start(options, data);
+    Run(5000);
+    EXPECT_EQ(topic_.records.size(), records);
+    return node.failure;
+  }
+
+  Topic topic_;
+  std::deque<Node> nodes_;
+};
+
+TEST_F(MemberTest, OwnerWritesFramesInPartsAndDoesNotReadThem) {
+  Node& owner = Start({.part_bytes_max = 2});
+  const Node& standby = Start();
+  Run(60'000);
+  const std::string frame(99, 'f');
+  Write(owner, frame);
+  EXPECT_THAT(standby.frames, ElementsAre(frame));
+  EXPECT_EQ(owner.data.position, standby.data.position);
+  EXPECT_FALSE(owner.next.has_value());
+}
+
+TEST_F(MemberTest, LeaseEndsBeforeAStandbyClaimsWhateverItsOwnLease) {
+  Node& owner = Start();
+  const Node& standby = Start({.lease = absl::Milliseconds(100)});
+  owner.is_cut_off = true;
+  Write(owner, "void");
+  Run(1900);
+  EXPECT_TRUE(owner.has_lease());
+  Run(30);
+  EXPECT_FALSE(owner.has_lease());
+  Run(1000);
+  EXPECT_FALSE(standby.is_owner());
+  Run(30);
+  EXPECT_TRUE(standby.has_lease());
+  owner.is_cut_off = false;
+  Run(20);
+  EXPECT_EQ(owner.failure, "the node node1 has taken over");
+  EXPECT_TRUE(owner.data.is_empty && standby.data.is_empty);
+}
+
+TEST_F(MemberTest, OwnerStaysAfterAnOutageOfTheJournal) {
+  Node& owner = Start();
+  Node& standby = Start();
+  owner.is_cut_off = standby.is_cut_off = true;
+  Run(30'000);
+  standby.is_cut_off = false;
+  Run(900);
+  owner.is_cut_off = false;
+  Run(10);
+  EXPECT_FALSE(owner.has_lease()) << "it counts from the start of the append";
+  Run(5000);
+  EXPECT_TRUE(owner.has_lease());
+}
+
+TEST_F(MemberTest, SuccessorClaimsAtOnceAndOthersIfItDoesNot) {
+  Node& owner = Start();
+  const Node& other = Start();
+  Node& successor = Start();
+  owner.member.Leave("node2");
+  Run(20);
+  EXPECT_TRUE(successor.is_owner());
+  successor.member.Leave("nobody");
+  Run(530);
+  EXPECT_TRUE(other.is_owner());
+  EXPECT_EQ(other.member.end().terms.epoch, 3u);
+}
+
+TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
+  Node& founder = Start({.format_max = 1});
+  Node& upgraded = Start();
+  const Node& old = Start({.format_max = 1});
+  EXPECT_TRUE(absl::IsInvalidArgument(founder.member.RaiseFormat(2)));
+  founder.member.Leave("node1");
+  Run(5000);
+  Write(upgraded, "frame");
+  EXPECT_EQ(old.data.position.terms.format, 1u);
+  ASSERT_TRUE(upgraded.member.RaiseFormat(2).ok());
+  Write(upgraded, "of format 2");
+  EXPECT_THAT(old.failure, HasSubstr("writes format 2"));
+  EXPECT_THAT(old.frames, ElementsAre("frame"));
+  EXPECT_TRUE(absl::IsInvalidArgument(upgraded.member.RaiseFormat(1)));
+}
+
+TEST_F(MemberTest, ForeignRecordIsSkippedInAClusterButRefusedBeforeOne) {
+  Node& owner = Start();
+  const Node& standby = Start();
+  Run(5000);
+  topic_.records.emplace_back("hello");
+  Write(owner, "frame");
+  EXPECT_THAT(standby.frames, ElementsAre("frame"));
+  EXPECT_EQ(owner.member.foreign_records(), 1u);
+  nodes_.clear();
+  topic_.records = {topic_.records.back()};
+  EXPECT_THAT(Refusal({}), HasSubstr("old records"));
+  topic_.records = {"hello"};
+  EXPECT_THAT(Refusal({}), HasSubstr("another program"));
+}
+
+TEST_F(MemberTest, NodesOfOtherClustersAreRefused) {
+  const LocalData other = StoppedCluster();
+  topic_.records.clear();
+  StoppedCluster();
+  EXPECT_THAT(Refusal({}, other), HasSubstr("another cluster"));
+  EXPECT_THAT(Refusal({.may_adopt = true}, other), HasSubstr("another cluster"));
+  EXPECT_THAT(Refusal({.cluster = "test"}), HasSubstr("two clusters"));
+  EXPECT_THAT(Refusal({.may_adopt = true}, {.is_empty = false}), HasSubstr("not from the cluster"));
+}
+
+TEST_F(MemberTest, JournalThatDoesNotReachBackIsRefused) {
+  const LocalData data = StoppedCluster();
+  topic_.first = data.position.link.offset + 1;
+  EXPECT_THAT(Refusal({}), HasSubstr("no longer reaches back"));
+  EXPECT_THAT(Refusal({}, data), HasSubstr("no longer reaches back"));
+  --topic_.first;
+  EXPECT_EQ(Start({}, data).member.role(), Member::Role::kStandby);
+}
+
+TEST_F(MemberTest, LostTailIsRefusedAlsoWhenItWasWrittenOver) {
+  const LocalData data = StoppedCluster();
+  topic_.records.pop_back();
+  EXPECT_THAT(Refusal({}, data), HasSubstr("lost its tail"));
+  Start();
+  Run(5000);
+  nodes_.clear();
+  EXPECT_THAT(Refusal({}, data), HasSubstr("lost its tail"));
+}
+
+TEST_F(MemberTest, OwnerThatMeetsALostTailEndsAndWarnsThoseBehind) {
+  Node& owner = Start();
+  Node& behind = Start();
+  behind.is_cut_off = true;
+  Write(owner, "acknowledged");
+  topic_.records.pop_back();
+  behind.is_cut_off = false;
+  Run(1000);
+  EXPECT_THAT(owner.failure, HasSubstr("lost its tail"));
+  EXPECT_THAT(behind.failure, HasSubstr("lost its tail"));
+}
+
+TEST_F(MemberTest, ClusterThatAdoptedDataIsJoinedWithABackupOnly) {
+  EXPECT_THAT(Refusal({}, {.is_empty = false}), HasSubstr("--cluster-adopt"));
+  Node& founder = Start({.may_adopt = true}, {.is_empty = false});
+  Write(founder, "first");
+  EXPECT_THAT(Start().failure, HasSubstr("backup"));
+  const Node& restored = Start({}, founder.data);
+  Write(founder, "second");
+  EXPECT_THAT(restored.frames, ElementsAre("second"));
+}
+
+}  // namespace
+}  // namespace sluice::journal

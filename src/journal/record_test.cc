@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "journal/record.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace sluice::journal {
+namespace {
+
+const Header kHeader{Kind::kFrame, 1, 2, {3, 4}, 5, 6};
+const Position kPosition{1, {2, 3}, {2, "c", "s", true, 7, "a:1", absl::Microseconds(4), "b:2"}};
+
+TEST(JournalRecord, HasTheBytesOfItsFormat) {
+  using namespace std::string_literals;
+  const std::string header = EncodeHeader(kHeader, "123456789");
+  ASSERT_EQ(header.size(), 54u);
+  EXPECT_EQ(header.substr(0, 50),
+            "\x89SLJ\1\2"
+            "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0"
+            "\5\0\0\0\6\0\0\0\x83\x92\x06\xe3"s);
+  EXPECT_EQ(EncodePosition(kPosition),
+            "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0"
+            "\2\0\0\0\1c\1s\1\7\3a:1\10\3b:2"s);
+}
+
+TEST(JournalRecord, DecodesToWhatWasEncoded) {
+  const std::string bytes = EncodeHeader(kHeader, "body") + "body";
+  EXPECT_EQ(DecodeRecord(bytes)->header, kHeader);
+  EXPECT_EQ(DecodeRecord(bytes)->body, "body");
+  EXPECT_EQ(*DecodePosition(EncodePosition(kPosition)), kPosition);
+}
+
+TEST(JournalRecord, EachFlippedBitAndEachCutIsNoticed) {
+  const std::string bytes = EncodeHeader(kHeader, "body") + "body";
+  for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    std::string flipped = bytes;
+    flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << bit % 8));
+    for (const std::string& bad : {flipped, bytes.substr(0, bit / 8)}) {
+      EXPECT_FALSE(IsOurs(bad) && DecodeRecord(bad).ok()) << bit;
+    }
+  }
+  for (std::string cut = EncodePosition(kPosition); !cut.empty();) {
+    cut.pop_back();
+    EXPECT_TRUE(absl::IsDataLoss(DecodePosition(cut).status())) << cut.size();
+  }
+}
+
+TEST(JournalRecord, LaterVersionIsNoDamage) {
+  EXPECT_TRUE(absl::IsFailedPrecondition(DecodeRecord("\x89SLJ\2").status()));
+  EXPECT_EQ(*DecodeTerms(EncodeTerms(kPosition.terms) + "later field"), kPosition.terms);
+}
+
+}  // namespace
+}  // namespace sluice::journal
