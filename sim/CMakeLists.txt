@@ -2,13 +2,17 @@ find_package(CLI11 REQUIRED)
 
 sluice_library(sluice_sim_world
   SOURCES
+    cluster.cc
     dead_letter_client.cc
     message_admin.cc
     message_checker.cc
     message_receivers.cc
     message_workload.cc
+    one_machine.cc
     push_endpoint.cc
     sabotage.cc
+    sim_journal.cc
+    sim_node.cc
     sim_server.cc
     simulation.cc
     subscription_deliveries.cc
@@ -24,6 +28,9 @@ target_include_directories(sluice_sim_world PUBLIC "${PROJECT_SOURCE_DIR}")
 sluice_executable(sluice_sim
   SOURCES main.cc
   DEPS sluice_sim_world CLI11::CLI11)
+if(SLUICE_JEMALLOC_LIBRARY)  # with that of glibc, a quarter of a run is in the allocator
+  target_link_libraries(sluice_sim PRIVATE "${SLUICE_JEMALLOC_LIBRARY}")
+endif()
 
 # A few seeds in every run, many in `make soak` (SLUICE_SOAK_SEEDS). With sanitizers, a seed with
 # messages takes several seconds.
@@ -45,6 +52,28 @@ foreach(clients tasks messages)
     COMMAND sh -c "exec $<TARGET_FILE:sluice_sim> --clients ${clients} --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
   set_tests_properties(simulation_of_${clients}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
+
+# A cluster: 2,000 seeds, and 20,000 others in `make soak`. One with messages takes ten times as long.
+foreach(run "tasks;1700" "messages;200" "both;100")
+  list(POP_FRONT run clients seeds)
+  set(name simulation_of_cluster_with_${clients})
+  if(SLUICE_SANITIZE)
+    math(EXPR seeds "${seeds} / 100")
+  endif()
+  add_test(NAME ${name} COMMAND sluice_sim --cluster --clients ${clients} --seeds ${seeds})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "simulation")
+  add_test(NAME ${name}_soak COMMAND sluice_sim --cluster --clients ${clients} --from 2000 --seeds ${seeds}0)
+  set_tests_properties(${name}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+endforeach()
+if(NOT SLUICE_SANITIZE)
+  foreach(run "any-predecessor;messages;has the id of" "ignore-lease;tasks;has answered a read after another node took over")
+    list(POP_FRONT run rule clients failure)
+    add_test(NAME simulation_of_cluster_notices_${rule}
+      COMMAND sluice_sim --cluster --clients ${clients} --seeds 300 --sabotage ${rule})
+    set_tests_properties(simulation_of_cluster_notices_${rule} PROPERTIES
+      TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
+  endforeach()
+endif()
 
 # The checkers must detect a broken rule within a few seeds. With sanitizers, they would only repeat what the
 # tests above run.

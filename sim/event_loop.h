@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Simulated time: a queue of actions ordered by time, then by insertion. An action of the server
-// belongs to one of its processes; when that process ends, its pending actions are discarded.
+// Simulated time: a queue of actions ordered by time, then by insertion.
 
 #include <algorithm>
 #include <cstdint>
@@ -21,47 +20,29 @@ class EventLoop {
   explicit EventLoop(Time start) : now_(start) {}
 
   [[nodiscard]] Time now() const { return now_; }
-  /// Schedules an action outside the server: of a client, a target or the operator.
-  void At(Time when, Action action) { Post(when, 0, std::move(action)); }
-  /// Schedules an action of the current server process.
-  void AtInProcess(Time when, Action action) { Post(when, process_id_, std::move(action)); }
-  [[nodiscard]] std::uint64_t process_id() const { return process_id_; }
-  void EndProcess() { ++process_id_; }
+  /// Schedules an action of a client, a target or the operator; for a server, see process.h.
+  void At(Time when, Action action) {
+    events_.emplace(std::pair{std::max(when, now_), next_++}, std::move(action));
+  }
   /// Suspends the machine: actions that are due in the meantime run when it wakes up.
   void Suspend(Duration span) { now_ += span; }
 
   /// Runs the next action. Returns false if none is due before `end`.
   bool RunOne(Time end) {
-    while (!events_.empty()) {
-      const auto it = events_.begin();
-      if (it->first.first > end) break;
-      const Time when = it->first.first;
-      Event event = std::move(it->second);
-      events_.erase(it);
-      if (event.process_id != 0 && event.process_id != process_id_) continue;
-      now_ = std::max(now_, when);
-      event.action();
-      return true;
+    if (events_.empty() || events_.begin()->first.first > end) {
+      now_ = std::max(now_, end);
+      return false;
     }
-    now_ = std::max(now_, end);
-    return false;
+    const auto event = events_.extract(events_.begin());
+    now_ = std::max(now_, event.key().first);
+    event.mapped()();
+    return true;
   }
 
  private:
-  struct Event {
-    std::uint64_t process_id;
-    Action action;
-  };
-
-  void Post(Time when, std::uint64_t process_id, Action action) {
-    if (when < now_) when = now_;
-    events_.emplace(std::pair{when, next_++}, Event{process_id, std::move(action)});
-  }
-
   Time now_;
-  std::uint64_t process_id_ = 1;
   std::uint64_t next_ = 0;
-  std::map<std::pair<Time, std::uint64_t>, Event> events_;
+  std::map<std::pair<Time, std::uint64_t>, Action> events_;
 };
 
 }  // namespace sluice::sim

@@ -2,6 +2,7 @@
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
 //   --clients tasks|messages|both   which APIs the simulated clients use
+//   --cluster                       three nodes on a journal instead of one server
 
 #include <map>
 #include <string>
@@ -30,10 +31,12 @@ struct EngineSimulation {
   static void AddOptions(CLI::App& app, Options* options) {
     app.add_option("--clients", options->clients, "which APIs the simulated clients use")
         ->transform(CLI::Transformer(AllClients()));
+    app.add_flag("--cluster", options->is_cluster, "three nodes on a journal");
   }
   static std::string ShowOptions(const Options& options) {
     for (const auto& [name, clients] : AllClients()) {
-      if (clients == options.clients) return " --clients " + name;
+      if (clients == options.clients)
+        return " --clients " + name + (options.is_cluster ? " --cluster" : "");
     }
     return "";
   }

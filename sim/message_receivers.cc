@@ -83,8 +83,8 @@ MessageReceivers::~MessageReceivers() = default;
 // Runs `action` in an event of its own, unless the server has crashed by then.
 void MessageReceivers::Schedule(Duration longest, std::function<void()> action) {
   world_.loop().At(world_.now() + random_.UpTo(longest),
-                   [this, process_id = world_.loop().process_id(), action = std::move(action)] {
-                     if (process_id == world_.loop().process_id() && world_.server().is_running())
+                   [this, process_id = world_.process_id(), action = std::move(action)] {
+                     if (process_id == world_.process_id() && world_.server().is_running())
                        action();
                    });
 }

@@ -7,7 +7,7 @@ namespace sluice::sim {
 
 PushEndpoint::PushEndpoint(MessageContext& context)
     : context_(context), success_percent_(context.world.random().Pick<std::uint64_t>(100, 80, 40)) {
-  context.world.server().set_on_push([this](const core::StartPush& push) { Serve(push); });
+  context.world.receivers().on_push = [this](const core::StartPush& push) { Serve(push); };
 }
 
 void PushEndpoint::Serve(const core::StartPush& push) {
@@ -37,12 +37,12 @@ void PushEndpoint::Serve(const core::StartPush& push) {
                         ? push.timeout
                         : random.UpTo(random.OneIn(5) ? absl::Seconds(3) : absl::Milliseconds(100));
   outcome.latency = std::min(outcome.latency, push.timeout);
-  world.loop().At(world.now() + outcome.latency, [this, record, name, outcome, id = push.id,
-                                                  process_id = world.loop().process_id()] {
-    if (process_id != context_.world.loop().process_id()) return;
-    record->PushFinished(name, outcome.is_acknowledged(), context_.world.now());
-    context_.world.server().FinishPush(process_id, id, outcome);
-  });
+  world.loop().At(world.now() + outcome.latency,
+                  [this, record, name, outcome, id = push.id, process_id = world.process_id()] {
+                    if (process_id != context_.world.process_id()) return;
+                    record->PushFinished(name, outcome.is_acknowledged(), context_.world.now());
+                    context_.world.server().FinishPush(id, outcome);
+                  });
 }
 
 }  // namespace sluice::sim

@@ -24,6 +24,8 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"store-before-sync", Sabotage::kStoreBeforeSync},
       {"drop-unflushed", Sabotage::kDropUnflushed},
       {"drop-payload", Sabotage::kDropPayload},
+      {"any-predecessor", Sabotage::kAnyPredecessor},
+      {"ignore-lease", Sabotage::kIgnoreLease},
       {"ignore-filter", Sabotage::kIgnoreFilter},
       {"ignore-order", Sabotage::kIgnoreOrder},
       {"ignore-exactly-once", Sabotage::kIgnoreExactlyOnce},

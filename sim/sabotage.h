@@ -18,6 +18,9 @@ enum class Sabotage : std::uint8_t {
   kStoreBeforeSync,  // rule 1
   kDropUnflushed,    // rule 6: deletes segments that the store still needs
   kDropPayload,      // rule 6: deletes segments with retained messages
+  // A cluster violates a rule of src/journal/README.md.
+  kAnyPredecessor,
+  kIgnoreLease,
   // The server ignores a part of a request.
   kIgnoreFilter,
   kIgnoreOrder,

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/recovery.h"
+#include "engine/inbox.h"
 #include "store/keys.h"
 
 namespace sluice::sim {
@@ -53,6 +53,8 @@ ServerOptions ServerOptions::Draw(Random& random) {
   k.store_cold_fraction = random.Pick<double>(0.0, 0.2, 0.9);
   k.sync_time_max = random.Pick<Duration>(absl::Microseconds(150), absl::Milliseconds(5),
                                           absl::Milliseconds(200));
+  // The syncs of the frame that is being written and of the next one.
+  k.answer_delay_max = 2 * k.sync_time_max + absl::Milliseconds(2);
   k.apply_time_max = random.Pick<Duration>(absl::Microseconds(50), absl::Milliseconds(300));
   k.read_time_max =
       random.Pick<Duration>(absl::Microseconds(100), absl::Milliseconds(500), absl::Seconds(3));
@@ -60,10 +62,13 @@ ServerOptions ServerOptions::Draw(Random& random) {
   return k;
 }
 
-SimServer::SimServer(EventLoop& loop, Random& random, const ServerOptions& options)
+SimServer::SimServer(EventLoop& loop, Random& random, const ServerOptions& options,
+                     const Receivers& receivers)
     : loop_(loop),
       random_(random),
       options_(options),
+      receivers_(receivers),
+      process_(loop),
       clock_(loop),
       disk_(random.Bits()),
       store_(store::ModelStoreOptions{random.Bits(), options.store_cold_fraction}) {}
@@ -71,6 +76,13 @@ SimServer::SimServer(EventLoop& loop, Random& random, const ServerOptions& optio
 SimServer::~SimServer() = default;
 
 Status SimServer::Start() {
+  SLUICE_ASSIGN_OR_RETURN(const engine::Recovered recovered, RecoverData());
+  SLUICE_RETURN_IF_ERROR(StartLane(recovered.checkpoint));
+  Round();
+  return absl::OkStatus();
+}
+
+StatusOr<engine::Recovered> SimServer::RecoverData() {
   SLUICE_CHECK(!is_running(), "the server is running already");
   if (!has_directory_) {
     SLUICE_RETURN_IF_ERROR(disk_.CreateDirectory(kLogDir));
@@ -82,19 +94,21 @@ Status SimServer::Start() {
   log_options.new_log_id = random_.Bits();
   SLUICE_ASSIGN_OR_RETURN(engine::Recovered recovered,
                           engine::Recover(disk_, kLogDir, log_options, store_, random_.Bits()));
-  log_ = std::move(recovered.log);
+  log_ = recovered.log;
+  is_exiting_ = false;
+  return recovered;
+}
+
+Status SimServer::StartLane(const engine::Checkpoint& checkpoint) {
   lane_ =
       std::make_unique<engine::Lane>(options_.lane, store_, static_cast<engine::LaneHost&>(*this));
-  lane_->set_end_observer(end_observer_);
-  is_exiting_ = false;
+  lane_->set_end_observer(receivers_.on_end);
   payload_from_ = log::kBeginning;
-  SLUICE_RETURN_IF_ERROR(lane_->Recover(recovered.checkpoint, log_->stats().end, Clock()));
-  Round();
-  return absl::OkStatus();
+  return lane_->Recover(checkpoint, log_->stats().end, ReadClock());
 }
 
 void SimServer::Kill(bool is_power_cut) {
-  loop_.EndProcess();
+  process_.End();
   cold_commands_ = cold_commands();
   lane_.reset();
   log_.reset();
@@ -122,37 +136,46 @@ void SimServer::ArmDiskFault(env::SimOperation operation, std::uint64_t within_c
 void SimServer::SetClockAhead(Duration ahead) {
   if (!is_running()) return;
   clock_ahead_ = ahead;
-  Round();
+  process_.Run([this] { Round(); });
 }
 
 void SimServer::Submit(engine::Command command, engine::Done done) {
   if (options_.sabotage != Sabotage::kNone) TakeOutIgnored(options_.sabotage, &command);
-  lane_->Handle(std::move(command), std::move(done), Clock());
-  // Commands that arrive close together share a round, as in the inbox of the engine.
+  const auto inbound =
+      std::make_shared<engine::InboundCommand>(std::move(command), std::move(done));
+  process_.Run([this, inbound] {
+    lane_->Handle(std::move(inbound->command), std::move(inbound->done), ReadClock());
+    RoundSoon();
+  });
+}
+
+// Commands that arrive close together share a round, as in the inbox of the engine.
+void SimServer::RoundSoon() {
   if (is_round_posted_) return;
   is_round_posted_ = true;
-  loop_.AtInProcess(loop_.now() + random_.UpTo(absl::Microseconds(200)), [this] {
+  process_.At(loop_.now() + random_.UpTo(absl::Microseconds(200)), [this] {
     is_round_posted_ = false;
     Round();
   });
 }
 
-void SimServer::FinishAttempt(std::uint64_t process_id, core::AttemptId id,
-                              core::AttemptOutcome outcome) {
-  if (process_id != loop_.process_id() || !is_running()) return;
-  lane_->OnAttemptFinished(id, outcome, Clock());
-  Round();
+void SimServer::FinishAttempt(core::AttemptId id, core::AttemptOutcome outcome) {
+  process_.Run([this, id, outcome = std::move(outcome)] {
+    lane_->OnAttemptFinished(id, outcome, ReadClock());
+    Round();
+  });
 }
 
-void SimServer::FinishPush(std::uint64_t process_id, core::PushId id, core::PushOutcome outcome) {
-  if (process_id != loop_.process_id() || !is_running()) return;
-  lane_->OnPushFinished(id, outcome, Clock());
-  Round();
+void SimServer::FinishPush(core::PushId id, core::PushOutcome outcome) {
+  process_.Run([this, id, outcome] {
+    lane_->OnPushFinished(id, outcome, ReadClock());
+    Round();
+  });
 }
 
 void SimServer::Round() {
   if (is_exiting_) return;
-  lane_->FinishRound(Clock());
+  lane_->FinishRound(ReadClock());
   ArmTimer();
 }
 
@@ -160,7 +183,7 @@ void SimServer::ArmTimer() {
   const Time deadline = lane_->NextDeadline() - clock_ahead_;
   if (deadline == absl::InfiniteFuture() || deadline >= timer_at_) return;
   timer_at_ = deadline;
-  loop_.AtInProcess(deadline, [this, deadline] {
+  process_.At(deadline, [this, deadline] {
     if (timer_at_ != deadline) return;  // replaced by an earlier timer
     timer_at_ = absl::InfiniteFuture();
     Round();
@@ -171,17 +194,17 @@ void SimServer::ArmTimer() {
 // process ends in the next one.
 void SimServer::Exit() {
   is_exiting_ = true;
-  loop_.AtInProcess(loop_.now(), [this] { on_exit_(); });
+  process_.At(loop_.now(), [this] { on_exit_(); });
 }
 
 void SimServer::Commit(engine::Frame frame) {
-  loop_.AtInProcess(loop_.now() + random_.UpTo(absl::Microseconds(100)),
-                    [this, frame = std::move(frame)] { AppendFrame(frame); });
+  process_.At(loop_.now() + random_.UpTo(absl::Microseconds(100)),
+              [this, frame = std::move(frame)] { AppendFrame(frame); });
 }
 
 void SimServer::AppendFrame(const engine::Frame& frame) {
   if (is_sync_pending_) {  // only with kReplyBeforeSync, which commits early
-    loop_.AtInProcess(loop_.now() + absl::Milliseconds(1), [this, frame] { AppendFrame(frame); });
+    process_.At(loop_.now() + absl::Milliseconds(1), [this, frame] { AppendFrame(frame); });
     return;
   }
   is_sync_pending_ = true;
@@ -197,7 +220,7 @@ void SimServer::AppendFrame(const engine::Frame& frame) {
                 "the model store accepts every batch");
     IgnoreError(store_.Flush(), "a flush of the model store never fails");
   }
-  loop_.AtInProcess(
+  process_.At(
       loop_.now() + random_.UpTo(options_.sync_time_max),
       [this, logged = LoggedFrame{frame, std::move(places), *position}] { SyncFrame(logged); });
 }
@@ -208,11 +231,15 @@ void SimServer::SyncFrame(const LoggedFrame& logged) {
   if (options_.sabotage != Sabotage::kReplyBeforeSync) {
     lane_->OnCommitted(logged.frame.number, logged.position);
   }
-  // Frames are applied in order, however long each one takes.
-  to_apply_.push_back(logged);
-  loop_.AtInProcess(loop_.now() + random_.UpTo(options_.apply_time_max), [this] { ApplyNext(); });
+  ApplyLater(logged);
   if (random_.OneIn(8) && !log_->Seal().ok()) return Exit();
   Round();
+}
+
+void SimServer::ApplyLater(LoggedFrame logged) {
+  // Frames are applied in order, however long each one takes.
+  to_apply_.push_back(std::move(logged));
+  process_.At(loop_.now() + random_.UpTo(options_.apply_time_max), [this] { ApplyNext(); });
 }
 
 void SimServer::ApplyNext() {
@@ -246,19 +273,21 @@ void SimServer::Read(engine::ReadRequest request) {
   // The read takes place at one time, its result arrives at another.
   const Time run_at = loop_.now() + random_.UpTo(options_.read_time_max);
   const Time answer_at = run_at + random_.UpTo(options_.read_time_max);
-  loop_.AtInProcess(run_at, [this, answer_at, request = std::move(request)] {
+  process_.At(run_at, [this, answer_at, request = std::move(request)] {
     if (disk_.is_stopped()) return Exit();  // after a power cut
     engine::ReadResult result = engine::RunRead(store_, *log_, request);
-    loop_.AtInProcess(answer_at, [this, result = std::move(result)] {
-      lane_->OnRead(result, Clock());
+    process_.At(answer_at, [this, result = std::move(result)] {
+      lane_->OnRead(result, ReadClock());
       Round();
     });
   });
 }
 
-void SimServer::StartAttempt(core::StartAttempt attempt) { attempts_(std::move(attempt)); }
+void SimServer::StartAttempt(core::StartAttempt attempt) {
+  receivers_.on_attempt(std::move(attempt));
+}
 
-void SimServer::StartPush(core::StartPush push) { pushes_(std::move(push)); }
+void SimServer::StartPush(core::StartPush push) { receivers_.on_push(std::move(push)); }
 
 void SimServer::TrimLogBefore(log::Position before) { payload_from_ = before; }
 

@@ -14,9 +14,11 @@
 #include <vector>
 
 #include "engine/lane.h"
+#include "engine/recovery.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
 #include "sim/event_loop.h"
+#include "sim/process.h"
 #include "sim/random.h"
 #include "sim/sabotage.h"
 #include "sluice/env/clock.h"
@@ -30,12 +32,21 @@ struct ServerOptions {
   log::Options log;
   double store_cold_fraction = 0;
   Duration sync_time_max;
+  /// The longest time between the decision on a reply and its delivery.
+  Duration answer_delay_max;
   Duration apply_time_max;
   Duration read_time_max;
   bool is_power_cut_survivable = true;  // false: the process is only killed (Durability::kOs)
   Sabotage sabotage = Sabotage::kNone;
 
   static ServerOptions Draw(Random& random);
+};
+
+/// Who gets what a server sends. Attempts and pushes end with FinishAttempt and FinishPush.
+struct Receivers {
+  std::function<void(core::StartAttempt)> on_attempt;
+  std::function<void(core::StartPush)> on_push;
+  engine::EndObserver on_end;
 };
 
 /// The clock of the log.
@@ -51,22 +62,19 @@ class LoopClock final : public env::Clock {
 
 class SimServer : private engine::LaneHost {
  public:
-  SimServer(EventLoop& loop, Random& random, const ServerOptions& options);
+  SimServer(EventLoop& loop, Random& random, const ServerOptions& options,
+            const Receivers& receivers);
   ~SimServer() override;
 
-  /// Receivers of attempts and pushes, which end with FinishAttempt and FinishPush.
-  void set_on_attempt(std::function<void(core::StartAttempt)> sink) { attempts_ = std::move(sink); }
-  void set_on_push(std::function<void(core::StartPush)> sink) { pushes_ = std::move(sink); }
-  void set_on_end(engine::EndObserver observer) { end_observer_ = std::move(observer); }
   /// Called when the process ended by itself, after a disk fault or an armed power cut.
   void set_on_exit(std::function<void()> on_exit) { on_exit_ = std::move(on_exit); }
 
   /// Recovers and starts serving. Errors: those of recovery.
-  Status Start();
+  virtual Status Start();
   [[nodiscard]] bool is_running() const { return lane_ != nullptr; }
 
   /// Kills the process. A power cut also loses all data that was not synced.
-  void Kill(bool is_power_cut);
+  virtual void Kill(bool is_power_cut);
   /// Cuts the power at a random one of the next disk operations.
   void ArmPowerCut(std::uint64_t within_operations);
   /// Fails a random one of the next calls of this operation.
@@ -77,17 +85,11 @@ class SimServer : private engine::LaneHost {
 
   /// Requires: is_running(). `done` is not called if the process ends first.
   void Submit(engine::Command command, engine::Done done);
-  /// Ignored if the process that started the attempt has ended.
-  void FinishAttempt(std::uint64_t process_id, core::AttemptId id, core::AttemptOutcome outcome);
-  void FinishPush(std::uint64_t process_id, core::PushId id, core::PushOutcome outcome);
+  /// Require: the process that started it still runs.
+  void FinishAttempt(core::AttemptId id, core::AttemptOutcome outcome);
+  void FinishPush(core::PushId id, core::PushOutcome outcome);
 
   [[nodiscard]] const ServerOptions& options() const { return options_; }
-  [[nodiscard]] bool is_power_cut_survivable() const { return options_.is_power_cut_survivable; }
-  /// The longest time between the decision on a reply and its delivery: the syncs of the frame
-  /// that is being written and of the next one.
-  [[nodiscard]] Duration answer_delay_max() const {
-    return 2 * options_.sync_time_max + absl::Milliseconds(2);
-  }
   /// The oldest position in the log with a retained message; kBeginning: there is none.
   [[nodiscard]] log::Position payload_from() const { return payload_from_; }
   [[nodiscard]] const store::Store& store() const { return store_; }
@@ -96,6 +98,28 @@ class SimServer : private engine::LaneHost {
     return cold_commands_ + (lane_ ? lane_->task_stats().commands_cold : 0);
   }
 
+ protected:
+  struct LoggedFrame {
+    engine::Frame frame;
+    std::vector<engine::LogLocation> places;
+    log::Position position = log::kBeginning;
+  };
+
+  /// The two steps of Start.
+  StatusOr<engine::Recovered> RecoverData();
+  Status StartLane(const engine::Checkpoint& checkpoint);
+  /// Makes the frame durable, tells the lane, and calls ApplyLater.
+  virtual void AppendFrame(const engine::Frame& frame);
+  void ApplyLater(LoggedFrame logged);
+  void Round();
+  void Exit();
+
+  [[nodiscard]] bool is_exiting() const { return is_exiting_; }
+  [[nodiscard]] Process& process() { return process_; }
+  [[nodiscard]] log::Log& local_log() { return *log_; }
+  [[nodiscard]] store::ModelStore& model_store() { return store_; }
+  [[nodiscard]] engine::Lane& lane() { return *lane_; }
+
  private:
   void Commit(engine::Frame frame) override;
   void Read(engine::ReadRequest request) override;
@@ -103,35 +127,26 @@ class SimServer : private engine::LaneHost {
   void StartPush(core::StartPush push) override;
   void TrimLogBefore(log::Position before) override;
 
-  struct LoggedFrame {
-    engine::Frame frame;
-    std::vector<engine::LogLocation> places;
-    log::Position position = log::kBeginning;
-  };
-
-  void AppendFrame(const engine::Frame& frame);
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
   void MaybeFlush();
-  [[nodiscard]] env::ClockReading Clock() const {
+  [[nodiscard]] env::ClockReading ReadClock() const {
     return {loop_.now() + clock_ahead_, loop_.now() - absl::UnixEpoch()};
   }
-  void Round();
+  void RoundSoon();
   void ArmTimer();
-  void Exit();
 
   EventLoop& loop_;
   Random& random_;
   const ServerOptions options_;
-  std::function<void(core::StartAttempt)> attempts_;
-  std::function<void(core::StartPush)> pushes_;
-  engine::EndObserver end_observer_;
+  const Receivers& receivers_;
   std::function<void()> on_exit_;
 
+  Process process_;
   const LoopClock clock_;
   env::SimFileSystem disk_;
   store::ModelStore store_;
-  std::unique_ptr<log::Log> log_;
+  std::shared_ptr<log::Log> log_;
   std::unique_ptr<engine::Lane> lane_;
   std::deque<LoggedFrame> to_apply_;
   log::Position payload_from_ = log::kBeginning;

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <memory>
 
+#include "sim/cluster.h"
 #include "sim/message_workload.h"
+#include "sim/one_machine.h"
 #include "sim/task_workload.h"
 #include "sim/workload.h"
 #include "sim/world.h"
@@ -22,6 +24,7 @@ class Simulation {
  public:
   Simulation(std::uint64_t seed, const SimulationOptions& options)
       : world_(seed, options),
+        deployment_((options.is_cluster ? MakeCluster : MakeOneMachine)(world_, workloads_)),
         start_(world_.now()),
         clock_random_(seed),
         fault_gap_max_(world_.random().Pick<Duration>(absl::Seconds(40), absl::Seconds(10),
@@ -32,14 +35,10 @@ class Simulation {
     if (options.clients != Clients::kTasks) {
       workloads_.push_back(MakeMessageWorkload(world_, start_ + kChaosTime));
     }
-    world_.server().set_on_exit([this] {
-      world_.Trace("the process ended after a disk error");
-      Restart(true);
-    });
   }
 
   SimulationReport Run() {
-    StartServer();
+    deployment_->Start();
     for (const auto& workload : workloads_) workload->Begin();
     ScheduleNextFault();
     ScheduleClockJump();
@@ -50,36 +49,10 @@ class Simulation {
   }
 
  private:
-  void StartServer() {
-    const Status status = world_.server().Start();
-    world_.Trace("start: {}", status.ok() ? "ok" : Message(status));
-    if (status.ok()) {
-      if (crashes_ > 0) {
-        for (const auto& workload : workloads_) workload->ServerStarted();
-      }
-      return;
-    }
-    // A disk error during recovery fails the start; the operator retries.
-    if (is_disk_faulty_) return Restart(true);
-    world_.Fail(fmt::format("the server does not start: {}", Message(status)));
-  }
-
-  void Restart(bool is_power_cut) {
-    ++crashes_;
-    ++world_.report().counts["crashes"];
-    world_.server().Kill(is_power_cut && world_.server().is_power_cut_survivable());
-    world_.DropPendingCommands();
-    for (const auto& workload : workloads_) workload->ServerCrashed();
-    is_disk_faulty_ = false;
-    world_.loop().At(world_.now() + world_.random().UpTo(absl::Seconds(2)), [this] {
-      if (!world_.server().is_running() && world_.ok()) StartServer();
-    });
-  }
-
   void ScheduleNextFault() {
     world_.loop().At(world_.now() + world_.random().UpTo(fault_gap_max_), [this] {
       if (world_.now() - start_ > kChaosTime * 0.8) return;
-      if (world_.server().is_running()) InjectFault();
+      deployment_->InjectFault();
       ScheduleNextFault();
     });
   }
@@ -101,43 +74,10 @@ class Simulation {
     });
   }
 
-  void Suspend() {
-    const Duration span = absl::Seconds(world_.random().Between(10, 60));
-    world_.Trace("the machine is suspended for {}", absl::FormatDuration(span));
-    ++world_.report().counts["suspends"];
-    world_.loop().Suspend(span);
-    for (const auto& workload : workloads_) workload->MachineSuspended(span);
-  }
-
-  void InjectFault() {
-    SimServer& server = world_.server();
-    Random& random = world_.random();
-    // Not with tasks: their checker would attribute the delay to the server.
-    if (world_.options().clients == Clients::kMessages && random.OneIn(4)) return Suspend();
-    switch (random.Below(server.is_power_cut_survivable() ? 5 : 2)) {
-      case 0:
-      case 1:
-        world_.Trace("kill");
-        return Restart(false);
-      case 2:
-        world_.Trace("power cut");
-        return Restart(true);
-      case 3:
-        world_.Trace("power cut within one of the next disk operations");
-        is_disk_faulty_ = true;
-        return server.ArmPowerCut(30);
-      default:
-        world_.Trace("disk fault");
-        is_disk_faulty_ = true;
-        return server.ArmDiskFault(
-            random.Pick(env::SimOperation::kWrite, env::SimOperation::kSyncData), 20);
-    }
-  }
-
   void Drain() {
     world_.Trace("faults stop");
     for (const auto& workload : workloads_) workload->FaultsStopped();
-    if (is_disk_faulty_) Restart(true);
+    deployment_->StopFaults();
     const Time end = world_.now() + kDrainTimeMax;
     bool is_drained = false;
     while (world_.ok() && !is_drained && world_.now() < end) {
@@ -153,15 +93,15 @@ class Simulation {
     for (const auto& workload : workloads_) {
       if (world_.ok()) workload->CheckFinalState();
     }
+    if (world_.ok()) deployment_->CheckFinalState();
   }
 
   World world_;
+  Workloads workloads_;
+  const std::unique_ptr<Deployment> deployment_;
   const Time start_;
   Random clock_random_;
   const Duration fault_gap_max_;
-  std::vector<std::unique_ptr<Workload>> workloads_;
-  int crashes_ = 0;
-  bool is_disk_faulty_ = false;
 };
 
 }  // namespace

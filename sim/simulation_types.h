@@ -19,6 +19,7 @@ struct SimulationOptions {
   bool is_verbose = false;  // prints every event
   Sabotage sabotage = Sabotage::kNone;
   Clients clients = Clients::kTasks;
+  bool is_cluster = false;
 };
 
 struct SimulationReport {

@@ -15,14 +15,14 @@ TaskTarget::TaskTarget(World& world, TaskChecker& checker)
       random_(world.random()),
       checker_(checker),
       success_percent_(random_.Pick<std::uint64_t>(100, 90, 50, 10)) {
-  world.server().set_on_attempt([this](core::StartAttempt attempt) { Serve(std::move(attempt)); });
+  world.receivers().on_attempt = [this](core::StartAttempt attempt) { Serve(std::move(attempt)); };
 }
 
 void TaskTarget::Serve(core::StartAttempt attempt) {
   world_.Trace("attempt {} of {}/{}", attempt.task.progress.dispatch_count, attempt.queue.queue_id,
                attempt.task.body->task_id);
   checker_.AttemptSent(attempt, world_.now());
-  const std::uint64_t process_id = world_.loop().process_id();
+  const std::uint64_t process_id = world_.process_id();
   const bool is_success = is_draining_ || random_.Below(100) < success_percent_;
   core::AttemptOutcome outcome;
   Duration after = random_.UpTo(absl::Milliseconds(200));
@@ -46,15 +46,16 @@ void TaskTarget::Serve(core::StartAttempt attempt) {
   if (!is_draining_ && random_.OneIn(10)) after = random_.UpTo(kAnswerLateMax);
   const int answers = random_.OneIn(20) ? 2 : 1;
   for (int i = 0; i < answers; ++i) {
-    world_.loop().At(
-        world_.now() + after + i * random_.UpTo(absl::Seconds(1)),
-        [this, process_id, attempt, outcome, is_success, is_first = i == 0] {
-          if (process_id != world_.loop().process_id() || !world_.server().is_running()) return;
-          world_.Trace("outcome of {}/{}: {}", attempt.queue.queue_id, attempt.task.body->task_id,
-                       outcome.http_status);
-          if (is_first) checker_.OutcomeArrived(attempt, outcome, is_success, world_.now());
-          world_.server().FinishAttempt(process_id, attempt.id, outcome);
-        });
+    world_.loop().At(world_.now() + after + i * random_.UpTo(absl::Seconds(1)),
+                     [this, process_id, attempt, outcome, is_success, is_first = i == 0] {
+                       if (process_id != world_.process_id() || !world_.server().is_running())
+                         return;
+                       world_.Trace("outcome of {}/{}: {}", attempt.queue.queue_id,
+                                    attempt.task.body->task_id, outcome.http_status);
+                       if (is_first)
+                         checker_.OutcomeArrived(attempt, outcome, is_success, world_.now());
+                       world_.server().FinishAttempt(attempt.id, outcome);
+                     });
   }
 }
 

@@ -26,14 +26,13 @@ class TaskWorkload final : public Workload {
       : world_(world),
         random_(world.random()),
         loop_(world.loop()),
-        server_(world.server()),
         chaos_end_(chaos_end),
         checker_([&world](std::string what) { world.Fail(std::move(what)); },
-                 {server_.options().lane.limits.dead_letters_max,
-                  server_.options().lane.limits.dead_letter_ttl}),
+                 {world.server().options().lane.limits.dead_letters_max,
+                  world.server().options().lane.limits.dead_letter_ttl}),
         target_(world, checker_),
         dead_letters_(world, checker_) {
-    server_.set_on_end([this](const core::TaskEnded& ended) { checker_.Ended(ended); });
+    world.receivers().on_end = [this](const core::TaskEnded& ended) { checker_.Ended(ended); };
   }
 
   void Begin() override {
@@ -210,7 +209,7 @@ class TaskWorkload final : public Workload {
   void DeleteTask() {
     const std::string queue = RandomQueue();
     const std::string id = RandomTaskId();
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     const Time issued = world_.now();
     checker_.DeleteIssued(queue, id, issued);
     world_.Send(fmt::format("delete task {}/{}", queue, id),
@@ -236,7 +235,7 @@ class TaskWorkload final : public Workload {
   void RunTask() {
     const std::string queue = RandomQueue();
     const std::string id = RandomTaskId();
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     checker_.RunIssued(queue, id);
     world_.Send(fmt::format("run task {}/{}", queue, id),
                 engine::RunTask{TaskName{NameOf(queue), id}}, [](const engine::Reply&) {});
@@ -292,7 +291,7 @@ class TaskWorkload final : public Workload {
   }
 
   void Resume(const std::string& queue) {
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     ++resumes_;
     checker_.ResumeIssued(queue);
     world_.Send("resume " + queue, engine::ResumeQueue{NameOf(queue)}, [](const engine::Reply&) {});
@@ -300,14 +299,14 @@ class TaskWorkload final : public Workload {
 
   void Purge() {
     const std::string queue = RandomQueue();
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     checker_.PurgeIssued(queue, world_.now());
     world_.Send("purge " + queue, engine::PurgeQueue{NameOf(queue)}, [](const engine::Reply&) {});
   }
 
   void DeleteQueue() {
     const std::string queue = RandomQueue();
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     checker_.PurgeIssued(queue, world_.now());
     checker_.ResumeIssued(queue);  // a new queue is not paused
     checker_.QueueDeleted(queue);
@@ -319,7 +318,7 @@ class TaskWorkload final : public Workload {
 
   void Reconfigure() {
     const std::string queue = RandomQueue();
-    if (!server_.is_running()) return;
+    if (!world_.server().is_running()) return;
     const core::QueuePatch patch = RandomSettings();
     ReportSettings(queue, patch);
     world_.Send("update queue " + queue, engine::UpdateQueue{NameOf(queue), patch},
@@ -368,7 +367,6 @@ class TaskWorkload final : public Workload {
   World& world_;
   Random& random_;
   EventLoop& loop_;
-  SimServer& server_;
   const Time chaos_end_;
   TaskChecker checker_;
   TaskTarget target_;

@@ -11,20 +11,22 @@ const Time kStart = absl::FromUnixSeconds(1'800'000'000);
 constexpr Duration kReplyTimeMax = absl::Minutes(3);
 constexpr std::size_t kFailuresMax = 5;
 
-ServerOptions DrawServerOptions(Random& random, const SimulationOptions& options) {
-  ServerOptions server = ServerOptions::Draw(random);
-  server.sabotage = options.sabotage;
-  return server;
-}
-
 }  // namespace
 
 World::World(std::uint64_t seed, const SimulationOptions& options)
-    : options_(options),
-      random_(seed),
-      loop_(kStart),
-      server_(loop_, random_, DrawServerOptions(random_, options)) {
+    : options_(options), random_(seed), loop_(kStart) {
   report_.seed = seed;
+}
+
+ServerOptions World::DrawServerOptions() {
+  ServerOptions server = ServerOptions::Draw(random_);
+  server.sabotage = options_.sabotage;
+  return server;
+}
+
+void World::DisconnectClients() {
+  ++process_id_;
+  pending_.clear();
 }
 
 void World::TraceLine(const std::string& line) {
@@ -41,14 +43,14 @@ void World::Fail(std::string what) {
 }
 
 void World::Send(const std::string& what, engine::Command command, Callback callback) {
-  if (!server_.is_running()) return;
+  if (!server_->is_running()) return;
   CheckPendingCommands();
   ++report_.counts["commands"];
   Trace("-> {}", what);
   const std::uint64_t id = next_command_++;
   pending_[id] = {what, now()};
-  server_.Submit(std::move(command), [this, what, id, callback](const engine::Reply& reply) {
-    pending_.erase(id);
+  server_->Submit(std::move(command), [this, what, id, callback](const engine::Reply& reply) {
+    if (pending_.erase(id) == 0) return Fail(what + " was answered after another node took over");
     Trace("<- {}: {}", what, reply.ok() ? "ok" : Message(reply.status()));
     callback(reply);
   });

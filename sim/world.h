@@ -30,7 +30,11 @@ class World {
 
   [[nodiscard]] EventLoop& loop() { return loop_; }
   [[nodiscard]] Random& random() { return random_; }
-  [[nodiscard]] SimServer& server() { return server_; }
+  /// The one that clients talk to.
+  [[nodiscard]] SimServer& server() { return *server_; }
+  void set_server(SimServer* server) { server_ = server; }
+  [[nodiscard]] ServerOptions DrawServerOptions();
+  [[nodiscard]] Receivers& receivers() { return receivers_; }
   [[nodiscard]] Time now() const { return loop_.now(); }
   [[nodiscard]] const SimulationOptions& options() const { return options_; }
 
@@ -51,8 +55,10 @@ class World {
   /// Runs the simulation until `end` or the first failure.
   void RunUntil(Time end);
 
-  /// After a crash: the pending commands get no reply.
-  void DropPendingCommands() { pending_.clear(); }
+  /// The process that clients talked to has ended or was replaced: pending commands get no reply.
+  void DisconnectClients();
+  /// Changes with each DisconnectClients.
+  [[nodiscard]] std::uint64_t process_id() const { return process_id_; }
 
   [[nodiscard]] SimulationReport& report() { return report_; }
 
@@ -69,7 +75,9 @@ class World {
   SimulationReport report_;
   Random random_;
   EventLoop loop_;
-  SimServer server_;
+  Receivers receivers_;
+  SimServer* server_ = nullptr;
+  std::uint64_t process_id_ = 1;
   std::uint64_t next_command_ = 1;
   std::map<std::uint64_t, PendingCommand> pending_;
 };
