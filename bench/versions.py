@@ -27,10 +27,14 @@ LOADS: dict[str, tuple[str, dict[str, Any]]] = {
 }
 
 
-def serve(b: Any, binary: Any, name: str) -> Server:
-    server = Server(binary, b.scratch / f"version-{name}", "--config", str(b.config(CONFIG))).start()
+def subscribe(server: Server) -> None:
     call(server.port, "PUT", TOPIC)
     call(server.port, "PUT", SUBSCRIPTION, {"topic": TOPIC})
+
+
+def serve(b: Any, binary: Any, name: str) -> Server:
+    server = Server(binary, b.scratch / f"version-{name}", "--config", str(b.config(CONFIG))).start()
+    subscribe(server)
     return server
 
 

@@ -33,7 +33,8 @@ class Clients:
 
     def __init__(self, address):
         self.channel = grpc.insecure_channel(address, options=[
-            ("grpc.enable_retries", 0), ("grpc.max_receive_message_length", LARGEST),
+            ("grpc.enable_retries", 0), ("grpc.max_reconnect_backoff_ms", 500),
+            ("grpc.max_receive_message_length", LARGEST),
             ("grpc.max_send_message_length", LARGEST), ("grpc.max_metadata_size", 4 << 20)])
         self.publisher = PublisherClient(transport=PublisherGrpcTransport(channel=self.channel))
         self.subscriber = SubscriberClient(transport=SubscriberGrpcTransport(channel=self.channel))

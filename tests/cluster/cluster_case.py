@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A test with a topic of its own on the shared brokers."""
+
+import itertools
+import os
+import subprocess
+import unittest
+
+from cluster import Cluster
+from google.cloud import tasks_v2
+from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
+from kafka import shared_brokers
+from pubsub import SOON, Clients
+from server import wait_until
+
+QUEUE = "projects/p/locations/l/queues/held"
+TOPIC_NUMBERS = itertools.count()
+
+
+class NodeClients(Clients):
+    def __init__(self, node):
+        super().__init__(node.address)
+        self.tasks = tasks_v2.CloudTasksClient(transport=CloudTasksGrpcTransport(channel=self.channel))
+
+    def create_paused_queue(self):
+        self.tasks.create_queue(parent=QUEUE.rsplit("/", 2)[0], queue={"name": QUEUE})
+        self.tasks.pause_queue(name=QUEUE)
+        return self
+
+    def create_task(self, body):
+        self.tasks.create_task(parent=QUEUE, task={"http_request": {"url": "http://127.0.0.1:9/", "body": body}})
+
+    def task_bodies(self):
+        tasks = self.tasks.list_tasks(request={"parent": QUEUE, "response_view": "FULL", "page_size": 1000})
+        return sorted(task.http_request.body for task in tasks)
+
+    def pull(self, subscription, count):
+        got = []
+
+        def is_enough():
+            got.extend(self.subscriber.pull(subscription=subscription, max_messages=100).received_messages)
+            return len(got) >= count
+        wait_until(is_enough, SOON, lambda: f"{len(got)} of {count} messages came")
+        return got
+
+
+class ClusterCase(unittest.TestCase):
+    def setUp(self):
+        self.binary = os.environ["SLUICE_BINARY"]
+        self.brokers = shared_brokers()
+        self.topic = self.new_topic()
+
+    def new_topic(self):
+        topic = f"journal-{next(TOPIC_NUMBERS)}"
+        self.brokers.create_topic(topic)
+        return topic
+
+    def start_cluster(self, size=3, topic=None):
+        cluster = Cluster(self.binary, self.brokers.url(topic or self.topic), size=size)
+        self.addCleanup(cluster.close)
+        return cluster.start()
+
+    def back_up(self, node, folder):
+        subprocess.run([self.binary, "backup", "--server", node.address, folder], check=True, capture_output=True)
+
+    def assert_refused(self, node, *words):
+        """The node ends by itself, with the exit code for data that cannot be used."""
+        done = subprocess.run([self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
+                               node.data_dir, *node.arguments], capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 4, done.stderr)
+        for each in words:
+            self.assertIn(each, done.stderr)

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes and topics that do not belong together are refused at the start, and the advice of each refusal works."""
+
+import shutil
+
+from cluster_case import ClusterCase, NodeClients
+from server import Server
+
+
+class RefusalsTest(ClusterCase):
+    def stopped_node(self, topic=None):
+        """The only node of a cluster, with one task."""
+        node = self.start_cluster(1, topic).owner()
+        NodeClients(node).create_paused_queue().create_task(b"first")
+        node.stop()
+        return node
+
+    def add_copy(self, cluster, node, *arguments):
+        copy = cluster.add(*arguments)
+        shutil.copytree(node.data_dir, copy.data_dir)
+        return copy
+
+    def test_topic_with_foreign_records_stays_as_it_is(self):
+        self.brokers.produce(self.topic, [b'{"order": 1}'])
+        self.assert_refused(self.start_cluster(0).add(), "records of another program", "new topic")
+        self.assertEqual(len(self.brokers.records(self.topic)), 1)
+
+    def test_other_clusters_and_older_nodes(self):
+        other_topic = self.new_topic()
+        other = self.stopped_node(other_topic)
+        cluster = self.start_cluster(1)
+        clients = NodeClients(cluster.owner()).create_paused_queue()
+        for _ in self.brokers.records(other_topic):  # so that it has the other's offset
+            clients.create_task(b"")
+        self.assert_refused(self.add_copy(cluster, other), "belongs to another cluster", "--data-dir")
+        self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a topic")
+        self.assert_refused(cluster.add("--cluster-format", "1"), "writes format 2", "upgrade")
+        self.brokers.produce(self.topic, [b"a slip of the hand"])
+        clients.create_task(b"still works")
+        self.assertIn(b"still works", clients.task_bodies())
+
+    def test_old_records_and_a_lost_tail(self):
+        node = self.stopped_node()
+        records = self.brokers.records(self.topic)
+        without_head, without_tail = self.new_topic(), self.new_topic()
+        self.brokers.produce(without_head, records[2:])
+        self.brokers.produce(without_tail, records[:2])
+        self.assert_refused(self.start_cluster(0, without_head).add(), "old records")
+        self.assert_refused(self.add_copy(self.start_cluster(0, without_tail), node), "lost its tail", "--cluster-adopt")
+
+        anew = self.start_cluster(0, self.new_topic())
+        self.add_copy(anew, node, "--cluster-adopt").start()
+        founder, second = anew.owner(), anew.add()
+        self.assert_refused(second, "data that are not in the topic", "backup")
+        shutil.rmtree(second.data_dir)
+        NodeClients(founder).create_task(b"second")
+        self.back_up(founder, second.data_dir)
+        second.start()
+        founder.stop()
+        self.assertEqual(NodeClients(anew.owner()).task_bodies(), [b"first", b"second"])
+
+    def test_node_runs_alone_only_on_request_and_cannot_return(self):
+        node = self.stopped_node()
+        self.assert_refused(Server(self.binary, node.data_dir), "--journal", "--cluster-detach", "at offset")
+        for arguments in (["--cluster-detach"], []):
+            alone = Server(self.binary, node.data_dir, *arguments).start()
+            self.assertEqual(NodeClients(alone).task_bodies(), [b"first"])
+            alone.stop()
+        self.assert_refused(node, "not from the cluster of this topic")

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a standby has on its disk: large frames, old segments, backups."""
+
+import os
+import pathlib
+import shutil
+
+from cluster_case import ClusterCase, NodeClients
+from pubsub import PROJECT, backlog
+from server import wait_until
+
+TOPIC, SUBSCRIPTION = f"{PROJECT}/topics/large", f"{PROJECT}/subscriptions/large"
+
+
+def first_segment(node):
+    return min(each.name for each in pathlib.Path(node.data_dir, "log").iterdir())
+
+
+class StandbyTest(ClusterCase):
+    def test_frames_in_parts_are_kept_while_they_are_needed(self):
+        cluster = self.start_cluster(2)
+        owner, (standby,) = cluster.owner(), cluster.standbys()
+        oldest = first_segment(standby)
+        clients = NodeClients(owner)
+        clients.publisher.create_topic(name=TOPIC)
+        clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
+        large = os.urandom(9_000_000)  # eleven records of the topic
+
+        def publish(count):
+            for _ in range(count):
+                clients.publisher.publish(topic=TOPIC, messages=[{"data": large}])
+        publish(1)
+        clients.subscriber.acknowledge(subscription=SUBSCRIPTION, ack_ids=[clients.pull(SUBSCRIPTION, 1)[0].ack_id])
+        publish(7)  # enough for a flush
+        wait_until(lambda: first_segment(standby) > oldest, 90, lambda: f"{oldest} stays")
+
+        owner.stop()
+        self.assertEqual(backlog(cluster.owner(), SUBSCRIPTION), 7)
+        self.assertTrue(all(each.message.data == large for each in NodeClients(standby).pull(SUBSCRIPTION, 7)))
+
+    def test_node_catches_up_from_the_backup_of_a_standby(self):
+        cluster = self.start_cluster()
+        owner, (standby, absent) = cluster.owner(), cluster.standbys()
+        clients = NodeClients(owner).create_paused_queue()
+        absent.stop()
+        clients.create_task(b"deleted from the topic")
+        kept_from = len(self.brokers.records(self.topic))
+        clients.create_task(b"in the backup")
+        end = len(self.brokers.records(self.topic))
+        wait_until(lambda: all(int(each["offset"]) >= end for each in owner.status()["nodes"]
+                               if each["address"] == standby.address), 60, owner.status)
+        self.brokers.delete_records(self.topic, kept_from)
+
+        self.assert_refused(absent, "no longer reaches back", "sluice backup")
+        shutil.rmtree(absent.data_dir)
+        self.assert_refused(absent, "no longer reaches back", "sluice backup")
+        shutil.rmtree(absent.data_dir)
+        self.back_up(standby, absent.data_dir)
+        clients.create_task(b"later")
+        standby.stop()
+        owner.stop()
+        absent.start()
+        self.assertEqual(NodeClients(cluster.owner()).task_bodies(),
+                         [b"deleted from the topic", b"in the backup", b"later"])
