@@ -9,21 +9,23 @@ JOBS ?= $(shell nproc)
 SLUICE_SOAK_SEEDS ?= 10000
 SLUICE_SOAK_ROUNDS ?= 50
 SLUICE_SOAK_SINK_ROUNDS ?= 100
+SLUICE_SOAK_CLUSTER_ROUNDS ?= 100
 SLUICE_SOAK_NODE_SECONDS ?= 7200
 SLUICE_SOAK_JAVA_SECONDS ?= 600
 SLUICE_SOAK_BURN_IN_SECONDS ?= 600
 # Arguments for `make run`, `make demo`, `make flink-example`, `make bench`.
 ARGS ?=
 
-.PHONY: help bootstrap build server release packages run demo flink-example test test-dev test-asan-ubsan test-tsan soak bench format lint clean
+.PHONY: help bootstrap build server release packages run demo flink-example test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 bootstrap: ## install all that builds and tests need and this machine lacks, once
-	@tools/bootstrap
+	@command -v python3 >/dev/null || tools/bootstrap server
+	@tools/test-times run "installation" tools/bootstrap
 
-build: bootstrap ## build everything; leaves build/sluice
+build: bootstrap ## build server and tests; leaves build/sluice
 	@cmake --preset dev >build.log 2>&1 || { cat build.log; exit 1; }
 	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS)
 
@@ -71,13 +73,17 @@ test-tsan: bootstrap ## unit tests with the thread sanitizer
 	@tools/test-times run "build, thread sanitizer" cmake --build --preset tsan -j $(JOBS)
 	@tools/test-times run "tests, thread sanitizer" ctest --preset tsan
 
-soak: build ## the long counts and times, each a setting SLUICE_SOAK_* at the top of this file
+benchmarks: build
+	@cmake --build build -j $(JOBS) --target benchmarks
+
+soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at the top of this file
+	@tools/bootstrap rust
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
-	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) \
+	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
 	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) ctest --preset soak
 
-bench: build ## benchmarks beside their peers; prints ratios
+bench: benchmarks ## benchmarks beside their peers; prints ratios
 	@exec bench/run --build build $(ARGS)
 
 format: ## format the C++ files and the Java files of flink/

@@ -1,4 +1,4 @@
-# Benchmarks. They are part of the build, but not of the tests.
+# Benchmarks. `make bench` and `make soak` build them, as the target `benchmarks`.
 set(SLUICE_SPEAKS_API ON)
 if(NOT SLUICE_CORE_ONLY)
   sluice_executable(sluice_bench_http_sink SOURCES http_sink.cc DEPS fmt::fmt)
@@ -39,5 +39,9 @@ if(NOT SLUICE_CORE_ONLY)
   foreach(driver create_load deliver_load rest_load net_client sink_routes)
     target_include_directories(sluice_bench_${driver} PRIVATE "${PROJECT_SOURCE_DIR}")
   endforeach()
-endif()
 
+  get_directory_property(programs BUILDSYSTEM_TARGETS)
+  set_target_properties(${programs} PROPERTIES EXCLUDE_FROM_ALL ON)
+  add_custom_target(benchmarks)
+  add_dependencies(benchmarks ${programs})
+endif()

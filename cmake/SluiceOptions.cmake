@@ -5,6 +5,8 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(SLUICE_SANITIZE "" CACHE STRING "Sanitizers for our code: empty, address,undefined or thread")
+# They double the time of a build, and the address sanitizer finds most of what they find.
+option(SLUICE_SANITIZE_POINTERS "With undefined: check each use of a pointer for null, alignment and overflow" OFF)
 option(SLUICE_CORE_ONLY "Build only what needs neither gRPC nor RocksDB (thread sanitizer)" OFF)
 
 set(deps_dir "${PROJECT_SOURCE_DIR}/.deps")
@@ -44,7 +46,13 @@ target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src")
 if(SLUICE_SANITIZE)
   target_compile_options(sluice_flags INTERFACE
     "-fsanitize=${SLUICE_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all
-    -O1 -g1)  # enough for a stack trace, and half the time of a build
+    -g1  # enough for a stack trace
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # GCC 12 sees one in each instrumented optional
+  if(SLUICE_SANITIZE_POINTERS)
+    target_compile_options(sluice_flags INTERFACE -O1)
+  else()
+    target_compile_options(sluice_flags INTERFACE -Og -fno-sanitize=null,alignment,object-size,pointer-overflow)
+  endif()
   target_link_options(sluice_flags INTERFACE "-fsanitize=${SLUICE_SANITIZE}")
 endif()
 # A test runs for moments and is compiled by everyone: optimising it takes half of its

@@ -98,6 +98,19 @@ function(sluice_executable name)
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} sluice_flags)
 endfunction()
 
+# sluice_test_code(TARGET ...)   libraries and programs that only tests use, and not in their loops: compiled like
+# tests, without optimisation
+function(sluice_test_code)
+  if(NOT SLUICE_TESTS)
+    return()
+  endif()
+  foreach(name ${ARGN})
+    set_target_properties(${name} PROPERTIES SLUICE_TEST_CODE ON)
+    sluice_reuse_headers(${name} test_headers)
+    target_link_libraries(${name} PRIVATE GTest::gtest GTest::gmock)
+  endforeach()
+endfunction()
+
 function(sluice_test name)
   if(NOT SLUICE_TESTS)
     return()

@@ -3,9 +3,6 @@
 if(NOT SLUICE_HAS_MESSAGES)
   return()
 endif()
-if(SLUICE_SANITIZE)
-  add_compile_options(-Wno-maybe-uninitialized)  # GCC 12 sees one in each instrumented optional
-endif()
 set(SLUICE_SPEAKS_API ON)
 add_subdirectory(gcp)
 add_subdirectory(sink)

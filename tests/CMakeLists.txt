@@ -65,7 +65,7 @@ sluice_binary_test(conformance_go
   LABELS conformance TIMEOUT 300 SKIP 77)
 sluice_binary_test(pubsub_rust
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/rust/run" "${SLUICE_DEPS_DIR}/rust" "$<TARGET_FILE:sluice>"
-  LABELS conformance TIMEOUT 300 SKIP 77)
+  LABELS soak-only TIMEOUT 300 SKIP 77)
 sluice_binary_test(conformance_java
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/java/run" "${SLUICE_DEPS_DIR}/java/lib"
     "$<TARGET_FILE:sluice>" ConformanceTest PubsubTest
@@ -327,6 +327,17 @@ sluice_binary_test(consumer_kill_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/consumer/kill_test.py"
     --server "$<TARGET_FILE:sluice>" --consumer "$<TARGET_FILE:consumer_recording_consumer>"
   LABELS crash TIMEOUT 1800)
+
+sluice_test_code(
+  consumer_conformance consumer_recording_consumer sluice_interop_server workqueue_cloud_server
+  workqueue_example_worker workqueue_recording_worker)
+
+# One process, so that the brokers start once. Alone, since nodes and brokers that get no CPU are taken for dead.
+sluice_binary_test(cluster
+  COMMAND "${SLUICE_PYTHON}" -m unittest discover -v -s "${CMAKE_CURRENT_SOURCE_DIR}/cluster" -p "*_test.py"
+  ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support"
+  LABELS crash TIMEOUT 3600)
+set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
 # The libraries in a project of somebody else. Compiling them there takes minutes, so only `make soak` does it.
 foreach(run "installed;package" "fetched_headers;package" "fetched;soak-only")

@@ -5,9 +5,6 @@ add_subdirectory(net)
 if(NOT SLUICE_HAS_MESSAGES)
   return()
 endif()
-if(SLUICE_SANITIZE)
-  add_compile_options(-Wno-maybe-uninitialized)  # GCC 12 sees one in each instrumented optional
-endif()
 
 # Errors, and fields that both APIs have.
 sluice_library(sluice_front_fields
@@ -112,3 +109,5 @@ sluice_test(front_pubsub_codec_test
     pubsub/stream_requests_test.cc pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc
     pubsub/unless_missing_test.cc
   DEPS sluice_front_pubsub)
+
+sluice_test_code(sluice_front_testing sluice_front_json_testing sluice_front_pubsub_testing)
