@@ -11,6 +11,9 @@
 # tools/compile-unity compiles the group file by file.
 option(SLUICE_UNITY_BUILD "Compile the files of a target in groups" ON)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+# It runs some hundred times, and the script of a version manager takes longer than the interpreter behind it.
+execute_process(COMMAND "${Python3_EXECUTABLE}" -c "import sys; print(sys.executable, end='')"
+  OUTPUT_VARIABLE SLUICE_INTERPRETER COMMAND_ERROR_IS_FATAL ANY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tools/source_groups.py")
 
 function(sluice_unity_build target prefix)
@@ -19,7 +22,7 @@ function(sluice_unity_build target prefix)
     return()
   endif()
   execute_process(
-    COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/source_groups.py" ${ARGN}
+    COMMAND "${SLUICE_INTERPRETER}" "${PROJECT_SOURCE_DIR}/tools/source_groups.py" ${ARGN}
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
     OUTPUT_VARIABLE groups OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   foreach(source group IN ZIP_LISTS ARGN groups)
@@ -29,7 +32,7 @@ function(sluice_unity_build target prefix)
     endif()
   endforeach()
   set(launcher
-    "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/compile-unity" ${CMAKE_CXX_COMPILER_LAUNCHER})
+    "${SLUICE_INTERPRETER}" "${PROJECT_SOURCE_DIR}/tools/compile-unity" ${CMAKE_CXX_COMPILER_LAUNCHER})
   set_target_properties(${target} PROPERTIES
     UNITY_BUILD ON
     UNITY_BUILD_MODE GROUP
