@@ -53,6 +53,7 @@ demo: server ## send 1,000 orders through a queue paced at 100 a second and watc
 
 flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafka for the others
 	@tools/bootstrap flink
+	@$(if $(filter kafka,$(ARGS)),tools/bootstrap kafka)
 	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
 

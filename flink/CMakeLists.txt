@@ -17,15 +17,13 @@ sluice_flink_test(flink_cluster 2 flink cluster)
 sluice_flink_test(flink_example 2 flink example stream)
 sluice_flink_test(flink_1_20_smoke 1.20 flink smoke)
 
-# Kafka and the distribution of Flink are downloaded when these run.
+# The source for Kafka and the distribution of Flink are downloaded when these run.
 sluice_flink_test(flink_1_20_unit 1.20 soak-only unit)
 sluice_flink_test(flink_1_20_cluster 1.20 soak-only cluster)
 foreach(example sql kafka)
   sluice_flink_test(flink_example_${example} 2 soak-only example ${example})
   sluice_flink_test(flink_1_20_example_${example} 1.20 soak-only example ${example})
 endforeach()
-# The first of them installs the broker for both.
-set_property(TEST flink_example_kafka flink_1_20_example_kafka APPEND PROPERTY RESOURCE_LOCK flink_kafka)
 sluice_flink_test(flink_quickstart 2 soak-only quickstart)
 
 # SLUICE_SOAK_ROUNDS sets the number of kills.

@@ -15,7 +15,9 @@ import subprocess
 import sys
 
 import maven
-from kafka.broker import free_ports
+
+sys.path.insert(0, str(maven.FLINK.parent / "tests/support"))
+from ports import free_ports  # noqa: E402
 
 PACKAGES = ("apache-flink", "apache-flink-libraries")
 # Any will do: nothing of them runs in Python.
@@ -39,7 +41,7 @@ def install(repository: pathlib.Path) -> pathlib.Path:
         subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps",
                         *WHEELS, "--upgrade", "--target", unfinished,
                         *(f"{package}=={version()}" for package in PACKAGES)], check=True)
-        maven.run_maven(maven.FLINK / "kafka/pom.xml", repository, COPY,
+        maven.run_maven(maven.FLINK / "kafka-source/pom.xml", repository, COPY,
                         f"-Dartifact=org.apache.flink:flink-sql-gateway:{version()}",
                         f"-DoutputDirectory={unfinished / 'pyflink/opt'}")
         unfinished.rename(folder)

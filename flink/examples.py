@@ -23,7 +23,7 @@ EXAMPLES = ROOT / "docs/examples/flink"
 SQL_ADDRESS, SQL_RECORDS = "127.0.0.1:8085", 1000  # in orders.sql
 PLACE = ("demo", "local", "orders")
 TOPIC = "orders"
-KAFKA = maven.FLINK / "kafka/pom.xml"
+KAFKA = maven.FLINK / "kafka-source/pom.xml"
 JVM_OPTIONS = ("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
 
 
@@ -81,15 +81,14 @@ class Examples:
         return SQL_RECORDS
 
     def kafka(self, server: Server, folder: pathlib.Path) -> int:
-        from kafka.broker import Broker
+        sys.path += map(str, ROOT.glob(".deps/venv/lib/*/site-packages"))  # for the client of Kafka
+        from kafka import Brokers, Record
         connector = self._kafka_libraries(f"flink-{self._sink.flink}")
-        broker = Broker(self._kafka_libraries("broker"), folder)
-        try:
-            broker.publish(TOPIC, (f'{{"order": {number}}}' for number in range(self._records)))
+        with Brokers(count=1) as broker:
+            broker.create_topic(TOPIC, partitions=2, replicas=1)
+            broker.produce(TOPIC, (Record(f'{{"order": {number}}}', partition=number % 2) for number in range(self._records)))
             run_program(self._sink, "KafkaToTasks", f"{self._sink.classpath(is_sql=False)}:{connector}/*", server.address,
                         *PLACE, broker.address, TOPIC)
-        finally:
-            broker.stop()
         return self._records
 
     def _kafka_libraries(self, profile: str) -> pathlib.Path:

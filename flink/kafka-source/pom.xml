@@ -1,8 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- What the example with Apache Kafka needs, and nothing else in the tree: the profile broker is a
-     broker, the others are the source for one version of Flink. Each has its own version of Kafka's
-     clients. -->
+<!-- Flink's source for Apache Kafka, which only the example needs: a profile for each version of Flink. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>sluice</groupId>
@@ -11,22 +9,6 @@
   <packaging>pom</packaging>
 
   <profiles>
-    <profile>
-      <id>broker</id>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>kafka_2.13</artifactId>
-          <version>4.4.0</version>
-        </dependency>
-        <!-- The console producer. -->
-        <dependency>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>kafka-tools</artifactId>
-          <version>4.4.0</version>
-        </dependency>
-      </dependencies>
-    </profile>
     <profile>
       <id>flink-2</id>
       <dependencies>
