@@ -94,6 +94,7 @@ TEST_F(SmokeTest, LibcurlIsLoadedForTheFirstAttempt) {
   const std::string address = run.WaitReady();
   ASSERT_TRUE(HasLoaded(run, "libcrypto"));
   EXPECT_FALSE(HasLoaded(run, "libcurl"));
+  EXPECT_FALSE(HasLoaded(run, "librdkafka"));
   const std::string task = fmt::format("{}/tasks/one", queue);
   const Json body = {
       {"task",
