@@ -20,7 +20,8 @@ set(areas ${SLUICE_AREAS})
 if(NOT areas)
   set(areas proto src/base src/env src/net)
   if(SLUICE_SERVER)
-    list(APPEND areas src/log src/store src/core src/journal src/engine src/dispatch src/access src/front src/admin src/pages)
+    list(APPEND areas src/log src/store src/core src/kafka src/journal src/engine src/dispatch src/access
+      src/front src/admin src/pages)
   else()
     list(APPEND areas src/core src/front)  # for workers of the work queue, and for consumers and their tests
   endif()

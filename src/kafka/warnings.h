@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Passes warnings on to the operator, without the repetitions of a client that tries again many
+// times a second. Warnings that differ only in their numbers count as the same.
+//
+// Threading: any thread.
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "sluice/env/monotonic_clock.h"
+
+namespace sluice::kafka {
+
+class Warnings {
+ public:
+  using Receiver = std::function<void(std::string_view)>;
+
+  /// Within this time a warning is passed on once, and no more than so many different ones are.
+  static constexpr std::chrono::seconds kPeriod{60};
+  static constexpr std::size_t kKindsMax = 16;
+
+  /// `receiver` may be empty.
+  explicit Warnings(Receiver receiver) : receiver_(std::move(receiver)) {}
+
+  void Add(std::string_view text, env::MonotonicTime now);
+  /// The receiver is not called after this.
+  void Close();
+
+ private:
+  std::mutex mutex_;
+  Receiver receiver_;
+  std::map<std::string, env::MonotonicTime> passed_at_;  // by the text without digits
+};
+
+}  // namespace sluice::kafka
