@@ -19,7 +19,7 @@ void AddRecord(const Record& record, nlohmann::json* line) {
   } else {
     (*line)["record_base64"] = absl::Base64Escape(record.text);
   }
-  if (record.message != nullptr) (*line)["message"] = ToJson(*record.message);
+  if (record.has_metadata()) (*line)["message"] = MetadataToJson(record);
 }
 
 class DeadLetterFile : public sink::DeadLetterQueue {

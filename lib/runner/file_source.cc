@@ -16,7 +16,6 @@
 namespace sluice::runner {
 namespace {
 
-constexpr std::size_t kOverlongHeadBytes = 256;
 // The digest covers this many bytes at the beginning of the text and before the position. Both are
 // needed: log files may have the same last lines, but rarely the same first ones.
 constexpr std::size_t kHeadBytes = 4096;

@@ -25,6 +25,8 @@ namespace sluice::runner {
 
 /// The size limit of a record. No task could carry a larger one.
 inline constexpr std::size_t kRecordBytesMax = std::size_t{4} << 20;
+/// How much of a longer record is kept.
+inline constexpr std::size_t kOverlongHeadBytes = 256;
 /// The limit of decoded text without a record: a few compressed bytes can expand to an endless
 /// line.
 inline constexpr std::size_t kBytesWithoutRecordMax = std::size_t{64} << 20;

@@ -100,6 +100,7 @@ Status Host::ReadAll() {
     }
     const StatusOr<RecordSource::Outcome> outcome = parts_.source->Next(kReadTimeout, &record);
     stats_.blank_lines.store(parts_.source->blank_lines(), std::memory_order_relaxed);
+    stats_.tombstones.store(parts_.source->tombstones(), std::memory_order_relaxed);
     stats_.repeated.store(parts_.source->repeated(), std::memory_order_relaxed);
     if (!outcome.ok()) {
       // A source that returned no records leaves no checkpoint: it may have been the wrong one.

@@ -226,7 +226,26 @@ TEST(Options, PubsubIsAtTheAddressOfTheQueueByDefault) {
   EXPECT_THAT(refusal({{"pubsub.ack-deadline", "5s"}}), HasSubstr("between 10s and 10min"));
   EXPECT_THAT(refusal({{"from", "pubsub:orders"}}), HasSubstr("orders"));
   EXPECT_THAT(Refusal({{"pubsub.endpoint", "h:1"}}), HasSubstr("pubsub.endpoint needs --from"));
-  EXPECT_THAT(Refusal({{"from", "kafka:t"}}), HasSubstr("files, standard input and subscr"));
+}
+
+TEST(Options, ThoseOfKafkaActOrAreRefused) {
+  const auto refusal = [](const GivenOptions& more) {
+    GivenOptions given = Least();
+    given.front().second = "kafka:orders";
+    given.insert(given.end(), more.begin(), more.end());
+    return std::string(Message(ParseOptions(given).status()));
+  };
+  const GivenOptions::value_type brokers = {"kafka.brokers", "a:1,b:2"};
+  const GivenOptions::value_type stop = {"kafka.stop-at-end", "true"};
+  EXPECT_EQ(refusal({brokers, stop}), "");
+  EXPECT_THAT(refusal({}), HasSubstr("--kafka.brokers is needed"));
+  EXPECT_THAT(refusal({{"kafka.brokers", "a"}}), HasSubstr("not HOST:PORT"));
+  EXPECT_THAT(refusal({brokers, {"from", "f"}}), HasSubstr("no other source"));
+  EXPECT_THAT(refusal({brokers, {"kafka.skip-deleted", "true"}}), HasSubstr("--checkpoint-dir"));
+  EXPECT_THAT(refusal({brokers, stop, {"kafka.start-at", "latest"}}), HasSubstr("no run would"));
+  EXPECT_THAT(refusal({brokers, stop, {"kafka.discovery-interval", "1s"}}), HasSubstr("not go"));
+  EXPECT_THAT(Refusal({brokers}), HasSubstr("needs --from kafka:TOPIC"));
+  EXPECT_THAT(Refusal({{"from", "kafka://a:1/t"}}), HasSubstr("write kafka:TOPIC"));
 }
 
 TEST(Options, ADeadLetterTopicNeedsItsPolicy) {

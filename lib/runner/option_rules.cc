@@ -34,6 +34,7 @@ class Checker {
     SLUICE_RETURN_IF_ERROR(CheckSourceAndQueue());
     SLUICE_RETURN_IF_ERROR(CheckEndpoints());
     SLUICE_RETURN_IF_ERROR(CheckMessages());
+    SLUICE_RETURN_IF_ERROR(CheckKafka());
     SLUICE_RETURN_IF_ERROR(CheckTarget());
     SLUICE_RETURN_IF_ERROR(CheckBody());
     return CheckSink();
@@ -139,6 +140,31 @@ class Checker {
       if (options_.subscription.empty() && !IsEndpointKey(key)) {
         return InvalidArgument("{} needs --from pubsub:SUBSCRIPTION", key);
       }
+    }
+    return {};
+  }
+
+  Status CheckKafka() const {
+    const KafkaOptions& kafka = options_.kafka;
+    if (kafka.topic.empty()) {
+      if (!Has("kafka.")) return {};
+      return InvalidArgument("{} needs --from kafka:TOPIC", FirstWith("kafka."));
+    }
+    if (options_.from.size() > 1)
+      return InvalidArgument("from kafka:{} goes with no other source", kafka.topic);
+    if (kafka.brokers.empty())
+      return InvalidArgument("--kafka.brokers is needed: where the topic is");
+    if (kafka.stops_at_end && Has("kafka.discovery-interval")) {
+      return InvalidArgument(
+          "kafka.discovery-interval does not go with kafka.stop-at-end, which reads no new "
+          "partitions");
+    }
+    if (!options_.checkpoint_dir.empty()) return {};
+    if (kafka.skips_deleted) return InvalidArgument("kafka.skip-deleted needs --checkpoint-dir");
+    if (kafka.starts_at_latest && kafka.stops_at_end) {
+      return InvalidArgument(
+          "kafka.start-at latest with kafka.stop-at-end needs --checkpoint-dir: no run would read "
+          "anything");
     }
     return {};
   }

@@ -11,6 +11,7 @@
 #include "base/nearest.h"
 #include "base/target_limits.h"
 #include "base/text.h"
+#include "kafka/names.h"
 #include "runner/checkpoint_store.h"
 #include "runner/option_values.h"
 
@@ -77,9 +78,12 @@ auto Method() { return OneOf({"POST", "GET", "HEAD", "PUT", "DELETE", "PATCH", "
 
 Status SetFrom(RunnerOptions& o, std::string_view value) {
   constexpr std::string_view kPubSub = "pubsub:";
-  if (value.starts_with("kafka:")) {
-    return InvalidArgument("\"{}\": this version reads files, standard input and subscriptions",
-                           value);
+  constexpr std::string_view kKafka = "kafka:";
+  if (value.starts_with("kafka://")) {
+    return InvalidArgument("write kafka:TOPIC, and name the brokers with kafka.brokers");
+  }
+  if (value.starts_with(kKafka)) {
+    SLUICE_ASSIGN_OR_RETURN(o.kafka.topic, kafka::ParseTopic(value.substr(kKafka.size())));
   }
   if (value.starts_with(kPubSub)) {
     SLUICE_ASSIGN_OR_RETURN(const SubscriptionName name,
@@ -136,7 +140,7 @@ std::vector<Option> SourceOptions() {
   using R = RunnerOptions;
   using P = ServicePlace;
   return {
-      {"from", kValue, "SOURCE", "JSON objects: FILE or -, may repeat; or pubsub:SUBSCRIPTION",
+      {"from", kValue, "SOURCE", "FILE or -, may repeat; pubsub:SUBSCRIPTION; kafka:TOPIC",
        SetFrom},
       {"queue", kValue, "NAME", "projects/P/locations/L/queues/Q", StoreIn(AnyText, &R::queue)},
       {"endpoint", kValue, "HOST:PORT",
@@ -178,6 +182,25 @@ std::vector<Option> SourceOptions() {
        StoreIn(AnyText, &R::dead_letter_file)},
       {"dead-letter-topic", kValue, "NAME", "projects/P/topics/T; the same, as messages",
        StoreIn(TopicName::Parse, &R::dead_letter_topic)},
+  };
+}
+
+std::vector<Option> KafkaSourceOptions() {
+  using R = RunnerOptions;
+  using K = KafkaOptions;
+  return {
+      {"kafka.brokers", kValue, "HOST:PORT,...", "Where the Kafka topic is",
+       StoreIn(kafka::ParseBrokers, &R::kafka, &K::brokers)},
+      {"kafka.properties-file", kValue, "FILE", "TLS and SASL, as properties of librdkafka",
+       StoreIn(AnyText, &R::kafka, &K::properties_file)},
+      {"kafka.start-at", kValue, "PLACE", "Without a checkpoint: earliest or latest",
+       StoreIn(IsSecondOf("earliest", "latest"), &R::kafka, &K::starts_at_latest), "earliest"},
+      {"kafka.stop-at-end", kSwitch, "", "End after the records that the topic has at the start",
+       StoreIn(ParseBool, &R::kafka, &K::stops_at_end)},
+      {"kafka.skip-deleted", kSwitch, "", "Start although unread records were deleted",
+       StoreIn(ParseBool, &R::kafka, &K::skips_deleted)},
+      {"kafka.discovery-interval", kValue, "TIME", "Time between looks for new partitions",
+       StoreIn(DurationFrom(absl::Milliseconds(100)), &R::kafka, &K::discovery_interval), "30s"},
   };
 }
 
@@ -268,7 +291,8 @@ std::vector<Option> WriterOptions() {
 
 std::vector<Option> BuildTable() {
   std::vector<Option> table;
-  for (const std::vector<Option>& part : {SourceOptions(), TargetOptions(), WriterOptions()}) {
+  for (const std::vector<Option>& part :
+       {SourceOptions(), KafkaSourceOptions(), TargetOptions(), WriterOptions()}) {
     table.insert(table.end(), part.begin(), part.end());
   }
   return table;

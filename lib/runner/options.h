@@ -63,6 +63,17 @@ struct ServicePlace {
   std::string key_file;
 };
 
+/// The options `kafka.*`.
+struct KafkaOptions {
+  std::string topic;  // set when that is the source
+  std::string brokers;
+  std::string properties_file;
+  bool starts_at_latest = false;
+  bool stops_at_end = false;
+  bool skips_deleted = false;
+  Duration discovery_interval = absl::Seconds(30);
+};
+
 struct RunnerOptions {
   std::vector<std::string> from;
   std::string subscription;  // projects/P/subscriptions/S when that is the source
@@ -78,6 +89,7 @@ struct RunnerOptions {
   std::string failure_policy = "fail";  // fail, drop, dead-letter-file, dead-letter-topic
   std::string dead_letter_file;
   std::optional<TopicName> dead_letter_topic;
+  KafkaOptions kafka;
   MappingOptions mapping;
   SinkOptions sink;
 };

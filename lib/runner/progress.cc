@@ -32,6 +32,7 @@ std::string ProgressText(const ProgressStats& stats) {
     if (count > 0) rare += fmt::format("{} {}, ", count, what);
   };
   add(stats.blank_lines, "blank lines");
+  add(stats.tombstones, "tombstones");
   add(stats.repeated, "that came again");
   add(stats.expired_dropped, "owed too long and dropped");
   add(stats.expired_assumed, "owed too long and taken as created");
@@ -77,6 +78,7 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   ProgressStats shown;
   shown.records = stats.records;
   shown.blank_lines = stats.blank_lines;
+  shown.tombstones = stats.tombstones;
   shown.repeated = stats.repeated;
   const auto sample = [this](std::string_view name) { return metrics_->Sample(name).value_or(0); };
   shown.expired_dropped = sample("committer.expiredEnvelopesDropped");

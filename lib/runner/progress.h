@@ -25,7 +25,8 @@ inline constexpr std::string_view kClearLine = "\r\x1b[K";
 struct ProgressStats {
   std::uint64_t records = 0;
   std::uint64_t blank_lines = 0;  // shown when there are any
-  std::uint64_t repeated = 0;     // as well
+  std::uint64_t tombstones = 0;
+  std::uint64_t repeated = 0;  // as well
   // Tasks of an earlier run that expired before they were created, by the applied policy.
   std::int64_t expired_dropped = 0;
   std::int64_t expired_assumed = 0;

@@ -30,7 +30,8 @@ StatusOr<TemplateText> ParseTemplate(std::string_view key, std::string_view text
 }
 
 /// `key` is the name of the option.
-Status CheckUrlLength(std::string_view key, std::string_view url) {
+Status CheckUrlText(std::string_view key, std::string_view url) {
+  if (!IsUtf8(url)) return InvalidArgument("{} gives a URL that is not UTF-8", key);
   const std::size_t length = EncodedLength(url);
   if (length <= kUrlLengthMax) return {};
   return InvalidArgument("{} gives a URL of {} characters when encoded; allowed are {}", key,
@@ -55,7 +56,7 @@ Status CheckUrl(std::string_view url) {
   if (std::ranges::any_of(url, is_odd) || HasControlCharacter(url)) {
     return InvalidArgument("http.url gives a URL with a space or a control character");
   }
-  return CheckUrlLength("http.url", url);
+  return CheckUrlText("http.url", url);
 }
 
 /// The range of a protobuf Timestamp. Milliseconds given as seconds, and "infinite-future", are
@@ -100,13 +101,30 @@ Status AddFormType(MappingOptions* options) {
   return {};
 }
 
-}  // namespace
-
 nlohmann::json ToJson(const MessageMetadata& metadata) {
   return {{"id", metadata.id},
           {"publish_time", metadata.publish_time},
           {"ordering_key", metadata.ordering_key},
           {"attributes", metadata.attributes}};
+}
+
+nlohmann::json ToJson(const KafkaMetadata& metadata) {
+  nlohmann::json fields = {{"topic", metadata.topic},
+                           {"partition", metadata.partition},
+                           {"offset", metadata.offset},
+                           {"headers", metadata.headers}};
+  if (metadata.key) fields["key"] = *metadata.key;
+  if (metadata.timestamp) {
+    fields["timestamp"] =
+        absl::FormatTime(absl::RFC3339_full, *metadata.timestamp, absl::UTCTimeZone());
+  }
+  return fields;
+}
+
+}  // namespace
+
+nlohmann::json MetadataToJson(const Record& record) {
+  return record.kafka != nullptr ? ToJson(*record.kafka) : ToJson(*record.message);
 }
 
 Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
@@ -132,14 +150,14 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
   if (!is_json) {
     const NotJsonReason why = WhyNotJson(text);
     // The commands convert files, not messages.
-    const bool has_remedy = parsed->record.message == nullptr && !why.command.empty();
+    const bool has_remedy = !parsed->record.has_metadata() && !why.command.empty();
     return InvalidArgument(
         "the record is not JSON: {}{}", why.cause,
         has_remedy ? fmt::format("; convert it: {} FILE | sluice sink --from -", why.command) : "");
   }
   if (!is_object) return InvalidArgument("the record is not a JSON object");
-  if (wants_fields && parsed->record.message != nullptr) {
-    parsed->fields["@message"] = ToJson(*parsed->record.message);
+  if (wants_fields && parsed->record.has_metadata()) {
+    parsed->fields["@message"] = MetadataToJson(parsed->record);
   }
   return {};
 }
@@ -158,7 +176,7 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
     if (own.is_app_engine) {
       const Status status = sink::CheckRelativeUri(url);
       if (!status.ok()) return InvalidArgument("option {}: {}", url_key, Message(status));
-      SLUICE_RETURN_IF_ERROR(CheckUrlLength(url_key, url));
+      SLUICE_RETURN_IF_ERROR(CheckUrlText(url_key, url));
     }
   }
   if (own.body_format == "form-urlencoded" && mapper.HasBody()) {
@@ -223,6 +241,8 @@ Status RecordMapper::FillHeaders(const ParsedRecord& record, Headers* out) const
     if (!IsValidHeaderValue(value)) {
       return InvalidArgument("the value of the header {} has control characters", header.name);
     }
+    if (!IsUtf8(value))
+      return InvalidArgument("the value of the header {} is not UTF-8", header.name);
     bytes += header.name.size() + value.size();
     (*out)[header.name] = value;
   }
@@ -253,7 +273,7 @@ Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {
 Status RecordMapper::FillAppEngine(const ParsedRecord& record, Task* task) const {
   auto* request = task->mutable_app_engine_http_request();
   SLUICE_ASSIGN_OR_RETURN(*request->mutable_relative_uri(), url_.Fill(record.fields));
-  SLUICE_RETURN_IF_ERROR(CheckUrlLength("app-engine.relative-uri", request->relative_uri()));
+  SLUICE_RETURN_IF_ERROR(CheckUrlText("app-engine.relative-uri", request->relative_uri()));
   if (!sink::CheckRelativeUri(request->relative_uri()).ok()) {
     return InvalidArgument(
         "app-engine.relative-uri does not give a path and query that begin with a slash");

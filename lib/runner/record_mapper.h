@@ -32,8 +32,8 @@ struct ParsedRecord {
 /// is not a JSON object or is too long.
 Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed);
 
-/// The fields of a message as templates and dead letters name them.
-[[nodiscard]] nlohmann::json ToJson(const MessageMetadata& metadata);
+/// The metadata of a record that has some, as templates and dead letters name them.
+[[nodiscard]] nlohmann::json MetadataToJson(const Record& record);
 
 /// Builds tasks and their keys from records.
 class RecordMapper {

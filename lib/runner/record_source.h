@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface of record sources. A file can be read again from a position. A subscription keeps
-// each message until it is acknowledged, which the host requests with `Settle`; a position then
-// contains the messages that may be redelivered.
+// The interface of record sources. A file or a Kafka topic can be read again from a position. A
+// subscription keeps each message until it is acknowledged, which the host requests with `Settle`;
+// a position then contains the messages that may be redelivered.
 //
 // Threading: the thread of the host. Failure: errors are permanent.
 
@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "sluice/status.h"
@@ -20,10 +21,10 @@ namespace sluice::runner {
 
 /// A position in the input. All records before it were returned by `Next`.
 struct SourcePosition {
-  std::uint32_t source = 0;  // index among the sources
+  std::uint32_t source = 0;  // index among the sources; of a record from Kafka, its partition
   std::uint64_t offset = 0;  // number of bytes, or messages, before the position
   std::uint64_t line = 0;    // number of lines before it, for log messages
-  std::string held;          // state of the source: a digest, or messages that may be redelivered
+  std::string held;          // state of the source: a digest, offsets, or unconfirmed messages
   friend auto operator<=>(const SourcePosition&, const SourcePosition&) = default;
 };
 
@@ -35,6 +36,16 @@ struct MessageMetadata {
   std::map<std::string, std::string> attributes;
 };
 
+/// The fields of a record from Kafka besides its value. Key and headers may be any bytes.
+struct KafkaMetadata {
+  std::string topic;
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  std::optional<Time> timestamp;
+  std::optional<std::string> key;
+  std::map<std::string, std::string> headers;
+};
+
 /// A record as the source returns it.
 struct Record {
   SourcePosition begin;                                      // for Return; `held` is empty
@@ -42,6 +53,9 @@ struct Record {
   std::string place;                                         // "orders.ndjson:17"
   bool is_too_long = false;                                  // `text` is only its beginning
   std::shared_ptr<const MessageMetadata> message = nullptr;  // set for subscriptions
+  std::shared_ptr<const KafkaMetadata> kafka = nullptr;      // set for Kafka topics
+
+  [[nodiscard]] bool has_metadata() const { return message != nullptr || kafka != nullptr; }
 };
 
 /// Returns records one after the other.
@@ -67,6 +81,7 @@ class RecordSource {
   /// read after this.
   virtual void Return(const SourcePosition& begin) = 0;
   [[nodiscard]] virtual std::uint64_t blank_lines() const { return 0; }
+  [[nodiscard]] virtual std::uint64_t tombstones() const { return 0; }
   /// The number of redelivered records, which are not returned again.
   [[nodiscard]] virtual std::uint64_t repeated() const { return 0; }
 

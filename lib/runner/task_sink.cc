@@ -111,6 +111,12 @@ class Mapping : public sink::RecordMapper {
 void FillMessage(const Record& record, google::pubsub::v1::PubsubMessage* message) {
   message->set_data(record.text);
   if (record.is_too_long) (*message->mutable_attributes())["dlq-is-cut"] = "true";
+  if (record.kafka != nullptr) {  // its key and headers need not be valid attributes
+    auto& attributes = *message->mutable_attributes();
+    attributes["kafka-topic"] = record.kafka->topic;
+    attributes["kafka-partition"] = std::to_string(record.kafka->partition);
+    attributes["kafka-offset"] = std::to_string(record.kafka->offset);
+  }
   if (record.message == nullptr) return;
   message->set_ordering_key(record.message->ordering_key);
   for (const auto& [name, value] : record.message->attributes) {

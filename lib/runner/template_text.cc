@@ -20,12 +20,11 @@ std::optional<Encoding> EncodingByName(std::string_view name) {
   return std::nullopt;
 }
 
-// The rest of the placeholder is one attribute name.
-constexpr std::string_view kAttributes = "@message.attributes.";
-
 std::vector<std::string> SplitPath(std::string_view name) {
-  if (name.starts_with(kAttributes)) {
-    return {"@message", "attributes", std::string(name.substr(kAttributes.size()))};
+  for (const char* const map : {"attributes", "headers"}) {
+    const std::string prefix = fmt::format("@message.{}.", map);
+    // The rest of the placeholder is one name.
+    if (name.starts_with(prefix)) return {"@message", map, std::string(name.substr(prefix.size()))};
   }
   std::vector<std::string> path;
   for (std::size_t begin = 0;;) {

@@ -7,7 +7,8 @@
 //   $$         a dollar sign
 // If the records are messages, `${@message.id}`, `${@message.publish_time}`,
 // `${@message.ordering_key}` and `${@message.attributes.NAME}` are their other fields; NAME may
-// contain dots. Strings are inserted as text, other values as JSON. A missing or null field is an
+// contain dots. Records from Kafka have `${@message.key}`, `${@message.headers.NAME}` and more.
+// Strings are inserted as text, other values as JSON. A missing or null field is an
 // error, since an incomplete address would be worse.
 //
 // Threading: immutable after Parse; any thread.

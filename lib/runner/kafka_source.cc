@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runner/kafka_source.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runner/file_source.h"
+
+namespace sluice::runner {
+namespace {
+
+constexpr Duration kOpenPatience = absl::Seconds(30);
+constexpr Duration kDiscoveryWait = absl::Seconds(1);
+
+Record ToRecord(const std::string& topic, const kafka::Fetched& fetched) {
+  auto metadata = std::make_shared<KafkaMetadata>();
+  metadata->topic = topic;
+  metadata->partition = fetched.partition();
+  metadata->offset = fetched.offset();
+  if (fetched.timestamp_millis() >= 0)
+    metadata->timestamp = absl::FromUnixMillis(fetched.timestamp_millis());
+  metadata->key = fetched.key();
+  metadata->headers = fetched.headers();
+
+  const std::string_view value = fetched.value().value_or("");
+  Record record;
+  record.begin.source = static_cast<std::uint32_t>(fetched.partition());
+  record.begin.offset = static_cast<std::uint64_t>(fetched.offset());
+  record.is_too_long = value.size() > kRecordBytesMax;
+  record.text = record.is_too_long ? value.substr(0, kOverlongHeadBytes) : value;
+  record.place =
+      fmt::format("{} partition {} offset {}", topic, fetched.partition(), fetched.offset());
+  record.kafka = std::move(metadata);
+  return record;
+}
+
+}  // namespace
+
+StatusOr<std::unique_ptr<KafkaSource>> KafkaSource::Make(
+    const KafkaOptions& options, const std::function<void(std::string_view)>& warn) {
+  kafka::ClientOptions client;
+  client.address = {.brokers = options.brokers, .topic = options.topic};
+  SLUICE_ASSIGN_OR_RETURN(client.properties,
+                          kafka::ReadProperties(options.properties_file, kafka::Access::kRead));
+  client.warnings = std::make_shared<kafka::Warnings>(warn);
+  SLUICE_ASSIGN_OR_RETURN(auto reader, kafka::Reader::Make(std::move(client)));
+  return std::unique_ptr<KafkaSource>(new KafkaSource(options, warn, std::move(reader)));
+}
+
+Status KafkaSource::Seek(const SourcePosition& position) {
+  SLUICE_ASSIGN_OR_RETURN(position_, TopicPosition::Decode(position.held));
+  return {};
+}
+
+SourcePosition KafkaSource::position() {
+  return {.source = 0, .offset = 0, .line = 0, .held = position_.Encode()};
+}
+
+void KafkaSource::Return(const SourcePosition& begin) {
+  PartitionPosition& position = position_.partitions[begin.source];
+  position = {.next = std::min(position.next, static_cast<std::int64_t>(begin.offset)), .last = {}};
+}
+
+Status KafkaSource::AnotherTopic(std::string_view sign) const {
+  return FailedPrecondition(
+      "the topic {} is not the one of the checkpoint: {}. Check kafka.brokers; if the topic was "
+      "created anew, start with another checkpoint directory",
+      options_.topic, sign);
+}
+
+Status KafkaSource::Open() {
+  kafka::StartQueries queries(reader_->client(), kOpenPatience);
+  SLUICE_ASSIGN_OR_RETURN(const kafka::TopicLayout layout, queries.Layout());
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<kafka::OffsetRange> ranges,
+                          queries.Ranges(layout.partitions));
+  std::vector<PartitionPosition>& partitions = position_.partitions;
+  if (partitions.empty()) {
+    position_.cluster_id = layout.cluster_id;
+    for (const auto& [first, end] : ranges)
+      partitions.push_back({.next = options_.starts_at_latest ? end : first, .last = {}});
+    needs_checkpoint_ = options_.starts_at_latest;
+  }
+  if (layout.cluster_id != position_.cluster_id) {
+    return AnotherTopic(
+        fmt::format("it is in the cluster {}, not {}", layout.cluster_id, position_.cluster_id));
+  }
+  if (ranges.size() < partitions.size()) {
+    return AnotherTopic(
+        fmt::format("it has only {} of {} partitions", ranges.size(), partitions.size()));
+  }
+  partitions.resize(ranges.size());
+  for (std::size_t i = 0; i < ranges.size(); ++i) SLUICE_RETURN_IF_ERROR(Resume(i, ranges[i]));
+  discover_at_ = env::After(clock_.Now(), options_.discovery_interval);
+  is_open_ = true;
+  return {};
+}
+
+Status KafkaSource::Resume(std::size_t partition, kafka::OffsetRange range) {
+  PartitionPosition& position = position_.partitions[partition];
+  if (position.next > range.end) {
+    return AnotherTopic(fmt::format("partition {} ends at the offset {}, but was read up to {}",
+                                    partition, range.end, position.next));
+  }
+  if (position.next < range.first) {
+    const std::string loss = fmt::format(
+        "the offsets {} to {} in partition {} of the topic {} were deleted before they were read",
+        position.next, range.first - 1, partition, options_.topic);
+    if (!options_.skips_deleted) {
+      return FailedPrecondition(
+          "{}. --kafka.skip-deleted goes on without them; a longer retention prevents this", loss);
+    }
+    if (warn_) warn_(loss);
+    position = {.next = range.first, .last = {}};
+  }
+  const auto id = static_cast<std::int32_t>(partition);
+  if (options_.stops_at_end) ends_[id] = range.end;
+  // The last record is read again, to recognize it.
+  reader_->Start(id, position.last.offset >= range.first ? position.last.offset : position.next);
+  return {};
+}
+
+void KafkaSource::DiscoverPartitions() {
+  if (options_.stops_at_end || clock_.Now() < discover_at_) return;
+  const StatusOr<kafka::TopicLayout> layout = kafka::QueryLayout(reader_->client(), kDiscoveryWait);
+  discover_at_ = env::After(clock_.Now(), options_.discovery_interval);
+  if (!layout.ok()) return;  // the reader reports what lasts
+  while (position_.partitions.size() < layout->partitions) {
+    reader_->Start(static_cast<std::int32_t>(position_.partitions.size()), 0);
+    position_.partitions.emplace_back();
+  }
+}
+
+/// Moves the position, and returns whether `fetched` is a record for this run.
+StatusOr<bool> KafkaSource::Advance(const kafka::Fetched& fetched) {
+  const std::int32_t partition = fetched.partition();
+  PartitionPosition& position = position_.partitions[static_cast<std::size_t>(partition)];
+  // The offsets in between are markers of transactions, or aborted or compacted records.
+  position.next = std::max(position.next, fetched.offset());
+  if (options_.stops_at_end && fetched.offset() >= ends_.at(partition)) {
+    reader_->Stop(partition);
+    ends_.erase(partition);
+    return false;
+  }
+  if (fetched.is_end()) return false;
+  const RecordMark mark{.offset = fetched.offset(), .timestamp_millis = fetched.timestamp_millis()};
+  if (mark.offset < position.next) {
+    if (mark == position.last) return false;
+    return AnotherTopic(
+        fmt::format("partition {} has another record at the offset {}", partition, mark.offset));
+  }
+  position = {.next = mark.offset + 1, .last = mark};
+  return true;
+}
+
+StatusOr<RecordSource::Outcome> KafkaSource::Next(Duration timeout, Record* record) {
+  if (!is_open_) {
+    SLUICE_RETURN_IF_ERROR(Open());
+    return Outcome::kNotYet;
+  }
+  if (options_.stops_at_end && ends_.empty()) return Outcome::kEnd;
+  DiscoverPartitions();
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<kafka::Fetched> fetched, reader_->Next(timeout));
+  if (!fetched) return Outcome::kNotYet;
+  SLUICE_ASSIGN_OR_RETURN(const bool is_new, Advance(*fetched));
+  if (!is_new) return Outcome::kNotYet;
+  if (!fetched->value()) {
+    ++tombstones_;
+    return Outcome::kNotYet;
+  }
+  *record = ToRecord(options_.topic, *fetched);
+  return Outcome::kRecord;
+}
+
+}  // namespace sluice::runner
