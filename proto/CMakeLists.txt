@@ -103,17 +103,19 @@ if(SLUICE_CORE_ONLY)
 endif()
 generated_library(sluice_proto_reflection_messages pb FILES ${reflection_protos} DEPS protobuf::libprotobuf)
 
-# The protocol of the work queue, whose definition is ours.
-set(workqueue_proto chainguard/workqueue/workqueue)
-generated_files(workqueue_outputs pb ${workqueue_proto})
-add_custom_command(
-  OUTPUT ${workqueue_outputs}
-  COMMAND "${SLUICE_PROTOC}" "--proto_path=${CMAKE_CURRENT_SOURCE_DIR}" "--cpp_out=${generated_dir}"
-    "${workqueue_proto}.proto"
-  DEPENDS "${workqueue_proto}.proto"
-  COMMENT "Generating code from the protocol of the work queue"
-  VERBATIM)
-generated_library(sluice_proto_workqueue_messages pb FILES ${workqueue_proto} DEPS protobuf::libprotobuf)
+# own_protocol(NAME FILE)   a library from a definition in this folder
+function(own_protocol name file)
+  generated_files(outputs pb ${file})
+  add_custom_command(
+    OUTPUT ${outputs}
+    COMMAND "${SLUICE_PROTOC}" "--proto_path=${CMAKE_CURRENT_SOURCE_DIR}" "--cpp_out=${generated_dir}" "${file}.proto"
+    DEPENDS "${file}.proto"
+    COMMENT "Generating code from ${file}.proto"
+    VERBATIM)
+  generated_library(${name} pb FILES ${file} DEPS protobuf::libprotobuf)
+endfunction()
+own_protocol(sluice_proto_workqueue_messages chainguard/workqueue/workqueue)
+own_protocol(sluice_proto_cluster_messages cluster/node)
 
 # What the files that speak these APIs share.
 find_package(nlohmann_json REQUIRED)

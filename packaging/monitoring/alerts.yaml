@@ -57,3 +57,24 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The dead letter topic of {{ $labels.subscription }} has no subscription, so its messages are lost"
+
+      # With several clusters, give each a job name of its own.
+      - alert: SluiceClusterHasNoOwner
+        expr: max by (job) (sluice_cluster_has_lease) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ $labels.job }} serves; check the brokers of its journal"
+
+      - alert: SluiceClusterHasNoStandby
+        expr: sluice_cluster_standbys == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No standby could take over from {{ $labels.instance }} at once; `sluice cluster` shows the nodes"
+
+      - alert: SluiceJournalHasForeignRecords
+        expr: increase(sluice_cluster_foreign_records_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Another program writes to the topic that is the journal of {{ $labels.instance }}"

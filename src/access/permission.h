@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 69> kPermissionNames{
+inline constexpr std::array<std::string_view, 71> kPermissionNames{
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",
@@ -74,6 +74,8 @@ inline constexpr std::array<std::string_view, 69> kPermissionNames{
     "pubsub.topics.setIamPolicy",
     "pubsub.topics.update",
     "sluice.backups.create",
+    "sluice.cluster.get",
+    "sluice.cluster.update",
     "sluice.deadLetters.delete",
     "sluice.deadLetters.list",
     "sluice.deadLetters.redrive",

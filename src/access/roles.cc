@@ -33,13 +33,10 @@ constexpr PermissionSet kSubscriber{"pubsub.snapshots.seek", "pubsub.subscriptio
 
 // --- Sluice ---
 constexpr PermissionSet kReader =
-    kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get",
-                                                 "sluice.deadLetters.list",
-                                                 "sluice.faults.get",
-                                                 "sluice.messages.peek",
-                                                 "sluice.metrics.get",
-                                                 "sluice.resources.*",
-                                                 "sluice.time.get"};
+    kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get", "sluice.cluster.get",
+                                                 "sluice.deadLetters.list",   "sluice.faults.get",
+                                                 "sluice.messages.peek",      "sluice.metrics.get",
+                                                 "sluice.resources.*",        "sluice.time.get"};
 
 constexpr PermissionSet kProjectViewer =
     kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get"};

@@ -62,6 +62,8 @@ inline constexpr std::array kRouteRules{
     RouteRule{"POST", "/admin/v1/faults:*", Permission("sluice.faults.update"),
               RouteRule::Resource::kBody, "queue"},
     RouteRule{"POST", "/admin/v1/backup", Permission("sluice.backups.create")},
+    RouteRule{"GET", "/admin/v1/cluster", Permission("sluice.cluster.get")},
+    RouteRule{"POST", "/admin/v1/cluster:*", Permission("sluice.cluster.update")},
 };
 
 /// Null when no row fits.

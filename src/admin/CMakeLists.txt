@@ -13,6 +13,7 @@ sluice_library(sluice_admin
     access_bindings.cc
     access_options.cc
     attempt_log.cc
+    cluster_api.cc
     config.cc
     dead_letters.cc
     engine_call.cc
@@ -52,7 +53,7 @@ sluice_library(sluice_admin
     warning_limiter.cc
     yaml_reader.cc
   DEPS
-    sluice_access sluice_front sluice_front_pubsub sluice_front_net sluice_dispatch sluice_engine
+    sluice_access sluice_front sluice_front_cluster sluice_front_pubsub sluice_front_net sluice_dispatch sluice_engine
     nlohmann_json::nlohmann_json spdlog::spdlog yaml-cpp)
 
 sluice_test(admin_test

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
 #include "admin/explain.h"
 #include "admin/explain_queue.h"
@@ -72,12 +73,23 @@ bool IsLoopbackPeer(std::string_view peer) {
   return peer.starts_with("127.") || peer.starts_with("[::1]") || peer.starts_with("[::ffff:127.");
 }
 
+HttpResponse MetricsResponse(MetricsInput input) {
+  HttpResponse response;
+  response.content_type = std::string(kMetricsContentType);
+  response.body = RenderMetrics(std::move(input));
+  return response;
+}
+
 Status FaultsAreOff() {
   return Status(absl::StatusCode::kPermissionDenied,
                 "fault injection is off; start the server with --enable-fault-injection");
 }
 
 }  // namespace
+
+bool HttpApi::IsAboutNode(std::string_view path) {
+  return path == "/healthz" || path == "/metrics" || path == kBackupPath;
+}
 
 void HttpApi::Handle(Request request, HttpResponder responder) {
   if (std::optional<Response> response = RespondAtOnce(request)) {
@@ -96,6 +108,8 @@ void HttpApi::Handle(Request request, HttpResponder responder) {
     DeadLetters(request, std::move(responder));
   } else if (request.path.starts_with(kQueueFaultPrefix)) {
     FaultOfQueue(request, std::move(responder));
+  } else if (request.path.starts_with(kClusterPath)) {
+    Cluster(request, std::move(responder));
   } else if (request.path == kPeekPath) {
     Peek(request, std::move(responder));
   } else if (request.path == kOverviewPath || request.path == kTaskListPath) {
@@ -108,9 +122,11 @@ void HttpApi::Handle(Request request, HttpResponder responder) {
 std::optional<HttpApi::Response> HttpApi::RespondAtOnce(const Request& request) {
   const std::string_view path = request.path;
   const bool is_question = path == kBackupPath || path == kPeekPath || path == kOverviewPath ||
-                           path == kTaskListPath || path.starts_with(kDeadLettersPrefix) ||
+                           path == kTaskListPath || path == kHandOverPath ||
+                           path == kRaiseFormatPath || path.starts_with(kDeadLettersPrefix) ||
                            path.starts_with(kQueueFaultPrefix);
-  const bool is_for_later = is_question || path == "/metrics" || path.starts_with(kExplainPrefix);
+  const bool is_for_later =
+      is_question || path == "/metrics" || path == kClusterPath || path.starts_with(kExplainPrefix);
   if (path == "/healthz") return IsRead(request) ? Health() : WrongMethod(request, "GET");
   if (phase_ != Phase::kReady && (is_for_later || path.starts_with("/admin/"))) return Health();
   if (is_question) {
@@ -141,9 +157,14 @@ std::optional<HttpApi::Response> HttpApi::RespondAtOnce(const Request& request) 
   return ErrorResponse(NotFound("{} {}: there is nothing at this path", request.method, path));
 }
 
+Status HttpApi::CheckNodeReady() const {
+  return parts_.cluster == nullptr ? Status() : parts_.cluster->CheckReady();
+}
+
 HttpApi::Response HttpApi::Health() const {
   switch (phase_.load()) {
     case Phase::kReady:
+      if (const Status status = CheckNodeReady(); !status.ok()) return ErrorResponse(status);
       if (!is_space_low_) return JsonResponse(200, {{"status", "ready"}});
       return ErrorResponse(
           Unavailable("the disk of the data directory is nearly full: new work is refused until "
@@ -234,6 +255,11 @@ std::function<void(HttpApi::Response)> HttpApi::AnswerWith(HttpResponder* respon
 }
 
 void HttpApi::Metrics(HttpResponder responder) {
+  if (!CheckNodeReady().ok()) {
+    MetricsInput input = parts_.collect_stats();
+    input.has_engine = false;
+    return responder.Send(MetricsResponse(std::move(input)));
+  }
   if (!AcquireSlot(&responder)) return;
   // The worker renders the text, which may be long.
   const auto shared = std::make_shared<HttpResponder>(std::move(responder));
@@ -257,10 +283,7 @@ HttpApi::Response HttpApi::MetricsPage(engine::Reply& queues, engine::Reply& mes
   input.queues = std::get<std::vector<engine::NamedStats>>(*std::move(queues));
   input.subscriptions = std::get<std::vector<core::SubscriptionStats>>(
       std::get<engine::MessageResult>(*std::move(messages)));
-  Response response;
-  response.content_type = std::string(kMetricsContentType);
-  response.body = RenderMetrics(std::move(input));
-  return response;
+  return MetricsResponse(std::move(input));
 }
 
 void HttpApi::Explain(std::string_view name, HttpResponder responder) {
@@ -309,6 +332,20 @@ void HttpApi::List(const Request& request, HttpResponder responder) {
   if (!AcquireSlot(&responder)) return;
   if (request.path == kOverviewPath) return overview_.Show(request.body, AnswerWith(&responder));
   ListTasks(request.body, *parts_.engine, *parts_.worker, AnswerWith(&responder));
+}
+
+void HttpApi::Cluster(const Request& request, HttpResponder responder) {
+  if (!AcquireSlot(&responder)) return;
+  const ClusterApi::Answer answer = AnswerWith(&responder);
+  if (parts_.cluster == nullptr) {
+    answer(ErrorResponse(FailedPrecondition("this server runs alone: it has no --journal")));
+  } else if (request.path == kHandOverPath) {
+    parts_.cluster->HandOver(request.body, answer);
+  } else if (request.path == kRaiseFormatPath) {
+    parts_.cluster->RaiseFormat(request.body, *parts_.worker, answer);
+  } else {
+    parts_.cluster->Show(request, answer);
+  }
 }
 
 void HttpApi::Backup(const Request& request, HttpResponder responder) {

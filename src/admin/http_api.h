@@ -18,6 +18,7 @@
 //   POST   /admin/v1/tasks:list           tasks of a queue, filtered (task_list.h)
 //   GET    /admin/v1/history              figures of the last hours (history.h)
 //   POST   /admin/v1/backup {"dir": ...}  write a backup
+//   GET, POST /admin/v1/cluster[:{verb}]  nodes, hand-over and format (cluster_api.h)
 // Other paths get 404. docs/reference/admin-api.md describes the bodies.
 //
 // A POST needs the content type of JSON. Web pages can send other types to a loopback port without
@@ -47,6 +48,7 @@ class VirtualClock;
 
 namespace sluice::admin {
 
+class ClusterApi;
 class FaultInjector;
 class History;
 class Logger;
@@ -68,6 +70,7 @@ class HttpApi final : public front::net::HttpHandler {
     env::Executor* worker = nullptr;         // renders responses
     env::Executor* backup_worker = nullptr;  // blocks on disk I/O
     Logger* log = nullptr;
+    const ClusterApi* cluster = nullptr;  // null: the server runs alone
   };
 
   /// Requires: engine, clock and worker.
@@ -82,6 +85,8 @@ class HttpApi final : public front::net::HttpHandler {
   [[nodiscard]] static bool Owns(std::string_view path) {
     return path == "/healthz" || path == "/metrics" || path.starts_with("/admin/");
   }
+  /// Whether `path` is about one node of a cluster, so that no other can answer.
+  [[nodiscard]] static bool IsAboutNode(std::string_view path);
   void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override;
 
   /// The result of /healthz. Before kReady and after it, other paths return 503.
@@ -99,6 +104,8 @@ class HttpApi final : public front::net::HttpHandler {
   Response FaultById(const Request& request, std::string_view id);
   void FaultOfQueue(const Request& request, front::net::HttpResponder responder);
   Response Health() const;
+  /// Why the engine does not answer on this node of a cluster, or OK.
+  Status CheckNodeReady() const;
 
   /// Limits the number of requests that wait for the engine. False: the request was refused.
   /// Otherwise `Done` must follow.
@@ -112,6 +119,7 @@ class HttpApi final : public front::net::HttpHandler {
   void Peek(const Request& request, front::net::HttpResponder responder);
   void DeadLetters(const Request& request, front::net::HttpResponder responder);
   void List(const Request& request, front::net::HttpResponder responder);
+  void Cluster(const Request& request, front::net::HttpResponder responder);
   void Backup(const Request& request, front::net::HttpResponder responder);
   [[nodiscard]] Response MetricsPage(engine::Reply& queues, engine::Reply& messages) const;
 

@@ -131,6 +131,23 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_connections_pending", kGauge, "connections", "",
        "Open connections that have not shown their protocol yet."},
 
+      // The cluster.
+      {"sluice_cluster_is_owner", kGauge, "0 or 1", "", "1 on the owner."},
+      {"sluice_cluster_has_lease", kGauge, "0 or 1", "",
+       "1 on an owner that reaches its journal and may answer."},
+      {"sluice_cluster_epoch", kGauge, "owners", "", "Owners that the cluster has had."},
+      {"sluice_cluster_format", kGauge, "number", "", "The format that the cluster writes."},
+      {"sluice_cluster_offset", kGauge, "records", "",
+       "Offset of the last accepted record that this node has."},
+      {"sluice_cluster_standbys", kGauge, "nodes", "",
+       "On the owner: standbys that report and have caught up."},
+      {"sluice_cluster_standby_lag_records", kGauge, "records", "standby",
+       "On the owner: how far a standby was behind at its last report."},
+      {"sluice_cluster_foreign_records_total", kCounter, "records", "",
+       "Records of other writers in the journal, which were skipped."},
+      {"sluice_cluster_forwarded_calls_total", kCounter, "calls", "",
+       "Calls and HTTP requests that this node took for the owner."},
+
       // The process.
       {"process_resident_memory_bytes", kGauge, "bytes", "", "Resident memory of the process."},
       {"process_cpu_seconds_total", kCounter, "seconds", "", "User and system CPU time."},

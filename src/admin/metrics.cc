@@ -176,6 +176,20 @@ void AddSubscriptions(const std::vector<core::SubscriptionStats>& all, Page* pag
   }
 }
 
+void AddCluster(const ClusterStats& cluster, Page* page) {
+  page->Set("sluice_cluster_is_owner", cluster.is_owner ? 1 : 0);
+  page->Set("sluice_cluster_has_lease", cluster.has_lease ? 1 : 0);
+  page->Set("sluice_cluster_epoch", cluster.epoch);
+  page->Set("sluice_cluster_format", cluster.format);
+  page->Set("sluice_cluster_offset", cluster.offset);
+  page->Set("sluice_cluster_foreign_records_total", cluster.foreign_records);
+  page->Set("sluice_cluster_forwarded_calls_total", cluster.forwarded_calls);
+  if (cluster.is_owner) page->Set("sluice_cluster_standbys", cluster.standbys_caught_up);
+  for (const auto& [address, records] : cluster.lag_records) {
+    page->Set("sluice_cluster_standby_lag_records", records, {{"standby", address}});
+  }
+}
+
 void AddProcess(const MetricsInput& input, Page* page) {
   page->Set("process_resident_memory_bytes", input.process.resident_bytes);
   page->Set("process_cpu_seconds_total", input.process.cpu_seconds);
@@ -188,11 +202,14 @@ void AddProcess(const MetricsInput& input, Page* page) {
 
 std::string RenderMetrics(MetricsInput input) {
   Page page;
-  AddEngine(input.engine, &page);
-  AddDeadLetters(input.engine.dead_letters, &page);
-  AddQueues(&input.queues, &page);
-  AddMessages(input.engine.messages, &page);
-  AddSubscriptions(input.subscriptions, &page);
+  if (input.has_engine) {
+    AddEngine(input.engine, &page);
+    AddDeadLetters(input.engine.dead_letters, &page);
+    AddQueues(&input.queues, &page);
+    AddMessages(input.engine.messages, &page);
+    AddSubscriptions(input.subscriptions, &page);
+  }
+  if (input.cluster.has_value()) AddCluster(*input.cluster, &page);
   AddDispatch(input.dispatch, &page);
   AddConnections(input.connections, &page);
   AddRpcs(input, &page);

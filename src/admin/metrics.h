@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "admin/rpc_recorder.h"
@@ -30,7 +31,20 @@ struct ProcessStats {
   Time start_time;
 };
 
+struct ClusterStats {
+  bool is_owner = false;
+  bool has_lease = false;
+  std::uint64_t epoch = 0;
+  std::uint32_t format = 0;
+  std::int64_t offset = 0;
+  std::uint64_t foreign_records = 0;
+  std::uint64_t forwarded_calls = 0;
+  int standbys_caught_up = 0;
+  std::vector<std::pair<std::string, std::int64_t>> lag_records = {};  // by address
+};
+
 struct MetricsInput {
+  bool has_engine = true;  // false: the next three are not known
   engine::EngineMetrics engine;
   std::vector<engine::NamedStats> queues;
   std::vector<core::SubscriptionStats> subscriptions;  // in name order
@@ -40,6 +54,7 @@ struct MetricsInput {
   std::vector<RpcStats> rpcs;
   std::int64_t rpcs_open = 0;
   std::uint64_t fault_calls_held = 0;
+  std::optional<ClusterStats> cluster;
   ProcessStats process;
   std::string version;
 };

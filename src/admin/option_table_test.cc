@@ -118,6 +118,45 @@ TEST(ServerOptions, RemotePlaintextNeedsTheFlagOrTls) {
   EXPECT_TRUE(CheckOptions(options).ok());
 }
 
+/// Why these settings are refused; empty if they are not.
+std::string RefusalOf(const std::map<std::string, std::string>& settings) {
+  ServerOptions options;
+  Status status;
+  for (const auto& [key, value] : settings) status.Update(FindOption(key)->set(options, value));
+  status.Update(CheckOptions(options));
+  return std::string(Message(status));
+}
+
+constexpr const char* kJournal = "kafka://127.0.0.1:1/t";
+
+TEST(ServerOptions, SettingsOfANodeNeedAJournal) {
+  const std::map<std::string, std::string> settings = {
+      {"journal_properties", "p"}, {"advertise", "localhost:1"}, {"cluster.name", "n"},
+      {"cluster.lease", "200ms"},  {"cluster.format", "1"},      {"cluster.adopt", "true"}};
+  for (const auto& [key, value] : settings) {
+    EXPECT_THAT(RefusalOf({{key, value}}), HasSubstr(key + " is for a node"));
+    EXPECT_EQ(RefusalOf({{key, value}, {"journal", kJournal}}), "");
+  }
+}
+
+TEST(ServerOptions, AJournalRefusesWhatWouldHaveNoEffect) {
+  const std::map<std::string, std::string> settings = {
+      {"in_memory", "true"},    {"virtual_time", "true"},   {"durability", "os"},
+      {"accept_log_loss", "1"}, {"cluster.detach", "true"}, {"cluster.ca", "ca.pem"}};
+  for (const auto& [key, value] : settings) {
+    EXPECT_THAT(RefusalOf({{key, value}, {"journal", kJournal}}), HasSubstr(key));
+  }
+}
+
+TEST(ServerOptions, ANodeNeedsAnAddressThatOthersReachSafely) {
+  for (const char* listen : {"127.0.0.1:0", "0.0.0.0:1", "[::]:1"}) {
+    EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"listen", listen}}), HasSubstr("set advertise"));
+  }
+  EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"advertise", "a.example:1"}}),
+              HasSubstr("without encryption"));
+  EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"advertise", "a.example"}}), HasSubstr("no port"));
+}
+
 TEST(ServerOptions, AccessControlNeedsWhatItRestsOn) {
   ServerOptions options;
   options.access.client_ca = "ca.pem";

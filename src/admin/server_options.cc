@@ -1,9 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/server_options.h"
 
+#include <utility>
+
 #include "admin/value_text.h"
 
 namespace sluice::admin {
+namespace {
+
+Status CheckAlone(const ServerOptions& options) {
+  const ClusterOptions& cluster = options.cluster;
+  const ClusterOptions defaults;
+  const std::pair<bool, std::string_view> of_nodes[] = {
+      {!cluster.journal_properties.empty(), "journal_properties"},
+      {!cluster.advertise.empty(), "advertise"},
+      {cluster.name != defaults.name, "cluster.name"},
+      {cluster.lease != defaults.lease, "cluster.lease"},
+      {cluster.format != defaults.format, "cluster.format"},
+      {!cluster.ca.empty(), "cluster.ca"},
+      {cluster.adopt, "cluster.adopt"}};
+  for (const auto& [is_set, key] : of_nodes) {
+    if (is_set) return InvalidArgument("{} is for a node of a cluster; set journal, too", key);
+  }
+  if (cluster.detach && options.in_memory) {
+    return InvalidArgument("cluster.detach is for the data_dir of a node, not for in_memory");
+  }
+  return {};
+}
+
+Status CheckNode(const ServerOptions& options) {
+  const std::pair<bool, std::string_view> conflicts[] = {
+      {options.in_memory, "in_memory: each node keeps all data on its disk"},
+      {options.virtual_time, "virtual_time: nodes share the real time"},
+      {options.durability != log::Durability::kSync, "durability: the brokers make data durable"},
+      {!options.accept_log_loss.empty(),
+       "accept_log_loss: replace damaged data with a backup of another node"},
+      {options.cluster.detach, "cluster.detach, which runs the data of a node alone"}};
+  for (const auto& [is_set, what] : conflicts) {
+    if (is_set) return InvalidArgument("journal does not go with {}", what);
+  }
+  const ListenAddress address = AdvertisedAddress(options);
+  if (address.is_wildcard() || address.port == 0) {
+    return InvalidArgument(
+        "other nodes cannot connect to {}; set advertise to the HOST:PORT at which they reach "
+        "this one",
+        address.ToString());
+  }
+  if (!options.tls_cert.empty()) return {};
+  if (!options.cluster.ca.empty()) {
+    return InvalidArgument("cluster.ca: TLS between nodes needs tls.cert and tls.key");
+  }
+  if (address.is_loopback() || options.allow_plaintext_remote) return {};
+  return InvalidArgument(
+      "advertise {}: nodes would forward calls without encryption; set tls.cert and tls.key, or "
+      "allow_plaintext_remote if the network is trusted",
+      address.ToString());
+}
+
+}  // namespace
 
 StatusOr<ListenAddress> ListenAddress::Parse(std::string_view text) {
   const auto refuse = [&](std::string_view why) {
@@ -37,13 +91,27 @@ bool ListenAddress::is_loopback() const {
   return host == "localhost" || host == "::1" || (is_ipv4 && host.starts_with("127."));
 }
 
+ListenAddress AdvertisedAddress(const ServerOptions& options) {
+  return ListenAddress::Parse(options.cluster.advertise).value_or(options.listen.front());
+}
+
 std::string IssuerUrl(const ServerOptions& options, std::uint16_t port) {
   if (!options.tokens_issuer.empty()) return options.tokens_issuer;
   ListenAddress address = options.listen.front();
   address.port = port;
-  // Clients cannot connect to a wildcard address.
-  if (address.host == "0.0.0.0" || address.host == "::") address.host = "localhost";
+  if (options.cluster.is_on()) address = AdvertisedAddress(options);
+  if (address.is_wildcard()) address.host = "localhost";
   return fmt::format("{}://{}", options.tls_cert.empty() ? "http" : "https", address.ToString());
+}
+
+Status CheckOwnIssuer(const AccessOptions& access, std::string_view url) {
+  for (const std::string& entry : access.issuers) {
+    // Whoever may create a task names the account of its token.
+    if (ParseIssuerKeys(entry)->issuer != url) continue;
+    return InvalidArgument(
+        "access.issuers: {} is this server itself, whose tokens can be had for any account", entry);
+  }
+  return {};
 }
 
 Status CheckOptions(const ServerOptions& options) {
@@ -55,12 +123,9 @@ Status CheckOptions(const ServerOptions& options) {
   if (!options.access.client_ca.empty() && !has_tls) {
     return InvalidArgument("access.client_ca: client certificates need tls.cert and tls.key");
   }
-  for (const std::string& entry : options.access.issuers) {
-    // Whoever may create a task names the account of its token.
-    if (ParseIssuerKeys(entry)->issuer != IssuerUrl(options, options.listen.front().port)) continue;
-    return InvalidArgument(
-        "access.issuers: {} is this server itself, whose tokens can be had for any account", entry);
-  }
+  SLUICE_RETURN_IF_ERROR(
+      CheckOwnIssuer(options.access, IssuerUrl(options, options.listen.front().port)));
+  SLUICE_RETURN_IF_ERROR(options.cluster.is_on() ? CheckNode(options) : CheckAlone(options));
   if (!options.in_memory && options.data_dir.empty()) {
     return InvalidArgument("data_dir is empty; name a folder or set in_memory");
   }

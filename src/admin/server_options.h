@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/access_options.h"
+#include "admin/cluster_options.h"
 #include "core/messages/machine.h"
 #include "core/tasks/types.h"
 #include "front/net/web_access.h"
@@ -35,6 +36,8 @@ struct ListenAddress {
   [[nodiscard]] std::string ToString() const;
   /// Reachable from this machine only.
   [[nodiscard]] bool is_loopback() const;
+  /// All addresses of this machine; nobody can connect to it.
+  [[nodiscard]] bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
   friend bool operator==(const ListenAddress&, const ListenAddress&) = default;
 };
 
@@ -56,6 +59,7 @@ struct ServerOptions {
   bool in_memory = false;
   log::Durability durability = log::Durability::kSync;
   std::vector<log::Position> accept_log_loss;  // from the error message about the damage
+  ClusterOptions cluster;
   Duration shutdown_grace = absl::Seconds(10);
   bool virtual_time = false;
   bool enable_fault_injection = false;
@@ -76,8 +80,15 @@ struct ServerOptions {
   front::PubsubOptions pubsub;
 };
 
-/// The `iss` of tokens: `tokens_issuer` if set, otherwise the first listen address with `port`.
+/// Where other nodes reach this one: `advertise` if set, otherwise the first listen address.
+[[nodiscard]] ListenAddress AdvertisedAddress(const ServerOptions& options);
+
+/// The `iss` of tokens: `tokens_issuer` if set, otherwise the first listen address with `port`,
+/// or the advertised address of a node.
 [[nodiscard]] std::string IssuerUrl(const ServerOptions& options, std::uint16_t port);
+
+/// Access control must not trust the server's own issuer `url`. Errors: INVALID_ARGUMENT.
+Status CheckOwnIssuer(const AccessOptions& access, std::string_view url);
 
 /// Checks the rules between options. Errors: INVALID_ARGUMENT.
 Status CheckOptions(const ServerOptions& options);

@@ -14,6 +14,7 @@ sluice_library(sluice_cli
     access_sources.cc
     admin_client.cc
     backup.cc
+    cluster.cc
     consume.cc
     data_directory.cc
     dead_letters.cc
@@ -22,6 +23,7 @@ sluice_library(sluice_cli
     end_signals.cc
     explain.cc
     input_lines.cc
+    membership.cc
     messages.cc
     part_options.cc
     process_stats.cc
@@ -29,9 +31,11 @@ sluice_library(sluice_cli
     queues.cc
     readiness.cc
     resources.cc
+    restart.cc
     serve.cc
     server.cc
     settings.cc
+    shared_issuer.cc
     short_names.cc
     signals.cc
     sink.cc
@@ -51,6 +55,7 @@ sluice_library(sluice_cli
     work_run.cc
   DEPS
     sluice_access sluice_admin sluice_pages sluice_front_pubsub sluice_store_rocksdb sluice_consumer sluice_task_sink
+    sluice_journal_kafka
     sluice_workqueue_cloud
     sluice_workqueue_service
     CLI11::CLI11 CURL::libcurl)

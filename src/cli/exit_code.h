@@ -5,6 +5,7 @@
 // (docs/reference/cli.md).
 
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "sluice/status.h"
@@ -24,5 +25,21 @@ struct Failure {
   ExitCode code = ExitCode::kFailure;
   std::string message;
 };
+
+[[nodiscard]] inline ExitCode DataExitCode(const Status& status) {
+  const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
+  return is_damage ? ExitCode::kDataDamaged : ExitCode::kFailure;
+}
+
+/// The data in `where` could not be opened.
+[[nodiscard]] inline Failure DataFailure(std::string_view where, const Status& status) {
+  return {DataExitCode(status), fmt::format("data in {}: {}", where, Message(status))};
+}
+
+/// Something that the settings name could not be used.
+[[nodiscard]] inline Failure SettingsFailure(const Status& status) {
+  const bool is_usage = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
+  return {is_usage ? ExitCode::kUsage : ExitCode::kFailure, std::string(Message(status))};
+}
 
 }  // namespace sluice::cli

@@ -3,7 +3,7 @@
 
 // Routes HTTP requests to the REST APIs, the token issuer, the admin API and the web pages, after
 // the check of host name and origin (front/net/web_access.h) and, with access control, of the
-// client.
+// client. A standby then forwards what is not about itself.
 //
 // The REST APIs are made with the first request for one: their routes are in the descriptors of the
 // APIs, which take some milliseconds to build.
@@ -18,9 +18,12 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/cluster_api.h"
 #include "admin/http_api.h"
 #include "admin/issuer_api.h"
+#include "admin/json_response.h"
 #include "front/access/entry_guard.h"
+#include "front/cluster/router.h"
 #include "front/net/web_access.h"
 #include "front/rest/rest_api.h"
 #include "pages/pages.h"
@@ -32,15 +35,17 @@ class HttpRoutes final : public front::net::HttpHandler {
   using MakeRest = std::function<std::unique_ptr<front::RestApi>()>;
 
   /// `make_rest` is called at most once, on the thread of a request. `guard` is null without access
-  /// control, `pages` when they are switched off.
+  /// control, `pages` when they are switched off, `router` without a cluster.
   HttpRoutes(front::net::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
-             admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages)
+             admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
+             front::cluster::Router* router)
       : access_(std::move(access)),
         guard_(guard),
         make_rest_(std::move(make_rest)),
         issuer_(issuer),
         admin_(admin),
-        pages_(pages) {}
+        pages_(pages),
+        router_(router) {}
 
   void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override {
     front::net::HttpResponder shared = access_.WithCorsHeaders(request, std::move(responder));
@@ -49,13 +54,20 @@ class HttpRoutes final : public front::net::HttpHandler {
         return shared.Send(*std::move(answer));
       }
     }
-    if (guard_ != nullptr) {
-      if (std::optional<front::net::HttpResponse> refusal =
-              guard_->Refuse(&request, IsForApi(request.path))) {
-        return shared.Send(*std::move(refusal));
-      }
+    // Nodes call each other by gRPC only.
+    if (router_ != nullptr && request.FindHeader(front::cluster::kProofHeader) != nullptr) {
+      return shared.Send(admin::ErrorResponse(front::cluster::Unproven()));
     }
-    Route(std::move(request), std::move(shared));
+    Admit(std::move(request), std::move(shared));
+  }
+
+  /// For a request from a standby, which has checked host name and origin.
+  void HandleForwarded(front::net::HttpRequest request, front::net::HttpResponder responder) {
+    if (admin::HttpApi::IsAboutNode(request.path)) {
+      return responder.Send(admin::ErrorResponse(
+          FailedPrecondition("{} is not answered for another node", request.path)));
+    }
+    Admit(std::move(request), std::move(responder));
   }
 
   std::optional<front::net::HttpResponse> RefusePage(
@@ -80,8 +92,27 @@ class HttpRoutes final : public front::net::HttpHandler {
     return !admin::IssuerApi::Owns(path) && !admin::HttpApi::Owns(path) && Rest().Owns(path);
   }
 
+  /// A standby answers "/" as its sign of life, and knows something of the cluster without an
+  /// owner.
+  [[nodiscard]] bool IsForOtherNode(std::string_view path) const {
+    return router_ != nullptr && !router_->is_serving() && path != "/" &&
+           path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
+  }
+
+  void Admit(front::net::HttpRequest request, front::net::HttpResponder responder) {
+    if (guard_ != nullptr) {
+      if (std::optional<front::net::HttpResponse> refusal =
+              guard_->Refuse(&request, IsForApi(request.path))) {
+        return responder.Send(*std::move(refusal));
+      }
+    }
+    Route(std::move(request), std::move(responder));
+  }
+
   void Route(front::net::HttpRequest request, front::net::HttpResponder responder) {
-    if (IsForPages(request)) {
+    if (IsForOtherNode(request.path)) {
+      router_->Forward(std::move(request), std::move(responder));
+    } else if (IsForPages(request)) {
       responder.Send(pages_->Answer(request));
     } else if (request.path == "/" && request.method == "GET") {
       if (pages_ != nullptr && pages::Pages::IsBrowser(request)) {
@@ -111,6 +142,7 @@ class HttpRoutes final : public front::net::HttpHandler {
   admin::IssuerApi* const issuer_;
   admin::HttpApi* const admin_;
   const pages::Pages* const pages_;
+  front::cluster::Router* const router_;
 };
 
 }  // namespace sluice::cli

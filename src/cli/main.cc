@@ -18,6 +18,7 @@
 #include "admin/option_table.h"
 #include "base/printable.h"
 #include "cli/backup.h"
+#include "cli/cluster.h"
 #include "cli/consume.h"
 #include "cli/dead_letters.h"
 #include "cli/exit_code.h"
@@ -144,6 +145,7 @@ class Commands {
     consume_.AddTo(app);
     work_.AddTo(app);
     token_.AddTo(app);
+    cluster_.AddTo(app);
   }
 
   [[nodiscard]] bool is_serve() const { return serve_->parsed(); }
@@ -163,6 +165,7 @@ class Commands {
     if (consume_.is_chosen()) return consume_.Run();
     if (work_.is_chosen()) return work_.Run();
     if (token_.is_chosen()) return token_.Run();
+    if (cluster_.is_chosen()) return cluster_.Run();
     if (*version_) fmt::print("{}\n", VersionLine());
     return ExitCode::kOk;
   }
@@ -188,6 +191,7 @@ class Commands {
   ConsumeCommand consume_;
   WorkCommands work_;
   TokenCommands token_;
+  ClusterCommands cluster_;
 };
 
 int Main(int argc, char** argv) {

@@ -14,6 +14,8 @@ namespace sluice::cli {
 namespace {
 
 constexpr std::size_t kRequestSlack = std::size_t{2} << 20;
+/// For the open calls of a node that stops. Their clients are better off with another node.
+constexpr Duration kNodeDrainDeadline = absl::Milliseconds(250);
 
 /// Allows for a publish of the maximum size on both protocols, so that a larger one gets the API's
 /// error.
@@ -58,7 +60,7 @@ front::net::ServerOptions NetOptions(const admin::ServerOptions& options, int co
   }
   net.is_remote_plaintext_allowed = options.allow_plaintext_remote;
   net.connections.connections_max = connections_max;
-  net.drain_deadline = options.shutdown_grace;
+  net.drain_deadline = options.cluster.is_on() ? kNodeDrainDeadline : options.shutdown_grace;
   return net;
 }
 

@@ -14,6 +14,12 @@ void Readiness::Begin(admin::HttpApi* http, front::net::Server* net) {
   Update();
 }
 
+void Readiness::SetInCharge(bool is_in_charge) {
+  const std::lock_guard lock(mutex_);
+  is_in_charge_ = is_in_charge;
+  Update();
+}
+
 void Readiness::End() {
   const std::lock_guard lock(mutex_);
   if (http_ == nullptr) return;
@@ -27,7 +33,7 @@ void Readiness::End() {
 void Readiness::Update() {
   if (http_ == nullptr) return;
   http_->SetSpaceLow(is_space_low_);
-  net_->SetServing(!is_space_low_);
+  net_->SetServing(is_in_charge_ && !is_space_low_);
 }
 
 void Readiness::OnSpaceLow(bool is_low) {

@@ -29,6 +29,8 @@ class Readiness final : public engine::EngineListener {
 
   /// The server is ready. From now on `http` and `net` report its state.
   void Begin(admin::HttpApi* http, front::net::Server* net);
+  /// False on a node of a cluster that does not serve or has no lease.
+  void SetInCharge(bool is_in_charge);
   /// The server is stopping. Does not use `http` and `net` any more.
   void End();
   /// Logs the remaining counts of warnings. To be called after the engine has stopped and before
@@ -53,6 +55,7 @@ class Readiness final : public engine::EngineListener {
   admin::WarningLimiter pushes_;
   std::mutex mutex_;  // guards the rest
   bool is_space_low_ = false;
+  bool is_in_charge_ = true;
   admin::HttpApi* http_ = nullptr;
   front::net::Server* net_ = nullptr;
 };

@@ -14,6 +14,7 @@
 #include "base/printable.h"
 #include "cli/descriptor_limit.h"
 #include "cli/port_file.h"
+#include "cli/restart.h"
 #include "cli/server.h"
 #include "cli/signals.h"
 #include "cli/startup_message.h"
@@ -75,7 +76,8 @@ void PrintStartupMessage(const Settings& settings, const Server& server) {
   info.is_source_tree = settings.options.config.ends_with(kQuickstartName);
   info.has_examples = info.is_source_tree || ::isatty(STDOUT_FILENO) == 1;
   Print(stdout, StartupMessage(info));
-  Print(stdout, ReadyLine(server.addresses().front()));
+  const auto last_line = settings.options.cluster.is_on() ? StandbyLine : ReadyLine;
+  Print(stdout, last_line(server.addresses().front()));
 }
 
 void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log, Server& server) {
@@ -87,6 +89,33 @@ void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log,
   }
   server.Reload(*settings);
 }
+
+/// There is no way back from owner to standby but a new start, for which no supervisor is needed.
+class ServerProcess final : public NodeProcess {
+ public:
+  ServerProcess(Signals& signals, admin::Logger& log) : signals_(signals), log_(log) {}
+
+  void OnElected() override { signals_.Post(Signals::Event::kElected); }
+  void OnHandOver() override { signals_.Post(Signals::Event::kHandOver); }
+  // Acts on the calling thread, since the main one may wait for the engine.
+  void OnFailed(const Status& status) override {
+    const ExitCode code = absl::IsAborted(status)
+                              ? ReturnAsStandby(Message(status))
+                              : Fail({DataExitCode(status), std::string(Message(status))});
+    ::_exit(static_cast<int>(code));
+  }
+
+  /// Returns only if that fails, or a stop was requested.
+  ExitCode ReturnAsStandby(std::string_view reason) {
+    if (signals_.Release()) return ExitCode::kOk;
+    log_.Info("restarting", {{"reason", reason}});
+    return Fail({ExitCode::kFailure, std::string(Message(RestartProcess()))});
+  }
+
+ private:
+  Signals& signals_;
+  admin::Logger& log_;
+};
 
 }  // namespace
 
@@ -112,8 +141,9 @@ ExitCode Serve(const FlagValues& flags) {
     if (!status.ok() && !absl::IsNotFound(status)) return FailPortFile(options.port_file, status);
   }
 
-  auto started =
-      Server::Start(*settings, ConnectionsMax(descriptor_limit, options), log, clock, files);
+  ServerProcess process(signals, log);
+  auto started = Server::Start(*settings, ConnectionsMax(descriptor_limit, options), log, clock,
+                               files, process);
   if (const auto* failure = std::get_if<Failure>(&started)) return Fail(*failure);
   Server& server = *std::get<std::unique_ptr<Server>>(started);
   for (const std::string& warning : server.recovery().warnings) {
@@ -123,14 +153,27 @@ ExitCode Serve(const FlagValues& flags) {
     const Status status = WritePortFile(files, options.port_file, std::to_string(server.port()));
     if (!status.ok()) return FailPortFile(options.port_file, status);
   }
-  log.Info("ready", {{"address", server.addresses().front()}, {"version", kVersion}});
+  const std::string address = server.addresses().front();
+  const bool is_node = options.cluster.is_on();
+  log.Info(is_node ? "standby" : "ready", {{"address", address}, {"version", kVersion}});
   PrintStartupMessage(*settings, server);
+  if (is_node) server.AllowClaims();
 
-  while (signals.Wait() == Signals::Event::kReload) Reload(flags, files, log, server);
+  using Event = Signals::Event;
+  Event event = signals.Wait();
+  for (; event != Event::kStop && event != Event::kHandOver; event = signals.Wait()) {
+    if (event == Event::kReload) {
+      Reload(flags, files, log, server);
+      continue;
+    }
+    if (const auto failure = server.TakeOver()) return Fail(*failure);
+    log.Info("ready", {{"address", address}, {"version", kVersion}});
+    Print(stdout, ReadyLine(address));
+  }
   log.Info("stopping", {{"grace", absl::FormatDuration(options.shutdown_grace)}});
   server.Stop();
   log.Info("stopped");
-  return ExitCode::kOk;
+  return event == Event::kHandOver ? process.ReturnAsStandby("hand-over") : ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

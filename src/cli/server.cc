@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <random>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "admin/faults.h"
 #include "cli/part_options.h"
 #include "cli/process_stats.h"
+#include "cli/shared_issuer.h"
 #include "cli/version.h"
 #include "env/memory/file_system.h"
 #include "front/pubsub/methods.h"
@@ -30,16 +32,13 @@ constexpr std::uint64_t kFirstSegmentBytes = std::uint64_t{1} << 20;
 /// For attempts at a stop if calls have used up the grace period; the engine has sent attempts
 /// meanwhile.
 constexpr Duration kLastAttemptsGrace = absl::Seconds(1);
+/// For the calls that are on their way to the engine of an owner that hands over.
+constexpr auto kHandOverDrain = std::chrono::milliseconds(50);
 
 /// For names that must never repeat.
 std::uint64_t UnpredictableNumber() {
   std::random_device device;
   return (std::uint64_t{device()} << 32) | device();
-}
-
-ExitCode DataExitCode(const Status& status) {
-  const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
-  return is_damage ? ExitCode::kDataDamaged : ExitCode::kFailure;
 }
 
 void LogApplied(const admin::ApplyReport& report, admin::Logger& log) {
@@ -71,14 +70,16 @@ Server::Server(const Settings& settings, int connections_max, admin::Logger& log
 
 Server::~Server() { Stop(); }
 
-std::variant<std::unique_ptr<Server>, Failure> Server::Start(const Settings& settings,
-                                                             int connections_max,
-                                                             admin::Logger& log,
-                                                             env::Clock& system_clock,
-                                                             env::FileSystem& files) {
+std::variant<std::unique_ptr<Server>, Failure> Server::Start(
+    const Settings& settings, int connections_max, admin::Logger& log, env::Clock& system_clock,
+    env::FileSystem& files, NodeProcess& process) {
   std::unique_ptr<Server> server(new Server(settings, connections_max, log, system_clock, files));
-  if (auto failure = server->OpenEngine()) return *std::move(failure);
-  if (auto failure = server->ApplyDeclaredQueues(settings.config)) return *std::move(failure);
+  if (auto failure = server->OpenEngine(process)) return *std::move(failure);
+  if (settings.options.cluster.is_on()) {
+    server->unapplied_ = settings.config;
+  } else if (auto failure = server->ApplyDeclaredQueues(settings.config)) {
+    return *std::move(failure);
+  }
   if (auto failure = server->OpenAccess(settings)) return *std::move(failure);
   if (auto failure = server->OpenFront()) return *std::move(failure);
   return server;
@@ -119,8 +120,14 @@ std::optional<Failure> Server::OpenTokens() {
     keys.files = &files_;
     keys.path = data_->signing_keys_path();
   }
+  if (options_.cluster.is_on()) {
+    keys.share = [this](std::string text) {
+      return ShareSigningKeys(membership_->node(), std::move(text));
+    };
+  }
   StatusOr<std::unique_ptr<dispatch::KeyRing>> ring = dispatch::KeyRing::Open(std::move(keys));
   if (!ring.ok()) return Failure{DataExitCode(ring.status()), std::string(Message(ring.status()))};
+  keys_ = ring->get();
   issuer_ = std::make_unique<dispatch::TokenIssuer>(
       dispatch::TokenIssuer::Dependencies{*std::move(ring), &system_clock_});
   token_worker_ = std::make_unique<env::ThreadExecutor>("tokens");
@@ -133,7 +140,22 @@ void Server::ReleaseTokenWorker() {
   if (!std::exchange(is_issuer_known_, true)) issuer_known_.set_value();
 }
 
-std::optional<Failure> Server::OpenEngine() {
+engine::Options Server::EngineOptions() const {
+  engine::Options engine;
+  engine.is_dispatching = false;  // until the port is bound
+  engine.is_time_virtual = options_.virtual_time;
+  engine.limits = options_.limits;
+  engine.message_limits = options_.message_limits;
+  engine.log.durability = options_.durability;
+  engine.log.segment_bytes_first = kFirstSegmentBytes;
+  engine.log.executor = log_executor_.get();
+  engine.log.clock = &system_clock_;
+  engine.log.new_log_id = UnpredictableNumber();
+  engine.log.accept_loss_at = options_.accept_log_loss;
+  return engine;
+}
+
+std::optional<Failure> Server::OpenEngine(NodeProcess& process) {
   engine::Engine::Dependencies dependencies;
   if (auto failure = OpenData(&dependencies)) return failure;
   if (auto failure = OpenTokens()) return failure;
@@ -159,25 +181,23 @@ std::optional<Failure> Server::OpenEngine() {
   dependencies.dispatcher = attempt_log_.get();
   dependencies.random_seed = UnpredictableNumber();
 
-  engine::Options engine;
-  engine.is_dispatching = false;  // until the port is bound
-  engine.is_time_virtual = options_.virtual_time;
-  engine.limits = options_.limits;
-  engine.message_limits = options_.message_limits;
-  engine.log.durability = options_.durability;
-  engine.log.segment_bytes_first = kFirstSegmentBytes;
-  engine.log.executor = log_executor_.get();
-  engine.log.clock = &system_clock_;
-  engine.log.new_log_id = UnpredictableNumber();
-  engine.log.accept_loss_at = options_.accept_log_loss;
-  StatusOr<std::unique_ptr<engine::Engine>> opened =
-      engine::Engine::Open(engine, std::move(dependencies), &recovery_);
-  if (!opened.ok()) {
-    const std::string where = options_.in_memory ? "memory" : options_.data_dir;
-    return Failure{DataExitCode(opened.status()),
-                   fmt::format("data in {}: {}", where, Message(opened.status()))};
+  if (options_.cluster.is_on()) {
+    auto membership = std::make_unique<Membership>(
+        options_, Membership::Dependencies{&process, readiness_.get(), &log_, log_writer_.get()});
+    if (auto failure = membership->Join(EngineOptions(), std::move(dependencies), &recovery_)) {
+      return failure;
+    }
+    membership_ = std::move(membership);
+    engine_ = &membership_->engine();
+    return std::nullopt;
   }
-  engine_ = *std::move(opened);
+  const auto open = options_.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
+  auto opened = open(EngineOptions(), std::move(dependencies), &recovery_);
+  if (!opened.ok()) {
+    return DataFailure(options_.in_memory ? "memory" : options_.data_dir, opened.status());
+  }
+  own_engine_ = *std::move(opened);
+  engine_ = own_engine_.get();
   if (virtual_clock_ != nullptr) {
     clock_registration_ = virtual_clock_->OnAdvance([this] { engine_->ClockMoved(); });
   }
@@ -214,9 +234,8 @@ void Server::MakeAdminApi() {
   backup_worker_ = std::make_unique<env::ThreadExecutor>("backup");
 
   history_ = std::make_unique<admin::History>(*engine_, system_clock_);
-  history_->Start();
   admin::HttpApi::Dependencies api;
-  api.engine = engine_.get();
+  api.engine = engine_;
   api.clock = clock_;
   api.virtual_clock = virtual_clock_.get();
   api.faults = faults_.get();
@@ -225,13 +244,14 @@ void Server::MakeAdminApi() {
   api.worker = worker_.get();
   api.backup_worker = backup_worker_.get();
   api.log = &log_;
+  if (membership_ != nullptr) api.cluster = &membership_->api();
   api_ = std::make_unique<admin::HttpApi>(std::move(api));
 }
 
 std::optional<Failure> Server::OpenAccess(const Settings& settings) {
   worker_ = std::make_unique<env::ThreadExecutor>("worker");  // of all services
   StatusOr<std::unique_ptr<AccessControl>> access = AccessControl::Start(
-      settings, {engine_.get(), &system_clock_, &files_, &log_, log_writer_.get(), worker_.get()});
+      settings, {engine_, &system_clock_, &files_, &log_, log_writer_.get(), worker_.get()});
   if (!access.ok()) return Failure{ExitCode::kUsage, std::string(Message(access.status()))};
   access_ = *std::move(access);
   return std::nullopt;
@@ -240,19 +260,18 @@ std::optional<Failure> Server::OpenAccess(const Settings& settings) {
 void Server::MakeServices(std::size_t request_bytes_max) {
   front::CallAccess* const access = access_ == nullptr ? nullptr : access_->calls();
   const front::TasksDependencies tasks{
-      engine_.get(), clock_, faults_.get(), &rpc_recorder_, options_.tokens_service_accounts,
-      access};
+      engine_, clock_, faults_.get(), &rpc_recorder_, options_.tokens_service_accounts, access};
   tasks_ = std::make_unique<front::TasksServiceV2>(tasks);
   tasks_beta_ = std::make_unique<front::TasksServiceV2Beta3>(tasks);
   locations_ = std::make_unique<front::LocationsService>(tasks, options_.locations);
   operations_ = std::make_unique<front::OperationsService>(tasks);
-  ack_ids_ = std::make_unique<front::AckIdSealer>(engine_->identity_key());
+  ack_ids_.emplace(membership_ == nullptr ? engine_->identity_key() : 0);  // see TakeOver
   front::PubsubOptions pubsub = options_.pubsub;
   // Virtual time does not advance while a pull waits.
   if (options_.virtual_time) pubsub.pull_wait = absl::ZeroDuration();
   pubsub_ = std::make_unique<front::PubsubServices>(
-      front::PubsubDependencies{engine_.get(), clock_, schema_worker_.get(), faults_.get(),
-                                &rpc_recorder_, ack_ids_.get(), pubsub, access});
+      front::PubsubDependencies{engine_, clock_, schema_worker_.get(), faults_.get(),
+                                &rpc_recorder_, &*ack_ids_, pubsub, access});
   firebase_ = std::make_unique<front::FirebaseTasks>(tasks_.get(), options_.firebase_functions_url);
   issuer_api_ = std::make_unique<admin::IssuerApi>(issuer_.get(), worker_.get());
   if (options_.ui != admin::UiMode::kOff) {
@@ -260,7 +279,8 @@ void Server::MakeServices(std::size_t request_bytes_max) {
   }
   routes_ = std::make_unique<HttpRoutes>(
       options_.web, [this, request_bytes_max] { return MakeRest(request_bytes_max); },
-      issuer_api_.get(), api_.get(), access_ == nullptr ? nullptr : access_->guard(), pages_.get());
+      issuer_api_.get(), api_.get(), access_ == nullptr ? nullptr : access_->guard(), pages_.get(),
+      membership_ == nullptr ? nullptr : &membership_->router());
 }
 
 std::unique_ptr<front::RestApi> Server::MakeRest(std::size_t request_bytes_max) const {
@@ -274,7 +294,7 @@ std::unique_ptr<front::RestApi> Server::MakeRest(std::size_t request_bytes_max) 
   return rest;
 }
 
-net::GrpcMethods Server::ApiMethods() const {
+net::GrpcMethods Server::ApiMethods() {
   net::GrpcMethods methods;
   front::AddTasks(tasks_.get(), &methods);
   front::AddTasks(tasks_beta_.get(), &methods);
@@ -282,7 +302,9 @@ net::GrpcMethods Server::ApiMethods() const {
   front::AddOperations(operations_.get(), &methods);
   front::AddPubsub(pubsub_.get(), &methods);
   if (access_ != nullptr) methods.SetGuard(access_->guard());
-  return methods;
+  if (membership_ == nullptr) return methods;
+  return membership_->router().Wrap(std::move(methods),
+                                    std::bind_front(&HttpRoutes::HandleForwarded, routes_.get()));
 }
 
 std::optional<Failure> Server::OpenFront() {
@@ -291,17 +313,35 @@ std::optional<Failure> Server::OpenFront() {
   MakeServices(net.http.body_bytes_max);
   StatusOr<std::unique_ptr<front::net::Server>> started =
       front::net::Server::Start(net, ApiMethods(), routes_.get());
-  if (!started.ok()) {
-    const bool is_usage =
-        absl::IsInvalidArgument(started.status()) || absl::IsFailedPrecondition(started.status());
-    return Failure{is_usage ? ExitCode::kUsage : ExitCode::kFailure,
-                   std::string(Message(started.status()))};
-  }
+  if (!started.ok()) return SettingsFailure(started.status());
   net_ = *std::move(started);
-  issuer_->SetIssuer(admin::IssuerUrl(options_, net_->port()));
+  if (membership_ == nullptr) BeginWork(admin::IssuerUrl(options_, net_->port()));
+  readiness_->Begin(api_.get(), net_.get());
+  return std::nullopt;
+}
+
+void Server::BeginWork(std::string issuer_url) {
+  history_->Start();
+  issuer_->SetIssuer(std::move(issuer_url));
   ReleaseTokenWorker();
   engine_->StartDispatch();
-  readiness_->Begin(api_.get(), net_.get());
+}
+
+std::optional<Failure> Server::TakeOver() {
+  engine::ClusterNode& node = membership_->node();
+  Status status = membership_->engine().TakeOver();
+  if (status.ok()) status = SyncSigningKeys(node, files_, data_->signing_keys_path());
+  if (status.ok()) status = keys_->Load();
+  if (!status.ok()) return DataFailure(options_.data_dir, status);
+  StatusOr<std::string> issuer_url = SharedIssuerUrl(node, options_);
+  if (!issuer_url.ok()) return SettingsFailure(issuer_url.status());
+  ack_ids_.emplace(engine_->identity_key());  // in place; no call has reached a service yet
+  // A declaration that does not fit is only logged: it would end one node after the other.
+  LogApplied(admin::ApplyQueues(*unapplied_, *engine_), log_);
+  ApplyMessaging(*unapplied_);
+  unapplied_.reset();
+  BeginWork(*std::move(issuer_url));
+  membership_->BeginServing();
   return std::nullopt;
 }
 
@@ -313,6 +353,7 @@ admin::MetricsInput Server::CollectStats() const {
   input.rpcs = rpc_recorder_.Read();
   input.rpcs_open = rpc_recorder_.open_count();
   if (faults_ != nullptr) input.fault_calls_held = faults_->held_count();
+  if (membership_ != nullptr) input.cluster = membership_->api().stats();
   input.process = ReadProcessStats(start_time_);
   input.version = kVersion;
   return input;
@@ -329,10 +370,15 @@ void Server::Reload(const Settings& settings) {
   for (const std::string& key : Differences(options_, settings.options)) {
     log_.Warn("option_needs_restart", {{"key", key}});
   }
-  const admin::ApplyReport report = admin::ApplyQueues(settings.config, *engine_);
-  LogApplied(report, log_);
-  log_.Info("queues_reloaded", {{"summary", admin::Summary(report)}});
-  ApplyMessaging(settings.config);
+  if (unapplied_.has_value()) {
+    unapplied_ = settings.config;
+    log_.Info("queues_reloaded", {{"summary", "they are applied when this standby takes over"}});
+  } else {
+    const admin::ApplyReport report = admin::ApplyQueues(settings.config, *engine_);
+    LogApplied(report, log_);
+    log_.Info("queues_reloaded", {{"summary", admin::Summary(report)}});
+    ApplyMessaging(settings.config);
+  }
   if (settings.is_access_controlled() != (access_ != nullptr)) {
     log_.Warn("option_needs_restart", {{"key", "access.bindings"}});
   } else if (access_ != nullptr) {
@@ -340,19 +386,30 @@ void Server::Reload(const Settings& settings) {
   }
 }
 
+void Server::DrainAndStopEngine() {
+  if (membership_ != nullptr && membership_->router().is_serving()) {
+    // Nobody serves until the engine has stopped, so that does not wait for slow clients.
+    const std::future<void> drained = std::async(std::launch::async, [this] { net_->Stop(); });
+    drained.wait_for(kHandOverDrain);
+    engine_->Stop(absl::ZeroDuration());
+    return drained.wait();
+  }
+  const auto begin = std::chrono::steady_clock::now();
+  if (net_ != nullptr) net_->Stop();
+  clock_registration_.Reset();
+  if (engine_ == nullptr) return;
+  const Duration grace = options_.shutdown_grace;
+  const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
+  engine_->Stop(std::max(grace - spent, std::min(grace, kLastAttemptsGrace)));
+}
+
 void Server::Stop() {
   if (std::exchange(is_stopped_, true)) return;
-  const auto begin = std::chrono::steady_clock::now();
-  const Duration grace = options_.shutdown_grace;
+  if (membership_ != nullptr) membership_->PrepareStop(options_.shutdown_grace);
   if (readiness_ != nullptr) readiness_->End();
   // Calls that are delayed by faults would use up the grace period.
   if (faults_ != nullptr) faults_->Stop();
-  if (net_ != nullptr) net_->Stop();
-  clock_registration_.Reset();
-  if (engine_ != nullptr) {
-    const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
-    engine_->Stop(std::max(grace - spent, std::min(grace, kLastAttemptsGrace)));
-  }
+  DrainAndStopEngine();
   backup_worker_.reset();  // the engine's stop has ended its work
   // Render the responses to the last commands before the server that sends them is destroyed.
   schema_worker_.reset();  // passes its responses to worker_
@@ -370,12 +427,13 @@ void Server::Stop() {
   tasks_beta_.reset();
   tasks_.reset();
   access_.reset();
-  api_.reset();
   history_.reset();
-  engine_.reset();
   // Attempts that still wait for a token are dropped by the stopped dispatcher.
   if (token_worker_ != nullptr) ReleaseTokenWorker();
   token_worker_.reset();
+  membership_.reset();  // ends the calls to the owner, for which api_ may wait
+  api_.reset();
+  own_engine_.reset();
   dispatcher_.reset();
   push_sender_.reset();
   issuer_.reset();

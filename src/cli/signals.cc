@@ -36,18 +36,29 @@ Signals::Signals() {
   thread_ = std::thread([this] { Run(); });
 }
 
-Signals::~Signals() {
-  is_ending_ = true;
-  ::pthread_kill(thread_.native_handle(), kEndSignal);
-  thread_.join();
-}
+Signals::~Signals() { Release(); }
 
 Signals::Event Signals::Wait() {
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return stops_.has_any() || is_reload_wanted_; });
+  changed_.wait(lock, [this] { return stops_.has_any() || !due_.empty(); });
   if (stops_.has_any()) return Event::kStop;
-  is_reload_wanted_ = false;
-  return Event::kReload;
+  return due_.extract(due_.begin()).value();
+}
+
+void Signals::Post(Event event) {
+  const std::lock_guard lock(mutex_);
+  due_.insert(event);
+  changed_.notify_one();
+}
+
+bool Signals::Release() {
+  std::call_once(is_released_, [this] {
+    is_ending_ = true;
+    ::pthread_kill(thread_.native_handle(), kEndSignal);
+    thread_.join();
+  });
+  const std::lock_guard lock(mutex_);
+  return stops_.has_any();
 }
 
 void Signals::Run() {
@@ -59,7 +70,7 @@ void Signals::Run() {
     if (signal == kEndSignal) continue;  // from another process
     const std::lock_guard lock(mutex_);
     if (signal == SIGHUP) {
-      is_reload_wanted_ = true;
+      due_.insert(Event::kReload);
     } else if (!stops_.Take(std::chrono::steady_clock::now())) {
       ExitAtOnce();
     }

@@ -7,13 +7,14 @@
 // kRepeatedSignalWindow count as one. SIGPIPE is ignored.
 //
 // Threading: construct it before other threads start, so that they inherit the blocked signals.
-// `Wait` from one thread. One object a process.
+// `Wait` from one thread, the rest from any. One object a process.
 
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <thread>
 
 namespace sluice::cli {
@@ -38,15 +39,21 @@ class StopRequests {
 
 class Signals {
  public:
-  enum class Event : unsigned char { kReload, kStop };
+  /// The most urgent first. Those of a cluster come by Post.
+  enum class Event : unsigned char { kStop, kHandOver, kElected, kReload };
 
   Signals();
   Signals(const Signals&) = delete;
   Signals& operator=(const Signals&) = delete;
   ~Signals();
 
-  /// Returns the next event. A stop precedes reloads, and several reloads are merged.
+  /// Returns the next event. Several of one kind are merged.
   Event Wait();
+  void Post(Event event);
+
+  /// Takes no more signals: later ones stay pending, also over an exec by the calling thread.
+  /// Returns whether a stop was requested before.
+  bool Release();
 
  private:
   void Run();
@@ -54,7 +61,8 @@ class Signals {
   std::mutex mutex_;  // guards the two below
   std::condition_variable changed_;
   StopRequests stops_;
-  bool is_reload_wanted_ = false;
+  std::set<Event> due_;
+  std::once_flag is_released_;
   std::atomic<bool> is_ending_ = false;
   std::thread thread_;
 };

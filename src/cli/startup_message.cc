@@ -15,6 +15,11 @@ constexpr std::string_view kDefaultAddress = "127.0.0.1:8085";  // of the comman
 
 std::string DataSentence(const admin::ServerOptions& options) {
   if (options.in_memory) return "in memory: nothing survives this process";
+  if (options.cluster.is_on()) {
+    return fmt::format("{} (node {} of the cluster \"{}\" on {})", options.data_dir,
+                       admin::AdvertisedAddress(options).ToString(), options.cluster.name,
+                       options.cluster.journal);
+  }
   const bool is_sync = options.durability == log::Durability::kSync;
   return fmt::format("{} ({})", options.data_dir,
                      is_sync ? "durability sync: a power cut loses nothing acknowledged"
@@ -105,7 +110,7 @@ std::string StartupMessage(const StartupInfo& input) {
       text += fmt::format("  recovery   warning: {}\n", warning);
     }
   }
-  if (!options.config.empty() || !options.queues.empty()) {
+  if (!options.cluster.is_on() && (!options.config.empty() || !options.queues.empty())) {
     text += fmt::format("  queues     {}{}\n", admin::Summary(*input.applied),
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
@@ -124,6 +129,10 @@ std::string StartupMessage(const StartupInfo& input) {
 
 std::string ReadyLine(std::string_view address) {
   return fmt::format("sluice: ready on {}\n", address);
+}
+
+std::string StandbyLine(std::string_view address) {
+  return fmt::format("sluice: standby on {}\n", address);
 }
 
 }  // namespace sluice::cli

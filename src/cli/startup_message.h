@@ -28,6 +28,8 @@ struct StartupInfo {
 
 [[nodiscard]] std::string StartupMessage(const StartupInfo& input);
 [[nodiscard]] std::string ReadyLine(std::string_view address);
+/// In its place on a node of a cluster, until that takes over.
+[[nodiscard]] std::string StandbyLine(std::string_view address);
 
 /// What recovery replayed and removed, as one sentence.
 [[nodiscard]] std::string RecoverySentence(const log::RecoveryReport& report);

@@ -48,6 +48,16 @@ sluice_library(sluice_front
     absl::any_invocable absl::cord absl::flat_hash_map absl::strings simdjson::simdjson
     ZLIB::ZLIB)
 
+# Calls between the nodes of a cluster.
+sluice_library(sluice_front_cluster
+  SOURCES
+    cluster/forwarded_call.cc cluster/http_tunnel.cc cluster/owner_link.cc cluster/proof.cc cluster/roster.cc
+    cluster/router.cc
+  DEPS sluice_front sluice_net_client sluice_proto_cluster_messages OpenSSL::Crypto)
+sluice_test(front_cluster_test
+  SOURCES cluster/proof_test.cc cluster/roster_test.cc cluster/router_test.cc
+  DEPS sluice_front_cluster sluice_net_testing)
+
 # A fake engine for tests.
 sluice_test_library(sluice_front_testing
   SOURCES tasks/testing/machine_engine.cc

@@ -79,6 +79,12 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   void SetCaller(std::shared_ptr<const void> caller) { caller_ = std::move(caller); }
   [[nodiscard]] const std::shared_ptr<const void>& caller() const { return caller_; }
 
+  /// Names the client for which a trusted proxy makes the call.
+  void SetPeer(PeerInfo client) {
+    proxied_peer_ = std::make_unique<PeerInfo>(std::move(client));
+    peer_ = proxied_peer_.get();
+  }
+
   /// The request's headers. Requires: called within GrpcGuard::Admit or GrpcMethod::Begin.
   [[nodiscard]] const HeaderBlock& request_headers() const { return *request_headers_; }
 
@@ -126,7 +132,8 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   }
 
   GrpcContext* const context_;
-  const PeerInfo* const peer_;
+  const PeerInfo* peer_;
+  std::unique_ptr<PeerInfo> proxied_peer_;
   GrpcMethod* method_ = nullptr;
   GrpcHandler* handler_ = nullptr;
   GrpcMessageReader reader_;

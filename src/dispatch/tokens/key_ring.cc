@@ -11,7 +11,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::uint64_t kFileBytesMax = 1u << 20;
 constexpr int kVersion = 1;
 
 Status Damaged(const std::string& path, std::string_view why) {
@@ -30,7 +29,9 @@ StatusOr<std::unique_ptr<KeyRing>> KeyRing::Open(Options options) {
 }
 
 Status KeyRing::Load() {
-  const StatusOr<std::string> text = ReadFile(*options_.files, options_.path, kFileBytesMax);
+  const std::lock_guard lock(mutex_);
+  keys_.clear();
+  const StatusOr<std::string> text = ReadFile(*options_.files, options_.path, kKeyFileBytesMax);
   if (absl::IsNotFound(text.status())) return {};
   SLUICE_RETURN_IF_ERROR(text.status());
   const Json json = Json::parse(*text, nullptr, /*allow_exceptions=*/false);
@@ -80,6 +81,7 @@ Status KeyRing::Renew(Time now) {
   }
   if (options_.files != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(const std::string text, Encode(keys));
+    if (options_.share) SLUICE_RETURN_IF_ERROR(options_.share(text));
     // The file system creates files that only their owner can read.
     SLUICE_RETURN_IF_ERROR(WriteFileAtomically(*options_.files, options_.path, text));
   }

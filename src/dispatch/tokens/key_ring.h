@@ -11,6 +11,8 @@
 // Threading: any thread; calls wait while a key is generated or written.
 // Failure: a key that cannot be written is not used.
 
+#include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -28,6 +30,7 @@ inline constexpr Duration kKeptAfter = absl::Hours(24);
 /// A key signs until its successor has been published for kPublishAhead, and its tokens are valid
 /// for another hour.
 inline constexpr Duration kShownAfter = absl::Hours(24 + 2 + 1);
+inline constexpr std::uint64_t kKeyFileBytesMax = 1u << 20;
 
 class KeyRing {
  public:
@@ -35,10 +38,15 @@ class KeyRing {
     env::FileSystem* files = nullptr;  // null: the keys are in memory only
     std::string path;
     Duration life_time = absl::Hours(24 * 30);  // above kPublishAhead
+    /// Gets each new content of the file before it is written, for other servers. May be empty.
+    std::function<Status(std::string)> share = {};
   };
 
   /// Reads the file if it exists. Errors: DATA_LOSS with the name of the file.
   static StatusOr<std::unique_ptr<KeyRing>> Open(Options options);
+
+  /// Reads the file again. Requires: there are `files`. Errors: as Open.
+  Status Load();
 
   /// The key for a token that is issued at `now`. It is durable on disk.
   StatusOr<SigningKey> KeyAt(Time now);
@@ -48,7 +56,6 @@ class KeyRing {
  private:
   explicit KeyRing(Options options) : options_(std::move(options)) {}
 
-  Status Load();
   Status Renew(Time now);
   [[nodiscard]] StatusOr<std::string> Encode(const std::vector<SigningKey>& keys) const;
 

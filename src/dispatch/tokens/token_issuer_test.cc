@@ -232,6 +232,13 @@ TEST_F(TokenIssuerTest, AnIdleServerPublishesTheKeyThatSigns) {
   ClaimsOf(last);
 }
 
+TEST_F(TokenIssuerTest, AKeyThatCannotBeSharedIsNotUsed) {
+  const auto share = [](const std::string& /*keys*/) { return Unavailable("the journal is away"); };
+  const auto keys = KeyRing::Open({.files = &files_, .path = std::string(kPath), .share = share});
+  EXPECT_TRUE(absl::IsUnavailable((*keys)->KeyAt(clock_.now).status()));
+  EXPECT_FALSE(env::ReadFile(files_, std::string(kPath), kKeyFileBytesMax).ok());
+}
+
 TEST_F(TokenIssuerTest, ADamagedKeyFileIsNamed) {
   for (const char* text :
        {"", "{", "[]", R"({"version":1})", R"({"version":2,"keys":[]})", R"({"keys":[]})",

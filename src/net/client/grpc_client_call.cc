@@ -63,6 +63,14 @@ void GrpcClientCall::Send(Payload message) {
   });
 }
 
+void GrpcClientCall::AwaitDrained() {
+  Post([](GrpcClientCall& call) {
+    const std::size_t waiting =
+        call.stream_ != nullptr ? call.stream_->queued_bytes() : call.kept_bytes_;
+    if (waiting < Http2Stream::kQueueHighBytes) call.OnDrained();
+  });
+}
+
 void GrpcClientCall::HalfClose() {
   Post([](GrpcClientCall& call) {
     if (std::exchange(call.is_half_closed_, true)) return;
@@ -180,6 +188,7 @@ void GrpcClientCall::OnTime() {
 void GrpcClientCall::OnHeader(const HeaderBlock& header, bool is_all) {
   Forget();
   response_.TakeHeader(header, is_all);
+  if (!response_.has_status()) handler_->OnHeader();
   Deliver({});
 }
 

@@ -8,9 +8,9 @@
 // A call that a server did not begin is sent again, on another connection if there is one. Nothing
 // else is: the caller knows whether a repetition does harm.
 //
-// Threading: Send, HalfClose, Cancel and Resume from any thread, in the order of each; the rest is
-// on the loop's thread, as is the handler.
-// Ownership: shared between the channel, until the call ends, and whoever holds it, for any time.
+// Threading: Send, AwaitDrained, HalfClose, Cancel and Resume from any thread, in the order of
+// each; the rest is on the loop's thread, as is the handler. Ownership: shared between the channel,
+// until the call ends, and whoever holds it, for any time.
 
 #include <cstddef>
 #include <cstdint>
@@ -37,6 +37,8 @@ namespace sluice::net {
 class GrpcResponseHandler {
  public:
   virtual ~GrpcResponseHandler() = default;
+  /// The response has begun, and is more than a status.
+  virtual void OnHeader() {}
   /// A message, there until the function returns.
   virtual void OnMessage(std::string_view message) = 0;
   /// What waits to be sent has become little again.
@@ -83,6 +85,8 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
 
   /// Queues a message that has its prefix (grpc_message.h).
   void Send(Payload message);
+  /// OnDrained follows when little of what was sent so far still waits, also if that is so now.
+  void AwaitDrained();
   /// No more messages follow.
   void HalfClose();
   /// Ends the call with CANCELLED unless it is over. The server may have done it nevertheless.

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/cluster_api.h"
+
+#include <chrono>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+
+#include "admin/json_response.h"
+#include "engine/cluster_node.h"
+#include "front/cluster/router.h"
+
+namespace sluice::admin {
+namespace {
+
+using front::cluster::NodeInfo;
+using front::cluster::Standby;
+using front::net::HttpResponse;
+using Json = nlohmann::json;
+
+/// Operators ask when something is wrong, and should not wait for a frozen owner.
+constexpr Duration kOwnerViewTimeout = absl::Seconds(1);
+
+std::string_view NameOfState(Standby::State state) {
+  switch (state) {
+    case Standby::State::kCaughtUp:
+      return "STANDBY";
+    case Standby::State::kCatchingUp:
+      return "CATCHING_UP";
+    case Standby::State::kAbsent:
+      break;
+  }
+  return "ABSENT";
+}
+
+Json NodeToJson(const NodeInfo& node, std::string_view state, std::int64_t offset) {
+  return {{"address", node.address},
+          {"state", state},
+          {"version", node.version},
+          {"format_max", node.format_max},
+          {"offset", offset}};
+}
+
+HttpResponse ViewWithProblem(Json view, const Status& problem) {
+  if (!problem.ok()) view["problem"] = Message(problem);
+  return JsonResponse(200, view);
+}
+
+}  // namespace
+
+Status ClusterApi::CheckReady() const {
+  const engine::ClusterView view = parts_.node->view();
+  if (!view.is_owner) {
+    const bool has_owner =
+        !view.owner.empty() && view.owner != parts_.router->link().self().address;
+    if (has_owner) return Unavailable("this node is a standby; the owner is {}", view.owner);
+    return Unavailable("this node is a standby; the cluster has no owner at the moment");
+  }
+  if (!parts_.router->is_serving()) return Unavailable("this node is taking over");
+  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not answer");
+  return {};
+}
+
+ClusterStats ClusterApi::stats() const {
+  const engine::ClusterView view = parts_.node->view();
+  ClusterStats stats{.is_owner = view.is_owner,
+                     .has_lease = view.has_lease,
+                     .epoch = view.epoch,
+                     .format = view.format,
+                     .offset = view.offset,
+                     .foreign_records = view.foreign_records,
+                     .forwarded_calls = parts_.router->forwarded_count()};
+  const auto now = std::chrono::steady_clock::now();
+  for (const Standby& standby : parts_.router->roster().List(now)) {
+    const Standby::State state = standby.StateAt(now);
+    if (state == Standby::State::kAbsent) continue;
+    if (state == Standby::State::kCaughtUp) ++stats.standbys_caught_up;
+    stats.lag_records.emplace_back(standby.node.address, standby.behind_records);
+  }
+  return stats;
+}
+
+Json ClusterApi::OwnView() const {
+  const engine::ClusterView view = parts_.node->view();
+  const NodeInfo& self = parts_.router->link().self();
+  Json nodes = Json::array({NodeToJson(self, view.is_owner ? "OWNER" : "STANDBY", view.offset)});
+  const auto now = std::chrono::steady_clock::now();
+  for (const Standby& standby : parts_.router->roster().List(now)) {
+    const Standby::State state = standby.StateAt(now);
+    nodes.push_back(NodeToJson(standby.node, NameOfState(state), standby.offset));
+    if (state != Standby::State::kAbsent) nodes.back()["behind"] = standby.behind_records;
+  }
+  return {{"name", parts_.name},   {"owner", view.owner},     {"epoch", view.epoch},
+          {"format", view.format}, {"view_of", self.address}, {"nodes", std::move(nodes)}};
+}
+
+void ClusterApi::Show(const front::net::HttpRequest& request, Answer answer) const {
+  if (parts_.router->is_serving()) return answer(ViewWithProblem(OwnView(), CheckReady()));
+  const front::cluster::RouteOr route = parts_.router->link().Find();
+  if (!route.ok()) return answer(ViewWithProblem(OwnView(), route.status()));
+  front::cluster::SendThroughTunnel(
+      **route, request, kOwnerViewTimeout,
+      [own = OwnView(), answer = std::move(answer)](StatusOr<HttpResponse> response) {
+        answer(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
+      });
+}
+
+StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"to"}));
+  if (json.contains("to") && !json["to"].is_string()) {
+    return InvalidArgument("to: must be the address of a standby");
+  }
+  std::string to = json.value("to", "");
+  SLUICE_RETURN_IF_ERROR(CheckReady());
+  if (to == parts_.router->link().self().address) {
+    return FailedPrecondition("{} is the owner already", to);
+  }
+  SLUICE_RETURN_IF_ERROR(
+      parts_.router->roster().CheckSuccessor(to, std::chrono::steady_clock::now()));
+  return to;
+}
+
+void ClusterApi::HandOver(std::string_view body, const Answer& answer) const {
+  StatusOr<std::string> successor = SuccessorIn(body);
+  if (!successor.ok()) return answer(ErrorResponse(successor.status()));
+  answer(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
+  parts_.hand_over(*std::move(successor));
+}
+
+StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"format"}));
+  const Json wanted = json.value("format", Json(journal::kFormatNewest));
+  if (!wanted.is_number_unsigned()) return InvalidArgument("format: must be a positive integer");
+  SLUICE_RETURN_IF_ERROR(CheckReady());
+  const NodeInfo& self = parts_.router->link().self();
+  if (wanted.get<std::uint64_t>() > self.format_max) {
+    return FailedPrecondition("the owner {} (version {}) reads formats up to {}, not {}",
+                              self.address, self.version, self.format_max, wanted.dump());
+  }
+  const auto format = wanted.get<std::uint32_t>();
+  SLUICE_RETURN_IF_ERROR(
+      parts_.router->roster().CheckFormat(format, std::chrono::steady_clock::now()));
+  return format;
+}
+
+void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const {
+  const StatusOr<std::uint32_t> format = FormatIn(body);
+  if (!format.ok()) return answer(ErrorResponse(format.status()));
+  worker.Post([this, format = *format, answer = std::move(answer)] {
+    const Status status = parts_.node->RaiseFormat(format);
+    answer(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
+  });
+}
+
+}  // namespace sluice::admin

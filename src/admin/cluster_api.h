@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What operators see of a cluster and do to it, as a part of HttpApi:
+//   GET  /admin/v1/cluster               nodes, owner and format
+//   POST /admin/v1/cluster:hand-over     the owner leaves, and returns as a standby
+//   POST /admin/v1/cluster:raise-format  the cluster writes a newer format
+//
+// Threading: any thread; nothing blocks. Ownership: the dependencies outlive this.
+// Failure: errors are JSON responses.
+
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "admin/metrics.h"
+#include "env/executor.h"
+#include "front/net/http.h"
+#include "sluice/status.h"
+
+namespace sluice::engine {
+class ClusterNode;
+}  // namespace sluice::engine
+namespace sluice::front::cluster {
+class Router;
+}  // namespace sluice::front::cluster
+
+namespace sluice::admin {
+
+inline constexpr std::string_view kClusterPath = "/admin/v1/cluster";
+inline constexpr std::string_view kHandOverPath = "/admin/v1/cluster:hand-over";
+inline constexpr std::string_view kRaiseFormatPath = "/admin/v1/cluster:raise-format";
+
+class ClusterApi {
+ public:
+  using Answer = std::function<void(front::net::HttpResponse)>;
+
+  struct Dependencies {
+    std::string name;
+    engine::ClusterNode* node = nullptr;
+    front::cluster::Router* router = nullptr;
+    /// Begins a hand-over to the node with this address, or to any. Must not block.
+    std::function<void(std::string)> hand_over;
+  };
+  explicit ClusterApi(Dependencies dependencies) : parts_(std::move(dependencies)) {}
+
+  /// UNAVAILABLE with the reason, unless this node serves and has its lease.
+  Status CheckReady() const;
+  [[nodiscard]] ClusterStats stats() const;
+
+  /// A standby asks the owner, and shows its own view if that does not answer.
+  void Show(const front::net::HttpRequest& request, Answer answer) const;
+  /// Answers when the hand-over begins.
+  void HandOver(std::string_view body, const Answer& answer) const;
+  /// `worker` waits for the journal.
+  void RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const;
+
+ private:
+  [[nodiscard]] nlohmann::json OwnView() const;
+  StatusOr<std::string> SuccessorIn(std::string_view body) const;
+  StatusOr<std::uint32_t> FormatIn(std::string_view body) const;
+
+  const Dependencies parts_;
+};
+
+}  // namespace sluice::admin

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/cluster.h"
+
+#include <chrono>
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+#include "admin/cluster_api.h"
+#include "cli/admin_client.h"
+#include "cli/resources.h"
+#include "cli/terminal.h"
+#include "env/posix/pause.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr Duration kClusterPollInterval = absl::Milliseconds(50);
+/// Includes the time that the owner gives its open attempts.
+constexpr auto kHandOverWaitMax = std::chrono::seconds(60);
+/// Outlasts the time in which a new owner learns of its standbys.
+constexpr auto kRaiseWaitMax = std::chrono::seconds(3);
+
+StatusOr<Json> RepeatWhileUnavailable(std::chrono::seconds wait_max,
+                                      const std::function<StatusOr<Json>()>& call) {
+  const auto end = std::chrono::steady_clock::now() + wait_max;
+  while (true) {
+    StatusOr<Json> answer = call();
+    if (!absl::IsUnavailable(answer.status()) || std::chrono::steady_clock::now() > end) {
+      return answer;
+    }
+    env::Pause(kClusterPollInterval);
+  }
+}
+
+StatusOr<Json> GetCluster(const std::string& server) {
+  return CallAdmin({server, std::string(admin::kClusterPath), std::nullopt});
+}
+
+/// The cluster, once an owner after that of `epoch` serves.
+StatusOr<Json> AwaitNextOwner(const std::string& server, const std::string& epoch) {
+  return RepeatWhileUnavailable(kHandOverWaitMax, [&]() -> StatusOr<Json> {
+    SLUICE_ASSIGN_OR_RETURN(Json cluster, GetCluster(server));
+    if (ValueText(cluster, "/epoch", "") != epoch && !cluster.contains("problem")) return cluster;
+    return Unavailable("the hand-over has begun, but no node has taken over yet");
+  });
+}
+
+void PrintCluster(const Json& cluster) {
+  const std::string owner = ValueText(cluster, "/owner", "");
+  PrintLine("cluster {}: owner {}, epoch {}, format {}", ValueText(cluster, "/name", "-"),
+            owner.empty() ? "none" : owner, ValueText(cluster, "/epoch", "-"),
+            ValueText(cluster, "/format", "-"));
+  constexpr std::string_view kRow = "{:<11} {:>12} {:>8} {:>10}  {:<10} {}";
+  PrintLine(kRow, "STATE", "OFFSET", "BEHIND", "FORMAT MAX", "VERSION", "ADDRESS");
+  for (const Json& node : cluster.value("nodes", Json::array())) {
+    const auto cell = [&node](const char* pointer) { return ValueText(node, pointer, "-"); };
+    PrintLine(kRow, cell("/state"), cell("/offset"), cell("/behind"), cell("/format_max"),
+              cell("/version"), cell("/address"));
+  }
+  if (!cluster.contains("problem")) return;
+  PrintLine("as {} sees it: {}", ValueText(cluster, "/view_of", "-"),
+            ValueText(cluster, "/problem", ""));
+}
+
+}  // namespace
+
+void ClusterCommands::AddTo(CLI::App* app) {
+  command_ = app->add_subcommand("cluster", "Show the nodes of a cluster; change owner or format.");
+  command_->require_subcommand(0, 1);
+  hand_over_ =
+      command_->add_subcommand("hand-over", "Let a standby take over; the owner becomes one.");
+  hand_over_->add_option("--to", successor_, "The standby, by its address; otherwise any")
+      ->type_name("HOST:PORT");
+  raise_format_ = command_->add_subcommand(
+      "raise-format",
+      "Write a newer format, which older versions cannot read. There is no way back.");
+  raise_format_->add_option("FORMAT", format_, "Otherwise the newest of the owner's version");
+  for (CLI::App* command : {command_, hand_over_, raise_format_}) {
+    AddServerOption(command, &server_);
+    command->add_flag("--json", is_json_, "Print the server's JSON");
+  }
+}
+
+ExitCode ClusterCommands::Run() const {
+  const Status status = *hand_over_ ? HandOver() : *raise_format_ ? RaiseFormat() : Show();
+  return status.ok() ? ExitCode::kOk : Fail(status);
+}
+
+Status ClusterCommands::Show() const {
+  SLUICE_ASSIGN_OR_RETURN(const Json cluster, GetCluster(server_));
+  is_json_ ? PrintJson(cluster) : PrintCluster(cluster);
+  return {};
+}
+
+Status ClusterCommands::HandOver() const {
+  const AdminRequest request{server_, std::string(admin::kHandOverPath),
+                             BodyOf({{"to", successor_}})};
+  SLUICE_ASSIGN_OR_RETURN(const Json begun, CallAdmin(request));
+  SLUICE_ASSIGN_OR_RETURN(const Json cluster,
+                          AwaitNextOwner(server_, ValueText(begun, "/epoch", "")));
+  const std::string owner = ValueText(cluster, "/owner", "");
+  if (!successor_.empty() && owner != successor_) {
+    return Aborted("{} has taken over in place of {}", owner, successor_);
+  }
+  is_json_ ? PrintJson(cluster) : PrintLine("the owner is {}", owner);
+  return {};
+}
+
+Status ClusterCommands::RaiseFormat() const {
+  Json body = Json::object();
+  if (format_.has_value()) body["format"] = *format_;
+  const AdminRequest request{server_, std::string(admin::kRaiseFormatPath), BodyOf(body)};
+  const auto raise = [&request] { return CallAdmin(request); };
+  SLUICE_ASSIGN_OR_RETURN(const Json raised, RepeatWhileUnavailable(kRaiseWaitMax, raise));
+  is_json_ ? PrintJson(raised) : PrintLine("the format is {}", ValueText(raised, "/format", "-"));
+  return {};
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// `sluice cluster` with `hand-over` and `raise-format`, by the admin API of any node.
+//
+// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/exit_code.h"
+#include "sluice/status.h"
+
+namespace sluice::cli {
+
+class ClusterCommands {
+ public:
+  /// Adds `cluster` with its subcommands. This must outlive the parser.
+  void AddTo(CLI::App* app);
+  [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
+  /// Runs the parsed command.
+  ExitCode Run() const;
+
+ private:
+  Status Show() const;
+  Status HandOver() const;
+  Status RaiseFormat() const;
+
+  CLI::App* command_ = nullptr;
+  CLI::App* hand_over_ = nullptr;
+  CLI::App* raise_format_ = nullptr;
+  std::string server_;
+  std::string successor_;
+  std::optional<std::uint32_t> format_;
+  bool is_json_ = false;
+};
+
+}  // namespace sluice::cli

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "front/cluster/forwarded_call.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "front/access/refusals.h"
+#include "front/errors_grpc.h"
+#include "net/grpc_call.h"
+
+namespace sluice::front::cluster {
+namespace {
+
+/// After so many bytes in one direction, reading rests until the other side has taken them.
+constexpr std::size_t kBurstBytes = transport::Http2Stream::kQueueHighBytes;
+/// What a forwarded call holds beside its messages.
+constexpr std::size_t kForwardedCallBytes = 4096;
+
+/// False for the fields of one hop. Host and origin are checked by the node that the client calls.
+bool IsForOwner(std::string_view name) {
+  constexpr std::array<std::string_view, 6> kOfHop = {
+      "content-length", "content-type", "host", "origin", "te", "user-agent"};
+  return !name.starts_with(':') && !name.starts_with("grpc-") &&
+         std::ranges::find(kOfHop, name) == kOfHop.end();
+}
+
+// Lives until the call to the owner has ended, which is the last thing that is posted for it.
+class ForwardedCall final : public transport::GrpcHandler {
+ public:
+  explicit ForwardedCall(transport::GrpcCall* call)
+      : context_(call->context()), call_(call), path_(call->request_headers().Find(":path")) {
+    const transport::HeaderBlock& headers = call->request_headers();
+    for (std::size_t i = 0; i < headers.size(); ++i) {
+      if (!IsForOwner(headers.name(i))) continue;
+      metadata_.push_back({std::string(headers.name(i)), std::string(headers.value(i))});
+    }
+  }
+
+  void Begin(OwnerLink* link) {
+    context_.BeginWork();
+    call_->HoldRequest(kForwardedCallBytes);
+    if (const RouteOr route = link->Find(); route.ok()) return Open(**route);
+    call_->PauseReading();
+    link->Await([this](const RouteOr& route) {
+      context_.loop->Post([this, route] {
+        if (call_ == nullptr || !route.ok()) return End(ToGrpcStatus(route.status()));
+        Open(**route);
+        call_->ResumeReading();
+      });
+    });
+  }
+
+ private:
+  // Hears the owner on the thread of the link's loop.
+  class Responses final : public transport::GrpcResponseHandler {
+   public:
+    explicit Responses(ForwardedCall* forwarded) : forwarded_(forwarded) {}
+
+    void OnHeader() override {
+      Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
+    }
+    void OnMessage(std::string_view message) override {
+      transport::Payload payload = transport::ToGrpcPayload(message);
+      burst_bytes_ += payload.size;
+      Post([payload = std::move(payload)](ForwardedCall& to) { to.call_->Send(payload); });
+      if (burst_bytes_ < kBurstBytes) return;
+      burst_bytes_ = 0;
+      const std::lock_guard lock(forwarded_->opening_);
+      forwarded_->upstream_->Pause();
+      Post([](ForwardedCall& to) {
+        if (to.call_->queued_bytes() < kBurstBytes) to.OnDrained();
+      });
+    }
+    void OnDrained() override {
+      Post([](ForwardedCall& to) { to.ReadOn(); });
+    }
+    void OnEnd(const transport::GrpcStatus& status) override {
+      forwarded_->context_.loop->Post([to = forwarded_, status] { to->End(status); });
+    }
+
+   private:
+    /// Runs `step` on the thread of the client's call, unless that is over by then.
+    template <typename Step>
+    void Post(Step step) {
+      forwarded_->context_.loop->Post([to = forwarded_, step = std::move(step)] {
+        if (to->call_ != nullptr) step(*to);
+      });
+    }
+
+    ForwardedCall* const forwarded_;
+    std::size_t burst_bytes_ = 0;
+  };
+
+  ~ForwardedCall() = default;
+
+  void OnMessage(std::string_view message) override {
+    transport::Payload payload = transport::ToGrpcPayload(message);
+    burst_bytes_ += payload.size;
+    upstream_->Send(std::move(payload));
+    call_->HoldRequest(kForwardedCallBytes + burst_bytes_);
+    if (burst_bytes_ < kBurstBytes) return;
+    call_->PauseReading();
+    upstream_->AwaitDrained();
+  }
+  void OnHalfClose() override { upstream_->HalfClose(); }
+  void OnDrained() override { upstream_->Resume(); }
+  void OnOver() override {
+    call_ = nullptr;
+    if (upstream_ != nullptr) upstream_->Cancel();
+  }
+
+  void Open(Route& route) {
+    const Duration timeout = call_->deadline() == env::MonotonicTime::max()
+                                 ? absl::InfiniteDuration()
+                                 : absl::FromChrono(call_->deadline() - context_.loop->now());
+    const std::lock_guard lock(opening_);
+    upstream_ =
+        route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
+                           std::make_unique<Responses>(this));
+  }
+
+  void ReadOn() {
+    burst_bytes_ = 0;
+    call_->HoldRequest(kForwardedCallBytes);
+    call_->ResumeReading();
+  }
+
+  void End(const transport::GrpcStatus& status) {
+    if (call_ != nullptr) {
+      if (status.code == absl::StatusCode::kUnauthenticated) {
+        call_->AddTrailer(kAuthenticateHeader, std::string(kAuthenticateBearer));
+      }
+      call_->Finish(status);
+    }
+    context_.EndWork();
+    delete this;
+  }
+
+  transport::GrpcContext& context_;
+  transport::GrpcCall* call_;  // of the client; null when it is over
+  const std::string path_;
+  std::vector<transport::HttpHeader> metadata_;
+  std::mutex opening_;  // the owner may respond before `upstream_` is set
+  std::shared_ptr<transport::GrpcClientCall> upstream_;
+  std::size_t burst_bytes_ = 0;
+};
+
+}  // namespace
+
+transport::GrpcHandler* ForwardCall(transport::GrpcCall* call, OwnerLink* link) {
+  auto* const forwarded = new ForwardedCall(call);
+  forwarded->Begin(link);
+  return forwarded;
+}
+
+}  // namespace sluice::front::cluster

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Passes a gRPC call of any kind on to the owner, without decoding its messages: metadata,
+// deadline and cancellation one way, the status with its details the other. A side that does not
+// read slows the other one down. Nothing is repeated.
+//
+// Threading: the thread of the call's loop.
+// Ownership: the handler deletes itself; the link outlives the server.
+
+#include "front/cluster/owner_link.h"
+#include "net/grpc_handler.h"
+
+namespace sluice::front::cluster {
+
+/// As GrpcMethod::Begin.
+transport::GrpcHandler* ForwardCall(transport::GrpcCall* call, OwnerLink* link);
+
+}  // namespace sluice::front::cluster

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Carries an HTTP request to the owner in a gRPC call, so that it shares channel, proof and fate
+// with the other forwarded calls.
+//
+// Threading: any thread. Callbacks run on the threads of loops and must not block.
+
+#include <functional>
+#include <memory>
+
+#include "absl/functional/any_invocable.h"
+#include "front/cluster/owner_link.h"
+#include "net/grpc_handler.h"
+#include "net/http.h"
+
+namespace sluice::front::cluster {
+
+/// The standby's end. `done` gets the owner's response, or UNAVAILABLE.
+void SendThroughTunnel(Route& route, transport::HttpRequest request, Duration timeout,
+                       absl::AnyInvocable<void(StatusOr<transport::HttpResponse>)> done);
+
+using HandleRequest = std::function<void(transport::HttpRequest, transport::HttpResponder)>;
+
+/// The owner's end, the method for kForwardPath. The peer of its calls is the client.
+[[nodiscard]] std::unique_ptr<transport::GrpcMethod> MakeTunnelEnd(HandleRequest handle);
+
+}  // namespace sluice::front::cluster

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// A standby's way to the owner. It reports to the owner twice a second, and the owner counts as
+// reachable while these calls succeed. Each epoch has a channel of its own, so that the calls to an
+// earlier owner end with UNAVAILABLE, also if that one is frozen.
+//
+// Calls that wait while their own node takes over reach it like those of any other node.
+//
+// Threading: any thread; it has a thread of its own.
+// Ownership: the node outlives it.
+// Failure: UNAVAILABLE with the reason why no owner is reached.
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "engine/cluster_node.h"
+#include "front/cluster/proof.h"
+#include "front/cluster/roster.h"
+#include "net/client/grpc_channel.h"
+
+namespace sluice::front::cluster {
+
+/// Further calls fail at once.
+inline constexpr std::size_t kWaitingCallsMax = 10'000;
+
+/// The channel to the owner of one epoch. Hold it only to start a call: the calls end with it.
+struct Route {
+  Route(ProofKey proof_key, std::shared_ptr<transport::LoopThread> thread,
+        transport::GrpcChannelOptions options)
+      : key(std::move(proof_key)), channel(std::move(thread), std::move(options)) {}
+
+  /// A request with the proof that it is made for `client`.
+  [[nodiscard]] transport::GrpcRequest Request(
+      std::string_view path, const transport::PeerInfo& client, Duration timeout,
+      std::vector<transport::HttpHeader> metadata = {}) const;
+
+  const ProofKey key;
+  transport::GrpcChannel channel;
+};
+using RouteOr = StatusOr<std::shared_ptr<Route>>;
+
+struct LinkOptions {
+  NodeInfo self;
+  transport::MakeSecureStream secure = {};  // none: plain text
+  Duration wait_max = absl::Seconds(5);     // for an owner
+};
+
+class OwnerLink {
+ public:
+  using Found = absl::AnyInvocable<void(const RouteOr&)>;
+
+  /// `loop` runs the calls.
+  OwnerLink(LinkOptions options, const engine::ClusterNode* node,
+            std::shared_ptr<transport::LoopThread> loop);
+  OwnerLink(const OwnerLink&) = delete;
+  OwnerLink& operator=(const OwnerLink&) = delete;
+  ~OwnerLink();
+
+  /// The view of the node has changed.
+  void Wake();
+
+  [[nodiscard]] RouteOr Find() const;
+  /// Like Find, but waits up to `wait_max`. `found` is called once, perhaps before this returns,
+  /// and must not block.
+  void Await(Found found);
+  /// The server stops: no call waits any more, and nothing is reported.
+  void BeginDrain();
+
+  [[nodiscard]] const NodeInfo& self() const { return options_.self; }
+
+ private:
+  struct Waiting {
+    env::MonotonicTime until;
+    Found found;
+  };
+
+  void Run();
+  void Follow(const engine::ClusterView& view);
+  void ReportIfDue(const engine::ClusterView& view);
+  void OnReported(const Route* route, const Status& status);
+  void ReleaseWaiting();
+
+  const LinkOptions options_;
+  const engine::ClusterNode& node_;
+  const std::shared_ptr<transport::LoopThread> loop_;
+
+  mutable std::mutex mutex_;  // guards the rest but the thread
+  std::condition_variable woken_;
+  std::shared_ptr<Route> route_;  // never released with the mutex, which its callbacks take
+  Status reachability_;
+  env::MonotonicTime report_at_;  // the last time there is while a report is under way
+  std::deque<Waiting> waiting_;
+  bool is_woken_ = false;
+  bool is_draining_ = false;
+  bool is_ending_ = false;
+  std::thread thread_;
+};
+
+}  // namespace sluice::front::cluster

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "front/cluster/proof.h"
+
+#include <openssl/crypto.h>
+#include <openssl/hmac.h>
+
+#include <cstddef>
+
+#include "absl/strings/escaping.h"
+
+namespace sluice::front::cluster {
+namespace {
+
+constexpr std::size_t kMacBytes = 32;
+
+std::string MacOf(std::string_view secret, std::string_view text) {
+  std::string mac(kMacBytes, '\0');
+  SLUICE_CHECK(HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
+                    reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                    reinterpret_cast<unsigned char*>(mac.data()), nullptr) != nullptr,
+               "OpenSSL has HMAC with SHA-256");
+  return mac;
+}
+
+}  // namespace
+
+std::string MakeProof(const ProofKey& key, std::string_view path,
+                      const transport::PeerInfo& client) {
+  wire::Voucher voucher;
+  voucher.set_epoch(key.epoch);
+  voucher.set_path(std::string(path));
+  voucher.set_client_address(client.address);
+  voucher.set_client_certificate_name(client.certificate_name);
+  const std::string text = voucher.SerializeAsString();
+  return absl::Base64Escape(MacOf(key.secret, text) + text);
+}
+
+StatusOr<transport::PeerInfo> CheckProof(const ProofKey& key, std::string_view path,
+                                         std::string_view proof) {
+  if (key.secret.empty()) return Unavailable("this node has not read its journal yet");
+  std::string bytes;
+  if (!absl::Base64Unescape({proof.data(), proof.size()}, &bytes) || bytes.size() < kMacBytes) {
+    return Unproven();
+  }
+  const std::string text = bytes.substr(kMacBytes);
+  wire::Voucher voucher;
+  if (CRYPTO_memcmp(MacOf(key.secret, text).data(), bytes.data(), kMacBytes) != 0 ||
+      !voucher.ParseFromString(text) || voucher.path() != path) {
+    return Unproven();
+  }
+  if (voucher.epoch() != key.epoch) return Unavailable("the owner of the cluster has changed");
+  return transport::PeerInfo{.address = voucher.client_address(),
+                             .certificate_name = voucher.client_certificate_name()};
+}
+
+Status Unproven() {
+  return absl::PermissionDeniedError(fmt::format(
+      "the header {} does not prove that a node of this cluster sends the call", kProofHeader));
+}
+
+}  // namespace sluice::front::cluster

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The names in calls between nodes (proto/cluster/node.proto). Constant data; any thread.
+
+#include <string_view>
+
+#include "cluster/node.pb.h"
+#include "net/http.h"
+
+namespace sluice::front::cluster {
+
+namespace transport = sluice::net;  // `net` is the front's own
+namespace wire = sluice::cluster::v1;
+
+inline constexpr std::string_view kReportPath = "/sluice.cluster.v1.Node/Report";
+inline constexpr std::string_view kForwardPath = "/sluice.cluster.v1.Node/Forward";
+
+/// In each call from another node (proof.h).
+inline constexpr std::string_view kProofHeader = "sluice-forwarded";
+/// In the responses to health checks of gRPC, whose messages have no field for it.
+inline constexpr std::string_view kOwnerHeader = "sluice-owner";
+
+}  // namespace sluice::front::cluster

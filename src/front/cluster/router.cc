@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "front/cluster/router.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <string>
+
+#include "front/cluster/forwarded_call.h"
+#include "front/errors_grpc.h"
+#include "front/rest/json_text.h"
+#include "net/grpc_function.h"
+
+namespace sluice::front::cluster {
+namespace {
+
+constexpr std::string_view kHealthPrefix = "/grpc.health.v1.Health/";
+
+/// Also one without a value.
+bool HasProofHeader(const transport::HeaderBlock& headers) {
+  for (std::size_t i = 0; i < headers.size(); ++i) {
+    if (headers.name(i) == kProofHeader) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+class Router::RoutedMethod final : public transport::GrpcMethod {
+ public:
+  RoutedMethod(Router* router, transport::GrpcMethod* local) : router_(*router), local_(*local) {}
+
+  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
+    if (router_.is_serving()) return local_.Begin(call);
+    ++router_.forwarded_;
+    return ForwardCall(call, &router_.link_);
+  }
+  void BeginDrain() override { local_.BeginDrain(); }
+
+ private:
+  Router& router_;
+  transport::GrpcMethod& local_;
+};
+
+transport::GrpcMethods Router::Wrap(transport::GrpcMethods local, HandleRequest handle) {
+  local_ = std::move(local);
+  transport::GrpcMethods methods;
+  for (const std::string_view path : local_.Paths()) {
+    methods.Add(std::string(path), std::make_unique<RoutedMethod>(this, local_.Find(path)));
+  }
+  using Report = transport::GrpcFunction<wire::ReportRequest, wire::ReportResponse>;
+  methods.Add(std::string(kReportPath),
+              std::make_unique<Report>([this](const auto& report, auto* /*response*/) {
+                Note(report);
+                return transport::GrpcStatus();
+              }));
+  methods.Add(std::string(kForwardPath), MakeTunnelEnd(std::move(handle)));
+  methods.SetGuard(this);
+  return methods;
+}
+
+void Router::Forward(transport::HttpRequest request, transport::HttpResponder responder) {
+  ++forwarded_;
+  auto done = [responder =
+                   std::move(responder)](StatusOr<transport::HttpResponse> response) mutable {
+    responder.Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
+  };
+  link_.Await([request = std::move(request), done = std::move(done)](const RouteOr& route) mutable {
+    if (!route.ok()) return done(route.status());
+    SendThroughTunnel(**route, std::move(request), absl::InfiniteDuration(), std::move(done));
+  });
+}
+
+void Router::BeginServing() {
+  roster_.Open(std::chrono::steady_clock::now());
+  is_serving_ = true;
+}
+
+bool Router::Admit(std::string_view path, transport::GrpcCall* call) {
+  const bool is_for_nodes = path == kReportPath || path == kForwardPath;
+  if (is_for_nodes || HasProofHeader(call->request_headers())) {
+    if (const Status status = AdmitFromNode(path, call); !status.ok()) {
+      call->Finish(ToGrpcStatus(status));
+      return false;
+    }
+  }
+  if (path.starts_with(kHealthPrefix)) call->AddHeader(kOwnerHeader, node_.view().owner);
+  return is_for_nodes || local_.guard() == nullptr || local_.guard()->Admit(path, call);
+}
+
+Status Router::AdmitFromNode(std::string_view path, transport::GrpcCall* call) const {
+  const engine::ClusterView view = node_.view();
+  const std::string_view proof = call->request_headers().Find(kProofHeader);
+  SLUICE_ASSIGN_OR_RETURN(transport::PeerInfo client,
+                          CheckProof({view.secret, view.epoch}, path, proof));
+  if (!is_serving()) return Unavailable("{} has not taken over", link_.self().address);
+  call->SetPeer(std::move(client));
+  return {};
+}
+
+void Router::Note(const wire::ReportRequest& report) {
+  if (report.address() == link_.self().address) return;
+  // A standby may read a record before its writer hears that it is accepted.
+  const auto behind = std::max<std::int64_t>(node_.view().offset - report.offset(), 0);
+  roster_.Note({.node = {report.address(), report.version(), report.format_max()},
+                .offset = report.offset(),
+                .behind_records = behind,
+                .reported_at = std::chrono::steady_clock::now()});
+}
+
+}  // namespace sluice::front::cluster

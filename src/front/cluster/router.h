@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Decides where the calls to a node of a cluster are served: by the owner until this node serves,
+// and here from then on.
+//
+// A call passes the access control of both nodes, each time as its client; a node has no rights of
+// its own. Only a node that serves takes calls from other nodes, so none is forwarded twice.
+//
+// Threading: any thread; nothing blocks.
+// Ownership: the node outlives it, and it outlives the server that has its methods.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "engine/cluster_node.h"
+#include "front/cluster/http_tunnel.h"
+#include "front/cluster/owner_link.h"
+#include "front/cluster/roster.h"
+#include "net/grpc_handler.h"
+
+namespace sluice::front::cluster {
+
+class Router final : private transport::GrpcGuard {
+ public:
+  Router(LinkOptions options, const engine::ClusterNode* node,
+         std::shared_ptr<transport::LoopThread> loop)
+      : node_(*node), link_(std::move(options), node, std::move(loop)) {}
+
+  /// The methods for the server: those of `local` with its guard, and those for other nodes.
+  /// `handle` gets the HTTP requests that these forward. Requires: called once.
+  [[nodiscard]] transport::GrpcMethods Wrap(transport::GrpcMethods local, HandleRequest handle);
+
+  /// Lets the owner answer an HTTP request; 503 if none does.
+  void Forward(transport::HttpRequest request, transport::HttpResponder responder);
+
+  /// This node has taken over.
+  void BeginServing();
+  [[nodiscard]] bool is_serving() const { return is_serving_; }
+
+  [[nodiscard]] OwnerLink& link() { return link_; }
+  [[nodiscard]] const Roster& roster() const { return roster_; }
+  [[nodiscard]] std::uint64_t forwarded_count() const { return forwarded_; }
+
+ private:
+  class RoutedMethod;
+
+  bool Admit(std::string_view path, transport::GrpcCall* call) override;
+  /// Makes the client for which another node calls the peer of the call.
+  Status AdmitFromNode(std::string_view path, transport::GrpcCall* call) const;
+  void Note(const wire::ReportRequest& report);
+
+  const engine::ClusterNode& node_;
+  transport::GrpcMethods local_;
+  Roster roster_;
+  std::atomic<bool> is_serving_ = false;
+  std::atomic<std::uint64_t> forwarded_ = 0;
+  OwnerLink link_;
+};
+
+}  // namespace sluice::front::cluster
