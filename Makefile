@@ -74,7 +74,7 @@ test-tsan: bootstrap ## unit tests with the thread sanitizer
 	@tools/test-times run "build, thread sanitizer" cmake --build --preset tsan -j $(JOBS)
 	@tools/test-times run "tests, thread sanitizer" ctest --preset tsan
 
-benchmarks: build
+benchmarks: build ## build the programs that bench/run needs
 	@cmake --build build -j $(JOBS) --target benchmarks
 
 soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at the top of this file

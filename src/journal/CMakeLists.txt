@@ -8,6 +8,19 @@ sluice_test(journal_test
   SOURCES chain_test.cc member_test.cc record_test.cc
   DEPS sluice_journal)
 
-if(NOT SLUICE_CORE_ONLY)
-  include("${CMAKE_CURRENT_LIST_DIR}/kafka.cmake" OPTIONAL)
+if(SLUICE_CORE_ONLY)
+  return()
+endif()
+
+# The journal in a Kafka topic. tests/cluster/journal_test.py tests it with real brokers, through the driver.
+sluice_library(sluice_journal_kafka
+  SOURCES kafka_journal.cc kafka_topic_rules.cc
+  DEPS sluice_kafka)
+
+sluice_test(journal_kafka_test
+  SOURCES kafka_topic_rules_test.cc
+  DEPS sluice_journal_kafka)
+
+if(SLUICE_TESTS)
+  sluice_executable(kafka_journal_driver SOURCES kafka_journal_driver.cc DEPS sluice_journal_kafka)
 endif()
