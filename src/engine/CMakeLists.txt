@@ -19,6 +19,10 @@ sluice_test(engine_test
     repair_test.cc task_records_test.cc
   DEPS sluice_engine sluice_env_sim)
 
+sluice_test(engine_cluster_test
+  SOURCES cluster_node_test.cc
+  DEPS sluice_engine sluice_env_sim)
+
 # The whole engine on real files and the real store.
 if(NOT SLUICE_CORE_ONLY)
   sluice_test(engine_real_test
