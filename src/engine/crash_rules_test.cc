@@ -78,7 +78,7 @@ class CrashRules : public testing::Test {
 
   env::SimFileSystem disk_;
   store::ModelStore store_;
-  std::unique_ptr<log::Log> log_;
+  std::shared_ptr<log::Log> log_;
   Inbox inbox_{10, 1 << 20};
 };
 
