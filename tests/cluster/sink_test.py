@@ -82,7 +82,10 @@ class KafkaSinkTest(sink.SinkTestCase):
 
     def test_at_least_one_task_a_record_despite_kills(self):
         self.guarantee = "at-least-once"
-        self.assertEqual(set(self.run_with_kills()), set(sink.bodies(self.api, self.queue)))
+        lines = self.run_with_kills()
+        counts = sink.bodies(self.api, self.queue)
+        print(f"the kills repeated {sum(counts.values()) - len(lines)} of {len(lines)} records")
+        self.assertEqual(set(counts), set(lines))
 
     def test_latest_is_kept_at_once_and_new_partitions_are_read_from_their_beginning(self):
         lines = sink.records(7)

@@ -10,6 +10,7 @@ import unittest
 from certificates import Authority
 from cluster import Cluster
 from kafka import PASSWORD, shared_brokers
+from ports import free_ports
 
 
 class TopicTest(unittest.TestCase):
@@ -23,7 +24,8 @@ class TopicTest(unittest.TestCase):
         self.secure = self.brokers.secure_properties.read_text()
 
     def refusal(self, url, *arguments):
-        done = subprocess.run([self.binary, "serve", "--listen", "127.0.0.1:0", "--data-dir", self.folder / "data",
+        address = f"127.0.0.1:{free_ports(1)[0]}"
+        done = subprocess.run([self.binary, "serve", "--listen", address, "--data-dir", self.folder / "data",
                                "--journal", url, *arguments], capture_output=True, text=True, timeout=60)
         self.assertGreater(done.returncode, 0, done.stderr)
         self.assertNotIn(PASSWORD, done.stdout + done.stderr)
