@@ -187,9 +187,10 @@ public final class CloudTasksWriterOptions implements Serializable {
     }
 
     private void checkOrder(String name, String initial, String max) {
-      Preconditions.checkState(
-          Long.parseLong(values.get(initial)) <= Long.parseLong(values.get(max)),
-          "%s must not be less than the initial backoff", name);
+      Duration first = Duration.ofNanos(Long.parseLong(values.get(initial)));
+      Duration longest = Duration.ofNanos(Long.parseLong(values.get(max)));
+      Preconditions.checkState(first.compareTo(longest) <= 0,
+          "%s (%s) must not be less than the initial backoff (%s)", name, longest, first);
     }
 
     private Builder set(String key, Object value) {

@@ -39,14 +39,7 @@ final class TableTarget implements Serializable {
     }
     method = options.get(isAppEngine ? CloudTasksConnectorOptions.APP_ENGINE_METHOD
                                      : CloudTasksConnectorOptions.HTTP_METHOD);
-    headers =
-        Headers.checked(options
-                            .getOptional(isAppEngine ? CloudTasksConnectorOptions.APP_ENGINE_HEADERS
-                                                     : CloudTasksConnectorOptions.HTTP_HEADERS)
-                            .orElse(Map.of()));
-    if (isAppEngine) {
-      headers.keySet().forEach(AppEngineTargetChecks::header);
-    }
+    headers = headersOf(options, isAppEngine);
     String oidc = text(options, CloudTasksConnectorOptions.OIDC_EMAIL);
     String audience = text(options, CloudTasksConnectorOptions.OIDC_AUDIENCE);
     String oauth = text(options, CloudTasksConnectorOptions.OAUTH_EMAIL);
@@ -94,6 +87,22 @@ final class TableTarget implements Serializable {
     Preconditions.checkArgument(
         isUrl(value), "%s must be an absolute http or https URL, not '%s'", what, value);
     return value;
+  }
+
+  private static TreeMap<String, String> headersOf(ReadableConfig options, boolean isAppEngine) {
+    ConfigOption<Map<String, String>> option = isAppEngine
+        ? CloudTasksConnectorOptions.APP_ENGINE_HEADERS
+        : CloudTasksConnectorOptions.HTTP_HEADERS;
+    try {
+      TreeMap<String, String> headers =
+          Headers.checked(options.getOptional(option).orElse(Map.of()));
+      if (isAppEngine) {
+        headers.keySet().forEach(AppEngineTargetChecks::header);
+      }
+      return headers;
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("in '" + option.key() + "', " + e.getMessage(), e);
+    }
   }
 
   private static boolean isUrl(String value) {

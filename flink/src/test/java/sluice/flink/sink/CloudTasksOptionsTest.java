@@ -85,7 +85,7 @@ class CloudTasksOptionsTest {
           .recoveryMaxBackoff(Duration.ofSeconds(1))
           .recoveryInitialBackoff(Duration.ofSeconds(2))
           .build();
-    }, "recoveryMaxBackoff");
+    }, "recoveryMaxBackoff", "PT1S", "PT2S");
     assertRefused(() -> {
       CloudTasksWriterOptions.builder()
           .notFoundRecoveryInitialBackoff(Duration.ofSeconds(3))

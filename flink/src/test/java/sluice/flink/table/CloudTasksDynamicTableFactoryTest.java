@@ -230,11 +230,14 @@ class CloudTasksDynamicTableFactoryTest {
     for (String bad : new String[] {"tasks", "/a b", "/a#b"}) {
       assertRefused("app-engine.relative-uri", appEngine("app-engine.relative-uri", bad));
     }
-    assertRefused("'Host' cannot be overridden", appEngine("app-engine.headers.Host", "h"));
-    assertRefused("given twice", "http.headers.X-A", "1", "http.headers.x-a", "2");
+    assertRefused("'app-engine.headers'...'Host' cannot be overridden",
+        appEngine("app-engine.headers.Host", "h"));
+    assertRefused("'http.headers'...given twice", "http.headers.X-A", "1", "http.headers.x-a", "2");
     assertRefused(
         "given twice", appEngine("app-engine.headers.X-A", "1", "app-engine.headers.x-a", "2"));
-    assertRefused("has no name", "http.headers. ", "1");
+    assertRefused("'http.headers'...has no name", "http.headers. ", "1");
+    assertRefused("'app-engine.headers'...has no name", appEngine("app-engine.headers. ", "1"));
+    assertRefused("app-engine.method", appEngine("app-engine.method", "UNRECOGNIZED"));
     assertRefused("queue must not contain '/'", "queue", "a/b");
     assertRefused("Option 'service-account-key-file' is invalid", "service-account-key-file", " ");
     assertRefused("Option 'sink.in-flight.max-tasks' is invalid...must be positive",
