@@ -139,4 +139,25 @@ class AppEngineTargetTest {
     assertSame(builder, builder.withMethod(HttpMethod.GET));
     assertEquals(HttpMethod.PUT, built.serialize("a").getAppEngineHttpRequest().getHttpMethod());
   }
+
+  @Test
+  void eachSelectorAloneIsARouting() throws Exception {
+    for (AppEngineRouting routing :
+        new AppEngineRouting[] {WORKER, AppEngineRouting.newBuilder().setVersion("v").build(),
+            AppEngineRouting.newBuilder().setInstance("i").build()}) {
+      assertEquals(
+          routing, requestOf(target().withRouting(record -> routing)).getAppEngineRouting());
+      AppEngineTargetBuilder<Void> early =
+          CloudTasksSerializationSchema.appEngineTarget("/").withRouting(routing);
+      assertEquals(
+          routing, requestOf(early.withBody(new SimpleStringSchema())).getAppEngineRouting());
+    }
+  }
+
+  @Test
+  void refusesWhatIsNoMethod() {
+    assertThrows(IllegalArgumentException.class, () -> target().withMethod(null));
+    assertThrows(IllegalArgumentException.class,
+        () -> target().withMethod(HttpMethod.HTTP_METHOD_UNSPECIFIED));
+  }
 }

@@ -165,6 +165,7 @@ class CloudTasksSinkBuilderTest {
         CloudTasksStagedCreateTaskSink.class, InstantiationUtil.clone(builder.build()));
     assertEquals("7", sink.config().toDeliveryOptions().get("sink.staged.max-tasks"));
     assertEquals("true", sink.config().toDeliveryOptions().get("tls"));
+    assertEquals("/key.json", sink.config().toDeliveryOptions().get("service-account-key-file"));
     assertEquals(QUEUE.toQueuePath(), sink.config().toDeliveryOptions().get("queue"));
     assertSame(FailureHandler.failJob(), sink.config().failedTaskHandler);
   }

@@ -155,4 +155,18 @@ class CloudTasksWriterTest {
     assertTrue(message.contains("already named"), message);
     assertTrue(failed.isEmpty());
   }
+
+  @Test
+  void aHandlerThatFailsDuringAWriteFailsThatWrite() throws Exception {
+    IOException full = new IOException("the disk is full");
+    SinkWriter<String> writer = open(builder().failedTaskHandler(element -> { throw full; }));
+    assertSame(full, assertThrows(IOException.class, () -> writer.write("bad", null)));
+    delivery.refused = taskOf("a").toByteArray();
+    assertSame(full, assertThrows(IOException.class, () -> writer.flush(false)));
+
+    SinkWriter<String> strict = open(builder().failedTaskHandler(FailureHandler.failJob()));
+    IOException failure = assertThrows(IOException.class, () -> strict.write("bad", null));
+    assertTrue(failure.getMessage().contains("could not be serialized"), failure.getMessage());
+    assertEquals("no JSON", failure.getCause().getMessage());
+  }
 }

@@ -10,14 +10,17 @@ import com.google.cloud.tasks.v2.AppEngineHttpRequest;
 import com.google.cloud.tasks.v2.HttpMethod;
 import com.google.cloud.tasks.v2.HttpRequest;
 import com.google.cloud.tasks.v2.Task;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.table.data.GenericArrayData;
 import org.apache.flink.table.data.GenericMapData;
 import org.apache.flink.table.data.GenericRowData;
+import org.apache.flink.table.data.RowData;
 import org.apache.flink.table.data.StringData;
 import org.apache.flink.table.data.TimestampData;
 import org.apache.flink.util.InstantiationUtil;
@@ -150,5 +153,46 @@ class RowDataSerializationSchemaTest {
         WritableMetadata.HEADERS);
     assertRefused("cannot be overridden", APP_ENGINE,
         new GenericMapData(Map.of(text("X-Google-Internal"), text("1"))), WritableMetadata.HEADERS);
+  }
+
+  @Test
+  void refusesInvalidAddressesAndHeadersOfARow() {
+    for (String bad : new String[] {"https://", "http://h/a b"}) {
+      assertRefused("'" + bad + "'", HTTP, text(bad), WritableMetadata.URL);
+    }
+    assertRefused("relative-uri", APP_ENGINE, text("tasks/1"), WritableMetadata.RELATIVE_URI);
+    assertRefused("'app-engine.relative-uri'", Map.of("target.type", "app-engine"), null,
+        WritableMetadata.RELATIVE_URI);
+    assertRefused("has no name", HTTP, new GenericMapData(Map.of(text(" "), text("1"))),
+        WritableMetadata.HEADERS);
+    assertRefused("given twice", HTTP,
+        new GenericMapData(Map.of(text("X-A"), text("1"), text("x-a"), text("2"))),
+        WritableMetadata.HEADERS);
+  }
+
+  @Test
+  void nullMetadataChangeNothing() throws Exception {
+    assertEquals(taskOf(HTTP, null),
+        taskOf(HTTP, new Object[4], WritableMetadata.URL, WritableMetadata.HTTP_METHOD,
+            WritableMetadata.HEADERS, WritableMetadata.SCHEDULE_TIME));
+  }
+
+  @Test
+  void aFormHasOneSpellingOfItsContentType() throws Exception {
+    Object[] headers = {new GenericMapData(
+        Map.of(text("content-type"), text(" APPLICATION/x-www-form-urlencoded ")))};
+    assertEquals(taskOf(HTTP, null), taskOf(HTTP, headers, WritableMetadata.HEADERS));
+  }
+
+  @Test
+  void aFormatIsCalledOnlyForABodyAndMustReturnOne() throws Exception {
+    SerializationSchema<RowData> format = row -> null;
+    RowDataSerializationSchema schema =
+        new RowDataSerializationSchema(TableTarget.of(Configuration.fromMap(HTTP)), format, null, 0,
+            new EnumMap<>(Map.of(WritableMetadata.HTTP_METHOD, 0)));
+    schema.serialize(GenericRowData.of(text("GET")));
+    IOException failure =
+        assertThrows(IOException.class, () -> schema.serialize(GenericRowData.of(text("PUT"))));
+    assertEquals(format.getClass().getName() + " returned null", failure.getMessage());
   }
 }

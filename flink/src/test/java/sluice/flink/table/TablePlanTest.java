@@ -104,4 +104,21 @@ class TablePlanTest {
                 "sink.delivery-guarantee", "exactly-once"));
     assertTrue(ExceptionUtils.findThrowableWithMessage(batch, "STREAMING").isPresent());
   }
+
+  private void assertColumnRefused(String word, String key, String... options) {
+    String columns = "a STRING, m STRING METADATA FROM '" + key + "'";
+    Exception refused =
+        assertThrows(Exception.class, () -> plan(streaming, columns, "'1', '/'", options));
+    assertTrue(ExceptionUtils.findThrowableWithMessage(refused, word).isPresent(),
+        word + " is not in " + ExceptionUtils.stringifyException(refused));
+  }
+
+  @Test
+  void refusesNullableAddressesAndMetadataOfTheOtherTarget() {
+    String[] appEngine = {"http.url", null, "target.type", "app-engine"};
+    assertColumnRefused("STRING NOT NULL", "url", "http.url", null);
+    assertColumnRefused("'app-engine.relative-uri'", "relative-uri", appEngine);
+    assertColumnRefused("Invalid metadata key 'url'", "url", appEngine);
+    assertColumnRefused("Invalid metadata key 'relative-uri'", "relative-uri");
+  }
 }
