@@ -209,4 +209,19 @@ class RestoreTest {
       assertOnlyFirstBatchIsMissing();
     }
   }
+
+  @Test
+  void aSavepointThatIsTooOldIsAssumedCommitted() throws Exception {
+    String savepoint = savepointOfFirstBatch(exactlyOnce());
+    CloudTasksStagedOptions.Builder oneMillisecond = CloudTasksStagedOptions.builder()
+                                                         .nameRetention(Duration.ofMillis(1001))
+                                                         .clockSkewAllowance(Duration.ZERO)
+                                                         .requestTimeout(Duration.ofSeconds(1));
+    OrdersJob late = exactlyOnce().from(savepoint);
+    assertFails("expired", () -> cluster.run(late.staged(oneMillisecond.build()).build()));
+    Failure.plan(null);
+    oneMillisecond.expiredEnvelopePolicy(ExpiredEnvelopePolicy.ASSUME_COMMITTED);
+    cluster.cancel(startFirstBatch(late.staged(oneMillisecond.build())));
+    assertEquals(BATCH, server.bodies(queue).size());
+  }
 }

@@ -2,10 +2,14 @@
 package sluice.flink.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.apache.flink.configuration.Configuration;
+import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.JsonNode;
+import org.apache.flink.shaded.jackson2.com.fasterxml.jackson.databind.ObjectMapper;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.table.api.bridge.java.StreamStatementSet;
 import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
@@ -24,12 +28,15 @@ class TableTest {
   private static final String KEYS = "k STRING METADATA FROM 'task-id'";
   private static final String ROWS =
       "('a', 1, 'order-1'), ('b', 2, 'order-2'), ('a', 1, 'order-1')";
+  private static final String APP_ENGINE =
+      "'target.type' = 'app-engine', 'app-engine.relative-uri' = '/fixed'";
   private static final String A = "{\"id\":\"a\",\"n\":1}";
   private static final String B = "{\"id\":\"b\",\"n\":2}";
 
   private final JobCluster cluster;
   private final SluiceServer server;
   private final QueueDestination queue;
+  private String target = "'http.url' = 'http://127.0.0.1:9/'";
 
   TableTest(JobCluster cluster, SluiceServer server) throws Exception {
     this.cluster = cluster;
@@ -45,8 +52,7 @@ class TableTest {
     tables.executeSql("CREATE TABLE tasks (id STRING, n INT, " + lastColumn
         + ") WITH ('connector' = 'cloud-tasks', 'format' = 'json', 'project' = 'test',"
         + " 'location' = 'local', 'queue' = '" + queue.getQueue() + "', 'endpoint' = '"
-        + server.address() + "', 'http.url' = 'http://127.0.0.1:9/', " + String.join(", ", options)
-        + ")");
+        + server.address() + "', " + target + ", " + String.join(", ", options) + ")");
     StreamStatementSet statements = tables.createStatementSet();
     statements.addInsertSql("INSERT INTO tasks VALUES " + rows);
     statements.attachAsDataStream();
@@ -73,13 +79,65 @@ class TableTest {
   }
 
   /** The job has no second attempt, so it fails, and restarts with the same names. */
-  @Test
-  void aLostAnswerIsNoSecondTask() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostAnswerIsNoSecondTask(boolean isAppEngine) throws Exception {
+    target = isAppEngine ? APP_ENGINE : target;
     server.addFault(queue, "\"when\":\"after_commit\",\"action\":\"fail\",\"count\":1");
-    insert(KEYS, ROWS, "'sink.delivery-guarantee' = 'exactly-once'",
-        "'sink.in-flight.max-tasks' = '1'", "'sink.recovery.max-attempts' = '1'");
+    // Without keys, which would prevent a second task by themselves.
+    insert("u STRING METADATA FROM 'http-method'", "('a', 1, 'PUT'), ('b', 2, 'PUT')",
+        "'sink.delivery-guarantee' = 'exactly-once'", "'sink.in-flight.max-tasks' = '1'",
+        "'sink.recovery.max-attempts' = '1'");
     assertEquals(1, server.faultHits());
     server.removeFaults();
     assertEquals(List.of(A, B), bodies());
+  }
+
+  private JsonNode onlyTask() throws Exception {
+    String page =
+        server.call("GET", "v2/" + queue.toQueuePath() + "/tasks?responseView=FULL", null);
+    JsonNode tasks = new ObjectMapper().readTree(page).path("tasks");
+    assertEquals(1, tasks.size(), page);
+    assertTrue(tasks.at("/0/name").asText().matches(".*/[0-9a-f]{64}"), page);
+    return tasks.get(0);
+  }
+
+  @Test
+  void metadataOfARowAreStoredOnceForTwoJobs() throws Exception {
+    long due = Instant.now().getEpochSecond() + 3600;
+    for (int job = 0; job < 2; job++) {
+      insert(KEYS + ", `schedule-time` TIMESTAMP_LTZ(6) METADATA,"
+              + " headers MAP<STRING, STRING> METADATA, `http-method` STRING METADATA",
+          "('a', 1, 'key', TO_TIMESTAMP_LTZ(" + due + ", 0), MAP['X-B', 'row'], 'GET')",
+          "'http.headers' = 'X-A:fixed,X-B:fixed'", "'http.oidc.service-account-email' = 'a@b'");
+    }
+    JsonNode task = onlyTask();
+    assertEquals(Instant.ofEpochSecond(due), Instant.parse(task.path("scheduleTime").asText()));
+    JsonNode request = task.path("httpRequest");
+    assertEquals("GET", request.path("httpMethod").asText());
+    assertEquals("", request.path("body").asText());
+    assertEquals("fixed", request.at("/headers/X-A").asText());
+    assertEquals("row", request.at("/headers/X-B").asText());
+    assertEquals("a@b", request.at("/oidcToken/serviceAccountEmail").asText());
+  }
+
+  @Test
+  void aRowForAppEngineIsStoredWithItsRouting() throws Exception {
+    target = APP_ENGINE;
+    insert(KEYS + ", `relative-uri` STRING METADATA, headers MAP<STRING, STRING> METADATA,"
+            + " `app-engine-service` STRING METADATA, `app-engine-version` STRING METADATA,"
+            + " `app-engine-instance` STRING METADATA",
+        "('a', 1, 'key', '/row', MAP['Content-Type', 'a/b'], 'row', CAST(NULL AS STRING), '')",
+        "'app-engine.method' = 'PUT'", "'app-engine.headers.X-A' = 'fixed'",
+        "'app-engine.service' = 's'", "'app-engine.version' = 'v'", "'app-engine.instance' = '1'");
+    JsonNode request = onlyTask().path("appEngineHttpRequest");
+    assertEquals(List.of(A), bodies());
+    assertEquals("/row", request.path("relativeUri").asText());
+    assertEquals("PUT", request.path("httpMethod").asText());
+    assertEquals("fixed", request.at("/headers/X-A").asText());
+    assertEquals("a/b", request.at("/headers/Content-Type").asText());
+    assertEquals("row", request.at("/appEngineRouting/service").asText());
+    assertEquals("v", request.at("/appEngineRouting/version").asText());
+    assertEquals("", request.at("/appEngineRouting/instance").asText());
   }
 }

@@ -12,10 +12,15 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,6 +114,37 @@ class BridgeDeliveryTest {
     try {
       assertCannotOpen(folder.resolve("missing").toString(), "set java.io.tmpdir");
     } finally {
+      System.setProperties(before);
+    }
+  }
+
+  @Test
+  void anotherPlatformSaysWhatToDo() {
+    String before = System.setProperty("os.arch", "riscv64");
+    try {
+      String message = assertThrows(IOException.class, BridgeProgram::start).getMessage();
+      assertTrue(message.contains("riscv64") && message.contains(BridgeProgram.PROPERTY), message);
+    } finally {
+      System.setProperty("os.arch", before);
+    }
+  }
+
+  @Test
+  void startsAtTheSameTimeShareOneCopy(@TempDir Path folder) throws Exception {
+    Properties before = (Properties) System.getProperties().clone();
+    System.getProperties().keySet().removeIf(
+        key -> key.toString().startsWith(BridgeProgram.PROPERTY));
+    System.setProperty("java.io.tmpdir", folder.toString());
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      Callable<Process> start = BridgeProgram::start;
+      for (Future<Process> started : threads.invokeAll(Collections.nCopies(8, start))) {
+        started.get().getOutputStream().close();
+        assertEquals(0, started.get().waitFor());
+      }
+      assertEquals(1, folder.toFile().list().length);
+    } finally {
+      threads.shutdown();
       System.setProperties(before);
     }
   }

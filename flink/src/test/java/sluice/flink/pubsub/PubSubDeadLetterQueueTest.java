@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Map;
 import org.apache.flink.metrics.MetricGroup;
@@ -80,6 +82,20 @@ class PubSubDeadLetterQueueTest {
     IOException refused = assertThrows(IOException.class, () -> queue.open(new Context()));
     assertFalse(refused.getMessage().contains("mine.json"), refused.getMessage());
     queue.close();
+  }
+
+  @Test
+  void anInterruptEndsAWaitAndStaysSet() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      PubSubDeadLetterQueue queue =
+          builder().endpoint("localhost:" + silent.getLocalPort()).build();
+      queue.open(new Context());
+      Thread.currentThread().interrupt();
+      IOException failure = assertThrows(IOException.class, queue::flush);
+      assertTrue(Thread.interrupted());
+      assertTrue(failure.getMessage().contains("interrupted"), failure.getMessage());
+      queue.close();
+    }
   }
 
   @Test
