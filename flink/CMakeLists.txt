@@ -28,6 +28,18 @@ endforeach()
 set_property(TEST flink_example_kafka flink_1_20_example_kafka APPEND PROPERTY RESOURCE_LOCK flink_kafka)
 sluice_flink_test(flink_quickstart 2 soak-only quickstart)
 
+# The images of Flink have an older C library than the machine that builds the helper.
+if(NOT SLUICE_SANITIZE)
+  add_test(NAME flink_helper_is_static COMMAND ldd "$<TARGET_FILE:sluice_sink_bridge>")
+  set_tests_properties(flink_helper_is_static PROPERTIES LABELS flink TIMEOUT 30 ENVIRONMENT LC_ALL=C
+    PASS_REGULAR_EXPRESSION "not a dynamic executable|statically linked")
+endif()
+
+add_test(NAME flink_client_identity
+  COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/admin/client_identity_test.py"
+    --server "${PROJECT_BINARY_DIR}/sluice" --flink-repository "${SLUICE_DEPS_DIR}/flink/repository" -k flink)
+set_tests_properties(flink_client_identity PROPERTIES LABELS soak-only TIMEOUT 900 RESOURCE_LOCK flink_2)
+
 # SLUICE_SOAK_ROUNDS sets the number of kills.
 add_test(NAME flink_kill_rounds
   COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/crash/flink_kill_test.py"

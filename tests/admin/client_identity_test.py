@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Sluice's own clients show a server with access control who they are: by a token file or a client certificate.
-Run: client_identity_test.py --server BINARY
+Run: client_identity_test.py --server BINARY [--flink-repository DIR]
 """
 
 import argparse
@@ -10,12 +10,17 @@ import pathlib
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "flink")]
+import examples  # noqa: E402
+import maven  # noqa: E402
 from certificates import Authority  # noqa: E402
 from server import Server, scratch, wait_until  # noqa: E402
 
 BINARY = None
+FLINK_REPOSITORY = None
 SOON = 20  # seconds; the limit for waiting
 CONFIG = """
 access:
@@ -23,6 +28,14 @@ access:
     - {role: admin, members: [serviceAccount:root, serviceAccount:console]}
     - {role: sender, members: [serviceAccount:shop]}
     - {role: receiver, members: [serviceAccount:worker]}
+"""
+STATEMENTS = """
+CREATE TABLE tasks (id INT) WITH (
+  'connector' = 'cloud-tasks', 'project' = 'local', 'location' = 'local', 'queue' = 'mail', 'format' = 'json',
+  'endpoint' = '{address}', 'tls' = 'true', 'tls-root-file' = '{authority}',
+  'http.url' = 'http://127.0.0.1:9/{guarantee}', 'sink.delivery-guarantee' = '{guarantee}'
+);
+INSERT INTO tasks VALUES (1);
 """
 
 
@@ -95,6 +108,21 @@ class ClientIdentity(unittest.TestCase):
         self.sink_records("shop", "sent")
         self.assertGreaterEqual(self.run_as("root", "tasks", "list", "mail").count("\n"), before + 20)
 
+    def test_the_sink_for_flink_with_a_token_and_with_a_certificate(self):
+        if not FLINK_REPOSITORY:
+            self.skipTest("needs --flink-repository")
+        flink = maven.Sink("2", pathlib.Path(BINARY).absolute().parent, FLINK_REPOSITORY)
+        classpath = flink.classpath(is_sql=True)
+        certificate, key = self.authority.sign("shop", "DNS:shop")
+        certified = {"SLUICE_CLIENT_CERTIFICATE": str(certificate), "SLUICE_CLIENT_KEY": str(key)}
+        statements = self.folder / "job.sql"
+        for who, guarantee in (("shop", "exactly-once"), (certified, "at-least-once")):
+            statements.write_text(STATEMENTS.format(address=self.address, authority=self.authority.certificate,
+                                                    guarantee=guarantee))
+            with mock.patch.dict(os.environ, self.environment(who)):
+                examples.run_program(flink, "SqlFile", classpath, str(statements))
+            self.assertEqual(self.run_as("root", "tasks", "list", "mail", "--json").count(f"/{guarantee}"), 1)
+
     def test_the_consumer_with_a_token(self):
         received = self.folder / "received"
         consumer = subprocess.Popen([BINARY, "consume", "worker", "--", "sh", "-c", f"cat >> {received}"],
@@ -110,6 +138,7 @@ class ClientIdentity(unittest.TestCase):
 if __name__ == "__main__":
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
+    parser.add_argument("--flink-repository", type=pathlib.Path)
     known, rest = parser.parse_known_args()
-    BINARY = known.server
+    BINARY, FLINK_REPOSITORY = known.server, known.flink_repository
     unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

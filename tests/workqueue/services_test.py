@@ -172,6 +172,27 @@ class ServicesTest(unittest.TestCase):
         self.assertEqual(asked["target_audience"], f"https://localhost:{port}")
         self.assertEqual(self.deployment.rows(), [])
 
+    def test_https_worker_gets_the_token_of_a_file_and_a_client_certificate(self):
+        authority = Authority(self.folder, "authority")
+        certificate, key = authority.sign("worker")
+        seen = []
+
+        def process(_request, context):
+            seen.append((dict(context.invocation_metadata())["authorization"], list(context.peer_identities())))
+            return b""
+
+        port = self.serve_python_worker(process, grpc.ssl_server_credentials(
+            [(key.read_bytes(), certificate.read_bytes())], authority.certificate.read_bytes(), require_client_auth=True))
+        token = self.folder / "token"
+        token.write_text("secret\n")
+        own_certificate, own_key = authority.sign("dispatcher", "DNS:dispatcher")
+        self.deployment.work("enqueue", "a")
+        subprocess.run([OPTIONS.server, "work", "dispatch", "--store", self.deployment.store, "--max", "1",
+                        "--target", f"https://localhost:{port}", "--tls-ca", authority.certificate, "--no-id-tokens"],
+                       env={**os.environ, "SLUICE_TOKEN_FILE": token, "SLUICE_CLIENT_CERTIFICATE": own_certificate,
+                            "SLUICE_CLIENT_KEY": own_key}, check=True, timeout=SOON)
+        self.assertEqual(seen, [("Bearer secret", [b"dispatcher"])])
+
     def serve_python_worker(self, process, credentials=None):
         """A worker that is not ours; `process(bytes, context)` returns bytes. Returns its port."""
         server = grpc.server(futures.ThreadPoolExecutor(4))
