@@ -36,9 +36,13 @@ export class Browser {
     return this;
   }
 
-  async open(address, hash = '', options = {}) {
+  async newTab(address, options = {}) {
     const context = await this.#chromium.newContext({viewport: {width: 1040, height: 600}, locale: 'en-GB', ...options});
-    return new Tab(await context.newPage(), address, this.#axe).go(hash);
+    return new Tab(await context.newPage(), address, this.#axe);
+  }
+
+  async open(address, hash = '', options = {}) {
+    return (await this.newTab(address, options)).go(hash);
   }
 
   close() {

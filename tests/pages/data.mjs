@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import http from 'node:http';
+import http2 from 'node:http2';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 
@@ -52,6 +53,18 @@ export class Data {
   }
 
   explain = (name) => this.call('GET', `/admin/v1/explain/${name}`);
+
+  // A StreamingPull that acknowledges nothing. Returns the function that ends it. Each length must be below 128.
+  openStream(subscription, clientId, messagesMax) {
+    const text = (field, value) => [field << 3 | 2, Buffer.byteLength(value), ...Buffer.from(value)];
+    const number = (field, value) => [field << 3, value];
+    const request = [...text(1, subscription), ...number(5, 120), ...text(6, clientId), ...number(7, messagesMax)];
+    const session = http2.connect(`http://${this.server.address}`);
+    const stream = session.request({':method': 'POST', ':path': '/google.pubsub.v1.Subscriber/StreamingPull',
+                                    'content-type': 'application/grpc', 'te': 'trailers'});
+    stream.resume().write(Buffer.from([0, 0, 0, 0, request.length, ...request]));
+    return () => session.destroy();
+  }
 
   // A subscription with messages that nobody acknowledges until they are in its dead letter topic.
   async addDeadMessages(count) {

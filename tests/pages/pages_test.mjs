@@ -6,6 +6,9 @@
 // Run: node pages_test.mjs --server BINARY --modules FOLDER [--screenshots FOLDER]
 // FOLDER has the packages of tools/deps/pages. Exit code 77: there is no Chromium.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import {after, before, test} from 'node:test';
 import {parseArgs} from 'node:util';
@@ -16,6 +19,8 @@ import {Data, HOSTILE, Target} from './data.mjs';
 
 const TASKS = 100_000;
 const FAILED = 100;
+const HOSTILE_SHOWN = HOSTILE.replace('\u202e', '\\u202e').replace('\u0007', '\\x07');
+const MARKUP = '<script>alert(1)</script>\u202e';  // the API refuses control characters in URLs
 const {values: options} = parseArgs({options: {
   server: {type: 'string'}, modules: {type: 'string'}, screenshots: {type: 'string'}}});
 process.env.SLUICE_BINARY = options.server;
@@ -86,20 +91,6 @@ test('the overview says what each queue waits for', async () => {
   await tab.close();
 });
 
-test('a role for one project is enough to look at it', async () => {
-  const tab = await browser.open(server.address);
-  // A server with access control, as the pages see it.
-  const refuse = (route) => route.fulfill({status: 403, json: {error: {message: 'not for the whole server'}}});
-  await tab.page.route('**/admin/v1/history', refuse);
-  await tab.page.route('**/admin/v1/overview', (route) => (route.request().postDataJSON().project === 'shop' ? route.continue() : refuse(route)));
-  await tab.page.reload();
-  await tab.says('You may not do this: not for the whole server');
-  await tab.page.evaluate(() => { location.hash = '#/?project=shop'; });
-  await tab.page.getByRole('link', {name: 'shop / local / orders'}).waitFor();
-  tab.expectErrors(/status of 403/);
-  await tab.close();
-});
-
 test('two clicks lead to why a task has not run', async () => {
   const tab = await browser.open(server.address);
   await tab.click(tab.page.getByRole('link', {name: 'shop / local / orders'}));
@@ -109,6 +100,18 @@ test('two clicks lead to why a task has not run', async () => {
   assert.equal(tab.clicks, 2);
   await picture(tab, 'queue');
   await tab.checkAccessibility();
+  await tab.close();
+});
+
+test('three clicks lead there for any of 100,000 tasks', async () => {
+  const tab = await browser.open(server.address);
+  await tab.click(tab.page.getByRole('link', {name: 'shop / local / orders'}));
+  await tab.says('Target');
+  await tab.click(tab.page.getByLabel('Find'));
+  await tab.page.keyboard.type(`order-${TASKS - 1}`);
+  await tab.press(`order-${TASKS - 1}`);
+  await tab.says(`Why order-${TASKS - 1} has not run`);
+  assert.equal(tab.clicks, 3);
   await tab.close();
 });
 
@@ -175,6 +178,33 @@ test('tasks are found by text and state', async () => {
   await tab.close();
 });
 
+test('a task shows its attempts with status and latency, and its URL as text', async () => {
+  target.status = 500;
+  const queue = await data.addQueue('retried', {retryConfig: {minBackoff: '3600s'}});
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/t`, httpRequest: {url: `${target.url}/${MARKUP}`}}));
+  await waitUntil(async () => (await data.explain(`${queue}/tasks/t`)).waits[0]?.reason === 'BACKOFF', () => 'it has not failed');
+  const tab = await browser.open(server.address, queuePage('retried'));
+  await tab.says(/^500 after \d+ m?s$/);
+  await tab.says(MARKUP.replace('\u202e', '\\u202e'));
+  await tab.press('t');
+  await tab.page.getByRole('cell', {name: '500', exact: true}).waitFor();
+  await tab.close();
+});
+
+test('a hostile name in the address is text on each page', async () => {
+  const tab = await browser.open(server.address, `#/?project=${encodeURIComponent(HOSTILE)}`);
+  assert.ok((await tab.choice('Project').textContent()).includes(HOSTILE_SHOWN));
+  for (const page of ['queue', 'gave-up', 'subscription', 'topic']) {
+    await tab.go(`#/${page}?name=${encodeURIComponent(data.queue(HOSTILE))}`);
+    await tab.page.getByRole('heading', {level: 1, name: page.replace('-', ' ')}).waitFor();
+    await tab.page.getByRole('alert').filter({hasText: /./}).waitFor();
+    assert.doesNotMatch(await tab.text(), /[\u202e\u0007]/);
+    assert.equal(await tab.page.locator('main img, main script').count(), 0);
+  }
+  tab.expectErrors(/status of 40[04]/);
+  await tab.close();
+});
+
 test('a dead letter is edited, chosen and deleted', async () => {
   target.status = 404;
   const queue = await data.addQueue('edited', {retryConfig: {maxAttempts: 1}});
@@ -182,6 +212,9 @@ test('a dead letter is edited, chosen and deleted', async () => {
   await waitUntil(async () => (await data.explain(queue)).dead_letters === 4, () => 'the tasks have not failed');
   target.status = 200;
   const tab = await browser.open(server.address, `#/gave-up?name=${encodeURIComponent(queue)}`);
+  await tab.choice('Last answer').selectOption('500');
+  await tab.says('Nothing gave up here.');
+  await tab.choice('Last answer').selectOption('404');
   await tab.press('t0');
   await tab.page.getByRole('cell', {name: '404', exact: true}).first().waitFor();
   await tab.press('Edit t0');
@@ -207,16 +240,18 @@ test('messages that gave up are shown as text and published again', async () => 
   const first = tab.page.getByRole('button', {name: /^message /}).first();
   const id = (await first.innerText()).split(' ')[1];
   await tab.click(first);
-  await tab.says(`customer: ${HOSTILE.replace('\u202e', '\\u202e').replace('\u0007', '\\x07')}`);
+  await tab.says(`customer: ${HOSTILE_SHOWN}`);
   await tab.checkAccessibility();
   await tab.press(`Edit message ${id}`);
   await tab.answer('Send again', {Data: 'corrected'});
   await tab.says(`Message ${id} is sent again.`);
-  await tab.press('Send all 19 again');
-  await tab.answer('Send all 19 messages again');
-  await tab.says('19 messages are published again.');
+  await tab.click(tab.page.getByRole('button', {name: /^Delete message /}).last());
+  await tab.answer('Delete 1');
+  await tab.press('Send all 18 again');
+  await tab.answer('Send all 18 messages again');
+  await tab.says('18 messages are published again.');
   const {messages} = await data.call('POST', '/admin/v1/messages:peek', {subscription: data.subscription('billing'), page_size: 100});
-  assert.equal(messages.length, 20);
+  assert.equal(messages.length, 19);
   assert.equal(atob(messages[0].data), 'corrected');
   assert.deepEqual(messages[0].attributes, {customer: HOSTILE});
   assert.equal((await data.explain(failed)).backlog, 0);
@@ -236,6 +271,37 @@ test('a subscription shows its messages without taking them, a topic publishes',
   await tab.checkAccessibility();
   const {leased} = await data.explain(data.subscription('billing'));
   assert.equal(leased, 0);
+  await tab.close();
+});
+
+test('a receiver is shown with its rate and its credit, a message with why it waits', async (t) => {
+  const tab = await browser.open(server.address);
+  t.after(data.openStream(data.subscription('billing'), HOSTILE, 3));
+  const cells = tab.page.getByRole('row').filter({hasText: 'shop / billing'}).locator('[data-label="Delivered a second"]');
+  await cells.filter({hasText: /[1-9]/}).waitFor();
+  await tab.click(tab.page.getByRole('link', {name: 'shop / billing'}));
+  await tab.page.getByRole('row').filter({hasText: HOSTILE_SHOWN}).getByText('3 of 3').waitFor();
+  await tab.click(tab.page.getByRole('row').filter({hasText: 'is with a receiver'}).getByRole('button').first());
+  await tab.says('corrected');
+  await tab.close();
+});
+
+test('a hidden tab asks for nothing', async () => {
+  const tab = await browser.newTab(server.address);
+  await tab.page.clock.install();
+  await tab.go(queuePage('nightly'));
+  await tab.page.evaluate(() => {
+    Object.defineProperty(document, 'hidden', {value: true, configurable: true});
+    window.calls = 0;
+    window.fetch = () => new Promise(() => { window.calls += 1; });
+  });
+  await tab.page.clock.runFor(60_000);
+  assert.equal(await tab.page.evaluate(() => window.calls), 0);
+  await tab.page.evaluate(() => delete document.hidden);
+  await waitUntil(async () => {
+    await tab.page.clock.runFor(2000);
+    return tab.page.evaluate(() => window.calls > 0);
+  }, () => 'a visible tab does not ask');
   await tab.close();
 });
 
@@ -272,19 +338,42 @@ test('read-only pages have no actions, and there can be none at all', async () =
   await none.end();
 });
 
-test('a server that wants a token is asked with one', async () => {
-  const tab = await browser.open(server.address);
-  // A server with access control, as the pages see it.
-  await tab.page.route('**/admin/v1/overview', (route) => (route.request().headers().authorization === 'Bearer secret' ? route.continue()
-    : route.fulfill({status: 401, json: {error: {code: 401, message: 'no token', status: 'UNAUTHENTICATED'}}})));
-  await tab.page.getByRole('dialog').waitFor();
-  await tab.answer('Continue', {'Bearer token': 'secret'});
-  await tab.updated();
-  assert.equal(await tab.page.evaluate(() => sessionStorage.getItem('sluice-token')), 'secret');
-  await tab.page.route('**:pause', (route) => route.fulfill({status: 403, json: {error: {message: 'role reader'}}}));
-  await tab.press(`Pause ${data.queue('mail')}`);
-  await tab.says('You may not do this: role reader');
+test('a reader of one project enters a token, sees each page and changes nothing', async (t) => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-pages-'));
+  t.after(() => fs.rmSync(folder, {recursive: true}));
+  const [tokens, config] = ['tokens', 'config.yaml'].map((name) => path.join(folder, name));
+  const token = execFileSync(options.server, ['token', 'create', 'guest', '--file', tokens], {encoding: 'utf8', stdio: 'pipe'});
+  fs.writeFileSync(config, JSON.stringify({queues: [{name: data.queue('mail')}],
+    access: {tokens, bindings: [{role: 'reader', members: ['serviceAccount:guest'], resources: [data.project]}]}}));
+  const guarded = await new Server('--config', config).start();
+  t.after(() => guarded.end());
+  const tab = await browser.newTab(guarded.address);
+  await tab.page.goto(`http://${guarded.address}/`);
+  await tab.answer('Continue', {'Bearer token': token.trim()});
+  await tab.says('You may not do this');
+  await tab.go('#/?project=shop');
+  await tab.click(tab.page.getByRole('link', {name: 'shop / local / mail'}));
+  await tab.press('Pause');
+  await tab.says('You may not do this: The caller does not have permission');
+  await tab.click(tab.page.getByRole('link', {name: 'Gave up'}));
+  await tab.says('Nothing gave up here.');
+  await tab.click(tab.page.getByRole('link', {name: 'Overview'}));
+  await tab.button(`Pause ${data.queue('mail')}`).waitFor();
   // The browser itself reports both statuses as errors.
   tab.expectErrors(/status of 40[13]/);
+  await tab.close();
+});
+
+// The last test, since charts need some samples.
+test('the overview has pages of queues, and charts', async () => {
+  await Promise.all(Array.from({length: 50}, (_, i) => data.addQueue(`a-${i}`)));
+  await waitUntil(async () => (await data.call('GET', '/admin/v1/history')).series.tasks_created.length > 1, () => 'no history');
+  const tab = await browser.open(server.address);
+  await tab.page.getByRole('img', {name: /^Tasks created: at most [1-9]/}).waitFor();
+  await tab.press('More');
+  await tab.says('shop / local / orders');
+  await tab.checkAccessibility();
+  await tab.press('Earlier');
+  await tab.says('shop / local / a-0');
   await tab.close();
 });

@@ -10,8 +10,8 @@ import {subscription} from './subscription.js';
 import {topic} from './topic.js';
 
 /**
- * What a page gets: the parameters of its address, and whether it may offer actions.
- * @typedef {{parameters: URLSearchParams, hasActions: boolean, refresh: () => Promise<void>,
+ * What a page gets: the parameters of its address, the project to show (empty: all), and whether it may offer actions.
+ * @typedef {{parameters: URLSearchParams, project: string, hasActions: boolean, refresh: () => Promise<void>,
  *   act: (action: () => Promise<string | void>) => Promise<void>}} Context
  * A page returns its elements, and a function that updates them.
  * @typedef {{title: string, elements: Node[], update: () => Promise<void>}} Page
@@ -20,6 +20,7 @@ import {topic} from './topic.js';
 /** @type {Record<string, (context: Context) => Page>} */
 const PAGES = {'': overview, 'queue': queue, 'gave-up': gaveUp, 'subscription': subscription, 'topic': topic};
 const REFRESH_MS = 2000;
+const PROJECT = 'sluice-project';
 
 const main = /** @type {HTMLElement} */ (document.getElementById('main'));
 const health = /** @type {HTMLElement} */ (document.getElementById('health'));
@@ -91,7 +92,11 @@ async function act(action) {
 function open() {
   const [path, query] = location.hash.replace(/^#\/?/, '').split('?');
   const make = PAGES[path] ?? overview;
-  const context = {parameters: new URLSearchParams(query), hasActions: !settings.is_read_only, refresh, act};
+  const parameters = new URLSearchParams(query);
+  // People whose role is bound to one project name it once; the links of the pages do not.
+  const project = parameters.get('project') ?? sessionStorage.getItem(PROJECT) ?? '';
+  sessionStorage.setItem(PROJECT, project);
+  const context = {parameters, project, hasActions: !settings.is_read_only, refresh, act};
   page = make(context);
   document.title = `${page.title} – Sluice`;
   fill(problem);

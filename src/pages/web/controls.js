@@ -30,6 +30,11 @@ export class Pager {
     return this.tokens[this.tokens.length - 1];
   }
 
+  /** Replaces this page, which has nothing to show, by the next one. @param {string} next */
+  skip(next) {
+    this.tokens[this.tokens.length - 1] = next;
+  }
+
   restart() {
     this.tokens = [''];
   }

@@ -72,7 +72,7 @@ class GaveUp {
   }
 
   async update() {
-    const project = this.source?.name.split('/')[1] ?? '';
+    const project = this.source?.name.split('/')[1] ?? this.context.project;
     this.showSources(await findSources('').catch((error) => {
       if (error.status !== 403 || !project) throw error;
       return findSources(project);  // the role is bound to this project

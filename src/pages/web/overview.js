@@ -6,7 +6,7 @@ import {charts} from './charts.js';
 import {choice} from './controls.js';
 import {facts, fill, h, link, Table} from './dom.js';
 import {setState} from './queue.js';
-import {count, idOf, rate, relative, shortName, waitOf} from './text.js';
+import {between, count, idOf, rate, relative, shortName, waitOf} from './text.js';
 
 /** @typedef {import('./api.js').Json} Json */
 const PAGE_SIZE = 50;
@@ -23,7 +23,7 @@ const SUBSCRIPTIONS = {kind: 'subscriptions', title: 'Subscriptions', empty: 'No
   sum: (/** @type {Json} */ found) => `${count(found.backlog)} messages to deliver`,
   columns: [{title: 'Waits for', class: 'wait'}, {title: 'Subscription', class: 'name'}, {title: 'Topic', class: 'name'},
     {title: 'Backlog', class: 'n'}, {title: 'With receivers', class: 'n'}, {title: 'Receivers', class: 'n'},
-    {title: 'Oldest', class: 'n'}],
+    {title: 'Delivered a second', class: 'n'}, {title: 'Oldest', class: 'n'}],
   orders: {name: 'name', backlog: 'largest backlog', oldest: 'oldest message first'}};
 
 /** A list of the overview call with its filter, order and pages. */
@@ -68,17 +68,31 @@ function drawWait(row, now) {
   return h('span', {class: wait.style, title: row.summary}, wait.text);
 }
 
-/** @param {Json} row @param {string} now @returns {import('./dom.js').Row} */
-const drawSubscription = (row, now) => ({key: row.name, cells: [drawWait(row, now),
+/** The server only counts deliveries: a rate is the difference between two updates. */
+class DeliveryRates {
+  /** @type {Map<string, {delivered: number, now: string}>} */
+  last = new Map();
+
+  /** @param {Json} row @param {string} now */
+  of(row, now) {
+    const {delivered} = row.since_start;
+    const last = this.last.get(row.name);
+    this.last.set(row.name, {delivered, now});
+    const seconds = last ? between(last.now, now) : 0;
+    return last && seconds > 0 && delivered >= last.delivered ? rate((delivered - last.delivered) / seconds) : '–';
+  }
+}
+
+/** @param {Json} row @param {string} now @param {DeliveryRates} rates @returns {import('./dom.js').Row} */
+const drawSubscription = (row, now, rates) => ({key: row.name, cells: [drawWait(row, now),
   link('subscription', row.name, shortName(row.name)), link('topic', row.topic, idOf(row.topic)), count(row.backlog),
-  count(row.leased), count(row.receiver_count), relative(row.oldest_unacked_time, now)]});
+  count(row.leased), count(row.receiver_count), rates.of(row, now), relative(row.oldest_unacked_time, now)]});
 
 class Overview {
   /** @param {import('./app.js').Context} context */
   constructor(context) {
     this.context = context;
-    // Named by the address for people whose role is bound to one project.
-    const project = context.parameters.get('project') ?? '';
+    const {project} = context;
     this.project = choice('Project', project ? [[project, project], ['', 'all']] : [['', 'all']], context.refresh);
     this.sums = h('div');
     this.topics = h('p');
@@ -86,7 +100,8 @@ class Overview {
     this.activity = h('div');
     this.activityTime = 0;
     this.queues = new ResourceList(QUEUES, (row, now) => this.drawQueue(row, now), context.refresh);
-    this.subscriptions = new ResourceList(SUBSCRIPTIONS, drawSubscription, context.refresh);
+    const rates = new DeliveryRates();
+    this.subscriptions = new ResourceList(SUBSCRIPTIONS, (row, now) => drawSubscription(row, now, rates), context.refresh);
     this.title = 'Overview';
     this.elements = [h('h1', {}, 'Overview'), this.sums, h('div', {class: 'bar'}, this.project.element), this.queues.element,
       this.subscriptions.element, h('h2', {}, 'Topics'), this.topics, this.activity];

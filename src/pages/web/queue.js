@@ -59,6 +59,7 @@ async function purge(name) {
   return `${count(tasks)} tasks are deleted.`;
 }
 
+const NO_TASK = 'No such task here.';
 const COLUMNS = [{title: 'Waits for', class: 'wait'}, {title: 'Task', class: 'name'}, {title: 'Due', class: 'n'},
   {title: 'Attempts', class: 'n'}, {title: 'Last answer'}, {title: 'Target', class: 'name'},
   {title: 'Action', class: 'act', hidden: true}];
@@ -80,23 +81,35 @@ class Queue {
     this.filter = h('input', {type: 'search', oninput: restart});
     this.state = choice('State', [['', 'all'], ['SCHEDULED', 'scheduled'], ['DUE', 'due'], ['RETRYING', 'retried'],
       ['IN_FLIGHT', 'under way']], restart);
-    this.table = new Table('Tasks', COLUMNS, 'No such task here.');
+    this.table = new Table('Tasks', COLUMNS, NO_TASK);
     this.title = idOf(this.name);
     this.elements = [h('h1', {}, shortName(this.name), h('small', {}, 'queue')), this.why, this.figures, this.actions,
       h('h2', {}, 'Tasks'), h('div', {class: 'bar'}, h('label', {}, 'Find', this.filter), this.state.element, this.pager.elements),
       this.table.element];
   }
 
+  request() {
+    return {queue: this.name, filter: this.filter.value, state: this.state.select.value, page_token: this.pager.token};
+  }
+
   async update() {
-    const [queue, list] = await Promise.all([explain(this.name), post('/admin/v1/tasks:list',
-      {queue: this.name, filter: this.filter.value, state: this.state.select.value, page_token: this.pager.token})]);
+    const request = this.request();
+    const [queue, list] = await Promise.all([explain(this.name), post('/admin/v1/tasks:list', request)]);
+    if (JSON.stringify(request) !== JSON.stringify(this.request())) return;  // the next update answers the new one
     fill(this.why, sentence(queue.tasks ? `Waits: ${queue.summary}` : queue.summary));
     fill(this.figures, facts(['state', queue.state.toLowerCase()], ['tasks', count(queue.tasks)],
       ['under way', `${count(queue.in_flight)} of ${count(queue.max_concurrent_dispatches)}`],
       ['sent a second', `${rate(queue.executed_last_minute / 60)} of ${rate(queue.max_dispatches_per_second)}`],
       ['gave up', queue.dead_letters ? link('gave-up', this.name, count(queue.dead_letters)) : '0']));
     if (this.context.hasActions) fill(this.actions, this.drawActions(queue.state !== 'RUNNING'));
-    this.pager.update(list.next_page_token, list.tasks.length === 0);
+    // One call reads a part of the queue. A part without the text is never read again; states change, so it would have to be.
+    const goesOn = list.tasks.length === 0 && list.next_page_token && request.filter && !request.state;
+    if (goesOn) {
+      this.pager.skip(list.next_page_token);
+      this.context.refresh();
+    }
+    this.pager.update(goesOn ? '' : list.next_page_token, list.tasks.length === 0);
+    this.table.empty = goesOn ? 'Searching…' : NO_TASK;
     this.table.update(list.tasks.map((/** @type {Json} */ task) => this.drawTask(task, list.now)));
   }
 
