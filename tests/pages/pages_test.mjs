@@ -205,6 +205,23 @@ test('a hostile name in the address is text on each page', async () => {
   await tab.close();
 });
 
+test('dead letters of a filter are counted before they are sent again', async () => {
+  const queue = await data.addQueue('counted', {retryConfig: {maxAttempts: 1}});
+  for (const [status, added, total] of [[404, 120, 120], [409, 3, 123]]) {
+    target.status = status;
+    await data.addTasks(queue, added, (i) => ({httpRequest: {url: `${target.url}/counted/${i}`}}));
+    await waitUntil(async () => (await data.explain(queue)).dead_letters === total, () => 'the tasks have not failed');
+  }
+  target.status = 200;
+  const tab = await browser.open(server.address, `#/gave-up?name=${encodeURIComponent(queue)}`);
+  await tab.choice('Last answer').selectOption('404');
+  await tab.press('Send all of them again');
+  await tab.answer('Send all 120 tasks again');
+  await tab.says('120 tasks are sent again.');
+  await data.call('POST', '/admin/v1/dead-letters:delete', {queue, all: true});
+  await tab.close();
+});
+
 test('a dead letter is edited, chosen and deleted', async () => {
   target.status = 404;
   const queue = await data.addQueue('edited', {retryConfig: {maxAttempts: 1}});

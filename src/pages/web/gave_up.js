@@ -13,11 +13,11 @@ import {count, shortName} from './text.js';
  * Where dead letters lie. A letter has what its row shows; `details` are shown when it is opened.
  * @typedef {{id: string, name: string, reason: string, about: string, attempts: number, ended: string,
  *   details: () => Node[]}} Letter
- * `total` counts all pages; null: not known.
+ * `total` counts all pages; null: `countWith` has to read them.
  * @typedef {{letters: Letter[], total: number | null, next: string}} Letters
  * `status` is the last HTTP status that letters must have; empty: any.
  * @typedef {{name: string, what: string, hasStatusFilter: boolean, warning: string,
- *   list: (token: string, status: string) => Promise<Letters>,
+ *   list: (token: string, status: string) => Promise<Letters>, countWith?: (status: string) => Promise<number>,
  *   send: (ids: string[] | null, status: string) => Promise<string>,
  *   remove: (ids: string[]) => Promise<string>, edit: (id: string) => Promise<string | void>}} Source
  */
@@ -101,8 +101,8 @@ class GaveUp {
   async send(ids, total) {
     const source = /** @type {Source} */ (this.source);
     const status = this.status.select.value;
-    const what = total === null ? `all ${source.what} with the last answer ${status}`
-      : `${ids ? '' : 'all '}${count(total)} ${source.what}`;
+    total ??= await source.countWith?.(status) ?? 0;
+    const what = `${ids ? '' : 'all '}${count(total)} ${source.what}`;
     if (!await confirm(`Send ${what} again?`, source.warning, `Send ${what} again`)) return;
     const text = await source.send(ids, status);
     this.chosen.clear();

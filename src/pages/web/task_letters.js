@@ -50,6 +50,16 @@ export const taskLetters = (queue) => ({
       details: () => [h('p', {}, letter.last_message ?? ''),
         attemptList(letter.attempts, now)]}))};
   },
+  async countWith(status) {
+    let total = 0;
+    let token = '';
+    do {
+      const found = await post('/admin/v1/dead-letters:list', {queue, page_size: 1000, page_token: token, last_status: Number(status)});
+      total += found.dead_letters.length;
+      token = found.next_page_token ?? '';
+    } while (token);
+    return total;
+  },
   async send(ids, status) {
     const which = ids ? {ids} : status ? {last_status: Number(status)} : {all: true};
     const done = await post('/admin/v1/dead-letters:redrive', {queue, ...which});
