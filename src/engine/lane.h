@@ -111,6 +111,8 @@ class Lane {
   void StartDispatch(const env::ClockReading& clock);
   /// Holds dispatch for good and ends background work, for a graceful stop.
   void StopDispatch();
+  /// Answers the pulls that wait for messages with UNAVAILABLE. Requires: no round follows.
+  void EndWaitingPulls() { messages_.EndWaitingPulls(); }
   void set_end_observer(EndObserver observer) { tasks_.set_end_observer(std::move(observer)); }
 
   /// True when everything computed is durable and applied and nothing waits.

@@ -107,7 +107,7 @@ void LaneThread::Run() {
         const std::lock_guard lock(stop_mutex_);
         stop_at = SteadyNow() + stop_grace_;
       }
-      if (IsStopped(waiting.empty(), stop_at)) return;
+      if (IsStopped(waiting.empty(), stop_at)) return lane_.EndWaitingPulls();
     }
   }
 }

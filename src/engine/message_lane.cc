@@ -314,6 +314,12 @@ void MessageLane::Deliver(core::DeliverMessages& hand) {
   });
 }
 
+void MessageLane::EndWaitingPulls() {
+  for (auto& [receiver, done] : std::exchange(pulls_, {})) {
+    done(Unavailable("the server is stopping"));
+  }
+}
+
 // --- Reads ---
 
 void MessageLane::OnRead(const MessageRead& read, MessagesFound& found) {

@@ -45,6 +45,8 @@ class MessageLane {
   void OnCommitted(log::Position position) { log_floor_.OnCommitted(position); }
   void OnApplied(FrameNumber frame);
 
+  /// See Lane::EndWaitingPulls.
+  void EndWaitingPulls();
   void HoldPushes() { machine_.HoldPushes(); }
   void StartPushes() { machine_.StartPushes(now()); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
