@@ -126,7 +126,7 @@ class ThreeNodes(ClusterTest):
         self.assertTrue(sorted(texts(stream.wait_messages(len(sent)))) == sent)
         stream.send(ack_ids=ids(stream.messages))
         stream.wait_response(lambda response: response.acknowledge_confirmation.ack_ids)
-        with self.assertRaises(exceptions.InvalidArgument) as refused:
+        with self.assertRaises(exceptions.FailedPrecondition) as refused:
             self.through.subscriber.acknowledge(subscription=subscription, ack_ids=["none"])
         self.assertIn("none", failed_ids(refused.exception))
         stream.cancel()
