@@ -40,6 +40,7 @@ class Node(Server):
 
     def freeze(self):
         self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)  # its threads run until then
         self.is_frozen = True
 
     def thaw(self):
