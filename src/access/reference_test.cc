@@ -98,7 +98,7 @@ TEST(AccessReference, EveryCallOfTheAdminPageHasARule) {
     const std::size_t end = line.find_first_of("`{?", path);
     std::string_view verb = std::string_view(line).substr(3, line.find_first_of("`, ", 3) - 3);
     const std::string name = line.substr(path + 1, end - path - 1);
-    EXPECT_NE(FindRoute(verb, name + (name.ends_with('/') ? "x" : "")), nullptr) << line;
+    EXPECT_NE(FindRoute(verb, name + (line[end] == '{' ? "x" : "")), nullptr) << line;
     ++calls;
   }
   EXPECT_GE(calls, 10);
