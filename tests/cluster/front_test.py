@@ -4,6 +4,7 @@ Run: front_test.py --server BINARY
 """
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -285,6 +286,18 @@ class Changes(ClusterTest):
                 issuer = f"http://{first.address}"
                 for token in (*tokens, self.token_from(second)):
                     self.assertEqual(claims_of(token, issuer)["iss"], issuer)
+
+    def test_an_owner_without_its_lease_is_not_ready(self):
+        owner = self.new_cluster("--cluster-lease", "500ms", size=1).start().owner()
+        health = self.clients(owner).channel.unary_unary("/grpc.health.v1.Health/Check")
+        with contextlib.ExitStack() as frozen:
+            for pid in shared_brokers().pids():
+                os.kill(pid, signal.SIGSTOP)
+                frozen.callback(os.kill, pid, signal.SIGCONT)
+            wait_until(lambda: health(b"") == NOT_SERVING and "no lease" in owner.http("GET", "/healthz")[1],
+                       SOON, owner.output)
+            self.assertIn("\nsluice_cluster_has_lease 0", owner.http("GET", "/metrics")[1])
+        wait_until(lambda: owner.is_ready() and health(b"") == SERVING, SOON, owner.output)
 
     def test_a_rolling_upgrade_ends_with_a_new_format(self):
         cluster = self.new_cluster(size=0)
