@@ -40,7 +40,7 @@ class MemberThread final : public Replication,
 
   MemberThread(const journal::MemberOptions& options, const Dependencies& dependencies,
                std::unique_ptr<Standby> standby);
-  virtual ~MemberThread() { Stop(); }
+  ~MemberThread() { Stop(); }
 
   /// Returns when the journal is known to continue `data`. Errors: as ClusterNode::Open.
   Status Start(const journal::LocalData& data);

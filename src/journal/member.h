@@ -60,7 +60,6 @@ class Member final : public JournalListener {
   };
 
   Member(MemberOptions options, const Dependencies& dependencies);
-  virtual ~Member() = default;
 
   /// Errors: those of refusals.h that need no record to be read.
   Status Start(const LocalData& data);
