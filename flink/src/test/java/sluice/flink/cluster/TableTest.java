@@ -45,6 +45,11 @@ class TableTest {
   }
 
   private void insert(String lastColumn, String rows, String... options) throws Exception {
+    insertFrom(lastColumn, "VALUES " + rows, options);
+  }
+
+  /** The query may read {@code numbers}: 1 and 2, from a source whose position is checkpointed. */
+  private void insertFrom(String lastColumn, String query, String... options) throws Exception {
     StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(
         Configuration.fromMap(Map.of("execution.checkpointing.interval", "20 ms",
             "restart-strategy.type", "fixed-delay", "restart-strategy.fixed-delay.delay", "1 ms")));
@@ -53,8 +58,9 @@ class TableTest {
         + ") WITH ('connector' = 'cloud-tasks', 'format' = 'json', 'project' = 'test',"
         + " 'location' = 'local', 'queue' = '" + queue.getQueue() + "', 'endpoint' = '"
         + server.address() + "', " + target + ", " + String.join(", ", options) + ")");
+    tables.createTemporaryView("numbers", env.fromSequence(1, 2));
     StreamStatementSet statements = tables.createStatementSet();
-    statements.addInsertSql("INSERT INTO tasks VALUES " + rows);
+    statements.addInsertSql("INSERT INTO tasks " + query);
     statements.attachAsDataStream();
     cluster.run(env.getStreamGraph().getJobGraph());
   }
@@ -84,8 +90,10 @@ class TableTest {
   void aLostAnswerIsNoSecondTask(boolean isAppEngine) throws Exception {
     target = isAppEngine ? APP_ENGINE : target;
     server.addFault(queue, "\"when\":\"after_commit\",\"action\":\"fail\",\"count\":1");
-    // Without keys, which would prevent a second task by themselves.
-    insert("u STRING METADATA FROM 'http-method'", "('a', 1, 'PUT'), ('b', 2, 'PUT')",
+    // Without keys, which would prevent a second task by themselves. Not from VALUES, which emits
+    // its rows again after a restart.
+    insertFrom("u STRING METADATA FROM 'http-method'",
+        "SELECT CHR(96 + f0), CAST(f0 AS INT), 'PUT' FROM numbers",
         "'sink.delivery-guarantee' = 'exactly-once'", "'sink.in-flight.max-tasks' = '1'",
         "'sink.recovery.max-attempts' = '1'");
     assertEquals(1, server.faultHits());
