@@ -15,6 +15,9 @@ sluice_library(sluice_runner
     simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")
 target_include_directories(sluice_runner SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
+if(SLUICE_SANITIZE)
+  target_compile_definitions(sluice_runner PRIVATE XXH_NO_INLINE_HINTS=1)  # -Og cannot follow them
+endif()
 
 sluice_test(runner_test
   SOURCES

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Any node of a cluster answers, and operators move its owner and its format.
-Run: front_test.py --server BINARY
-"""
+"""Any node of a cluster answers, and operators move its owner and its format."""
 
 import concurrent.futures
 import contextlib
@@ -28,7 +26,7 @@ sys.path.insert(0, str(ROOT / "tests/support"))
 from certificates import Authority  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from kafka import shared_brokers  # noqa: E402
-from pubsub import SOON, Clients, Stream, failed_ids, ids, main, metric, texts  # noqa: E402
+from pubsub import SOON, Clients, Stream, failed_ids, ids, metric, texts  # noqa: E402
 from server import Server, Target, wait_until  # noqa: E402
 from tokens import claims_of  # noqa: E402
 
@@ -48,7 +46,7 @@ def tasks_on(channel):
 
 
 class ClusterTest(unittest.TestCase):
-    BINARY = None
+    BINARY = os.environ["SLUICE_BINARY"]
 
     @classmethod
     def new_cluster(cls, *arguments, **options):
@@ -329,7 +327,3 @@ class Changes(ClusterTest):
         self.sluice(alone, "queues", "show", "mail")
         self.assertIn("runs alone", self.sluice(alone, "cluster", code=1))
         alone.stop()
-
-
-if __name__ == "__main__":
-    main(ClusterTest)
