@@ -71,9 +71,11 @@ final class OrdersJob {
   }
 
   OrdersJob restarts() {
+    // Flink ends the JVM if one region restarts while the coordinator of the source still works on
+    // a checkpoint ("Some subtask gateway can be closed while others cannot").
     return set("restart-strategy.type", "fixed-delay")
         .set("restart-strategy.fixed-delay.attempts", "3")
-        .set("restart-strategy.fixed-delay.delay", "1 ms");
+        .set("restart-strategy.fixed-delay.delay", "500 ms");
   }
 
   OrdersJob restartsNever() {
