@@ -18,11 +18,11 @@ from messages import clear, run_driver
 from server import wait_until
 from versions import CONFIG, QUEUE, serve, subscribe
 
-WARM_UPS = 3  # the brokers compile their code meanwhile
+WARM_UP_CALLS = 20_000  # one at a time: brokers compile their code only after so many requests
 LOADS: dict[str, dict[str, Any]] = {
-    "one create": {"calls": 5_000, "kind": "unnamed", "outstanding": 1, "channels": 1},
-    "creates": {"calls": 100_000, "kind": "unnamed", "outstanding": 1024},
-    "publishes": {"calls": 3_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64,
+    "one create": {"calls": 2_000, "kind": "unnamed", "outstanding": 1, "channels": 1},
+    "creates": {"calls": 50_000, "kind": "unnamed", "outstanding": 1024},
+    "publishes": {"calls": 2_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64,
                   "channels": 2},
 }
 Result = dict[str, float]
@@ -37,7 +37,7 @@ def measure(b: Any, server: Any, cpu_seconds: Callable[[], float], load: dict[st
 
 
 def compare(b: Any, sides: dict[str, tuple[Any, Callable[[], float]]], kind: str) -> list[list[Result]]:
-    pairs = [[measure(b, *side, LOADS[kind]) for side in sides.values()] for _ in range(WARM_UPS + b.pairs)][WARM_UPS:]
+    pairs = [[measure(b, *side, LOADS[kind]) for side in sides.values()] for _ in range(1 + b.pairs)][1:]
     for pair in pairs:
         print(f"    {kind:10}" + "".join(
             f"   {name} {r['message_rate']:7.0f}/s, cpu {r['cpu_us']:6.1f} us, p50 {r['p50_us']:6.0f} us"
@@ -68,6 +68,7 @@ def bench_journal(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int
         with Cluster(binary, brokers.url("journal"), "--config", str(b.config(CONFIG)), size=1) as cluster:
             local, owner = serve(b, binary, "local"), cluster.owner()
             subscribe(owner)
+            b.load(owner.port, "unnamed", WARM_UP_CALLS * b.scale, outstanding=1, channels=1)
             sides = {"local": (local, lambda: cpu_seconds(local.process.pid)),
                      "journal": (owner, lambda: sum(map(cpu_seconds, [owner.process.pid, *brokers.pids()])))}
             judge("one create through the journal, p50, ms",
