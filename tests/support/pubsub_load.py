@@ -137,5 +137,6 @@ def drain(clients, publisher, subscribers):
     def missing():
         return sum(len(publisher.acknowledged - each.seen) for each in subscribers)
     while left := missing():  # after many rounds the backlog is long
-        run_until(clients, subscribers, lambda: missing() <= max(left - 1000, 0), DRAIN_SECONDS,
+        behind = [each for each in subscribers if publisher.acknowledged - each.seen]  # an idle pull takes seconds
+        run_until(clients, behind, lambda: missing() <= max(left - 1000, 0), DRAIN_SECONDS,
                   lambda: f"{missing()} acknowledged messages did not come")
