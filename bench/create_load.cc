@@ -5,7 +5,7 @@
 // of the results is the cost of durability and semantics.
 //
 //   sluice_bench_create_load --target HOST:PORT --kind unnamed|named|get|publish
-//       [--calls N] [--outstanding N] [--channels N] [--body N]
+//       [--calls N] [--outstanding N] [--channels N] [--body N] [--content same|json|random]
 //       [--queue NAME] [--url URL] [--schedule-in SECONDS] [--prefix P]
 //       [--topic NAME] [--messages N]
 //
@@ -26,6 +26,7 @@
 #include <string>
 #include <vector>
 
+#include "bench/bodies.h"
 #include "bench/latency_report.h"
 
 namespace {
@@ -41,6 +42,7 @@ struct Settings {
   std::uint64_t outstanding = 64;
   int channels = 4;
   std::size_t body_bytes = 1024;
+  std::string content = "same";
   std::string queue = "projects/p/locations/l/queues/bench";
   std::string url = "http://127.0.0.1:9/";
   std::int64_t schedule_in_seconds = 3600;
@@ -57,7 +59,10 @@ grpc::ByteBuffer ToBuffer(const google::protobuf::MessageLite& message) {
 
 class Load {
  public:
-  explicit Load(const Settings& settings) : settings_(settings), report_(settings.calls) {
+  explicit Load(const Settings& settings)
+      : settings_(settings),
+        bodies_(settings.content, settings.body_bytes),
+        report_(settings.calls) {
     for (int i = 0; i < settings.channels; ++i) {
       grpc::ChannelArguments arguments;
       arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // separate connections
@@ -66,12 +71,12 @@ class Load {
     }
     publish_.set_topic(settings.topic);
     for (int i = 0; i < settings.messages; ++i) {
-      publish_.add_messages()->set_data(std::string(settings.body_bytes, 'x'));
+      publish_.add_messages()->set_data(bodies_.Next());
     }
     request_.set_parent(settings.queue);
     auto* task = request_.mutable_task();
     task->mutable_http_request()->set_url(settings.url);
-    task->mutable_http_request()->set_body(std::string(settings.body_bytes, 'x'));
+    task->mutable_http_request()->set_body(bodies_.Next());
     if (settings.schedule_in_seconds != 0) {
       const auto now = std::chrono::duration_cast<std::chrono::seconds>(
           std::chrono::system_clock::now().time_since_epoch());
@@ -107,7 +112,16 @@ class Load {
     return "/google.cloud.tasks.v2.CloudTasks/CreateTask";
   }
 
+  void ChangeBodies() {
+    if (settings_.kind == "publish") {
+      for (auto& message : *publish_.mutable_messages()) message.set_data(bodies_.Next());
+    } else {
+      request_.mutable_task()->mutable_http_request()->set_body(bodies_.Next());
+    }
+  }
+
   grpc::ByteBuffer NextRequest() {
+    if (bodies_.are_different()) ChangeBodies();
     if (settings_.kind == "publish") return ToBuffer(publish_);
     const std::string name =
         settings_.queue + "/tasks/" + settings_.prefix + std::to_string(started_);
@@ -138,6 +152,7 @@ class Load {
   }
 
   const Settings settings_;
+  sluice::bench::Bodies bodies_;
   grpc::CompletionQueue queue_;
   std::vector<std::unique_ptr<grpc::GenericStub>> stubs_;
   CreateTaskRequest request_;
@@ -160,6 +175,7 @@ int main(int argc, char** argv) {
   app.add_option("--outstanding", s.outstanding);
   app.add_option("--channels", s.channels);
   app.add_option("--body", s.body_bytes);
+  app.add_option("--content", s.content)->check(CLI::IsMember({"same", "json", "random"}));
   app.add_option("--queue", s.queue);
   app.add_option("--url", s.url);
   app.add_option("--schedule-in", s.schedule_in_seconds);

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run that compares a server on a journal with one on its local log.
 
-Three brokers of Apache Kafka run on the same machine, and their CPU time counts for the journal. Records are not
-compressed. Standbys run only for the take-over: in use they have machines of their own.
+Three brokers of Apache Kafka run on the same machine, and their CPU time counts for the journal. The journal is
+compressed, so bodies matter: the goals are judged with JSON, and random bytes show the worst case. Standbys run only
+for the take-over: in use they have machines of their own.
 """
 
 from __future__ import annotations
@@ -18,31 +19,59 @@ from messages import clear, run_driver
 from server import wait_until
 from versions import CONFIG, QUEUE, serve, subscribe
 
-WARM_UP_CALLS = 20_000  # one at a time: brokers compile their code only after so many requests
-LOADS: dict[str, dict[str, Any]] = {
-    "one create": {"calls": 2_000, "kind": "unnamed", "outstanding": 1, "channels": 1},
-    "creates": {"calls": 50_000, "kind": "unnamed", "outstanding": 1024},
-    "publishes": {"calls": 2_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64,
-                  "channels": 2},
-}
+Load = dict[str, Any]
 Result = dict[str, float]
+Side = tuple[Any, Callable[[], float]]  # a server, and the CPU seconds that count for it
+
+TURNS = 3  # for each of --pairs: short turns, since the speed of a machine drifts
+ONE_CREATE: Load = {"calls": 600, "kind": "unnamed", "outstanding": 1, "channels": 1}
+CREATES: Load = {"calls": 20_000, "kind": "unnamed", "outstanding": 1024}
+PUBLISHES: Load = {"calls": 1_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64, "channels": 2}
+SMALL_REQUESTS: Load = {"calls": 10_000, "kind": "publish", "outstanding": 1, "channels": 1}
+# Brokers compile their code after tens of thousands of requests, and again when those change their size.
+WARM_UP = 4 * [{**PUBLISHES, "outstanding": 4}, SMALL_REQUESTS]
+TAKE_OVER_TASKS = 100_000
 
 
-def measure(b: Any, server: Any, cpu_seconds: Callable[[], float], load: dict[str, Any]) -> Result:
+def measure(b: Any, side: Side, load: Load, content: str = "json") -> Result:
+    server, cpu_seconds = side
     before = cpu_seconds()
-    result: Result = run_driver(b, server.address, "create_load", **{**load, "calls": int(load["calls"] * b.scale)})
+    options = {**load, "calls": int(load["calls"] * b.scale), "content": content}
+    result: Result = run_driver(b, server.address, "create_load", **options)
     result["cpu_us"] = (cpu_seconds() - before) / result["messages"] * 1e6
     clear(server)
     return result
 
 
-def compare(b: Any, sides: dict[str, tuple[Any, Callable[[], float]]], kind: str) -> list[list[Result]]:
-    pairs = [[measure(b, *side, LOADS[kind]) for side in sides.values()] for _ in range(1 + b.pairs)][1:]
+def compare(b: Any, sides: dict[str, Side], title: str, load: Load, content: str = "json") -> list[list[Result]]:
+    pairs = [[measure(b, side, load, content) for side in sides.values()] for _ in range(1 + TURNS * b.pairs)][1:]
     for pair in pairs:
-        print(f"    {kind:10}" + "".join(
+        print(f"    {title:10} {content:6}" + "".join(
             f"   {name} {r['message_rate']:7.0f}/s, cpu {r['cpu_us']:6.1f} us, p50 {r['p50_us']:6.0f} us"
             for name, r in zip(sides, pair)), flush=True)
     return pairs
+
+
+def added_cpu_us(b: Any, sides: dict[str, Side], content: str) -> float:
+    """The mean, since both stores compact, but not in the same turns."""
+    pairs = compare(b, sides, "creates", CREATES, content)
+    return statistics.mean(ours["cpu_us"] - peer["cpu_us"] for peer, ours in pairs)
+
+
+def publish_ratio(b: Any, sides: dict[str, Side], content: str) -> float:
+    pairs = compare(b, sides, "publishes", PUBLISHES, content)
+    return statistics.median(ours["rate"] / peer["rate"] for peer, ours in pairs)
+
+
+def compare_all(b: Any, judge: Callable[..., None], sides: dict[str, Side]) -> None:
+    for load in WARM_UP:
+        measure(b, sides["journal"], load)
+    latency = statistics.median(ours["p50_us"] / 1e3 for _, ours in compare(b, sides, "one create", ONE_CREATE))
+    judge("one create through the journal, p50, ms", latency, 3, at_most=True)
+    judge("publishes, journal / local log, rate", publish_ratio(b, sides, "json"), 0.6, at_most=False)
+    judge("CPU that the journal adds to a create, brokers included, us", added_cpu_us(b, sides, "json"), 30, at_most=True)
+    print(f"       random bytes: {added_cpu_us(b, sides, 'random'):.1f} us added to a create, "
+          f"{publish_ratio(b, sides, 'random'):.2f} of the rate of publishes")
 
 
 def take_over_seconds(cluster: Any) -> float:
@@ -64,25 +93,20 @@ def bench_journal(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int
     print("journal: 1 KiB through three brokers on this machine, beside the local log")
     binary = b.build / "sluice"
     with Brokers(for_speed=True) as brokers:
-        brokers.create_topic("journal")
-        with Cluster(binary, brokers.url("journal"), "--config", str(b.config(CONFIG)), size=1) as cluster:
+
+        def new_cluster(topic: str, size: int) -> Any:
+            brokers.create_topic(topic)
+            return Cluster(binary, brokers.url(topic), "--config", str(b.config(CONFIG)), size=size)
+
+        with new_cluster("speed", 1) as cluster:
             local, owner = serve(b, binary, "local"), cluster.owner()
             subscribe(owner)
-            b.load(owner.port, "unnamed", WARM_UP_CALLS * b.scale, outstanding=1, channels=1)
-            sides = {"local": (local, lambda: cpu_seconds(local.process.pid)),
-                     "journal": (owner, lambda: sum(map(cpu_seconds, [owner.process.pid, *brokers.pids()])))}
-            judge("one create through the journal, p50, ms",
-                  statistics.median(ours["p50_us"] / 1e3 for _, ours in compare(b, sides, "one create")),
-                  3, at_most=True)
-            judge("CPU that the journal adds to a create, brokers included, us",
-                  statistics.median(ours["cpu_us"] - peer["cpu_us"] for peer, ours in compare(b, sides, "creates")),
-                  30, at_most=True)
-            judge("publishes, journal / local log, rate",
-                  statistics.median(ours["rate"] / peer["rate"] for peer, ours in compare(b, sides, "publishes")),
-                  0.6, at_most=False)
+            compare_all(b, judge, {
+                "local": (local, lambda: cpu_seconds(local.process.pid)),
+                "journal": (owner, lambda: sum(map(cpu_seconds, [owner.process.pid, *brokers.pids()])))})
             local.stop()
-            cluster.add()
-            cluster.add()
+        with new_cluster("take-over", 3) as cluster:
+            b.load(cluster.owner().port, "unnamed", TAKE_OVER_TASKS * b.scale, outstanding=1024)
             judge("longest take-over after kill -9, s", max(take_over_seconds(cluster) for _ in range(b.pairs)),
                   4, at_most=True)
 

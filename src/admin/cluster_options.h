@@ -17,6 +17,7 @@ struct ClusterOptions {
   std::string advertise;  // empty: see AdvertisedAddress
   std::string name = journal::MemberOptions().cluster;
   Duration lease = journal::MemberOptions().lease;
+  Duration linger = journal::MemberOptions().linger;
   std::uint32_t format = journal::kFormatNewest;
   std::string ca;
   bool adopt = false;

@@ -253,6 +253,9 @@ void AddClusterOptions(std::vector<Option>* table) {
                      "How long an owner answers without its journal. A standby takes over after "
                      "one and a half times as long.",
                      &O::cluster, &C::lease));
+  add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
+                     "Under heavy load, how long calls may wait to share a write to the journal.",
+                     &O::cluster, &C::linger));
   add(IntegerOption(
       "cluster.format", 1, journal::kFormatNewest,
       "The newest format that this node takes, and that of a cluster which it founds.", &O::cluster,

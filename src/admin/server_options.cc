@@ -16,6 +16,7 @@ Status CheckAlone(const ServerOptions& options) {
       {!cluster.advertise.empty(), "advertise"},
       {cluster.name != defaults.name, "cluster.name"},
       {cluster.lease != defaults.lease, "cluster.lease"},
+      {cluster.linger != defaults.linger, "cluster.linger"},
       {cluster.format != defaults.format, "cluster.format"},
       {!cluster.ca.empty(), "cluster.ca"},
       {cluster.adopt, "cluster.adopt"}};

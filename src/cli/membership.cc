@@ -15,6 +15,7 @@ journal::MemberOptions MemberOptionsOf(const admin::ServerOptions& options) {
   return {.cluster = options.cluster.name,
           .address = admin::AdvertisedAddress(options).ToString(),
           .lease = options.cluster.lease,
+          .linger = options.cluster.linger,
           .format_max = options.cluster.format,
           .may_adopt = options.cluster.adopt};
 }

@@ -2,6 +2,7 @@
 #include "engine/lane_thread.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -16,14 +17,6 @@ constexpr std::size_t kRoundCommandsMax = 256;
 // Commands that may gather during a sync. With more, the lane starts at once, so that a slow disk
 // does not leave all the work for the moment when its sync returns.
 constexpr std::size_t kGatheredCommandsMax = 64;
-// Under load a frame is closed Options::busy_frame_interval after the one before at the earliest:
-// a sync that returns sooner would only make frames small, and each costs a write, a sync and
-// five wake-ups, whatever is in it (docs/adr/0003). A frame with fewer commands than
-// kBusyFrameCommands shows that there is no load, and the next one does not wait. One with
-// kFullFrameCommands, or that can take no more, is large enough.
-constexpr std::size_t kBusyFrameCommands = 6;
-constexpr std::size_t kFullFrameBytes = 512u << 10;
-constexpr std::size_t kFullFrameCommands = 32;
 
 /// What came from the inbox at once, in its order.
 class TakenCommands {
@@ -56,12 +49,8 @@ Time SteadyNow() {
 }  // namespace
 
 LaneThread::LaneThread(Inbox& inbox, Lane& lane, env::Clock& clock, EngineListener* listener,
-                       Duration busy_frame_interval)
-    : inbox_(inbox),
-      lane_(lane),
-      clock_(clock),
-      listener_(listener),
-      busy_frame_interval_(absl::ToChronoNanoseconds(busy_frame_interval)) {}
+                       FramePacer pacer)
+    : inbox_(inbox), lane_(lane), clock_(clock), listener_(listener), pacer_(pacer) {}
 
 void LaneThread::Start() {
   now_us_ = ToMicros(lane_.now());
@@ -86,18 +75,17 @@ void LaneThread::Run() {
   while (true) {
     Inbox::Taken taken =
         inbox_.Take(CommandsToWaitFor(waiting.empty()), SleepFor(waiting.empty(), stop_at),
-                    std::min(lane_.frame_bytes_left(), BytesUntilFull()), waiting.TakeSpare());
+                    BytesToWaitFor(), waiting.TakeSpare());
     const env::ClockReading now = clock_.Read();
     for (LaneEvent& event : taken.events) OnEvent(event, now);
     if (waiting.empty()) waiting = TakenCommands(std::move(taken.commands));
-    for (std::size_t n = 0; n < kRoundCommandsMax && !waiting.empty() && lane_.WantsCommands();
-         ++n) {
+    std::size_t handled = 0;
+    for (; handled < kRoundCommandsMax && !waiting.empty() && lane_.WantsCommands(); ++handled) {
       InboundCommand& inbound = waiting.Next();
-      ++frame_commands_;
       lane_.Handle(std::move(inbound.command), std::move(inbound.done), now);
     }
     now_us_ = ToMicros(lane_.now());  // before the replies leave
-    FinishRound(now);
+    FinishRound(handled, now);
     ReportClock();
     PublishMetrics();
     if (is_stopping_) {
@@ -134,22 +122,18 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
   }
 }
 
-void LaneThread::FinishRound(const env::ClockReading& now) {
+void LaneThread::FinishRound(std::size_t commands, const env::ClockReading& now) {
   const auto steady = std::chrono::steady_clock::now();
-  const bool is_full =
-      frame_commands_ >= kFullFrameCommands || BytesUntilFull() == 0 || !lane_.WantsCommands();
-  const bool may_close = steady >= close_at_ || is_full || is_stopping_;
+  pacer_.OnCommands(commands, steady);
+  const bool may_close =
+      pacer_.MayClose(lane_.open_frame_bytes(), steady) || !lane_.WantsCommands() || is_stopping_;
   const bool was_committing = lane_.is_committing();
   lane_.FinishRound(now, may_close);
-  if (was_committing || !lane_.is_committing()) return;
-  const bool is_busy = frame_commands_ >= kBusyFrameCommands;
-  close_at_ = is_busy ? steady + busy_frame_interval_ : steady;
-  frame_commands_ = 0;
+  if (!was_committing && lane_.is_committing()) pacer_.OnClosed(steady);
 }
 
-// A few large commands already make a frame that is worth its sync.
-std::size_t LaneThread::BytesUntilFull() const {
-  return kFullFrameBytes - std::min(lane_.open_frame_bytes(), kFullFrameBytes);
+std::size_t LaneThread::BytesToWaitFor() const {
+  return std::min(lane_.frame_bytes_left(), FramePacer::BytesToWaitFor(lane_.open_frame_bytes()));
 }
 
 // While a frame is being synced no reply can leave, so a few commands may gather until the sync
@@ -157,7 +141,7 @@ std::size_t LaneThread::BytesUntilFull() const {
 std::size_t LaneThread::CommandsToWaitFor(bool is_nothing_waiting) const {
   if (!is_nothing_waiting || !lane_.WantsCommands()) return Inbox::kNoCommands;
   if (lane_.is_committing()) return kGatheredCommandsMax;
-  return lane_.has_frame_to_close() ? kFullFrameCommands - frame_commands_ : 1;
+  return lane_.has_frame_to_close() ? pacer_.CommandsToWaitFor() : 1;
 }
 
 Duration LaneThread::SleepFor(bool is_nothing_waiting, Time stop_at) const {
@@ -169,7 +153,7 @@ Duration LaneThread::SleepFor(bool is_nothing_waiting, Time stop_at) const {
   }
   if (stop_at != absl::InfiniteFuture()) sleep = std::min(sleep, absl::Milliseconds(10));
   if (lane_.has_frame_to_close()) {
-    sleep = std::min(sleep, absl::FromChrono(close_at_ - std::chrono::steady_clock::now()));
+    sleep = std::min(sleep, absl::FromChrono(pacer_.Deadline() - std::chrono::steady_clock::now()));
   }
   return std::max(sleep, absl::ZeroDuration());
 }

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The thread that runs the lane. It takes commands and events from the inbox, decides when a
-// frame is closed and how long to sleep, and publishes what the lane counts.
+// The thread that runs the lane. It takes commands and events from the inbox, closes frames when
+// the pacer says so, sleeps in between, and publishes what the lane counts.
 //
 // Threading: Start and Stop from one thread, the rest from any. Ownership: inbox, lane, clock and
 // listener outlive it. Once started, only this thread uses the lane.
 
 #include <atomic>
-#include <chrono>
 #include <mutex>
 #include <thread>
 
 #include "engine/engine.h"
+#include "engine/frame_pacer.h"
 #include "engine/inbox.h"
 #include "engine/lane.h"
 #include "sluice/env/clock.h"
@@ -26,7 +26,7 @@ class LaneThread {
 
   /// `listener` may be null.
   LaneThread(Inbox& inbox, Lane& lane, env::Clock& clock, EngineListener* listener,
-             Duration busy_frame_interval);
+             FramePacer pacer);
 
   void Start();
   /// Call after Inbox::Close. Lets started attempts finish for at most `grace`, and returns when
@@ -42,11 +42,11 @@ class LaneThread {
  private:
   void Run();
   void OnEvent(LaneEvent& event, const env::ClockReading& now);
-  void FinishRound(const env::ClockReading& now);
+  void FinishRound(std::size_t commands, const env::ClockReading& now);
   void ReportClock();
   void PublishMetrics();
 
-  [[nodiscard]] std::size_t BytesUntilFull() const;
+  [[nodiscard]] std::size_t BytesToWaitFor() const;
   [[nodiscard]] std::size_t CommandsToWaitFor(bool is_nothing_waiting) const;
   [[nodiscard]] Duration SleepFor(bool is_nothing_waiting, Time stop_at) const;
   [[nodiscard]] bool IsStopped(bool is_nothing_waiting, Time stop_at) const;
@@ -55,11 +55,9 @@ class LaneThread {
   Lane& lane_;
   env::Clock& clock_;
   EngineListener* const listener_;
-  const std::chrono::nanoseconds busy_frame_interval_;
 
   // Of the thread alone.
-  std::chrono::steady_clock::time_point close_at_;  // when the open frame may be closed
-  std::size_t frame_commands_ = 0;                  // in the open frame
+  FramePacer pacer_;
   bool is_space_low_ = false;
   bool is_clock_skewed_ = false;
 

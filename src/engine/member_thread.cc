@@ -25,6 +25,7 @@ constexpr int kHeartbeatsWithoutFrameMax = 120;
 MemberThread::MemberThread(const journal::MemberOptions& options, const Dependencies& dependencies,
                            std::unique_ptr<Standby> standby)
     : deps_(dependencies),
+      linger_(options.linger),
       member_(options, {deps_.journal, deps_.clock, deps_.random, *this}),
       standby_(std::move(standby)) {}
 

@@ -63,6 +63,7 @@ class MemberThread final : public Replication,
     return ToMicros(passed) < lease_end_us_;
   }
   [[nodiscard]] std::uint32_t format() const override { return format_; }
+  [[nodiscard]] Duration linger() const override { return linger_; }
   void OnStopping() override;
   void Leave() override;
 
@@ -82,6 +83,7 @@ class MemberThread final : public Replication,
   [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }
 
   const Dependencies deps_;
+  const Duration linger_;
   std::atomic<std::int64_t> lease_end_us_ = INT64_MIN;
   std::atomic<std::uint32_t> format_ = 0;
   std::atomic<bool> is_stopping_ = false;

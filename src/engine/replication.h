@@ -32,6 +32,8 @@ class Replication {
   [[nodiscard]] virtual bool HasLease(Duration passed) const = 0;
   /// That of the cluster: nothing newer may be written.
   [[nodiscard]] virtual std::uint32_t format() const = 0;
+  /// As journal::MemberOptions::linger.
+  [[nodiscard]] virtual Duration linger() const = 0;
 
   /// A stop has begun, which cannot end while the journal is away.
   virtual void OnStopping() = 0;

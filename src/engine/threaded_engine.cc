@@ -49,6 +49,12 @@ LaneOptions LaneOptionsOf(const Options& options) {
   return lane;
 }
 
+FramePacer PacerOf(const Options& options, const Replication* replication) {
+  const Duration linger = replication != nullptr ? replication->linger() : absl::ZeroDuration();
+  return {absl::ToChronoNanoseconds(options.busy_frame_interval),
+          absl::ToChronoNanoseconds(linger)};
+}
+
 class ThreadedEngine final : public Engine, private LaneHost {
  public:
   ThreadedEngine(const Options& options, const Dependencies& dependencies,
@@ -65,7 +71,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
         listener_(dependencies.listener),
         inbox_(options.inbox_commands_max, options.inbox_bytes_max),
         lane_(LaneOptionsOf(options), *store_, *this),
-        lane_thread_(inbox_, lane_, clock_, listener_, options.busy_frame_interval) {}
+        lane_thread_(inbox_, lane_, clock_, listener_, PacerOf(options, replication)) {}
 
   ~ThreadedEngine() override { Stop(absl::ZeroDuration()); }
 

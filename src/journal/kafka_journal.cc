@@ -22,9 +22,12 @@ constexpr int kRecordsPerPollMax = 64;
 // Reader and writer have retries that no event announces.
 constexpr Duration kPollWaitMax = absl::Milliseconds(100);
 
-/// The cluster stands still until it finds the next leader. The user's properties override these.
-kafka::Properties QuickFailover() {
+/// The user's properties override these.
+kafka::Properties DefaultProperties() {
   return {
+      // Compressing a byte once costs less than copying it to three brokers.
+      {"compression.type", "lz4"},
+      // The cluster stands still until it finds the next leader.
       {"topic.metadata.refresh.interval.ms", "500"},
       // Only silence shows that a broker is frozen or its machine is gone.
       {"socket.timeout.ms", "3000"},
@@ -62,7 +65,7 @@ class KafkaJournal final : public PolledJournal {
     SLUICE_ASSIGN_OR_RETURN(client.address, kafka::ParseUrl(options.url));
     SLUICE_ASSIGN_OR_RETURN(client.properties, kafka::ReadProperties(options.properties_file,
                                                                      kafka::Access::kReadAndWrite));
-    client.properties.merge(QuickFailover());
+    client.properties.merge(DefaultProperties());
     client.warnings = std::make_shared<kafka::Warnings>(options.warn);
     client.on_event = [this] { Wake(); };
     SLUICE_ASSIGN_OR_RETURN(reader_, kafka::Reader::Make(client));

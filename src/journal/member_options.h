@@ -21,6 +21,9 @@ struct MemberOptions {
   /// An owner answers for this long after the start of its last accepted append. Standbys claim
   /// after one and a half times as long.
   Duration lease = absl::Seconds(2);
+  /// Under heavy load an owner gathers commands for up to this long in one frame, since brokers
+  /// need as much CPU time for a request as for 100 KiB in it.
+  Duration linger = absl::Milliseconds(25);
   /// The newest format that this node takes, and that of a cluster which it founds.
   std::uint32_t format_max = kFormatNewest;
   /// On an empty journal, a new cluster may begin with the data that this node has.

@@ -82,10 +82,15 @@ Status Writer::Explain(rd_kafka_resp_err_t error, env::MonotonicTime now) {
   if (IsUnknownTopic(error) && suspicion_.Confirm(now)) {
     return FailedPrecondition("the topic {} was deleted", topic);
   }
+  if (error == RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE ||
+      error == RD_KAFKA_RESP_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT) {
+    return FailedPrecondition(
+        "the topic {} refuses a record; try compression.type=none in the properties: {}", topic,
+        rd_kafka_err2str(error));
+  }
   if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE ||
       error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE ||
-      error == RD_KAFKA_RESP_ERR_INVALID_RECORD || error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP ||
-      error == RD_KAFKA_RESP_ERR_UNSUPPORTED_COMPRESSION_TYPE) {
+      error == RD_KAFKA_RESP_ERR_INVALID_RECORD || error == RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP) {
     return FailedPrecondition("the topic {} refuses a record; check its settings: {}", topic,
                               rd_kafka_err2str(error));
   }

@@ -5,6 +5,7 @@ import os
 import pathlib
 import subprocess
 import tempfile
+import time
 import unittest
 
 from certificates import Authority
@@ -70,6 +71,18 @@ class TopicTest(unittest.TestCase):
         ]:
             with self.subTest(words):
                 self.assertIn(words, self.secure_refusal(properties))
+
+    def test_records_are_compressed_unless_the_properties_say_otherwise(self):
+        task = {"task": {"httpRequest": {"url": "http://127.0.0.1:9/", "body": "eHh4" * 30_000},
+                         "scheduleTime": time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))}}
+        for topic, properties, sizes in [("compressed", "", range(30_000)),
+                                         ("plain", "compression.codec=none", range(90_000, 120_000))]:
+            self.brokers.create_topic(topic)
+            arguments = ("--queues", "mail", *self.properties(properties))
+            with Cluster(self.binary, self.brokers.url(topic), *arguments, size=1) as cluster:
+                code, text = cluster.owner().http("POST", "/v2/projects/local/locations/local/queues/mail/tasks", task)
+                self.assertEqual(code, 200, text)
+            self.assertIn(self.brokers.stored_bytes(topic), sizes)
 
     def test_node_needs_three_permissions_and_then_works_over_tls_and_sasl(self):
         self.brokers.create_topic(self.topic)

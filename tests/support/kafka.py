@@ -29,10 +29,10 @@ LIBRARIES = pathlib.Path(__file__).resolve().parents[2] / ".deps/kafka/lib"
 WAIT_SECONDS = 180  # for busy machines
 USER, PASSWORD = "sluice", "secret-of-the-tests"
 JVM = ("-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-       "-Djava.net.preferIPv4Stack=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+       "-Djava.net.preferIPv4Stack=true", "-Djava.io.tmpdir=.", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
        "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info")
 JVM_FOR_TESTS = ("-Xms128m", "-Xmx384m", "-XX:TieredStopAtLevel=1")
-JVM_FOR_SPEED = ("-Xms1g", "-Xmx1g")
+JVM_FOR_SPEED = ("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch", "-XX:+UseTransparentHugePages")
 SETTINGS = """
 process.roles=broker,controller
 node.id={node.index}
@@ -44,6 +44,10 @@ listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:
 broker.session.timeout.ms=3000
 broker.heartbeat.interval.ms=500
 replica.fetch.backoff.ms=50
+socket.send.buffer.bytes=-1
+socket.receive.buffer.bytes=-1
+replica.socket.receive.buffer.bytes=-1
+metadata.max.idle.interval.ms=0
 num.network.threads=1
 num.io.threads=2
 background.threads=2
@@ -255,6 +259,11 @@ class Brokers:
                     return values
                 values.append(message.value() or b"")
         raise AssertionError(f"{topic} could not be read")
+
+    def stored_bytes(self, topic: str) -> int:
+        """The size of the first partition on the disk of its leader."""
+        folder = self._nodes[self.leader(topic)].folder / f"data/{topic}-0"
+        return sum(segment.stat().st_size for segment in folder.glob("*.log"))
 
     def delete_records(self, topic: str, before: int) -> None:
         """Does to the first partition what retention does. -1 is its end."""

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write, a sync and five
+// wake-ups, whatever is in it, and in a cluster a request to each broker. So under load commands
+// wait for each other. The size of a frame tells how much load there is for the next one.
+//
+// Threading: one thread. It reads no clock.
+
+#include <chrono>
+#include <cstddef>
+
+namespace sluice::engine {
+
+class FramePacer {
+ public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
+  /// After a frame with fewer commands the next one does not wait.
+  static constexpr std::size_t kBusyCommands = 6;
+  /// A frame with so many is worth a sync, and the next one lingers.
+  static constexpr std::size_t kFullCommands = 32;
+  /// A frame of this size never waits.
+  static constexpr std::size_t kFullBytes = 512u << 10;
+  /// When no command comes for so long, the clients wait for replies, and lingering gains nothing.
+  static constexpr std::chrono::milliseconds kPause{2};
+  /// If so many lingering frames in a row end that way, the clients have few calls outstanding and
+  /// would only be slowed down. Then no frame lingers for kBackoff.
+  static constexpr int kPausesMax = 6;
+  static constexpr std::chrono::seconds kBackoff{2};
+
+  /// Both are the longest time between two frames: after a busy one, and after a full one while
+  /// commands keep coming. With a `linger` of zero a full frame counts as a busy one.
+  FramePacer(std::chrono::nanoseconds busy_interval, std::chrono::nanoseconds linger)
+      : busy_interval_(busy_interval), linger_(linger) {}
+
+  void OnCommands(std::size_t count, TimePoint now);
+  void OnClosed(TimePoint now);
+
+  [[nodiscard]] bool MayClose(std::size_t frame_bytes, TimePoint now) const;
+
+  // While the frame may not be closed: ask again when one of these is reached.
+  [[nodiscard]] TimePoint Deadline() const;
+  [[nodiscard]] std::size_t CommandsToWaitFor() const;
+  [[nodiscard]] static std::size_t BytesToWaitFor(std::size_t frame_bytes);
+
+ private:
+  const std::chrono::nanoseconds busy_interval_;
+  const std::chrono::nanoseconds linger_;
+
+  int pauses_ = 0;
+  TimePoint backoff_end_;
+
+  // Of the open frame.
+  std::size_t commands_ = 0;
+  bool is_lingering_ = false;
+  TimePoint close_at_;
+  TimePoint last_command_at_;
+};
+
+}  // namespace sluice::engine

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/frame_pacer.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+namespace sluice::engine {
+namespace {
+
+using std::chrono::milliseconds;
+
+/// Clients that send 20 commands each millisecond.
+class PacedFrames {
+ public:
+  static constexpr std::size_t kMany = 10'000;
+
+  explicit PacedFrames(milliseconds linger) : pacer_(milliseconds(3), linger) {}
+
+  /// The milliseconds until the next frame is closed, if the clients stop at `outstanding`.
+  int Next(std::size_t outstanding, std::size_t command_bytes = 1) {
+    std::size_t sent = 0;
+    int passed = 0;
+    do {
+      const std::size_t count = std::min<std::size_t>(20, outstanding - sent);
+      sent += count;
+      ++passed;
+      Wait(milliseconds(1));
+      pacer_.OnCommands(count, now_);
+    } while (!pacer_.MayClose(sent * command_bytes, now_));
+    pacer_.OnClosed(now_);
+    return passed;
+  }
+
+  void BeginHeavyLoad() {
+    EXPECT_EQ(Next(kMany), 1);  // which is busy
+    EXPECT_EQ(Next(kMany), 2);  // which is full
+  }
+
+  void Wait(milliseconds time) { now_ += time; }
+
+ private:
+  FramePacer pacer_;
+  FramePacer::TimePoint now_;
+};
+
+TEST(FramePacer, FewCommandsNeverWait) {
+  PacedFrames frames(milliseconds(25));
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(frames.Next(FramePacer::kBusyCommands - 1), 1);
+}
+
+TEST(FramePacer, BusyFramesKeepTheirInterval) {
+  PacedFrames frames(milliseconds(25));
+  EXPECT_EQ(frames.Next(10), 1);
+  EXPECT_EQ(frames.Next(10), 3);
+  EXPECT_EQ(frames.Next(1), 3);
+  EXPECT_EQ(frames.Next(1), 1);
+}
+
+TEST(FramePacer, WithoutLingerAFullFrameIsClosed) {
+  PacedFrames frames(milliseconds(0));
+  frames.BeginHeavyLoad();
+  EXPECT_EQ(frames.Next(PacedFrames::kMany), 2);
+}
+
+TEST(FramePacer, LingersUntilItsTimeOrSizeOrAPause) {
+  PacedFrames frames(milliseconds(25));
+  frames.BeginHeavyLoad();
+  EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
+  EXPECT_EQ(frames.Next(PacedFrames::kMany, 4096), 7);
+  EXPECT_EQ(frames.Next(60), 5);
+  EXPECT_EQ(frames.Next(1), 3);
+  EXPECT_EQ(frames.Next(1), 1);
+}
+
+TEST(FramePacer, BacksOffFromClientsThatWaitForReplies) {
+  PacedFrames frames(milliseconds(25));
+  frames.BeginHeavyLoad();
+  for (int i = 0; i < FramePacer::kPausesMax; ++i) EXPECT_EQ(frames.Next(60), 5);
+  EXPECT_EQ(frames.Next(60), 2);
+  EXPECT_EQ(frames.Next(PacedFrames::kMany), 2);
+
+  frames.Wait(FramePacer::kBackoff);
+  frames.BeginHeavyLoad();
+  EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
+}
+
+TEST(FramePacer, SinglePausesAreForgotten) {
+  PacedFrames frames(milliseconds(25));
+  frames.BeginHeavyLoad();
+  for (int i = 0; i < 2 * FramePacer::kPausesMax; ++i) {
+    EXPECT_EQ(frames.Next(60), 5);
+    EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
+  }
+}
+
+}  // namespace
+}  // namespace sluice::engine
