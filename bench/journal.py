@@ -26,10 +26,10 @@ Side = tuple[Any, Callable[[], float]]  # a server, and the CPU seconds that cou
 TURNS = 3  # for each of --pairs: short turns, since the speed of a machine drifts
 ONE_CREATE: Load = {"calls": 600, "kind": "unnamed", "outstanding": 1, "channels": 1}
 CREATES: Load = {"calls": 20_000, "kind": "unnamed", "outstanding": 1024}
-PUBLISHES: Load = {"calls": 1_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64, "channels": 2}
+PUBLISHES: Load = {"calls": 2_000, "kind": "publish", "messages": 100, "per_call": 100, "outstanding": 64, "channels": 2}
 SMALL_REQUESTS: Load = {"calls": 10_000, "kind": "publish", "outstanding": 1, "channels": 1}
 # Brokers compile their code after tens of thousands of requests, and again when those change their size.
-WARM_UP = 4 * [{**PUBLISHES, "outstanding": 4}, SMALL_REQUESTS]
+WARM_UP = 4 * [{**PUBLISHES, "calls": 1_000, "outstanding": 4}, SMALL_REQUESTS]
 TAKE_OVER_TASKS = 100_000
 
 

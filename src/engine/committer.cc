@@ -15,6 +15,9 @@ namespace sluice::engine {
 namespace {
 
 constexpr std::chrono::seconds kFlushCheckInterval{1};
+/// In a cluster, so much is synced early: the disk is then done at about the same time as the
+/// journal.
+constexpr std::uint64_t kUnsyncedBytesMax = 1u << 20;
 
 void RequireOk(const Status& status, std::string_view what) {
   if (!status.ok()) EndProcess(what, status);
@@ -98,6 +101,7 @@ void Committer::Write(Frame frame) {
   // The frame is durable. The lane gets this event before the store gets the frame, so that
   // Applied never overtakes Committed.
   inbox_.PutEvent(Committed{item.frame.number, item.position});
+  unsynced_bytes_ += payload.size();
   unsynced_.push_back(std::move(item));
   if (replication_ == nullptr) PassToStore();
 }
@@ -105,7 +109,7 @@ void Committer::Write(Frame frame) {
 // Returns the payload for the log. Earlier frames are synced while the journal works on this one.
 std::string Committer::Replicate(std::string_view payload, ToApply* item) {
   replication_->Send(payload);
-  if (std::chrono::steady_clock::now() >= sync_at_) {
+  if (unsynced_bytes_ >= kUnsyncedBytesMax || std::chrono::steady_clock::now() >= sync_at_) {
     Seal();
     sync_at_ = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(kReplicaSyncInterval);
   }
@@ -124,6 +128,7 @@ void Committer::PassToStore() {
     for (ToApply& item : unsynced_) to_apply_.push_back(std::move(item));
   }
   unsynced_.clear();
+  unsynced_bytes_ = 0;
   apply_changed_.notify_one();
 }
 

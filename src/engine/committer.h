@@ -110,6 +110,7 @@ class Committer {
 
   // Of the thread that commits.
   std::vector<ToApply> unsynced_;
+  std::uint64_t unsynced_bytes_ = 0;
   std::chrono::steady_clock::time_point sync_at_;
 
   std::atomic<std::uint64_t> frames_ = 0;

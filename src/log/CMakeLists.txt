@@ -4,7 +4,7 @@ find_path(SLUICE_XXHASH_INCLUDE xxhash.h REQUIRED)  # header only: XXH_INLINE_AL
 sluice_library(sluice_log
   SOURCES
     format.cc recovery.cc recovery_repair.cc recovery_scan.cc reserve.cc segment_reader.cc
-    segmented_log.cc
+    segmented_log.cc write_buffer.cc
   DEPS sluice_base sluice_env)
 target_include_directories(sluice_log SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
 
@@ -15,7 +15,7 @@ if(SLUICE_TESTS)
 endif()
 
 sluice_test(log_test
-  SOURCES format_test.cc log_drop_test.cc log_failure_test.cc log_test.cc
+  SOURCES format_test.cc log_drop_test.cc log_failure_test.cc log_test.cc write_buffer_test.cc
   DEPS sluice_log sluice_env_sim
   TIMEOUT 300)
 

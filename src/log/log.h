@@ -111,7 +111,7 @@ class Log {
                                              const FrameVisitor& replay, RecoveryReport* report);
   virtual ~Log() = default;
 
-  /// Writes one frame, which is durable after `Sync`. Requires: the previous frame is synced.
+  /// Adds a frame, durable after `Sync` or `Seal`. Requires under kSync: the previous is synced.
   /// Errors: RESOURCE_EXHAUSTED when the disk is full and no prepared segment is left (nothing was
   /// written); INVALID_ARGUMENT above frame_bytes_max; others are final.
   virtual StatusOr<Position> Append(std::string_view payload) = 0;
@@ -144,8 +144,8 @@ class Log {
   /// opened as a log; missing bytes count as zeros.
   virtual std::unique_ptr<Pin> PinSegments() = 0;
 
-  /// Reads `bytes` at `offset` of the payload of the synced frame at `position`. The caller checks
-  /// the bytes with a checksum of its own.
+  /// Reads `bytes` at `offset` of the payload of the frame at `position`, synced or not. The caller
+  /// checks the bytes with a checksum of its own.
   /// Errors: NOT_FOUND when the segment was deleted; OUT_OF_RANGE after the end of its file.
   virtual StatusOr<std::string> Read(Position position, std::uint64_t offset,
                                      std::uint64_t bytes) const = 0;

@@ -13,6 +13,7 @@
 #include "log/recovery.h"
 #include "log/reserve.h"
 #include "log/segment_pins.h"
+#include "log/write_buffer.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::log {
@@ -20,8 +21,8 @@ namespace {
 
 /// Durability::kOs: a power failure loses at most the frames of this time.
 const Duration kOsSyncInterval = absl::Seconds(1);
-/// A larger frame buffer is freed after use.
-constexpr std::size_t kFrameBufferBytesKept = 1u << 20;
+/// Buffered frames of this size are written before the next is appended, also without a sync.
+constexpr std::size_t kBufferedBytesMax = 1u << 20;
 constexpr std::size_t kReadFilesMax = 16;
 
 Status CheckOptions(const Options& options) {
@@ -85,7 +86,8 @@ class SegmentedLog : public Log {
   Status CheckUsable() const;
   Status Fail(const Status& cause);
   Status MoveToNextSegment(std::uint64_t bytes_needed);
-  Status WriteFrame(FrameKind kind, std::string_view payload);
+  Status AddFrame(FrameKind kind, std::string_view payload);
+  Status WriteBuffered();
   Status SyncToDisk();
   std::vector<std::uint32_t> TakeDeletable(Position position);
 
@@ -99,10 +101,14 @@ class SegmentedLog : public Log {
   // Used only by the appending thread.
   std::unique_ptr<env::File> file_;
   std::uint64_t offset_;
-  bool has_unsynced_ = false;  // bytes were written since the last sync to disk
+  bool has_unsynced_ = false;  // frames were added since the last sync to disk
   bool has_unsealed_;
   Time synced_at_;
-  std::string buffer_;
+  // Writes bypass the page cache, until a Sync under kOs shows that the caller must not wait for
+  // them.
+  bool is_direct_ = true;
+
+  WriteBuffer buffer_;
 
   std::mutex drop_mutex_;  // one DropBefore at a time; locked before mutex_
 
@@ -143,6 +149,7 @@ void SegmentedLog::ForgetReader(std::uint32_t segment) {
 
 StatusOr<std::string> SegmentedLog::Read(Position position, std::uint64_t offset,
                                          std::uint64_t bytes) const {
+  if (auto buffered = buffer_.Read(position, offset, bytes)) return *std::move(buffered);
   SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<env::File> file,
                           OpenForReading(SegmentOf(position)));
   std::string out(bytes, '\0');
@@ -194,7 +201,7 @@ Status SegmentedLog::MoveToNextSegment(std::uint64_t bytes_needed) {
   return absl::OkStatus();
 }
 
-Status SegmentedLog::WriteFrame(FrameKind kind, std::string_view payload) {
+Status SegmentedLog::AddFrame(FrameKind kind, std::string_view payload) {
   FrameHeader header{.kind = kind,
                      .is_strict = options_.durability == Durability::kSync,
                      .payload_bytes = static_cast<std::uint32_t>(payload.size())};
@@ -204,14 +211,10 @@ Status SegmentedLog::WriteFrame(FrameKind kind, std::string_view payload) {
     header.previous = last_;
     header.synced = synced_;
   }
-  EncodeFrame(header, payload, log_id_, &buffer_);
-  // A sync follows at once, so the write need not go through the page cache.
-  const Status written = options_.durability == Durability::kSync
-                             ? file_->WriteOverZeros(offset_, buffer_)
-                             : file_->WriteAt(offset_, buffer_);
-  offset_ += buffer_.size();
-  if (buffer_.capacity() > kFrameBufferBytesKept) std::string().swap(buffer_);
-  if (!written.ok()) return Fail(written);
+  if (buffer_.bytes().size() >= kBufferedBytesMax) SLUICE_RETURN_IF_ERROR(WriteBuffered());
+  buffer_.Add(header, payload, log_id_);
+  offset_ += FrameBytes(payload.size());
+  if (header.is_strict) SLUICE_RETURN_IF_ERROR(WriteBuffered());
   has_unsynced_ = true;
   if (kind != FrameKind::kData) return absl::OkStatus();
   has_unsealed_ = true;
@@ -239,12 +242,22 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
   }
   const std::uint64_t needed = FrameBytes(payload.size()) + kSegmentTailBytes;
   if (room < needed) SLUICE_RETURN_IF_ERROR(MoveToNextSegment(needed));
-  SLUICE_RETURN_IF_ERROR(WriteFrame(FrameKind::kData, payload));
+  SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kData, payload));
   const std::lock_guard lock(mutex_);
   return last_;
 }
 
+Status SegmentedLog::WriteBuffered() {
+  if (buffer_.bytes().empty()) return absl::OkStatus();
+  const Status written = is_direct_ ? file_->WriteOverZeros(buffer_.offset(), buffer_.bytes())
+                                    : file_->WriteAt(buffer_.offset(), buffer_.bytes());
+  if (!written.ok()) return Fail(written);
+  buffer_.Clear();
+  return absl::OkStatus();
+}
+
 Status SegmentedLog::SyncToDisk() {
+  SLUICE_RETURN_IF_ERROR(WriteBuffered());
   if (const Status synced = file_->SyncData(); !synced.ok()) return Fail(synced);
   has_unsynced_ = false;
   if (options_.clock != nullptr) synced_at_ = options_.clock->Now();
@@ -258,6 +271,8 @@ Status SegmentedLog::Sync() {
   SLUICE_RETURN_IF_ERROR(CheckUsable());
   if (!has_unsynced_) return absl::OkStatus();
   if (options_.durability == Durability::kSync) return SyncToDisk();
+  is_direct_ = false;
+  SLUICE_RETURN_IF_ERROR(WriteBuffered());
   // The operating system has the frame; the disk gets it once a second.
   const Duration since = options_.clock->Now() - synced_at_;
   const bool is_due = since >= kOsSyncInterval || since < absl::ZeroDuration();
@@ -273,7 +288,7 @@ Status SegmentedLog::Seal() {
     const std::lock_guard lock(mutex_);
     if (segments_.back().bytes < offset_ + kFrameHeaderBytes) return absl::OkStatus();
   }
-  SLUICE_RETURN_IF_ERROR(WriteFrame(FrameKind::kSeal, {}));
+  SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kSeal, {}));
   has_unsealed_ = false;
   return SyncToDisk();
 }
