@@ -361,6 +361,11 @@ sluice_binary_test(packaging
     --server "$<TARGET_FILE:sluice>"
   LABELS package TIMEOUT 600)
 
+# It compiles the server once more: only in `make soak`.
+sluice_binary_test(wheel_from_git
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/git_wheel_test" "${SLUICE_PYTHON}"
+  LABELS soak-only TIMEOUT 3600)
+
 # In a new root of each release, which takes minutes: only in `make soak`.
 foreach(release bookworm trixie)
   sluice_binary_test(debian_package_on_${release}

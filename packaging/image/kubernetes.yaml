@@ -13,7 +13,7 @@ metadata:
   name: sluice
 spec:
   serviceName: sluice
-  replicas: 1 # two servers cannot share data
+  replicas: 1 # more need a journal: docs/operations/cluster.md
   selector:
     matchLabels: {app: sluice}
   template:
