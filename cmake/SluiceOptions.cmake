@@ -37,9 +37,16 @@ if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# Warnings are errors in the builds that are tested. Other optimisation, or the flags of another
+# project, bring other warnings, some of them false, and must not end a user's build.
+set(sluice_werror "")
+if(PROJECT_IS_TOP_LEVEL)
+  set(sluice_werror "$<$<NOT:$<CONFIG:Release,MinSizeRel>>:-Werror>")
+endif()
+
 add_library(sluice_flags INTERFACE)
 target_compile_options(sluice_flags INTERFACE
-  -Wall -Wextra -Wpedantic -Werror -Wshadow -Wnon-virtual-dtor -Wold-style-cast
+  -Wall -Wextra -Wpedantic ${sluice_werror} -Wshadow -Wnon-virtual-dtor -Wold-style-cast
   -Wcast-qual -Woverloaded-virtual -Wno-missing-field-initializers)
 target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere: precompiled headers know of it
 target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src")
