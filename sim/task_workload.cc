@@ -244,14 +244,19 @@ class TaskWorkload final : public Workload {
   void Explain() {
     const std::string queue = RandomQueue();
     const std::string id = RandomTaskId();
-    world_.Send(
-        fmt::format("explain task {}/{}", queue, id),
-        engine::ExplainTask{TaskName{NameOf(queue), id}}, [this, id](const engine::Reply& reply) {
-          if (!reply.ok()) return;
-          if (std::get<core::Explanation>(*reply).waits.empty()) {
-            world_.Fail(fmt::format("the explanation of task {} has no reason to wait", id));
-          }
-        });
+    ExpectReason(queue, id, 2);
+  }
+
+  /// A task that became ready in the round of the question waits for nothing. A round later it
+  /// must.
+  void ExpectReason(const std::string& queue, const std::string& id, int questions) {
+    world_.Send(fmt::format("explain task {}/{}", queue, id),
+                engine::ExplainTask{TaskName{NameOf(queue), id}},
+                [this, queue, id, questions](const engine::Reply& reply) {
+                  if (!reply.ok() || !std::get<core::Explanation>(*reply).waits.empty()) return;
+                  if (questions > 1) return ExpectReason(queue, id, questions - 1);
+                  world_.Fail(fmt::format("the explanation of task {} has no reason to wait", id));
+                });
   }
 
   void List() {
