@@ -53,6 +53,7 @@ export class Browser {
 export class Tab {
   #axe;
   #wrong = [];
+  #expected = [];
   clicks = 0;
 
   constructor(page, address, axe) {
@@ -119,13 +120,14 @@ export class Tab {
     assert.deepEqual(found.violations.map((each) => `${each.id}: ${each.nodes.map((node) => node.html).slice(0, 3)}`), []);
   }
 
+  // For the whole life of the tab, since the browser may report an error late.
   expectErrors(pattern) {
-    this.#wrong = this.#wrong.filter((text) => !pattern.test(text));
+    this.#expected.push(pattern);
   }
 
   async close() {
     await this.page.context().close();
-    assert.deepEqual(this.#wrong, []);
+    assert.deepEqual(this.#wrong.filter((text) => !this.#expected.some((pattern) => pattern.test(text))), []);
   }
 
   // As WebP, which the browser encodes: without loss if that is smaller.
