@@ -57,9 +57,7 @@ void TaskChecker::CreateAcknowledged(const std::string& queue, const core::Task&
   if (is_named) {
     if (TaskRecord* before = FindLatest(queue, name.second)) {
       // Purging the queue may have removed the reservation.
-      const std::vector<Time>& purges = Queue(queue).purges;
-      const bool was_purged =
-          std::ranges::any_of(purges, [&](Time t) { return t >= before->created; });
+      const bool was_purged = MayBePurgedSince(queue, before->created);
       const bool may_have_ended = MayHaveEnded(*before, now);
       const bool is_reserved =
           before->end_earliest && now - *before->end_earliest < Queue(queue).tombstone_min;
@@ -82,8 +80,8 @@ void TaskChecker::CreateAcknowledged(const std::string& queue, const core::Task&
   if (sequences.empty() || sequences.back() != task.body->sequence)
     sequences.push_back(task.body->sequence);
   // A purge or delete that was in progress may already have removed it.
-  for (const Time purge : Queue(queue).purges) {
-    if (purge >= issued) NotePossibleEnd(record, purge);
+  for (const Delete& purge : Queue(queue).purges) {
+    if (purge.issued >= issued) NotePossibleEnd(record, purge.issued);
   }
   for (const Delete& attempt : deletes_[name]) {
     if (attempt.finished >= issued) NotePossibleEnd(record, std::max(attempt.issued, issued));
@@ -119,10 +117,22 @@ void TaskChecker::RunIssued(const std::string& queue, const std::string& task_id
 }
 
 void TaskChecker::PurgeIssued(const std::string& queue, Time now) {
-  Queue(queue).purges.push_back(now);
+  Queue(queue).purges.push_back({now});
   for (auto& [sequence, task] : tasks_) {
     if (task.queue == queue) NotePossibleEnd(task, now);
   }
+}
+
+void TaskChecker::PurgeFinished(const std::string& queue, Time issued, Time now) {
+  for (Delete& purge : Queue(queue).purges) {
+    if (purge.issued == issued) purge.finished = now;
+  }
+}
+
+// A frozen server runs a purge long after it was issued.
+bool TaskChecker::MayBePurgedSince(const std::string& queue, Time since) {
+  return std::ranges::any_of(Queue(queue).purges,
+                             [&](const Delete& purge) { return purge.finished >= since; });
 }
 
 void TaskChecker::QueueDeleted(const std::string& queue) {
@@ -382,9 +392,8 @@ void TaskChecker::FindRedriven(const std::string& queue, const core::TaskBody& b
 
 void TaskChecker::CheckRedriven(Time now) {
   for (const Redriven& redriven : redriven_) {
-    const auto purged = [&](Time when) { return when >= redriven.issued; };
     const bool may_be_deleted =
-        std::ranges::any_of(Queue(redriven.queue).purges, purged) ||
+        MayBePurgedSince(redriven.queue, redriven.issued) ||
         std::ranges::any_of(deletes_[{redriven.queue, redriven.task_id}],
                             [&](const Delete& each) { return each.finished >= redriven.issued; });
     if (may_be_deleted || redriven.acknowledged + Queue(redriven.queue).task_ttl_min <= now)

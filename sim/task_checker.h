@@ -48,6 +48,7 @@ class TaskChecker {
   void RunIssued(const std::string& queue, const std::string& task_id);
   /// Purge or DeleteQueue.
   void PurgeIssued(const std::string& queue, Time now);
+  void PurgeFinished(const std::string& queue, Time issued, Time now);
   /// A new queue of this name starts with a full token bucket and no attempts in flight.
   void QueueDeleted(const std::string& queue);
   void PauseAcknowledged(const std::string& queue);
@@ -134,11 +135,12 @@ class TaskChecker {
     std::set<core::AttemptId> in_flight;
     bool is_paused = false;  // a pause was acknowledged, no resume issued since
     int pending_removals = 0;
-    std::vector<Time> purges;
+    std::vector<Delete> purges;
   };
 
   void NotePossibleEnd(TaskRecord& task, Time when);
   [[nodiscard]] bool MayHaveEnded(const TaskRecord& task, Time now);
+  [[nodiscard]] bool MayBePurgedSince(const std::string& queue, Time since);
   /// The number of attempts after which a task may become a dead letter.
   static std::int32_t ExhaustedAfter(const core::RetryConfig& retry);
   QueueRecord& Queue(const std::string& name) { return queues_[name]; }

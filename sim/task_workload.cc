@@ -306,7 +306,10 @@ class TaskWorkload final : public Workload {
     const std::string queue = RandomQueue();
     if (!world_.server().is_running()) return;
     checker_.PurgeIssued(queue, world_.now());
-    world_.Send("purge " + queue, engine::PurgeQueue{NameOf(queue)}, [](const engine::Reply&) {});
+    world_.Send("purge " + queue, engine::PurgeQueue{NameOf(queue)},
+                [this, queue, issued = world_.now()](const engine::Reply&) {
+                  checker_.PurgeFinished(queue, issued, world_.now());
+                });
   }
 
   void DeleteQueue() {
@@ -317,8 +320,10 @@ class TaskWorkload final : public Workload {
     checker_.QueueDeleted(queue);
     ++resumes_;
     world_.Send("delete queue " + queue, engine::DeleteQueue{NameOf(queue)},
-                // Attempts of the old queue may have been sent until now.
-                [this, queue](const engine::Reply&) { checker_.QueueDeleted(queue); });
+                [this, queue, issued = world_.now()](const engine::Reply&) {
+                  checker_.PurgeFinished(queue, issued, world_.now());
+                  checker_.QueueDeleted(queue);  // its attempts may have been sent until now
+                });
   }
 
   void Reconfigure() {
