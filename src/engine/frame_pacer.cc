@@ -2,6 +2,7 @@
 #include "engine/frame_pacer.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sluice::engine {
 
@@ -11,15 +12,25 @@ void FramePacer::OnCommands(std::size_t count, TimePoint now) {
 }
 
 void FramePacer::OnClosed(TimePoint now) {
-  if (is_lingering_) pauses_ = now >= last_command_at_ + kPause ? pauses_ + 1 : 0;
-  if (pauses_ == kPausesMax) {
-    pauses_ = 0;
-    backoff_end_ = now + kBackoff;
-  }
+  was_closed_in_pause_ = is_lingering_ && now >= last_command_at_ + kPause;
+  if (is_lingering_ && !was_closed_in_pause_) stalls_ = 0;
   is_lingering_ = commands_ >= kFullCommands && linger_.count() > 0 && now >= backoff_end_;
   close_at_ = now;
   if (commands_ >= kBusyCommands) close_at_ += is_lingering_ ? linger_ : busy_interval_;
   commands_ = 0;
+}
+
+void FramePacer::OnCommitted(TimePoint now) {
+  if (!std::exchange(was_closed_in_pause_, false)) return;
+  if (commands_ >= kBusyCommands) {
+    pause_max_ = std::min(2 * pause_max_, linger_);
+    return;
+  }
+  pause_max_ = kPause;
+  if (++stalls_ == kStallsMax) {
+    stalls_ = 0;
+    backoff_end_ = now + kBackoff;
+  }
 }
 
 bool FramePacer::MayClose(std::size_t frame_bytes, TimePoint now) const {
@@ -27,7 +38,7 @@ bool FramePacer::MayClose(std::size_t frame_bytes, TimePoint now) const {
 }
 
 FramePacer::TimePoint FramePacer::Deadline() const {
-  return is_lingering_ ? std::min(close_at_, last_command_at_ + kPause) : close_at_;
+  return is_lingering_ ? std::min(close_at_, last_command_at_ + pause_max_) : close_at_;
 }
 
 std::size_t FramePacer::CommandsToWaitFor() const {

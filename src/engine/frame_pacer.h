@@ -22,11 +22,12 @@ class FramePacer {
   static constexpr std::size_t kFullCommands = 32;
   /// A frame of this size never waits.
   static constexpr std::size_t kFullBytes = 512u << 10;
-  /// When no command comes for so long, the clients wait for replies, and lingering gains nothing.
+  /// When no command comes for so long, the clients may be waiting for replies, and lingering ends.
+  /// If they go on before they have the replies, the next pause may be twice as long.
   static constexpr std::chrono::milliseconds kPause{2};
-  /// If so many lingering frames in a row end that way, the clients have few calls outstanding and
-  /// would only be slowed down. Then no frame lingers for kBackoff.
-  static constexpr int kPausesMax = 6;
+  /// If they did wait so often, and no lingering frame in between ended without a pause, they have
+  /// few calls outstanding and would only be slowed down. Then no frame lingers for kBackoff.
+  static constexpr int kStallsMax = 4;
   static constexpr std::chrono::seconds kBackoff{2};
 
   /// Both are the longest time between two frames: after a busy one, and after a full one while
@@ -36,6 +37,8 @@ class FramePacer {
 
   void OnCommands(std::size_t count, TimePoint now);
   void OnClosed(TimePoint now);
+  /// No closed frame is left to commit. Follows OnCommands for those that came meanwhile.
+  void OnCommitted(TimePoint now);
 
   [[nodiscard]] bool MayClose(std::size_t frame_bytes, TimePoint now) const;
 
@@ -48,7 +51,9 @@ class FramePacer {
   const std::chrono::nanoseconds busy_interval_;
   const std::chrono::nanoseconds linger_;
 
-  int pauses_ = 0;
+  std::chrono::nanoseconds pause_max_ = kPause;
+  bool was_closed_in_pause_ = false;  // the frame that is being committed
+  int stalls_ = 0;
   TimePoint backoff_end_;
 
   // Of the open frame.

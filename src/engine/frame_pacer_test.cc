@@ -21,6 +21,7 @@ class PacedFrames {
 
   /// The milliseconds until the next frame is closed, if the clients stop at `outstanding`.
   int Next(std::size_t outstanding, std::size_t command_bytes = 1) {
+    pacer_.OnCommitted(now_);
     std::size_t sent = 0;
     int passed = 0;
     do {
@@ -38,6 +39,8 @@ class PacedFrames {
     EXPECT_EQ(Next(kMany), 1);  // which is busy
     EXPECT_EQ(Next(kMany), 2);  // which is full
   }
+
+  void SendDuringCommit(std::size_t count) { pacer_.OnCommands(count, now_); }
 
   void Wait(milliseconds time) { now_ += time; }
 
@@ -78,7 +81,7 @@ TEST(FramePacer, LingersUntilItsTimeOrSizeOrAPause) {
 TEST(FramePacer, BacksOffFromClientsThatWaitForReplies) {
   PacedFrames frames(milliseconds(25));
   frames.BeginHeavyLoad();
-  for (int i = 0; i < FramePacer::kPausesMax; ++i) EXPECT_EQ(frames.Next(60), 5);
+  for (int i = 0; i <= FramePacer::kStallsMax; ++i) EXPECT_EQ(frames.Next(60), 5);
   EXPECT_EQ(frames.Next(60), 2);
   EXPECT_EQ(frames.Next(PacedFrames::kMany), 2);
 
@@ -87,10 +90,31 @@ TEST(FramePacer, BacksOffFromClientsThatWaitForReplies) {
   EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
 }
 
-TEST(FramePacer, SinglePausesAreForgotten) {
+TEST(FramePacer, WaitsLongerForClientsThatGoOnWithoutReplies) {
   PacedFrames frames(milliseconds(25));
   frames.BeginHeavyLoad();
-  for (int i = 0; i < 2 * FramePacer::kPausesMax; ++i) {
+  for (const int expected : {5, 7, 11, 19, 25, 25, 25, 25}) {
+    EXPECT_EQ(frames.Next(60), expected);
+    frames.SendDuringCommit(FramePacer::kBusyCommands);
+  }
+  EXPECT_EQ(frames.Next(60), 25);
+  EXPECT_EQ(frames.Next(60), 5);  // they did wait for the last one
+}
+
+TEST(FramePacer, AFewOtherCommandsDoNotHideAStall) {
+  PacedFrames frames(milliseconds(25));
+  frames.BeginHeavyLoad();
+  for (int i = 0; i <= FramePacer::kStallsMax; ++i) {
+    EXPECT_EQ(frames.Next(60), 5);
+    frames.SendDuringCommit(FramePacer::kBusyCommands - 1);
+  }
+  EXPECT_EQ(frames.Next(60), 2);
+}
+
+TEST(FramePacer, SingleStallsAreForgotten) {
+  PacedFrames frames(milliseconds(25));
+  frames.BeginHeavyLoad();
+  for (int i = 0; i < 2 * FramePacer::kStallsMax; ++i) {
     EXPECT_EQ(frames.Next(60), 5);
     EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
   }

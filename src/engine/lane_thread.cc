@@ -124,10 +124,11 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
 
 void LaneThread::FinishRound(std::size_t commands, const env::ClockReading& now) {
   const auto steady = std::chrono::steady_clock::now();
+  const bool was_committing = lane_.is_committing();
   pacer_.OnCommands(commands, steady);
+  if (!was_committing) pacer_.OnCommitted(steady);
   const bool may_close =
       pacer_.MayClose(lane_.open_frame_bytes(), steady) || !lane_.WantsCommands() || is_stopping_;
-  const bool was_committing = lane_.is_committing();
   lane_.FinishRound(now, may_close);
   if (!was_committing && lane_.is_committing()) pacer_.OnClosed(steady);
 }
