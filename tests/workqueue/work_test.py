@@ -65,7 +65,8 @@ class WorkTest(unittest.TestCase):
         return process
 
     def test_keys_run_once_by_priority_and_age(self):
-        self.work("enqueue", "c", "a", "b", "a")
+        for key in ("c", "a", "b", "a"):  # keys of one command may be of the same age
+            self.work("enqueue", key)
         self.work("enqueue", "--priority", "5", "urgent")
         self.assertEqual(self.work("depth"), "4\n")
         output = self.work("run", "--concurrency", "1", "--max", "4", "--", "echo", "run")
@@ -101,7 +102,8 @@ class WorkTest(unittest.TestCase):
 
     def test_keys_of_any_text(self):
         keys = ["a/b c%?#", "a", "a/b", "..", "-x", "日本語", "k" * 1000]
-        self.work("enqueue", "--", *keys)
+        for key in keys:
+            self.work("enqueue", "--", key)
         output = self.work("run", "--max", str(len(keys)), "--", "printf", "%s\\n")
         self.assertEqual(output.splitlines(), keys)
 

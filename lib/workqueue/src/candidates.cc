@@ -22,6 +22,15 @@ bool Candidates::IsFull() const {
 
 void Candidates::Offer(Object queued, Time now) {
   const std::lock_guard lock(mutex_);
+  Add(std::move(queued), now);
+}
+
+void Candidates::OfferAll(std::vector<Object> queued, Time now) {
+  const std::lock_guard lock(mutex_);
+  for (Object& each : queued) Add(std::move(each), now);
+}
+
+void Candidates::Add(Object queued, Time now) {
   if (IsRunning(queued.name)) {
     shortlist_.Remove(queued.name);
     if (twins_.size() < shortlist_.capacity()) twins_[queued.name] = std::move(queued);

@@ -38,6 +38,8 @@ class Candidates {
   Candidates(std::size_t capacity, RunningLimits limits, Shortlist::TenantOf tenant_of);
 
   void Offer(Object queued, Time now);
+  /// In one step, so that Take returns the best of them and not the first.
+  void OfferAll(std::vector<Object> queued, Time now);
 
   /// Takes the best key, which counts as running from now on. While other processes run keys, it is
   /// one of the first kWindow of its priority, chosen by `random` in [0, 1): otherwise all
@@ -79,6 +81,7 @@ class Candidates {
   [[nodiscard]] bool HasLimits() const {
     return limits_.total != 0 || limits_.owner != 0 || limits_.batch != 0;
   }
+  void Add(Object queued, Time now);
   void Forget(const std::string& queued_name, Time now);
   void CountChange();
   void ReturnTwin(const std::string& name, Time now);

@@ -232,13 +232,16 @@ void Dispatcher::Parts::Run(const std::stop_token& stop) {
   const std::stop_callback on_stop(stop, [this] { finish_.request_stop(); });
   const std::stop_token ending = finish_.get_token();
   std::vector<std::jthread> workers;
-  workers.reserve(options_.concurrency);
-  for (std::size_t i = 0; i < options_.concurrency; ++i) {
-    workers.emplace_back([&] { RunKeys(ending, stop); });
-  }
   while (!ending.stop_requested()) {
     const Duration next_pass = Elapsed() + options_.pass_interval;
     Report(Pass());
+    if (workers.empty()) {
+      // Workers that start earlier take the first orphan or hinted key, whatever else is queued.
+      Report(ReadPage());
+      while (workers.size() < options_.concurrency) {
+        workers.emplace_back([&] { RunKeys(ending, stop); });
+      }
+    }
     ReadPagesUntil(next_pass, ending);
   }
 }

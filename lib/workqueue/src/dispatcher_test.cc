@@ -15,6 +15,7 @@ namespace {
 
 using testing::AllOf;
 using testing::ElementsAre;
+using testing::Field;
 using testing::Ge;
 using testing::IsEmpty;
 using testing::Le;
@@ -31,6 +32,30 @@ TEST_F(DispatcherTest, KeysRunByPriorityAndAge) {
   EXPECT_EQ(runs_[0].attempts_max, kAttemptsMax);
   EXPECT_GT(runs_[0].fencing_token, 0);
   EXPECT_THAT(Names(), IsEmpty());
+}
+
+TEST_F(DispatcherTest, IdleWorkerTakesTheBestKeyOfAPageAndNotTheFirst) {
+  EnqueueMany(0, 900);
+  MustEnqueue("urgent", {.priority = 1});  // last in the page
+  const auto dispatcher = MakeDispatcher();
+  std::atomic<bool> is_idle = false;
+  std::jthread worker([&] {
+    while (!dispatcher->RunNext({})) is_idle = true;
+  });
+  while (!is_idle) std::this_thread::yield();
+  EXPECT_TRUE(dispatcher->ReadPage().ok());
+  worker.join();
+  EXPECT_THAT(runs_, ElementsAre(Field(&workqueue::Run::key, "urgent")));
+}
+
+TEST_F(DispatcherTest, FirstRunWaitsForTheFirstPage) {
+  ASSERT_TRUE(MakeQueue({.leaves_hints = true})->Enqueue("hinted", {.priority = 1}).ok());
+  MustEnqueue("urgent", {.priority = 5});
+  constexpr int kListingsOfAPass = 3;
+  for (int i = 0; i < kListingsOfAPass; ++i) store_.Pass(StoreCall::kList);
+  store_.Before(StoreCall::kList, [] { env::Pause(absl::Milliseconds(50)); });  // a slow store
+  MakeDispatcher({.concurrency = 1, .runs_max = 1})->Run({});
+  EXPECT_THAT(runs_, ElementsAre(Field(&workqueue::Run::key, "urgent")));
 }
 
 TEST_F(DispatcherTest, PassCostsTheSameForEachBacklog) {

@@ -13,10 +13,8 @@ Status Sweep::ReadPage(Duration elapsed) {
   ++pages_;
   request_.after = page.has_more ? page.objects.back().name : std::string();
   const Time now = context_.store.Now();
-  for (Object& queued : page.objects) {
-    census_.Count(context_, queued, now);
-    candidates_.Offer(std::move(queued), now);
-  }
+  for (const Object& queued : page.objects) census_.Count(context_, queued, now);
+  candidates_.OfferAll(std::move(page.objects), now);
   dropped_ = std::min(dropped_, candidates_.TakeDropped());
   if (!page.has_more) {
     missing_ = std::exchange(dropped_, absl::InfiniteFuture());
