@@ -6,7 +6,7 @@
 namespace sluice::sim {
 namespace {
 
-QueueName NameOf(const std::string& queue) { return {{"p", "l"}, queue}; }
+QueueName QueueNamed(const std::string& queue) { return {{"p", "l"}, queue}; }
 
 }  // namespace
 
@@ -26,7 +26,8 @@ void DeadLetterClient::ListPage(const std::string& queue, core::DeadLetterSelect
                                 Time issued,
                                 const std::shared_ptr<std::set<core::Sequence>>& seen) {
   selection.count_max = random_.Pick<std::size_t>(1, 3, 1000);
-  world_.Send("list dead letters of " + queue, engine::ListDeadLetters{NameOf(queue), selection},
+  world_.Send("list dead letters of " + queue,
+              engine::ListDeadLetters{QueueNamed(queue), selection},
               [this, queue, selection, issued, seen](const engine::Reply& reply) {
                 if (!reply.ok()) return;
                 const auto& step = std::get<core::DeadLetterStep>(*reply);
@@ -49,8 +50,8 @@ void DeadLetterClient::Remove(const std::string& queue, bool is_redrive,
   if (!world_.server().is_running()) return;
   selection.count_max = random_.Pick<std::size_t>(1, 3, 1000);
   const Time issued = world_.now();
-  engine::Command command = engine::DeleteDeadLetters{NameOf(queue), selection};
-  if (is_redrive) command = engine::RedriveDeadLetters{NameOf(queue), selection};
+  engine::Command command = engine::DeleteDeadLetters{QueueNamed(queue), selection};
+  if (is_redrive) command = engine::RedriveDeadLetters{QueueNamed(queue), selection};
   checker_.DeadLetterRemovalIssued(queue);
   world_.Send(
       fmt::format("{} dead letters of {}", is_redrive ? "redrive" : "delete", queue),

@@ -13,7 +13,7 @@ const T& ResultOf(const engine::Reply& reply) {
   return std::get<T>(std::get<engine::MessageResult>(*reply));
 }
 
-std::vector<ReceivedMessage> ToReceivedMessage(
+std::vector<ReceivedMessage> ToReceivedMessages(
     const std::vector<core::DeliveredMessage>& messages) {
   std::vector<ReceivedMessage> received;
   received.reserve(messages.size());
@@ -217,7 +217,7 @@ void MessageReceivers::Receive(SubscriptionSlot& subscription, SubscriptionRecor
   }
   world_.Trace("   {} of {} received{}", receiver.owner, record->name(), received_ids);
   world_.report().counts["deliveries"] += ids.size();
-  context_.checker.Received(*record, ToReceivedMessage(messages.messages), receiver, world_.now());
+  context_.checker.Received(*record, ToReceivedMessages(messages.messages), receiver, world_.now());
   for (const core::AckId& id : ids) subscription.old_ids.push_back(id);
   while (subscription.old_ids.size() > 50) subscription.old_ids.pop_front();
   Handle(subscription, record, ids, receiver.lease_min);

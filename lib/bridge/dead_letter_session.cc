@@ -9,39 +9,39 @@
 namespace sluice::bridge {
 namespace {
 
-struct Draft : ServiceDraft {
+struct DeadLetterDraft : ServiceDraft {
   sink::PubSubDeadLetterSettings::Builder builder;
   int subtask = 0;
 };
 
-const OptionTable<Draft>& Table() {
+const OptionTable<DeadLetterDraft>& DeadLetterTable() {
   static const auto* const kTable = [] {
-    auto* table = new OptionTable<Draft>{
+    auto* table = new OptionTable<DeadLetterDraft>{
         {"topic",
-         [](std::string_view value, Draft* draft) -> Status {
+         [](std::string_view value, DeadLetterDraft* draft) -> Status {
            SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(value));
            draft->builder.topic(topic.project, topic.id);
            return {};
          }},
         {"subtask",
-         [](std::string_view value, Draft* draft) -> Status {
+         [](std::string_view value, DeadLetterDraft* draft) -> Status {
            SLUICE_ASSIGN_OR_RETURN(draft->subtask, ParseNumber<int>(value));
            return {};
          }},
         {"max-in-flight-messages",
-         [](std::string_view value, Draft* draft) -> Status {
+         [](std::string_view value, DeadLetterDraft* draft) -> Status {
            SLUICE_ASSIGN_OR_RETURN(const int count, ParseNumber<int>(value));
            draft->builder.max_in_flight_messages(count);
            return {};
          }},
         {"flush-timeout",
-         [](std::string_view value, Draft* draft) -> Status {
+         [](std::string_view value, DeadLetterDraft* draft) -> Status {
            SLUICE_ASSIGN_OR_RETURN(const auto time, ParseNanoseconds(value));
            draft->builder.flush_timeout(time);
            return {};
          }},
         {"shutdown-timeout",
-         [](std::string_view value, Draft* draft) -> Status {
+         [](std::string_view value, DeadLetterDraft* draft) -> Status {
            SLUICE_ASSIGN_OR_RETURN(const auto time, ParseNanoseconds(value));
            draft->builder.shutdown_timeout(time);
            return {};
@@ -53,7 +53,7 @@ const OptionTable<Draft>& Table() {
   return *kTable;
 }
 
-StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(Draft* draft) {
+StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(DeadLetterDraft* draft) {
   SLUICE_ASSIGN_OR_RETURN(const std::optional<sink::ServiceEndpoint> endpoint, draft->Endpoint());
   sink::PubSubDeadLetterSettings::Builder& builder = draft->builder;
   if (endpoint && endpoint->is_tls) {
@@ -73,8 +73,8 @@ StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(Draft* draft) {
 StatusOr<std::unique_ptr<Session>> DeadLetterSession::Open(const OpenRequest& request,
                                                            std::shared_ptr<sink::Mailbox> mailbox,
                                                            FrameOutput* output) {
-  Draft draft;
-  SLUICE_RETURN_IF_ERROR(SetOptions(Table(), request.options, &draft));
+  DeadLetterDraft draft;
+  SLUICE_RETURN_IF_ERROR(SetOptions(DeadLetterTable(), request.options, &draft));
   SLUICE_ASSIGN_OR_RETURN(sink::PubSubDeadLetterSettings settings, SettingsOf(&draft));
   std::unique_ptr<DeadLetterSession> session(
       new DeadLetterSession(std::move(settings), std::move(mailbox), output));

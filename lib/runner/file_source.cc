@@ -12,6 +12,7 @@
 
 #include "base/codec.h"
 #include "base/text_encoding.h"
+#include "runner/blank.h"
 
 namespace sluice::runner {
 namespace {
@@ -20,11 +21,6 @@ namespace {
 // needed: log files may have the same last lines, but rarely the same first ones.
 constexpr std::size_t kHeadBytes = 4096;
 constexpr std::size_t kTailBytes = 256;
-constexpr std::string_view kBlank = " \t\r\n";
-
-bool IsBlank(std::string_view line) {
-  return line.find_first_not_of(kBlank) == std::string_view::npos;
-}
 
 }  // namespace
 

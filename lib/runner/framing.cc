@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/text_encoding.h"
+#include "runner/blank.h"
 
 namespace sluice::runner {
 namespace {
 
-constexpr std::string_view kBlank = " \t\r\n";
 constexpr char kRecordSeparator = '\x1e';
 
 }  // namespace

@@ -14,10 +14,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-class Builder : public nlohmann::detail::json_sax_dom_parser<Json> {
+class DomBuilder : public nlohmann::detail::json_sax_dom_parser<Json> {
  public:
   using Base = nlohmann::detail::json_sax_dom_parser<Json>;
-  explicit Builder(Json* value) : Base(*value, /*allow_exceptions=*/false) {}
+  explicit DomBuilder(Json* value) : Base(*value, /*allow_exceptions=*/false) {}
 
   bool number_float(double /*value*/, const std::string& digits) {
     Json::binary_t text(std::vector<std::uint8_t>(digits.begin(), digits.end()));
@@ -37,22 +37,22 @@ class Builder : public nlohmann::detail::json_sax_dom_parser<Json> {
   std::size_t depth_ = 0;
 };
 
-void Append(const Json& value, std::string* out) {
+void AppendJson(const Json& value, std::string* out) {
   const char* separator = "";
   if (value.is_object()) {
     *out += '{';
     for (const auto& [name, field] : value.items()) {
       *out += std::exchange(separator, ",");
-      Append(name, out);
+      AppendJson(name, out);
       *out += ':';
-      Append(field, out);
+      AppendJson(field, out);
     }
     *out += '}';
   } else if (value.is_array()) {
     *out += '[';
     for (const Json& element : value) {
       *out += std::exchange(separator, ",");
-      Append(element, out);
+      AppendJson(element, out);
     }
     *out += ']';
   } else if (value.is_binary()) {
@@ -62,8 +62,8 @@ void Append(const Json& value, std::string* out) {
   }
 }
 
-struct Checker {
-  Checker() {
+struct SyntaxChecker {
+  SyntaxChecker() {
     const auto error = parser.allocate(kBytesFirst, kJsonDepthMax);
     SLUICE_CHECK(error == simdjson::SUCCESS, "there is memory for a parser");
   }
@@ -77,19 +77,19 @@ std::optional<Json> ParseJson(const std::string& text) {
   // The parser would treat a zero byte as the end of the text.
   if (text.find('\0') != std::string::npos) return std::nullopt;
   Json value;
-  Builder builder(&value);
+  DomBuilder builder(&value);
   if (!Json::sax_parse(text, &builder) || builder.is_errored()) return std::nullopt;
   return value;
 }
 
 std::string DumpJson(const Json& value) {
   std::string text;
-  Append(value, &text);
+  AppendJson(value, &text);
   return text;
 }
 
 bool IsJson(const std::string& text) {
-  thread_local Checker checker;
+  thread_local SyntaxChecker checker;
   if (checker.parser.parse(text).error() == simdjson::SUCCESS) return true;
   // simdjson refuses integers above 64 bits, which are valid JSON.
   return ParseJson(text).has_value();

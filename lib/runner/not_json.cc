@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "runner/blank.h"
 #include "runner/framing.h"
 
 namespace sluice::runner {
@@ -40,7 +41,6 @@ class Stop : public nlohmann::json_sax<Json> {
 }  // namespace
 
 NotJsonReason WhyNotJson(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
   constexpr std::string_view kOneALine = "jq -c .";
   if (text.find('\0') != std::string_view::npos) {
     return {"it has zero bytes, like a file that a crash truncated", "tr -d '\\000' <"};

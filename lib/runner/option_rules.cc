@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/names.h"
+#include "runner/blank.h"
 #include "runner/option_table.h"
 #include "runner/sink_settings.h"
 #include "sluice/sink/endpoint.h"
@@ -18,10 +19,6 @@ constexpr std::string_view kMessages = "pubsub.";
 bool IsEndpointKey(std::string_view key) {
   return key == "pubsub.endpoint" || key == "pubsub.tls" || key == "pubsub.tls-root-file" ||
          key == "pubsub.service-account-key-file";
-}
-
-bool IsBlank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
 
 class Checker {

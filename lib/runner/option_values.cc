@@ -51,7 +51,7 @@ std::optional<std::string> TakeQuoted(std::string_view* rest) {
 }
 
 /// Removes a value and the comma after it from the front of `rest`.
-std::optional<std::string> TakeValue(std::string_view* rest) {
+std::optional<std::string> TakeItem(std::string_view* rest) {
   TrimLeft(rest);
   std::optional<std::string> quoted;
   if (rest->starts_with('\'') || rest->starts_with('"')) {
@@ -77,7 +77,7 @@ StatusOr<HeaderList> ParseHeaderList(std::string_view text) {
     rest.remove_prefix(colon == std::string_view::npos ? rest.size() : colon + 1);
     Trim(&name);
     std::optional<std::string> value;
-    if (colon != std::string_view::npos) value = TakeValue(&rest);
+    if (colon != std::string_view::npos) value = TakeItem(&rest);
     if (!value) {
       return InvalidArgument("\"{}\" is not a list of headers such as X-A: 1, X-B: '2, 3'", text);
     }

@@ -48,7 +48,7 @@ StatusOr<sink::SinkSettings> Settings(const GivenOptions& more) {
   return ToSinkSettings(options);
 }
 
-std::string Refusal(const GivenOptions& more) {
+std::string SettingsRefusal(const GivenOptions& more) {
   return std::string(Message(Settings(more).status()));
 }
 
@@ -114,13 +114,15 @@ TEST(SinkSettings, EachStagedOptionHasAnEffect) {
 TEST(SinkSettings, ValuesOutOfRangeAreRefusedByKey) {
   for (const std::string key : {"sink.staged.name-retention", "sink.staged.request-timeout",
                                 "sink.staged.max-tasks", "sink.staged.max-bytes"}) {
-    EXPECT_THAT(Refusal(kExactlyOnce + GivenOptions{{key, "0"}}), HasSubstr("option " + key));
+    EXPECT_THAT(SettingsRefusal(kExactlyOnce + GivenOptions{{key, "0"}}),
+                HasSubstr("option " + key));
   }
   for (const std::string key : {"sink.staged.name-retention", "sink.staged.request-timeout",
                                 "sink.staged.clock-skew-allowance"}) {
-    EXPECT_THAT(Refusal(kExactlyOnce + GivenOptions{{key, "400000d"}}),
+    EXPECT_THAT(SettingsRefusal(kExactlyOnce + GivenOptions{{key, "400000d"}}),
                 AllOf(HasSubstr("option " + key), HasSubstr("292 years")));
-    EXPECT_THAT(Refusal(kExactlyOnce + GivenOptions{{key, "-1 ms"}}), HasSubstr("option " + key));
+    EXPECT_THAT(SettingsRefusal(kExactlyOnce + GivenOptions{{key, "-1 ms"}}),
+                HasSubstr("option " + key));
   }
 }
 
@@ -135,19 +137,19 @@ TEST(SinkSettings, StagedOptionsNeedExactlyOnceAlsoAtTheirDefaults) {
   for (const auto& option : defaults) {
     for (const GivenOptions& mode :
          {GivenOptions{}, GivenOptions{{"sink.delivery-guarantee", "at-least-once"}}}) {
-      EXPECT_THAT(Refusal(mode + GivenOptions{option}),
+      EXPECT_THAT(SettingsRefusal(mode + GivenOptions{option}),
                   AllOf(HasSubstr(option.first), HasSubstr("sink.delivery-guarantee")));
     }
-    EXPECT_EQ(Refusal(kExactlyOnce + GivenOptions{option}), "");
+    EXPECT_EQ(SettingsRefusal(kExactlyOnce + GivenOptions{option}), "");
   }
 }
 
 TEST(SinkSettings, AWindowOfLessThanAMillisecondIsRefusedByTheThreeKeys) {
   const auto window = [](const std::string& retention, const std::string& skew,
                          const std::string& timeout) {
-    return Refusal(kExactlyOnce + GivenOptions{{"sink.staged.name-retention", retention},
-                                               {"sink.staged.clock-skew-allowance", skew},
-                                               {"sink.staged.request-timeout", timeout}});
+    return SettingsRefusal(kExactlyOnce + GivenOptions{{"sink.staged.name-retention", retention},
+                                                       {"sink.staged.clock-skew-allowance", skew},
+                                                       {"sink.staged.request-timeout", timeout}});
   };
   for (const std::string& refusal :
        {window("1s", "0s", "1s"), window("1000001ns", "0s", "1ms"), window("1s", "2s", "1ms")}) {
@@ -170,7 +172,8 @@ TEST(SinkSettings, CheckpointsAreMuchShorterThanTheDeadlineOfTheirTasks) {
 
 TEST(SinkSettings, ADeadlineThatGoogleRefusesIsRefusedForItsService) {
   const auto timeout = [](const std::string& value, const GivenOptions& place) {
-    return Refusal(kExactlyOnce + GivenOptions{{"sink.staged.request-timeout", value}} + place);
+    return SettingsRefusal(kExactlyOnce + GivenOptions{{"sink.staged.request-timeout", value}} +
+                           place);
   };
   EXPECT_EQ(timeout("30s", {}), "");
   EXPECT_THAT(timeout("31s", {}), HasSubstr("sink.staged.request-timeout is 31s; Google's"));
@@ -181,7 +184,7 @@ TEST(SinkSettings, ADeadlineThatGoogleRefusesIsRefusedForItsService) {
 }
 
 TEST(SinkSettings, BackoffsInTheWrongOrderAreRefusedByKey) {
-  EXPECT_THAT(Refusal({{"sink.recovery.not-found.max-backoff", "10ms"}}),
+  EXPECT_THAT(SettingsRefusal({{"sink.recovery.not-found.max-backoff", "10ms"}}),
               HasSubstr("sink.recovery.not-found.max-backoff must not be below "
                         "sink.recovery.not-found.initial-backoff"));
 }

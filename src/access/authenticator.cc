@@ -16,10 +16,6 @@ constexpr char kCertificateMark = '\n';
 
 absl::string_view View(std::string_view text) { return {text.data(), text.size()}; }
 
-Status Refused(const std::string& reason) {
-  return Status(absl::StatusCode::kUnauthenticated, reason);
-}
-
 }  // namespace
 
 Authenticator::Authenticator(const std::vector<std::string>& issuers,
@@ -112,10 +108,11 @@ Status Authenticator::Verify(const State& state, const Credentials& credentials,
   }
   const std::string_view header = credentials.authorization;
   const std::string_view scheme = header.substr(0, kScheme.size());
-  if (!IsSameHeader(scheme, kScheme)) return Refused("the authorization is no bearer token");
+  if (!IsSameHeader(scheme, kScheme))
+    return absl::UnauthenticatedError("the authorization is no bearer token");
   const std::string_view token = header.substr(kScheme.size());
   if (token.size() > kTokenBytesMax) {
-    return Refused(
+    return absl::UnauthenticatedError(
         fmt::format("the token has {} bytes; allowed are {}", token.size(), kTokenBytesMax));
   }
   std::string hash = TokenHash(token);
@@ -124,7 +121,7 @@ Status Authenticator::Verify(const State& state, const Credentials& credentials,
     caller->token_hash = std::move(hash);
     return absl::OkStatus();
   }
-  if (!IsWebToken(token)) return Refused("the token is unknown");
+  if (!IsWebToken(token)) return absl::UnauthenticatedError("the token is unknown");
   bool has_unknown_key = false;
   StatusOr<Verified> verified = VerifyWebToken(token, state.rules, now, &has_unknown_key);
   if (has_unknown_key) has_unknown_key_ = true;
@@ -148,7 +145,7 @@ StatusOr<CallerPtr> Authenticator::Authenticate(const Credentials& credentials, 
   caller->grants = Grants(current->bindings, caller->identity);
   caller->version = current->version;
   if (caller->identity.is_anonymous() && caller->grants.empty()) {
-    return Refused("there are no credentials");
+    return absl::UnauthenticatedError("there are no credentials");
   }
   CallerPtr made = std::move(caller);
   Cache(key, made);

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "access/json_text.h"
 
 namespace sluice::access {
 namespace {
@@ -44,12 +45,6 @@ const unsigned char* Bytes(std::string_view text) {
 
 BigNumber NumberFrom(std::string_view bytes) {
   return BigNumber(BN_bin2bn(Bytes(bytes), static_cast<int>(bytes.size()), nullptr));
-}
-
-/// A member of a key; empty if it is missing or of another type.
-std::string TextIn(const Json& key, const char* member) {
-  const auto found = key.find(member);
-  return found != key.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 std::string BytesIn(const Json& key, const char* member) {

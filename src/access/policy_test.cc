@@ -8,20 +8,20 @@
 namespace sluice::access {
 namespace {
 
-constexpr Permission kPublish("pubsub.topics.publish");
+constexpr Permission kMayPublish("pubsub.topics.publish");
 constexpr Permission kConsume("pubsub.subscriptions.consume");
 
-Binding Bind(std::string_view role, std::string member, std::string_view resource) {
+Binding BindRole(std::string_view role, std::string member, std::string_view resource) {
   return {FindRole(role)->permissions, {std::move(member)}, {*ResourcePattern::Parse(resource)}};
 }
 
 TEST(Grants, CombineTheBindingsOfACaller) {
-  const std::vector<Binding> bindings = {Bind("sender", "user:a", "projects/p"),
-                                         Bind("receiver", "group:g", "projects/q"),
-                                         Bind("admin", "user:b", "*")};
+  const std::vector<Binding> bindings = {BindRole("sender", "user:a", "projects/p"),
+                                         BindRole("receiver", "group:g", "projects/q"),
+                                         BindRole("admin", "user:b", "*")};
   const Grants grants(bindings, {"user:a", {"g"}});
-  EXPECT_TRUE(grants.Allow(kPublish, "projects/p/topics/t"));
-  EXPECT_FALSE(grants.Allow(kPublish, "projects/q/topics/t")) << "another role, another project";
+  EXPECT_TRUE(grants.Allow(kMayPublish, "projects/p/topics/t"));
+  EXPECT_FALSE(grants.Allow(kMayPublish, "projects/q/topics/t")) << "another role, another project";
   EXPECT_TRUE(grants.Allow(kConsume, "projects/q/subscriptions/s"));
   EXPECT_FALSE(grants.Allow(kConsume, "projects/p/subscriptions/s"));
   EXPECT_TRUE(grants.AllowSomewhere(kConsume));
@@ -29,9 +29,9 @@ TEST(Grants, CombineTheBindingsOfACaller) {
 }
 
 TEST(Grants, NobodyMayDoAnythingWithoutABinding) {
-  const Grants grants({Bind("admin", "user:b", "*")}, {"user:a", {}});
+  const Grants grants({BindRole("admin", "user:b", "*")}, {"user:a", {}});
   EXPECT_TRUE(grants.empty());
-  EXPECT_FALSE(grants.Allow(kPublish, "projects/p/topics/t"));
+  EXPECT_FALSE(grants.Allow(kMayPublish, "projects/p/topics/t"));
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ NewToken Make(std::string_view name, const std::vector<std::string>& groups = {}
   return MakeToken(name, groups, random).value_or(NewToken{});
 }
 
-std::string Refusal(std::string_view text) {
+std::string TableRefusal(std::string_view text) {
   return std::string(Message(TokenTable::Parse(text).status()));
 }
 
@@ -35,10 +35,10 @@ TEST(TokenTable, AMadeTokenIsFoundByItsLine) {
 
 TEST(TokenTable, AnInvalidLineIsNamedByItsNumberAlone) {
   const std::string line = Make("shop").line;
-  EXPECT_THAT(Refusal(line + "\nshop plaintext-secret"), HasSubstr("line 2: expected MEMBER"));
-  EXPECT_THAT(Refusal(line + "\nshop plaintext-secret"), Not(HasSubstr("secret")));
-  EXPECT_THAT(Refusal(line + "\n" + line), HasSubstr("line 2: an earlier line"));
-  EXPECT_THAT(Refusal("shop"), HasSubstr("line 1"));
+  EXPECT_THAT(TableRefusal(line + "\nshop plaintext-secret"), HasSubstr("line 2: expected MEMBER"));
+  EXPECT_THAT(TableRefusal(line + "\nshop plaintext-secret"), Not(HasSubstr("secret")));
+  EXPECT_THAT(TableRefusal(line + "\n" + line), HasSubstr("line 2: an earlier line"));
+  EXPECT_THAT(TableRefusal("shop"), HasSubstr("line 1"));
 }
 
 TEST(TokenTable, NamesAreSingleWords) {

@@ -8,6 +8,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
+#include "access/json_text.h"
 
 namespace sluice::access {
 namespace {
@@ -16,10 +17,6 @@ using Json = nlohmann::json;
 
 constexpr std::size_t kGroupsMax = 200;
 constexpr std::size_t kNameBytesMax = 512;
-
-Status Refused(const std::string& reason) {
-  return Status(absl::StatusCode::kUnauthenticated, reason);
-}
 
 struct Parts {
   std::string_view signed_text;
@@ -49,14 +46,9 @@ StatusOr<Parts> Split(std::string_view token) {
   const bool has_signature = absl::WebSafeBase64Unescape(
       absl::string_view(signature.data(), signature.size()), &parts.signature);
   if (!has_signature || parts.header.is_discarded() || parts.claims.is_discarded()) {
-    return Refused("the token is damaged");
+    return absl::UnauthenticatedError("the token is damaged");
   }
   return parts;
-}
-
-std::string TextIn(const Json& json, const char* member) {
-  const auto found = json.find(member);
-  return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 std::vector<std::string> TextsIn(const Json& json, const char* member) {
@@ -83,12 +75,13 @@ std::optional<Time> TimeIn(const Json& claims, const char* member) {
 
 StatusOr<Time> CheckTimes(const Json& claims, Time now) {
   const std::optional<Time> expires = TimeIn(claims, "exp");
-  if (!expires) return Refused("the token has no valid time of expiry");
-  if (now >= *expires + kClockSkew) return Refused("the token has expired");
+  if (!expires) return absl::UnauthenticatedError("the token has no valid time of expiry");
+  if (now >= *expires + kClockSkew) return absl::UnauthenticatedError("the token has expired");
   for (const char* const member : {"nbf", "iat"}) {
     if (!claims.contains(member)) continue;
     const std::optional<Time> from = TimeIn(claims, member);
-    if (!from || now < *from - kClockSkew) return Refused("the token is not valid yet");
+    if (!from || now < *from - kClockSkew)
+      return absl::UnauthenticatedError("the token is not valid yet");
   }
   return *expires + kClockSkew;
 }
@@ -108,7 +101,8 @@ Status CheckAudience(const Json& claims, const std::vector<std::string>& accepte
       return WithoutSlash(each) == WithoutSlash(name);
     });
   });
-  return is_accepted ? absl::OkStatus() : Refused("the token is for another audience");
+  return is_accepted ? absl::OkStatus()
+                     : absl::UnauthenticatedError("the token is for another audience");
 }
 
 StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer) {
@@ -121,7 +115,8 @@ StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer) {
   const bool is_email_valid = is_verified == Json(true) || is_verified == Json("true");
   std::string name = is_email_valid ? TextIn(claims, "email") : std::string();
   if (name.empty()) name = TextIn(claims, "sub");
-  if (name.empty() || name.size() > kNameBytesMax) return Refused("the token names nobody");
+  if (name.empty() || name.size() > kNameBytesMax)
+    return absl::UnauthenticatedError("the token names nobody");
   identity.member = MemberOf(name);
   identity.groups = TextsIn(claims, "groups");
   return identity;
@@ -136,8 +131,10 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
   SLUICE_ASSIGN_OR_RETURN(const Parts parts, Split(token));
   const std::string issuer = TextIn(parts.claims, "iss");
   const auto keys = rules.issuers.find(issuer);
-  if (keys == rules.issuers.end()) return Refused("the token is of an unknown issuer");
-  if (parts.header.contains("crit")) return Refused("the token demands an unknown extension");
+  if (keys == rules.issuers.end())
+    return absl::UnauthenticatedError("the token is of an unknown issuer");
+  if (parts.header.contains("crit"))
+    return absl::UnauthenticatedError("the token demands an unknown extension");
   if (keys->second.size() == 0) {
     // Clients try again, unlike after UNAUTHENTICATED.
     *has_unknown_key = true;
@@ -148,10 +145,11 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
       keys->second.Find(TextIn(parts.header, "kid"), TextIn(parts.header, "alg"));
   if (key == nullptr) {
     *has_unknown_key = true;
-    return Refused(fmt::format("{} has no key of this id and algorithm", issuer));
+    return absl::UnauthenticatedError(
+        fmt::format("{} has no key of this id and algorithm", issuer));
   }
   if (!IsSignatureValid(*key, parts.signed_text, parts.signature)) {
-    return Refused(fmt::format("the signature is not that of {}", issuer));
+    return absl::UnauthenticatedError(fmt::format("the signature is not that of {}", issuer));
   }
   Verified verified;
   SLUICE_ASSIGN_OR_RETURN(verified.expires, CheckTimes(parts.claims, now));

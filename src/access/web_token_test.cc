@@ -15,7 +15,7 @@ using testing::TokenSigner;
 using Json = nlohmann::json;
 
 constexpr std::int64_t kNow = 1'800'000'000;
-constexpr const char* kIssuer = "https://issuer.example";
+constexpr const char* kTokenIssuer = "https://issuer.example";
 constexpr const char* kAccount = "shop@p.iam.gserviceaccount.com";
 constexpr const char* kAudience = "https://pubsub.googleapis.com/";
 
@@ -37,8 +37,8 @@ class WebTokenTest : public ::testing::Test {
   }
 
   static Json Claims(const Json& other = Json::object()) {
-    Json claims = {{"iss", kIssuer},   {"aud", kAudience},   {"email", "alice@example.com"},
-                   {"iat", kNow - 10}, {"exp", kNow + 3600}, {"sub", "1234"}};
+    Json claims = {{"iss", kTokenIssuer}, {"aud", kAudience},   {"email", "alice@example.com"},
+                   {"iat", kNow - 10},    {"exp", kNow + 3600}, {"sub", "1234"}};
     claims.update(other, /*merge_objects=*/false);
     return claims;
   }
@@ -59,8 +59,9 @@ class WebTokenTest : public ::testing::Test {
 
   static TokenSigner* rsa_;
   static TokenSigner* ec_;
-  TokenRules rules_{{{kIssuer, SetOf({rsa_->Jwk(), ec_->Jwk()})}, {kAccount, SetOf({rsa_->Jwk()})}},
-                    {kAudience, "https://www.googleapis.com/auth/cloud-platform"}};
+  TokenRules rules_{
+      {{kTokenIssuer, SetOf({rsa_->Jwk(), ec_->Jwk()})}, {kAccount, SetOf({rsa_->Jwk()})}},
+      {kAudience, "https://www.googleapis.com/auth/cloud-platform"}};
   bool has_unknown_key_ = false;
 };
 TokenSigner* WebTokenTest::rsa_ = nullptr;

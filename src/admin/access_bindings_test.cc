@@ -11,7 +11,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-std::string ErrorsOf(std::string_view text) {
+std::string BindingErrorsOf(std::string_view text) {
   return std::string(Message(ParseConfig(text, "f").status()));
 }
 
@@ -39,7 +39,7 @@ access:
 }
 
 TEST(AccessBindings, ErrorsHaveTheirPosition) {
-  const std::string errors = ErrorsOf(R"(access:
+  const std::string errors = BindingErrorsOf(R"(access:
   bindings:
     - {role: king, members: [alice], resources: [shop]}
     - {role: admin}
@@ -52,7 +52,7 @@ TEST(AccessBindings, ErrorsHaveTheirPosition) {
   EXPECT_THAT(errors, HasSubstr("access.bindings[1]: needs role and members"));
   EXPECT_THAT(errors, HasSubstr("access.bindings[2].resources: the list is empty"));
   EXPECT_THAT(errors, HasSubstr("did you mean role?"));
-  EXPECT_THAT(ErrorsOf("access: {bindings: {role: admin}}"), HasSubstr("must be a list"));
+  EXPECT_THAT(BindingErrorsOf("access: {bindings: {role: admin}}"), HasSubstr("must be a list"));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ struct AttemptLog::Line {
 
 namespace {
 
-std::string_view NameOf(core::AttemptOutcome::Kind kind) {
+std::string_view OutcomeName(core::AttemptOutcome::Kind kind) {
   switch (kind) {
     case core::AttemptOutcome::Kind::kResponse:
       return "response";
@@ -77,7 +77,7 @@ void AttemptLog::Write(const Line& line) {
                         {"task", line.task_id},
                         {"attempt", line.attempt},
                         {"url", line.url},
-                        {"outcome", NameOf(line.outcome.kind)},
+                        {"outcome", OutcomeName(line.outcome.kind)},
                         {"status", line.outcome.http_status},
                         {"message", line.outcome.message}});
 }

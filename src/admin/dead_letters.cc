@@ -29,12 +29,6 @@ constexpr std::size_t kNamesReportedMax = 1000;
 
 // --- The request ---
 
-StatusOr<std::string> Text(const Json& json, const char* key) {
-  if (!json.contains(key)) return std::string();
-  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
-  return json[key].get<std::string>();
-}
-
 StatusOr<bool> Flag(const Json& json, const char* key) {
   if (!json.contains(key)) return false;
   if (!json[key].is_boolean()) return InvalidArgument("{}: must be true or false", key);
@@ -42,7 +36,7 @@ StatusOr<bool> Flag(const Json& json, const char* key) {
 }
 
 Status ReadInstant(const Json& json, const char* key, std::optional<Time>* out) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, Text(json, key));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
   if (text.empty()) return absl::OkStatus();
   Time time;
   if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
@@ -83,7 +77,7 @@ Status ReadPage(const Json& json, DeadLetterRequest* request) {
     }
     request->selection.count_max = size.get<std::size_t>();
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, Text(json, "page_token"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const std::size_t dot = std::min(token.find('.'), token.size() - 1);
     const auto micros = ParseNumber<std::int64_t>(std::string_view(token).substr(0, dot));
@@ -93,7 +87,7 @@ Status ReadPage(const Json& json, DeadLetterRequest* request) {
     }
     request->selection.after = core::DeadLetterCursor{FromMicros(*micros), *sequence};
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string view, Text(json, "view"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string view, OptionalText(json, "view"));
   if (!view.empty() && view != "BASIC" && view != "FULL") {
     return InvalidArgument("view: \"{}\" is neither BASIC nor FULL", view);
   }
@@ -260,7 +254,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
                                    "page_size", "page_token", "view"})
               : ParseObject(body,
                             {"queue", "ids", "ended_from", "ended_before", "last_status", "all"}));
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, Text(json, "queue"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
   SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
   core::DeadLetterSelection& selection = request.selection;
   SLUICE_RETURN_IF_ERROR(ReadIds(json, &selection.sequences));

@@ -14,6 +14,9 @@
 
 namespace sluice::admin {
 
+/// For the commands that create or change a declared resource.
+inline constexpr Duration kDeclarationWaitMax = absl::Seconds(60);
+
 /// Returns the replies in the order of the commands. Submits all commands before it waits, so that
 /// they share commits. `wait_max` is real time.
 std::vector<engine::Reply> CallAll(engine::Engine& engine, std::vector<engine::Command> commands,

@@ -33,7 +33,7 @@ std::string_view CollectionOf(std::string_view name) {
   return rest.substr(0, rest.find('/'));
 }
 
-Json WaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
+Json MessageWaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
   Json list = Json::array();
   for (const core::MessageWait& wait : waits) {
     Json entry = {{"reason", NameOf(wait.reason)}, {"text", DescribeWait(wait, now)}};
@@ -43,7 +43,7 @@ Json WaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
   return list;
 }
 
-std::string Summary(const std::vector<core::MessageWait>& waits, Time now) {
+std::string SummaryOfWaits(const std::vector<core::MessageWait>& waits, Time now) {
   return waits.empty() ? "nothing holds it back; it is about to be delivered"
                        : DescribeWait(waits.front(), now);
 }
@@ -119,8 +119,8 @@ Json WarningsOf(const core::SubscriptionExplanation& e) {
 Json MessageToJson(const core::MessageExplanation& message, Time now) {
   Json json = {{"message_id", fmt::format("{}", message.sequence)},
                {"failures", message.failures},
-               {"summary", Summary(message.waits, now)},
-               {"waits", WaitsToJson(message.waits, now)}};
+               {"summary", SummaryOfWaits(message.waits, now)},
+               {"waits", MessageWaitsToJson(message.waits, now)}};
   if (message.batch) {
     json["publish_time"] = TimeText(message.batch->publish_time);
     const core::MessageView view = message.batch->At(message.sequence);
@@ -234,8 +234,8 @@ Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
   Json json = {{"name", e.resource.name.ToString()},
                {"topic", e.resource.topic.ToString()},
                {"now", TimeText(now)},
-               {"summary", Summary(e.waits, now)},
-               {"waits", WaitsToJson(e.waits, now)},
+               {"summary", SummaryOfWaits(e.waits, now)},
+               {"waits", MessageWaitsToJson(e.waits, now)},
                {"warnings", WarningsOf(e)},
                {"backlog", figures.backlog},
                {"leased", figures.leased},

@@ -17,18 +17,6 @@ namespace {
 using Json = nlohmann::json;
 using Reason = core::Wait::Reason;
 
-std::string_view StateName(core::QueueState state) {
-  switch (state) {
-    case core::QueueState::kRunning:
-      return "RUNNING";
-    case core::QueueState::kPaused:
-      return "PAUSED";
-    case core::QueueState::kDisabled:
-      break;
-  }
-  return "DISABLED";
-}
-
 /// When a queue with less than one token has one again; nothing while its target stops it.
 std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {
   if (stats.effective_rate <= 0) return std::nullopt;

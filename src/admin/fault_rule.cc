@@ -62,15 +62,16 @@ std::string_view NameIn(const Choices<Value>& names, Value value) {
   return "";
 }
 
-StatusOr<std::string> Text(const Json& json, std::string_view member) {
+StatusOr<std::string> RequiredText(const Json& json, std::string_view member) {
   const Json& value = json.at(std::string(member));
   if (!value.is_string()) return InvalidArgument("{}: must be a string", member);
   return value.get<std::string>();
 }
 
 template <class Value>
-StatusOr<Value> Choice(const Json& json, std::string_view member, const Choices<Value>& names) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, Text(json, member));
+StatusOr<Value> RequiredChoice(const Json& json, std::string_view member,
+                               const Choices<Value>& names) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, RequiredText(json, member));
   std::string allowed;
   for (const auto& [name, value] : names) {
     if (name == text) return value;
@@ -117,7 +118,7 @@ Status CheckFits(const Json& json, const FaultRule& rule) {
 StatusOr<Duration> Span(const Json& json, std::string_view member, Duration min, Duration max,
                         Duration otherwise) {
   if (!json.contains(std::string(member))) return otherwise;
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, Text(json, member));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, RequiredText(json, member));
   const StatusOr<Duration> span = ParseDuration(text, min, max);
   if (!span.ok()) return InvalidArgument("{}: {}", member, Message(span.status()));
   return *span;
@@ -126,10 +127,10 @@ StatusOr<Duration> Span(const Json& json, std::string_view member, Duration min,
 /// Reads what happens to a call.
 Status ReadAction(const Json& json, FaultRule* rule) {
   if (json.contains("code")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->code, Choice(json, "code", CodeNames()));
+    SLUICE_ASSIGN_OR_RETURN(rule->code, RequiredChoice(json, "code", CodeNames()));
   }
   if (json.contains("message")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->message, Text(json, "message"));
+    SLUICE_ASSIGN_OR_RETURN(rule->message, RequiredText(json, "message"));
     if (rule->message.size() > kFaultMessageBytesMax) {
       return InvalidArgument("message: {} bytes; at most {}", rule->message.size(),
                              kFaultMessageBytesMax);
@@ -143,7 +144,7 @@ Status ReadAction(const Json& json, FaultRule* rule) {
 /// Reads which calls the rule applies to.
 Status ReadScope(const Json& json, FaultRule* rule) {
   if (json.contains("resource")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->resource, Text(json, "resource"));
+    SLUICE_ASSIGN_OR_RETURN(rule->resource, RequiredText(json, "resource"));
     if (!rule->resource.starts_with("projects/") || rule->resource.ends_with('/')) {
       return InvalidArgument(
           "resource: \"{}\" is no resource's name, such as projects/P/locations/L/queues/Q",
@@ -178,9 +179,9 @@ StatusOr<FaultRule> FaultRuleFromJson(const Json& json) {
   if (!json.is_object()) return InvalidArgument("a fault rule must be a JSON object");
   SLUICE_RETURN_IF_ERROR(CheckMembers(json));
   FaultRule rule;
-  SLUICE_ASSIGN_OR_RETURN(rule.method, Text(json, "method"));
-  SLUICE_ASSIGN_OR_RETURN(rule.when, Choice(json, "when", WhenNames()));
-  SLUICE_ASSIGN_OR_RETURN(rule.action, Choice(json, "action", ActionNames()));
+  SLUICE_ASSIGN_OR_RETURN(rule.method, RequiredText(json, "method"));
+  SLUICE_ASSIGN_OR_RETURN(rule.when, RequiredChoice(json, "when", WhenNames()));
+  SLUICE_ASSIGN_OR_RETURN(rule.action, RequiredChoice(json, "action", ActionNames()));
   SLUICE_RETURN_IF_ERROR(CheckFits(json, rule));
   if (rule.action == FaultRule::Action::kDropReply) rule.duration = kDropHoldDefault;
   rule.message = "a fault was injected";

@@ -20,7 +20,7 @@ using ::testing::HasSubstr;
 using Json = nlohmann::json;
 
 constexpr std::uint64_t kSeed = 7;
-constexpr front::Method kCreate{"google.cloud.tasks.v2.CloudTasks", "CreateTask"};
+constexpr front::Method kCreateTask{"google.cloud.tasks.v2.CloudTasks", "CreateTask"};
 constexpr front::Method kGet{"google.cloud.tasks.v2.CloudTasks", "GetTask"};
 /// Far longer than the test runs: a call with this delay does not continue by itself.
 constexpr std::string_view kLong = "1h";
@@ -65,8 +65,8 @@ Outcome After(FaultInjector& faults, const front::Method& method, const Status& 
 
 TEST(Faults, WithoutRulesEveryCallPasses) {
   FaultInjector faults(&Clock(), kSeed);
-  EXPECT_TRUE(Before(faults, kCreate)->value().ok());
-  EXPECT_TRUE(After(faults, kCreate)->value().ok());
+  EXPECT_TRUE(Before(faults, kCreateTask)->value().ok());
+  EXPECT_TRUE(After(faults, kCreateTask)->value().ok());
 }
 
 TEST(Faults, ARuleHitsOnlyItsMethodBeforeOrAfterTheCommit) {
@@ -75,10 +75,10 @@ TEST(Faults, ARuleHitsOnlyItsMethodBeforeOrAfterTheCommit) {
                   .Add(Rule(R"({"method":"CreateTask","when":"before_commit","action":"fail",
                                 "code":"ABORTED","message":"no"})"))
                   .ok());
-  const Status status = Before(faults, kCreate)->value();
+  const Status status = Before(faults, kCreateTask)->value();
   EXPECT_TRUE(absl::IsAborted(status));
   EXPECT_EQ(Message(status), "no");
-  EXPECT_TRUE(After(faults, kCreate)->value().ok());
+  EXPECT_TRUE(After(faults, kCreateTask)->value().ok());
   EXPECT_TRUE(Before(faults, kGet)->value().ok());
   EXPECT_EQ(faults.List()[0].hits, 1u);
 }
@@ -87,7 +87,7 @@ TEST(Faults, AStarMatchesAllMethodsAndACountEndsTheRule) {
   FaultInjector faults(&Clock(), kSeed);
   ASSERT_TRUE(
       faults.Add(Rule(R"({"method":"*","when":"after_commit","action":"fail","count":2})")).ok());
-  EXPECT_TRUE(absl::IsUnavailable(After(faults, kCreate)->value()));
+  EXPECT_TRUE(absl::IsUnavailable(After(faults, kCreateTask)->value()));
   EXPECT_TRUE(absl::IsUnavailable(After(faults, kGet)->value()));
   EXPECT_TRUE(After(faults, kGet)->value().ok());
   EXPECT_EQ(faults.List()[0].hits, 2u);
@@ -97,7 +97,7 @@ TEST(Faults, AfterCommitRulesIgnoreFailedCalls) {
   FaultInjector faults(&Clock(), kSeed);
   ASSERT_TRUE(
       faults.Add(Rule(R"({"method":"*","when":"after_commit","action":"fail","count":1})")).ok());
-  EXPECT_TRUE(After(faults, kCreate, NotFound("x"))->value().ok());
+  EXPECT_TRUE(After(faults, kCreateTask, NotFound("x"))->value().ok());
   EXPECT_EQ(faults.List()[0].hits, 0u);
 }
 
@@ -108,7 +108,7 @@ TEST(Faults, ARuleForAResourceAppliesToResourcesInsideIt) {
                   .Add(Rule(R"({"method":"*","when":"before_commit","action":"fail","resource":")" +
                             queue + "\"}"))
                   .ok());
-  EXPECT_FALSE(Before(faults, kCreate, queue)->value().ok());
+  EXPECT_FALSE(Before(faults, kCreateTask, queue)->value().ok());
   EXPECT_FALSE(Before(faults, kGet, queue + "/tasks/t")->value().ok());
   for (const std::string& other : {queue + "2", queue.substr(0, queue.size() - 1),
                                    std::string("projects/p/locations/l"), std::string()}) {
@@ -161,7 +161,7 @@ TEST(Faults, ProbabilityZeroNeverHitsAndOneAlways) {
                   .ok());
   for (int i = 0; i < 100; ++i) {
     EXPECT_TRUE(Before(faults, kGet)->value().ok());
-    EXPECT_FALSE(Before(faults, kCreate)->value().ok());
+    EXPECT_FALSE(Before(faults, kCreateTask)->value().ok());
   }
 }
 
@@ -172,7 +172,7 @@ TEST(Faults, ADelayedCallContinuesLater) {
                                   "duration":"1ms"})"))
                   .ok());
   std::promise<Status> went_on;
-  faults.Before({&kCreate, ""}, [&](Status status) { went_on.set_value(std::move(status)); });
+  faults.Before({&kCreateTask, ""}, [&](Status status) { went_on.set_value(std::move(status)); });
   EXPECT_TRUE(went_on.get_future().get().ok());
 }
 
@@ -180,13 +180,13 @@ TEST(Faults, ADroppedCallStaysOpenUntilStopCancelsIt) {
   FaultInjector faults(&Clock(), kSeed);
   ASSERT_TRUE(
       faults.Add(Rule(R"({"method":"*","when":"after_commit","action":"drop_reply"})")).ok());
-  const Outcome outcome = After(faults, kCreate);
+  const Outcome outcome = After(faults, kCreateTask);
   EXPECT_FALSE(outcome->has_value());
   EXPECT_EQ(faults.held_count(), 1u);
   faults.Stop();
   EXPECT_EQ(faults.held_count(), 0u);
   EXPECT_TRUE(front::IsDropCall(outcome->value()));
-  EXPECT_TRUE(After(faults, kCreate)->value().ok());
+  EXPECT_TRUE(After(faults, kCreateTask)->value().ok());
 }
 
 TEST(Faults, ADroppedCallWithoutADurationIsCancelledAtOnce) {
@@ -195,7 +195,7 @@ TEST(Faults, ADroppedCallWithoutADurationIsCancelledAtOnce) {
                   .Add(Rule(R"({"method":"*","when":"after_commit","action":"drop_reply",
                                   "duration":"0s"})"))
                   .ok());
-  EXPECT_TRUE(front::IsDropCall(After(faults, kCreate)->value()));
+  EXPECT_TRUE(front::IsDropCall(After(faults, kCreateTask)->value()));
 }
 
 TEST(Faults, TheNumberOfDelayedCallsIsLimited) {

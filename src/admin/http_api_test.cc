@@ -37,7 +37,7 @@ class Answered final : public front::net::HttpResponder::Target {
   std::optional<front::net::HttpResponse> response_;
 };
 
-struct Answer {
+struct AdminAnswer {
   int status = 0;
   std::string body;
   [[nodiscard]] Json json() const { return Json::parse(body, nullptr, false); }
@@ -79,14 +79,14 @@ class HttpApiTest : public ::testing::Test {
     return request;
   }
 
-  Answer Call(front::net::HttpRequest request) {
+  AdminAnswer Call(front::net::HttpRequest request) {
     const auto target = std::make_shared<Answered>();
     api_->Handle(std::move(request), front::net::HttpResponder(target));
     if (!target->response_.has_value()) return {};
     return {target->response_->status, target->response_->body};
   }
-  Answer Get(std::string path) { return Call(Request("GET", std::move(path))); }
-  Answer Post(std::string path, std::string body) {
+  AdminAnswer Get(std::string path) { return Call(Request("GET", std::move(path))); }
+  AdminAnswer Post(std::string path, std::string body) {
     return Call(Request("POST", std::move(path), std::move(body)));
   }
 
@@ -109,7 +109,7 @@ TEST_F(HttpApiTest, HealthReportsThePhaseAndOtherPathsAreUnavailableUntilReady) 
 }
 
 TEST_F(HttpApiTest, UnknownPathsReturnNotFoundInGooglesFormat) {
-  const Answer answer = Get("/v2/nothing");
+  const AdminAnswer answer = Get("/v2/nothing");
   EXPECT_EQ(answer.status, 404);
   EXPECT_EQ(answer.json()["error"]["code"], 404);
   EXPECT_EQ(answer.json()["error"]["status"], "NOT_FOUND");
@@ -133,7 +133,7 @@ TEST_F(HttpApiTest, MetricsShowQueuesAndEngine) {
   stats.stats.task_count = 3;
   engine_.stats.push_back(stats);
   engine_.metrics.frames = 17;
-  const Answer answer = Get("/metrics");
+  const AdminAnswer answer = Get("/metrics");
   EXPECT_EQ(answer.status, 200);
   EXPECT_THAT(answer.body,
               HasSubstr("sluice_queue_tasks{queue=\"projects/p/locations/l/queues/q\"} 3"));
@@ -148,7 +148,7 @@ TEST_F(HttpApiTest, ExplainGivesCountersReasonsAndSentences) {
       {core::Wait::Reason::kBackoff, explanation.task.progress.schedule_time});
   explanation.waits.push_back({core::Wait::Reason::kQueuePaused, std::nullopt});
   engine_.explanations[TaskName::Parse(kTask).value()] = explanation;
-  const Answer answer = Get("/admin/v1/explain/" + std::string(kTask));
+  const AdminAnswer answer = Get("/admin/v1/explain/" + std::string(kTask));
   ASSERT_EQ(answer.status, 200) << answer.body;
   const Json json = answer.json();
   EXPECT_EQ(json["name"], kTask);
@@ -249,12 +249,12 @@ TEST_F(HttpApiTest, AQueueIsDisabledOrIdleByItsName) {
 
 TEST_F(HttpApiTest, FaultsAndVirtualTimeAreForbiddenUnlessEnabled) {
   Build(nullptr, nullptr);
-  const Answer faults = Get("/admin/v1/faults");
+  const AdminAnswer faults = Get("/admin/v1/faults");
   EXPECT_EQ(faults.status, 403);
   EXPECT_THAT(faults.message(), HasSubstr("--enable-fault-injection"));
   EXPECT_EQ(Call(Request("DELETE", "/admin/v1/faults/1")).status, 403);
   EXPECT_EQ(Post("/admin/v1/faults:disable-queue", "{}").status, 403);
-  const Answer time = Post("/admin/v1/time:advance", R"({"by":"10s"})");
+  const AdminAnswer time = Post("/admin/v1/time:advance", R"({"by":"10s"})");
   EXPECT_EQ(time.status, 403);
   EXPECT_THAT(time.message(), HasSubstr("--virtual-time"));
   EXPECT_EQ(Get("/admin/v1/time").json()["virtual"], false);
@@ -267,7 +267,7 @@ TEST_F(HttpApiTest, VirtualTimeAdvancesByADurationOrToATime) {
   EXPECT_EQ(Post("/admin/v1/time:advance", R"({"to":"2030-01-31T11:00:00Z"})").json()["now"],
             "2030-01-31T11:00:00Z");
   EXPECT_EQ(clock_.Read().passed, absl::Seconds(10)) << "data from later must not go as far again";
-  const Answer back = Post("/admin/v1/time:advance", R"({"to":"2030-01-31T10:30:00Z"})");
+  const AdminAnswer back = Post("/admin/v1/time:advance", R"({"to":"2030-01-31T10:30:00Z"})");
   EXPECT_EQ(back.status, 400);
   EXPECT_EQ(back.json()["error"]["status"], "FAILED_PRECONDITION");
   for (const std::string body :
@@ -292,7 +292,7 @@ TEST_F(HttpApiTest, BackupGoesToTheEngineWithAnAbsolutePath) {
   EXPECT_EQ(Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})").status, 200);
   EXPECT_THAT(engine_.backup_dirs, ElementsAre("/tmp/copy"));
   engine_.backup_status = AlreadyExists("/tmp/copy exists");
-  const Answer again = Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})");
+  const AdminAnswer again = Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})");
   EXPECT_EQ(again.status, 409);
   EXPECT_EQ(again.message(), "/tmp/copy exists");
   for (const std::string body : {R"({"dir":"copy"})", R"({"dir":""})", R"({"dir":3})", "{}",

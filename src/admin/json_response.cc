@@ -49,4 +49,10 @@ StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::str
   return json;
 }
 
+StatusOr<std::string> OptionalText(const Json& json, const char* key) {
+  if (!json.contains(key)) return std::string();
+  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
+  return json[key].get<std::string>();
+}
+
 }  // namespace sluice::admin

@@ -28,5 +28,7 @@ inline constexpr std::size_t kAdminBodyBytesMax = std::size_t{64} * 1024;
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseObject(std::string_view body,
                                      std::initializer_list<std::string_view> known);
+/// A member of a request; empty if it is missing. Errors: INVALID_ARGUMENT.
+StatusOr<std::string> OptionalText(const nlohmann::json& json, const char* key);
 
 }  // namespace sluice::admin

@@ -33,7 +33,7 @@ spdlog::level::level_enum LevelOf(LogLevel level) {
   return spdlog::level::off;
 }
 
-std::string_view NameOf(LogLevel level) {
+std::string_view LevelName(LogLevel level) {
   switch (level) {
     case LogLevel::kDebug:
       return "DEBUG";
@@ -109,15 +109,15 @@ void Logger::Log(LogLevel level, std::string_view event, Fields fields) {
   const std::string time = TimeText(clock_.Now());
   std::string line;
   if (format_ == LogFormat::kJson) {
-    line =
-        fmt::format(R"({{"time":"{}","level":"{}","event":{})", time, NameOf(level), Quoted(event));
+    line = fmt::format(R"({{"time":"{}","level":"{}","event":{})", time, LevelName(level),
+                       Quoted(event));
     for (const Field& field : fields) {
       line += fmt::format(",{}:{}", Quoted(field.key_),
                           field.is_text_ ? Quoted(Cut(field.value_)) : field.value_);
     }
     line += '}';
   } else {
-    line = fmt::format("{} {} {}", time, NameOf(level), event);
+    line = fmt::format("{} {} {}", time, LevelName(level), event);
     for (const Field& field : fields) {
       const std::string value = Cut(field.value_);
       line += fmt::format(" {}={}", field.key_, NeedsQuotes(value) ? Quoted(value) : value);

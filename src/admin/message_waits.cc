@@ -5,53 +5,53 @@
 
 namespace sluice::admin {
 
-using Reason = core::MessageWait::Reason;
+using MessageReason = core::MessageWait::Reason;
 
 std::string_view NameOf(core::MessageWait::Reason reason) {
   switch (reason) {
-    case Reason::kDetached:
+    case MessageReason::kDetached:
       return "DETACHED";
-    case Reason::kNoBacklog:
+    case MessageReason::kNoBacklog:
       return "NO_BACKLOG";
-    case Reason::kAllLeased:
+    case MessageReason::kAllLeased:
       return "ALL_LEASED";
-    case Reason::kAllRetried:
+    case MessageReason::kAllRetried:
       return "ALL_RETRIED";
-    case Reason::kLeaseLimit:
+    case MessageReason::kLeaseLimit:
       return "LEASE_LIMIT";
-    case Reason::kNoReceiver:
+    case MessageReason::kNoReceiver:
       return "NO_RECEIVER";
-    case Reason::kNoCredit:
+    case MessageReason::kNoCredit:
       return "NO_CREDIT";
-    case Reason::kKeysTaken:
+    case MessageReason::kKeysTaken:
       return "KEYS_TAKEN";
-    case Reason::kPushPaused:
+    case MessageReason::kPushPaused:
       return "PUSH_PAUSED";
-    case Reason::kPushBusy:
+    case MessageReason::kPushBusy:
       return "PUSH_BUSY";
-    case Reason::kReading:
+    case MessageReason::kReading:
       return "READING";
-    case Reason::kDone:
+    case MessageReason::kDone:
       return "DONE";
-    case Reason::kFiltered:
+    case MessageReason::kFiltered:
       return "FILTERED";
-    case Reason::kDeadLettered:
+    case MessageReason::kDeadLettered:
       return "DEAD_LETTERED";
-    case Reason::kNotStored:
+    case MessageReason::kNotStored:
       return "NOT_STORED";
-    case Reason::kExpired:
+    case MessageReason::kExpired:
       return "EXPIRED";
-    case Reason::kLeased:
+    case MessageReason::kLeased:
       return "LEASED";
-    case Reason::kKept:
+    case MessageReason::kKept:
       return "ACKNOWLEDGED_EARLY";
-    case Reason::kRetried:
+    case MessageReason::kRetried:
       return "RETRIED";
-    case Reason::kBehindKey:
+    case MessageReason::kBehindKey:
       return "BEHIND_KEY";
-    case Reason::kForwarding:
+    case MessageReason::kForwarding:
       return "FORWARDING";
-    case Reason::kBehind:
+    case MessageReason::kBehind:
       return "BEHIND";
   }
   return "UNKNOWN";
@@ -59,61 +59,61 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
 
 std::string DescribeWait(const core::MessageWait& wait, Time now) {
   switch (wait.reason) {
-    case Reason::kDetached:
+    case MessageReason::kDetached:
       return "the subscription is detached: it gets nothing any more";
-    case Reason::kNoBacklog:
+    case MessageReason::kNoBacklog:
       return "it has no message that is not acknowledged";
-    case Reason::kAllLeased:
+    case MessageReason::kAllLeased:
       return fmt::format("receivers have the messages; the first lease ends at {}",
                          TimeAndDelay(wait.until, now));
-    case Reason::kAllRetried:
+    case MessageReason::kAllRetried:
       return fmt::format("failed messages wait for their next delivery, the first until {}",
                          TimeAndDelay(wait.until, now));
-    case Reason::kLeaseLimit:
+    case MessageReason::kLeaseLimit:
       return "as many messages are leased or wait as limits.leased_per_subscription_max allows; "
              "some must be acknowledged first";
-    case Reason::kNoReceiver:
+    case MessageReason::kNoReceiver:
       return "nobody receives: there is neither a stream nor a pull";
-    case Reason::kNoCredit:
+    case MessageReason::kNoCredit:
       return "every receiver has as many messages or bytes as it takes at once; some must be "
              "acknowledged first";
-    case Reason::kKeysTaken:
+    case MessageReason::kKeysTaken:
       return "what is left belongs to ordering keys whose earlier messages are not acknowledged "
              "yet";
-    case Reason::kPushPaused:
+    case MessageReason::kPushPaused:
       return fmt::format("the push endpoint failed; the next request leaves at {}",
                          TimeAndDelay(wait.until, now));
-    case Reason::kPushBusy:
+    case MessageReason::kPushBusy:
       return "the push endpoint has as many requests open as it gets at once";
-    case Reason::kReading:
+    case MessageReason::kReading:
       return "it is being read from disk";
-    case Reason::kDone:
+    case MessageReason::kDone:
       return "the subscription is done with it: acknowledged, or passed over when the subscription "
              "was made or sought";
-    case Reason::kFiltered:
+    case MessageReason::kFiltered:
       return "the subscription's filter does not want it";
-    case Reason::kDeadLettered:
+    case MessageReason::kDeadLettered:
       return fmt::format(
           "it failed as often as it may and is message {} of the dead letter topic now",
           wait.other);
-    case Reason::kNotStored:
+    case MessageReason::kNotStored:
       return "it is no longer stored: everybody was done with it, or it was too old";
-    case Reason::kExpired:
+    case MessageReason::kExpired:
       return "it is older than the retention and is about to be dropped";
-    case Reason::kLeased:
+    case MessageReason::kLeased:
       return fmt::format("a receiver has it; the lease ends at {}", TimeAndDelay(wait.until, now));
-    case Reason::kKept:
+    case MessageReason::kKept:
       return fmt::format(
           "it is acknowledged, but message {} of its ordering key, which comes before, is not",
           wait.other);
-    case Reason::kRetried:
+    case MessageReason::kRetried:
       return fmt::format("its last delivery failed; the next one is due at {}",
                          TimeAndDelay(wait.until, now));
-    case Reason::kBehindKey:
+    case MessageReason::kBehindKey:
       return fmt::format("message {} of its ordering key must be acknowledged first", wait.other);
-    case Reason::kForwarding:
+    case MessageReason::kForwarding:
       return "it failed as often as it may and is on its way to the dead letter topic";
-    case Reason::kBehind:
+    case MessageReason::kBehind:
       return fmt::format("{} messages that are not acknowledged come before it", wait.other);
   }
   return "";

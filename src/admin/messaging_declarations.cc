@@ -17,8 +17,6 @@ namespace {
 
 namespace pubsub = google::pubsub::v1;
 
-constexpr Duration kReplyWaitMax = absl::Seconds(60);
-
 /// Whether the resource needs no update. Compares messages, not bytes, because labels may be
 /// serialized in any order.
 template <typename Message, typename Config>
@@ -33,22 +31,23 @@ bool IsSame(const Config& present, Config declared) {
 }
 
 template <typename T>
-StatusOr<T> Ask(engine::Engine& engine, engine::MessageCommand command) {
-  engine::Reply reply = Call(engine, engine::Command(std::move(command)), kReplyWaitMax);
+StatusOr<T> AskEngine(engine::Engine& engine, engine::MessageCommand command) {
+  engine::Reply reply = Call(engine, engine::Command(std::move(command)), kDeclarationWaitMax);
   if (!reply.ok()) return reply.status();
   return std::get<T>(std::get<engine::MessageResult>(*std::move(reply)));
 }
 
-class Applier {
+class MessagingApplier {
  public:
-  explicit Applier(engine::Engine& engine) : engine_(engine) {}
+  explicit MessagingApplier(engine::Engine& engine) : engine_(engine) {}
 
   void Apply(const SchemaDeclaration& declared) {
-    const auto present = Ask<core::Schema>(engine_, engine::GetSchema{declared.name});
+    const auto present = AskEngine<core::Schema>(engine_, engine::GetSchema{declared.name});
     if (absl::IsNotFound(present.status())) {
       return Count(
           declared.name.ToString(), &report_.created,
-          Ask<core::Schema>(engine_, engine::CreateSchema{declared.name, declared.draft}).status());
+          AskEngine<core::Schema>(engine_, engine::CreateSchema{declared.name, declared.draft})
+              .status());
     }
     if (present.ok() && present->type == declared.draft.type &&
         present->latest().definition == declared.draft.definition) {
@@ -56,15 +55,17 @@ class Applier {
       return;
     }
     Count(declared.name.ToString(), &report_.updated,
-          Ask<core::Schema>(engine_, engine::CommitSchema{declared.name, declared.draft}).status());
+          AskEngine<core::Schema>(engine_, engine::CommitSchema{declared.name, declared.draft})
+              .status());
   }
 
   void Apply(const TopicDeclaration& declared) {
-    const auto present = Ask<core::Topic>(engine_, engine::GetTopic{declared.name});
+    const auto present = AskEngine<core::Topic>(engine_, engine::GetTopic{declared.name});
     if (absl::IsNotFound(present.status())) {
       return Count(
           declared.name.ToString(), &report_.created,
-          Ask<core::Topic>(engine_, engine::CreateTopic{declared.name, declared.config}).status());
+          AskEngine<core::Topic>(engine_, engine::CreateTopic{declared.name, declared.config})
+              .status());
     }
     if (present.ok() && IsSame<pubsub::Topic>(present->config, declared.config)) {
       ++report_.unchanged;
@@ -74,16 +75,17 @@ class Applier {
       return StatusOr<core::TopicConfig>(config);
     };
     Count(declared.name.ToString(), &report_.updated,
-          Ask<core::Topic>(engine_, engine::UpdateTopic{declared.name, change}).status());
+          AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change}).status());
   }
 
   void Apply(const SubscriptionDeclaration& declared) {
     const std::string name = declared.name.ToString();
-    const auto present = Ask<core::Subscription>(engine_, engine::GetSubscription{declared.name});
+    const auto present =
+        AskEngine<core::Subscription>(engine_, engine::GetSubscription{declared.name});
     if (absl::IsNotFound(present.status())) {
       return Count(
           name, &report_.created,
-          Ask<core::Subscription>(
+          AskEngine<core::Subscription>(
               engine_, engine::CreateSubscription{declared.name, declared.topic, declared.config})
               .status());
     }
@@ -108,7 +110,7 @@ class Applier {
       return StatusOr<core::SubscriptionConfig>(wanted);
     };
     Count(name, &report_.updated,
-          Ask<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change})
+          AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change})
               .status());
   }
 
@@ -160,7 +162,7 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json) {
 }
 
 MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::Engine& engine) {
-  Applier applier(engine);
+  MessagingApplier applier(engine);
   // Topics name schemas, subscriptions name topics.
   for (const SchemaDeclaration& schema : declared.schemas) applier.Apply(schema);
   for (const TopicDeclaration& topic : declared.topics) applier.Apply(topic);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr double kMicrosPerSecond = 1e6;
 
-std::string_view NameOf(MetricDescription::Type type) {
+std::string_view TypeName(MetricDescription::Type type) {
   switch (type) {
     case MetricDescription::Type::kCounter:
       return "counter";
@@ -87,7 +87,7 @@ std::string MetricPage::Text() const {
     const std::string& samples = samples_.at(metric.name);
     if (samples.empty()) continue;
     fmt::format_to(std::back_inserter(text), "# HELP {0} {1}\n# TYPE {0} {2}\n", metric.name,
-                   metric.help, NameOf(metric.type));
+                   metric.help, TypeName(metric.type));
     text += samples;
   }
   return text;

@@ -272,7 +272,7 @@ void AddClusterOptions(std::vector<Option>* table) {
                    &O::cluster, &C::detach)));
 }
 
-void AddDispatch(std::vector<Option>* table) {
+void AddDispatchOptions(std::vector<Option>* table) {
   using O = ServerOptions;
   using L = core::TaskLimits;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
@@ -323,7 +323,7 @@ std::vector<Option> BuildTable() {
   AddResources(&table);
   AddStorageAndProcess(&table);
   AddClusterOptions(&table);
-  AddDispatch(&table);
+  AddDispatchOptions(&table);
   AddTaskLimits(&table);
   AddMessaging(&table);
   return table;

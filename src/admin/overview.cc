@@ -20,7 +20,7 @@ namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
-using Kind = OverviewRequest::Kind;
+using RowKind = OverviewRequest::Kind;
 using Order = OverviewRequest::Order;
 using core::SubscriptionStats;
 using engine::NamedStats;
@@ -149,7 +149,7 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   OverviewRequest request;
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "kind", kKinds, &request.kind));
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "order_by", kOrders, &request.order));
-  if (request.kind == Kind::kSubscriptions &&
+  if (request.kind == RowKind::kSubscriptions &&
       (request.order == Order::kRate || request.order == Order::kDeadLetters)) {
     return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
   }
@@ -184,7 +184,7 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
 void Overview::Show(std::string_view body, Answer answer) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
   if (!request.ok()) return answer(ErrorResponse(request.status()));
-  if (request->kind == Kind::kQueues) {
+  if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
                  answer = std::move(answer)](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
       if (!rows.ok()) return answer(ErrorResponse(rows.status()));

@@ -14,24 +14,11 @@ namespace {
 
 /// Queues in one batch, for which each step waits once. Far below the size of the engine's inbox.
 constexpr std::size_t kQueuesTogether = 1000;
-constexpr Duration kReplyWaitMax = absl::Seconds(60);
 
 std::string Show(const Duration& value) { return DurationText(value); }
 template <class Number>
 std::string Show(const Number& value) {
   return fmt::format("{}", value);
-}
-
-std::string_view StateName(core::QueueState state) {
-  switch (state) {
-    case core::QueueState::kRunning:
-      return "RUNNING";
-    case core::QueueState::kPaused:
-      return "PAUSED";
-    case core::QueueState::kDisabled:
-      return "DISABLED";
-  }
-  return "UNKNOWN";
 }
 
 /// Calls `visit(name, declared, current)` for each setting of a queue.
@@ -100,9 +87,9 @@ std::optional<engine::UpdateQueue> Difference(const core::Queue& current, Work* 
   return engine::UpdateQueue{declaration.name, std::move(patch)};
 }
 
-class Applier {
+class QueueApplier {
  public:
-  Applier(engine::Engine& engine, ApplyReport* report) : engine_(engine), report_(report) {}
+  QueueApplier(engine::Engine& engine, ApplyReport* report) : engine_(engine), report_(report) {}
 
   void Apply(std::span<const QueueDeclaration> declarations) {
     works_.clear();
@@ -111,7 +98,7 @@ class Applier {
       works_.push_back({&declaration, {QueueChange::Kind::kUpdated, declaration.name, {}}});
       commands.emplace_back(engine::GetQueue{declaration.name});
     }
-    std::vector<engine::Reply> found = CallAll(engine_, std::move(commands), kReplyWaitMax);
+    std::vector<engine::Reply> found = CallAll(engine_, std::move(commands), kDeclarationWaitMax);
 
     // Create and update first: whether to pause or resume depends on the state afterwards.
     commands.clear();
@@ -130,7 +117,7 @@ class Applier {
         owners.push_back(i);
       }
     }
-    std::vector<engine::Reply> stored = CallAll(engine_, std::move(commands), kReplyWaitMax);
+    std::vector<engine::Reply> stored = CallAll(engine_, std::move(commands), kDeclarationWaitMax);
     for (std::size_t i = 0; i < stored.size(); ++i) {
       Work& work = works_[owners[i]];
       if (stored[i].ok()) {
@@ -162,7 +149,8 @@ class Applier {
       work.change.details.push_back(
           fmt::format("state {} -> {}", StateName(current), StateName(*declared)));
     }
-    const std::vector<engine::Reply> replies = CallAll(engine_, std::move(commands), kReplyWaitMax);
+    const std::vector<engine::Reply> replies =
+        CallAll(engine_, std::move(commands), kDeclarationWaitMax);
     for (std::size_t i = 0; i < replies.size(); ++i) {
       Work& work = works_[owners[i]];
       if (replies[i].ok()) {
@@ -197,7 +185,7 @@ class Applier {
 
 ApplyReport ApplyQueues(const Config& config, engine::Engine& engine) {
   ApplyReport report;
-  Applier applier(engine, &report);
+  QueueApplier applier(engine, &report);
   std::span<const QueueDeclaration> rest = config.queues;
   while (!rest.empty()) {
     const std::size_t count = std::min(rest.size(), kQueuesTogether);

@@ -15,10 +15,10 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr std::string_view kQueue = "projects/p/locations/l/queues/q";
+constexpr std::string_view kDeclaredQueue = "projects/p/locations/l/queues/q";
 
 Config Declared(std::string_view settings) {
-  const std::string text = fmt::format("queues:\n  - name: {}\n{}", kQueue, settings);
+  const std::string text = fmt::format("queues:\n  - name: {}\n{}", kDeclaredQueue, settings);
   return ParseConfig(text, "f.yaml").value();
 }
 
@@ -56,7 +56,7 @@ TEST(QueueApply, DeclaredZerosAndTargetsAreAppliedOnce) {
       "    target: worker\n");
   const auto stored = [&engine] {
     const engine::Reply reply =
-        Call(engine, engine::GetQueue{QueueName::Parse(kQueue).value()}, absl::Seconds(5));
+        Call(engine, engine::GetQueue{QueueName::Parse(kDeclaredQueue).value()}, absl::Seconds(5));
     return std::get<core::Queue>(*reply).config;
   };
   ApplyQueues(config, engine);
@@ -105,12 +105,12 @@ TEST(QueueApply, OneQueueThatCannotBeAppliedDoesNotStopTheOthers) {
   FakeEngine engine;
   const std::string text =
       fmt::format("queues:\n  - name: {}\n    retry_config: {{max_attempts: 5}}\n  - name: {}2\n",
-                  kQueue, kQueue);
-  engine.queues[QueueName::Parse(kQueue).value()] = {};
+                  kDeclaredQueue, kDeclaredQueue);
+  engine.queues[QueueName::Parse(kDeclaredQueue).value()] = {};
   engine.update_status = InvalidArgument("refused");
   const ApplyReport report = ApplyQueues(ParseConfig(text, "f.yaml").value(), engine);
   ASSERT_EQ(report.failures.size(), 1u);
-  EXPECT_EQ(report.failures[0], fmt::format("f.yaml:2:5: queue {}: refused", kQueue));
+  EXPECT_EQ(report.failures[0], fmt::format("f.yaml:2:5: queue {}: refused", kDeclaredQueue));
   EXPECT_EQ(report.changes.size(), 1u);
   EXPECT_THAT(Summary(report), HasSubstr("1 failed"));
 }
@@ -118,8 +118,8 @@ TEST(QueueApply, OneQueueThatCannotBeAppliedDoesNotStopTheOthers) {
 TEST(EngineCall, ACallEndsAtItsDeadlineWithoutAReply) {
   FakeEngine engine;
   engine.is_silent = true;
-  const engine::Reply reply =
-      Call(engine, engine::GetQueue{QueueName::Parse(kQueue).value()}, absl::Milliseconds(1));
+  const engine::Reply reply = Call(
+      engine, engine::GetQueue{QueueName::Parse(kDeclaredQueue).value()}, absl::Milliseconds(1));
   EXPECT_TRUE(absl::IsDeadlineExceeded(reply.status()));
 }
 

@@ -15,11 +15,11 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr std::string_view kQueue = "projects/p/locations/l/queues/q";
+constexpr std::string_view kFaultyQueue = "projects/p/locations/l/queues/q";
 constexpr front::Method kCreate{"google.cloud.tasks.v2.CloudTasks", "CreateTask"};
 
 std::string Body(std::string_view more = "") {
-  return fmt::format(R"({{"queue":"{}"{}}})", kQueue, more);
+  return fmt::format(R"({{"queue":"{}"{}}})", kFaultyQueue, more);
 }
 
 Status Ask(FaultInjector& faults, std::string_view resource) {
@@ -32,7 +32,7 @@ TEST(QueueFaults, DisableQueueSetsTheStateInTheCore) {
   const QueueFault fault = QueueFault::Parse("disable-queue", Body()).value();
   const engine::Command command = fault.Command();
   ASSERT_TRUE(std::holds_alternative<engine::DisableQueue>(command));
-  EXPECT_EQ(std::get<engine::DisableQueue>(command).name.ToString(), kQueue);
+  EXPECT_EQ(std::get<engine::DisableQueue>(command).name.ToString(), kFaultyQueue);
 }
 
 TEST(QueueFaults, AnIdleQueueReturnsNotFoundFromItsNextCallOnForSomeTime) {
@@ -41,14 +41,14 @@ TEST(QueueFaults, AnIdleQueueReturnsNotFoundFromItsNextCallOnForSomeTime) {
   const QueueFault fault = QueueFault::Parse("idle-queue", Body(R"(,"lasts":"3m")")).value();
   EXPECT_EQ(fault.Finish(engine::Result(core::Queue{}), faults).status, 200);
   clock.Advance(absl::Hours(1));
-  const Status status = Ask(faults, kQueue);
+  const Status status = Ask(faults, kFaultyQueue);
   EXPECT_TRUE(absl::IsNotFound(status));
-  EXPECT_THAT(std::string(Message(status)), HasSubstr(std::string(kQueue)));
-  EXPECT_TRUE(Ask(faults, std::string(kQueue) + "x").ok());
+  EXPECT_THAT(std::string(Message(status)), HasSubstr(std::string(kFaultyQueue)));
+  EXPECT_TRUE(Ask(faults, std::string(kFaultyQueue) + "x").ok());
   clock.Advance(absl::Minutes(2));
-  EXPECT_TRUE(absl::IsNotFound(Ask(faults, std::string(kQueue) + "/tasks/t")));
+  EXPECT_TRUE(absl::IsNotFound(Ask(faults, std::string(kFaultyQueue) + "/tasks/t")));
   clock.Advance(absl::Minutes(1));
-  EXPECT_TRUE(Ask(faults, kQueue).ok());
+  EXPECT_TRUE(Ask(faults, kFaultyQueue).ok());
 }
 
 TEST(QueueFaults, AMissingQueueGetsNoRule) {

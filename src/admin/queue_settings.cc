@@ -16,7 +16,7 @@
 namespace sluice::admin {
 namespace {
 
-using Patch = core::QueuePatch;
+using QueuePatch = core::QueuePatch;
 using Set = std::function<Status(QueueDeclaration&, std::string_view)>;
 
 constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
@@ -34,7 +34,7 @@ constexpr std::string_view kMinBackoff = "retry_config.min_backoff";
 constexpr std::string_view kMaxBackoff = "retry_config.max_backoff";
 constexpr std::string_view kDoublings = "retry_config.max_doublings";
 constexpr std::string_view kState = "state";
-constexpr std::string_view kStates = "RUNNING|PAUSED";
+constexpr std::string_view kQueueStates = "RUNNING|PAUSED";
 constexpr std::string_view kSampling = "log_sampling_ratio";
 constexpr std::string_view kHttpTarget = "http_target";
 constexpr std::string_view kRouting = "app_engine_routing_override";
@@ -53,7 +53,7 @@ StatusOr<Duration> ParseSeconds(std::string_view text) {
 }
 
 StatusOr<core::QueueState> ParseState(std::string_view text) {
-  SLUICE_ASSIGN_OR_RETURN(const std::size_t state, ParseChoice(text, kStates));
+  SLUICE_ASSIGN_OR_RETURN(const std::size_t state, ParseChoice(text, kQueueStates));
   return state == 0 ? core::QueueState::kRunning : core::QueueState::kPaused;
 }
 
@@ -167,34 +167,34 @@ std::vector<QueueSetting> MakeSettings() {
               "Full resource name. Required, once a file.",
               StoreIn(QueueName::Parse, &QueueDeclaration::name)),
       Setting(kRate, "NUMBER", "Pace: attempts a second, retries included.",
-              Store(DoubleIn(kRateMin, kRateMax), &Patch::max_dispatches_per_second)),
+              Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
       Setting(kBurst, "N",
               "Attempts that may leave at once after a pause. Derived from the rate when not "
               "declared.",
-              Store(IntegerIn(1, kInt32Max), &Patch::max_burst_size)),
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
       Setting(kConcurrency, "N", "Attempts under way at once.",
-              Store(IntegerIn(1, kInt32Max), &Patch::max_concurrent_dispatches)),
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
       Setting(kAttempts, "N",
               "Attempts of a task, the first included; 0 or 1: no retry; -1: no limit.",
-              Store(ParseAttempts, &Patch::max_attempts)),
+              Store(ParseAttempts, &QueuePatch::max_attempts)),
       Setting(kRetryDuration, "DURATION",
               "How long after the first attempt a task is still retried; 0s: no limit.",
-              Store(DurationIn(kZero, kForever), &Patch::max_retry_duration)),
+              Store(DurationIn(kZero, kForever), &QueuePatch::max_retry_duration)),
       Setting(kMinBackoff, "DURATION", "Wait before the first retry.",
-              Store(DurationIn(kZero, kForever), &Patch::min_backoff)),
+              Store(DurationIn(kZero, kForever), &QueuePatch::min_backoff)),
       Setting(kMaxBackoff, "DURATION", "Longest wait before a retry.",
-              Store(DurationIn(kZero, kForever), &Patch::max_backoff)),
+              Store(DurationIn(kZero, kForever), &QueuePatch::max_backoff)),
       Setting(kDoublings, "N", "How often the wait doubles before it grows by a constant step.",
-              Store(IntegerIn(0, kInt32Max), &Patch::max_doublings)),
-      Setting(kState, kStates, "Applied at start and reload; left alone when not declared.",
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
+      Setting(kState, kQueueStates, "Applied at start and reload; left alone when not declared.",
               StoreIn(ParseState, &QueueDeclaration::state)),
       Setting(kSampling, "NUMBER", "Share of attempts that are logged.",
-              Store(DoubleIn(0, 1), &Patch::log_sampling_ratio)),
+              Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
       Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
-              Store(DurationIn(10 * kDay, kForever), &Patch::task_ttl)),
+              Store(DurationIn(10 * kDay, kForever), &QueuePatch::task_ttl)),
       Setting("tombstone_ttl", "DURATION",
               "How long the name of a finished task cannot be used again.",
-              Store(DurationIn(absl::Hours(1), 9 * kDay), &Patch::tombstone_ttl)),
+              Store(DurationIn(absl::Hours(1), 9 * kDay), &QueuePatch::tombstone_ttl)),
       Map(kHttpTarget,
           "What the queue changes in the requests of its HTTP tasks, as the API "
           "has it. Parts that are left out are the tasks' own.",
@@ -207,29 +207,29 @@ std::vector<QueueSetting> MakeSettings() {
 std::vector<QueueSetting> MakeSynonyms() {
   return {
       Synonym("rate", "N/s, N/m, N/h, N/d", "The pace. 0/s pauses the queue.", kRate,
-              Store(ParseRate, &Patch::max_dispatches_per_second)),
+              Store(ParseRate, &QueuePatch::max_dispatches_per_second)),
       Synonym("bucket_size", "N", "`max_burst_size`.", kBurst,
-              Store(IntegerIn(1, kInt32Max), &Patch::max_burst_size)),
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
       Synonym("max_concurrent_requests", "N", "`max_concurrent_dispatches`.", kConcurrency,
-              Store(IntegerIn(1, kInt32Max), &Patch::max_concurrent_dispatches)),
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
       Synonym("retry_parameters.task_retry_limit", "N", "Retries, so one less than `max_attempts`.",
-              kAttempts, Store(ParseRetryLimit, &Patch::max_attempts)),
+              kAttempts, Store(ParseRetryLimit, &QueuePatch::max_attempts)),
       Synonym("retry_parameters.task_age_limit", "DURATION", "`max_retry_duration`.",
               kRetryDuration,
-              Store(DurationIn(absl::ZeroDuration(), kForever), &Patch::max_retry_duration)),
+              Store(DurationIn(absl::ZeroDuration(), kForever), &QueuePatch::max_retry_duration)),
       Synonym("retry_parameters.min_backoff_seconds", "NUMBER", "`min_backoff`.", kMinBackoff,
-              Store(ParseSeconds, &Patch::min_backoff)),
+              Store(ParseSeconds, &QueuePatch::min_backoff)),
       Synonym("retry_parameters.max_backoff_seconds", "NUMBER", "`max_backoff`.", kMaxBackoff,
-              Store(ParseSeconds, &Patch::max_backoff)),
+              Store(ParseSeconds, &QueuePatch::max_backoff)),
       Synonym("retry_parameters.max_doublings", "N", "`max_doublings`.", kDoublings,
-              Store(IntegerIn(0, kInt32Max), &Patch::max_doublings)),
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
       Synonym("target", "SERVICE, VERSION.SERVICE", "`app_engine_routing_override`.", kRouting,
               SetTarget),
       Synonym("mode", "push", "Every queue is one.", "mode", SetMode),
       Synonym("type", "PUSH", "The same, as the API prints it.", "mode", SetMode),
       Synonym("stackdriver_logging_config.sampling_ratio", "NUMBER",
               "`log_sampling_ratio`, as the API prints it.", kSampling,
-              Store(DoubleIn(0, 1), &Patch::log_sampling_ratio)),
+              Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
       Map("app_engine_http_queue.app_engine_routing_override",
           "`app_engine_routing_override`, as v2beta3 prints it.", kRouting,
           front::tasks_v2::AppEngineRouting::descriptor(), SetRoutingOverride),
@@ -263,7 +263,7 @@ bool IsQueueGroup(std::string_view key) {
 
 void FinishQueue(QueueDeclaration* queue,
                  const std::function<void(std::string_view key, std::string text)>& report) {
-  Patch& settings = queue->settings;
+  QueuePatch& settings = queue->settings;
   if (settings.max_dispatches_per_second == 0) {  // by App Engine's name, which has no other way
     if (queue->state == core::QueueState::kRunning) {
       report(kRate, "0 pauses the queue, and state says RUNNING");

@@ -16,7 +16,7 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-using nlohmann::json;
+using Json = nlohmann::json;
 
 constexpr std::int64_t kValuesMax = 100'000;
 
@@ -43,7 +43,7 @@ std::string SuggestionFor(const Descriptor& type, const std::string& key) {
 
 }  // namespace
 
-json ResourceYaml::Read(const YAML::Node& node, const Descriptor& type, const std::string& path) {
+Json ResourceYaml::Read(const YAML::Node& node, const Descriptor& type, const std::string& path) {
   values_ = 0;
   return ReadObject(node, type, path);
 }
@@ -57,9 +57,9 @@ bool ResourceYaml::CountValue(const YAML::Node& node, const std::string& path) {
   return false;
 }
 
-json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
+Json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
                               const std::string& path) {
-  json object = json::object();
+  Json object = Json::object();
   if (!CountValue(node, path)) return object;
   if (!node.IsMap()) {
     report_(node.Mark(), fmt::format("{}: must be a map of keys and values", path));
@@ -85,11 +85,11 @@ json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
   return object;
 }
 
-json ResourceYaml::ReadField(const YAML::Node& node, const Field& field, const std::string& path) {
+Json ResourceYaml::ReadField(const YAML::Node& node, const Field& field, const std::string& path) {
   if (node.IsNull()) return nullptr;  // unset
   if (field.is_map()) return ReadMap(node, *field.message_type()->map_value(), path);
   if (!field.is_repeated()) return ReadOne(node, field, path);
-  json list = json::array();
+  Json list = Json::array();
   if (!CountValue(node, path)) return list;
   if (!node.IsSequence()) {
     report_(node.Mark(), fmt::format("{}: must be a list", path));
@@ -99,8 +99,8 @@ json ResourceYaml::ReadField(const YAML::Node& node, const Field& field, const s
   return list;
 }
 
-json ResourceYaml::ReadMap(const YAML::Node& node, const Field& value, const std::string& path) {
-  json object = json::object();
+Json ResourceYaml::ReadMap(const YAML::Node& node, const Field& value, const std::string& path) {
+  Json object = Json::object();
   if (!CountValue(node, path)) return object;
   if (!node.IsMap()) {
     report_(node.Mark(), fmt::format("{}: must be a map of keys and values", path));
@@ -119,7 +119,7 @@ json ResourceYaml::ReadMap(const YAML::Node& node, const Field& value, const std
   return object;
 }
 
-json ResourceYaml::ReadOne(const YAML::Node& node, const Field& field, const std::string& path) {
+Json ResourceYaml::ReadOne(const YAML::Node& node, const Field& field, const std::string& path) {
   if (node.IsNull()) return nullptr;
   const bool is_message = field.type() == Field::TYPE_MESSAGE;
   const bool is_text = !is_message || field.message_type()->file()->package() == "google.protobuf";
@@ -130,16 +130,16 @@ json ResourceYaml::ReadOne(const YAML::Node& node, const Field& field, const std
   return nullptr;
 }
 
-json ResourceYaml::ReadScalar(const std::string& text, const YAML::Node& node, const Field& field,
+Json ResourceYaml::ReadScalar(const std::string& text, const YAML::Node& node, const Field& field,
                               const std::string& path) {
   const auto refuse = [&](std::string_view why) {
     report_(node.Mark(), fmt::format("{}: {}", path, why));
-    return json();
+    return Json();
   };
   if (field.type() == Field::TYPE_BOOL) {
     bool value = false;  // also accepts yes, no, 1 and 0
     return absl::SimpleAtob(text, &value)
-               ? json(value)
+               ? Json(value)
                : refuse(fmt::format("\"{}\" is not true or false", text));
   }
   if (field.type() == Field::TYPE_MESSAGE &&

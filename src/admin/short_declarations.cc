@@ -130,8 +130,8 @@ Status AddQueue(std::string_view project, std::string_view entry,
   return {};
 }
 
-Status AddQueues(std::string_view project, const std::vector<std::string>& entries,
-                 std::vector<QueueDeclaration>* declared) {
+Status DeclareQueues(std::string_view project, const std::vector<std::string>& entries,
+                     std::vector<QueueDeclaration>* declared) {
   for (const std::string& entry : entries) {
     const Status status = AddQueue(project, entry, declared);
     if (!status.ok()) return InvalidArgument("\"{}\": {}", entry, Message(status));
@@ -162,7 +162,7 @@ StatusOr<std::vector<std::string>> ParseShortTopics(std::string_view text) {
 StatusOr<std::vector<std::string>> ParseShortQueues(std::string_view text) {
   SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> entries, ParseEntries(text));
   std::vector<QueueDeclaration> scratch;
-  SLUICE_RETURN_IF_ERROR(AddQueues(kAnyProject, entries, &scratch));
+  SLUICE_RETURN_IF_ERROR(DeclareQueues(kAnyProject, entries, &scratch));
   return entries;
 }
 
@@ -170,7 +170,7 @@ Status AddShortDeclarations(const ServerOptions& options, std::vector<QueueDecla
                             MessagingDeclarations* messaging) {
   Status status = AddTopics(options.project, options.topics, messaging);
   if (!status.ok()) return InvalidArgument("--topics or SLUICE_TOPICS: {}", Message(status));
-  status = AddQueues(options.project, options.queues, queues);
+  status = DeclareQueues(options.project, options.queues, queues);
   if (!status.ok()) return InvalidArgument("{}: {}", kQueueSource, Message(status));
   return {};
 }

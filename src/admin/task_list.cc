@@ -19,7 +19,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::string_view kStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT";
+constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT";
 constexpr std::size_t kTasksPerStep = 500;
 
 bool IsSelected(const TaskListRequest& request, const core::Task& task, Time now) {
@@ -32,7 +32,7 @@ Json TaskToJson(const TaskName& name, const core::Explanation& explanation, Time
   Json json = ExplanationToJson(name, explanation, now);
   json.erase("now");
   const core::Task& task = explanation.task;
-  json["state"] = ChoiceNames(kStates)[static_cast<std::size_t>(StateOf(task, now))];
+  json["state"] = ChoiceNames(kTaskStates)[static_cast<std::size_t>(StateOf(task, now))];
   json["method"] = core::MethodName(task.body->request.method);
   json["url"] = task.body->request.url;
   json["attempts"] = Json::array();
@@ -111,12 +111,6 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
   std::size_t read_count_ = 0;
 };
 
-StatusOr<std::string> Text(const Json& json, const char* key) {
-  if (!json.contains(key)) return std::string();
-  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
-  return json[key].get<std::string>();
-}
-
 }  // namespace
 
 TaskState StateOf(const core::Task& task, Time now) {
@@ -130,13 +124,13 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(
       const Json json, ParseObject(body, {"queue", "filter", "state", "page_size", "page_token"}));
   TaskListRequest request;
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, Text(json, "queue"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
   SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
-  SLUICE_ASSIGN_OR_RETURN(std::string filter, Text(json, "filter"));
+  SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
   request.filter = TextFilter(std::move(filter));
-  SLUICE_ASSIGN_OR_RETURN(const std::string state, Text(json, "state"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string state, OptionalText(json, "state"));
   if (!state.empty()) {
-    const StatusOr<std::size_t> index = ParseChoice(state, kStates);
+    const StatusOr<std::size_t> index = ParseChoice(state, kTaskStates);
     if (!index.ok()) return InvalidArgument("state: {}", Message(index.status()));
     request.state = static_cast<TaskState>(*index);
   }
@@ -147,7 +141,7 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
     }
     request.page_size = size.get<std::size_t>();
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, Text(json, "page_token"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const auto after = ParseNumber<core::Sequence>(token);
     if (!after) return InvalidArgument("page_token: \"{}\" was not given by this server", token);

@@ -21,7 +21,7 @@ using ::testing::IsEmpty;
 using ::testing::SizeIs;
 using Json = nlohmann::json;
 
-const QueueName kQueue = {{"p", "l"}, "q"};
+const QueueName kListedQueue = {{"p", "l"}, "q"};
 
 class TaskListTest : public ::testing::Test {
  protected:
@@ -40,9 +40,9 @@ class TaskListTest : public ::testing::Test {
 
   Json List(Json request) {
     for (const core::Task& task : engine_.tasks) {
-      engine_.explanations[{kQueue, task.body->task_id}] = {task, {}};
+      engine_.explanations[{kListedQueue, task.body->task_id}] = {task, {}};
     }
-    request["queue"] = kQueue.ToString();
+    request["queue"] = kListedQueue.ToString();
     Json answer;
     ListTasks(request.dump(), engine_, inline_, [&](const front::net::HttpResponse& response) {
       answer = Json::parse(response.body);

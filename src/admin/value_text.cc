@@ -112,6 +112,18 @@ std::string TimeText(Time time) {
   return absl::FormatTime("%Y-%m-%d%ET%H:%M:%E*SZ", time, absl::UTCTimeZone());
 }
 
+std::string_view StateName(core::QueueState state) {
+  switch (state) {
+    case core::QueueState::kRunning:
+      return "RUNNING";
+    case core::QueueState::kPaused:
+      return "PAUSED";
+    case core::QueueState::kDisabled:
+      break;
+  }
+  return "DISABLED";
+}
+
 std::vector<std::string_view> ChoiceNames(std::string_view choices) {
   std::vector<std::string_view> names;
   while (!choices.empty()) {

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/tasks/model.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -34,6 +35,9 @@ StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration m
 /// RFC 3339 with a zone: `2030-01-31T10:00:00Z`.
 StatusOr<Time> ParseTime(std::string_view text);
 [[nodiscard]] std::string TimeText(Time time);
+
+/// As in the API: `RUNNING`.
+[[nodiscard]] std::string_view StateName(core::QueueState state);
 
 /// The names in `choices`, which has them as `sync|os`.
 [[nodiscard]] std::vector<std::string_view> ChoiceNames(std::string_view choices);

@@ -23,7 +23,7 @@ constexpr long kAnswerSecondsMax = 30;
 constexpr std::size_t kAnswerBytesMax = std::size_t{16} << 20;
 constexpr std::string_view kPlainHttp = "http://";
 
-std::size_t Collect(char* data, std::size_t size, std::size_t count, void* body) {
+std::size_t CollectAnswer(char* data, std::size_t size, std::size_t count, void* body) {
   auto* text = static_cast<std::string*>(body);
   if (text->size() + size * count > kAnswerBytesMax) return 0;
   text->append(data, size * count);
@@ -56,7 +56,7 @@ bool IsLoopback(const std::string& url) {
 }
 
 /// The code with this name in google.rpc.Code; INTERNAL if there is none.
-absl::StatusCode CodeOf(std::string_view name) {
+absl::StatusCode StatusCodeNamed(std::string_view name) {
   constexpr int kLastCode = static_cast<int>(absl::StatusCode::kUnauthenticated);
   for (int number = 1; number <= kLastCode; ++number) {
     const auto code = static_cast<absl::StatusCode>(number);
@@ -121,7 +121,7 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
   ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kConnectSecondsMax);
   if (request.has_timeout) ::curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, kAnswerSecondsMax);
-  ::curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, &Collect);
+  ::curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, &CollectAnswer);
   ::curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer.body);
   if (request.json_body.has_value()) {
     ::curl_easy_setopt(curl.get(), CURLOPT_POSTFIELDSIZE_LARGE,
@@ -162,7 +162,7 @@ StatusOr<Json> CallAdmin(const AdminRequest& request) {
   if (answer.http_status == 200) return json;
   const Json error = json.value("error", Json::object());
   if (!error.is_object()) return Internal("HTTP {}", answer.http_status);
-  return Status(CodeOf(error.value("status", "")),
+  return Status(StatusCodeNamed(error.value("status", "")),
                 error.value("message", fmt::format("HTTP {}", answer.http_status)));
 }
 

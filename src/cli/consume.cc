@@ -22,7 +22,7 @@
 namespace sluice::cli {
 namespace {
 
-using consumer::Outcome;
+using MessageOutcome = consumer::Outcome;
 
 constexpr std::size_t kWorkersMax = 10'000;
 constexpr Duration kBackoffMax = absl::Minutes(10);
@@ -115,14 +115,13 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
     all[name] = value;
     if (IsVariableName(name)) AddVariable("SLUICE_ATTRIBUTE_" + name, value, &variables);
   }
-  using Json = nlohmann::json;
-  AddVariable("SLUICE_ATTRIBUTES", all.dump(-1, ' ', false, Json::error_handler_t::replace),
-              &variables);
+  AddVariable("SLUICE_ATTRIBUTES",
+              all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), &variables);
   return variables;
 }
 
-Outcome RunForMessage(const Program& program, const MessageDelays& delays,
-                      const consumer::Message& message, const std::stop_token& stop) {
+MessageOutcome RunForMessage(const Program& program, const MessageDelays& delays,
+                             const consumer::Message& message, const std::stop_token& stop) {
   ProgramEnd end = RunProgram(program, {.variables = VariablesOf(message),
                                         .input = message.data(),
                                         .stop = stop,
@@ -137,8 +136,9 @@ Outcome RunForMessage(const Program& program, const MessageDelays& delays,
       return consumer::RetryAfter(delays.later, std::move(end.reason));
     case ProgramEnd::Answer::kDeadLetter:
       PrintError("message {}: {}{}; it is a dead letter", message.id(), attempt, end.reason);
-      return {
-          .kind = Outcome::Kind::kDeadLetter, .delay = backoff, .reason = std::move(end.reason)};
+      return {.kind = MessageOutcome::Kind::kDeadLetter,
+              .delay = backoff,
+              .reason = std::move(end.reason)};
     case ProgramEnd::Answer::kFailed:
       break;
   }

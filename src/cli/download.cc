@@ -8,7 +8,7 @@
 namespace sluice::cli {
 namespace {
 
-constexpr long kConnectSecondsMax = 5;
+constexpr long kDownloadConnectSecondsMax = 5;
 constexpr long kSecondsMax = 10;
 constexpr long kStatusOk = 200;
 
@@ -39,7 +39,7 @@ StatusOr<std::string> Download(const std::string& url, std::size_t bytes_max,
   ::curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   ::curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
   ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
-  ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kConnectSecondsMax);
+  ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kDownloadConnectSecondsMax);
   ::curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, kSecondsMax);
   ::curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, &Collect);
   ::curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &document);

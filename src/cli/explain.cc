@@ -58,7 +58,7 @@ void PrintReceiver(const Json& receiver) {
             receiver.value("does_not_read", false) ? "; it does not read what it was sent" : "");
 }
 
-void PrintMessage(const Json& message) {
+void PrintMessageWaits(const Json& message) {
   PrintLine("message {}", message.value("message_id", ""));
   PrintWaits(message);
   if (message.contains("receiver")) PrintReceiver(message["receiver"]);
@@ -69,7 +69,7 @@ void PrintMessage(const Json& message) {
 }
 
 void PrintSubscription(const Json& answer) {
-  if (answer.contains("message")) PrintMessage(answer["message"]);
+  if (answer.contains("message")) PrintMessageWaits(answer["message"]);
   PrintLine("{}", answer.value("name", ""));
   PrintWaits(answer);
   PrintReasons(answer, "warnings");

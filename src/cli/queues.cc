@@ -28,7 +28,7 @@ std::string RateText(const Json& queue) {
                           : fmt::format("{:g}", configured);
 }
 
-void PrintRow(const Json& queue) {
+void PrintQueueRow(const Json& queue) {
   PrintLine("{:<8} {:>9} {:>9} {:>12}  {}", ValueText(queue, "/state", "-"),
             ValueText(queue, "/stats/tasksCount", "0"),
             ValueText(queue, "/stats/concurrentDispatchesCount", "0"), RateText(queue),
@@ -133,7 +133,7 @@ ExitCode QueueCommands::List() const {
     const Status status =
         service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
           if (is_json_) PrintJson(queue);
-          if (!is_json_) PrintRow(queue);
+          if (!is_json_) PrintQueueRow(queue);
         });
     if (!status.ok()) return Fail(status);
   }

@@ -34,13 +34,13 @@ void Print(std::FILE* stream, std::string_view lines) {
   std::fflush(stream);
 }
 
-ExitCode Fail(const Failure& failure) {
+ExitCode FailServer(const Failure& failure) {
   Print(stderr, fmt::format("sluice: {}\n", failure.message));
   return failure.code;
 }
 
 ExitCode FailPortFile(const std::string& path, const Status& status) {
-  return Fail({ExitCode::kFailure, fmt::format("port file {}: {}", path, Message(status))});
+  return FailServer({ExitCode::kFailure, fmt::format("port file {}: {}", path, Message(status))});
 }
 
 StatusOr<Settings> Load(const FlagValues& flags, env::FileSystem& files) {
@@ -101,7 +101,7 @@ class ServerProcess final : public NodeProcess {
   void OnFailed(const Status& status) override {
     const ExitCode code = absl::IsAborted(status)
                               ? ReturnAsStandby(Message(status))
-                              : Fail({DataExitCode(status), std::string(Message(status))});
+                              : FailServer({DataExitCode(status), std::string(Message(status))});
     ::_exit(static_cast<int>(code));
   }
 
@@ -109,7 +109,7 @@ class ServerProcess final : public NodeProcess {
   ExitCode ReturnAsStandby(std::string_view reason) {
     if (signals_.Release()) return ExitCode::kOk;
     log_.Info("restarting", {{"reason", reason}});
-    return Fail({ExitCode::kFailure, std::string(Message(RestartProcess()))});
+    return FailServer({ExitCode::kFailure, std::string(Message(RestartProcess()))});
   }
 
  private:
@@ -129,7 +129,7 @@ ExitCode Serve(const FlagValues& flags) {
   env::SystemClock clock;
   const StatusOr<Settings> settings = Load(flags, files);
   if (!settings.ok()) {
-    return Fail({ExitCode::kUsage, std::string(Message(settings.status()))});
+    return FailServer({ExitCode::kUsage, std::string(Message(settings.status()))});
   }
   const admin::ServerOptions& options = settings->options;
   admin::Logger log(options.log_level, options.log_format, clock);
@@ -144,7 +144,7 @@ ExitCode Serve(const FlagValues& flags) {
   ServerProcess process(signals, log);
   auto started = Server::Start(*settings, ConnectionsMax(descriptor_limit, options), log, clock,
                                files, process);
-  if (const auto* failure = std::get_if<Failure>(&started)) return Fail(*failure);
+  if (const auto* failure = std::get_if<Failure>(&started)) return FailServer(*failure);
   Server& server = *std::get<std::unique_ptr<Server>>(started);
   for (const std::string& warning : server.recovery().warnings) {
     log.Warn("recovery", {{"warning", warning}});
@@ -166,7 +166,7 @@ ExitCode Serve(const FlagValues& flags) {
       Reload(flags, files, log, server);
       continue;
     }
-    if (const auto failure = server.TakeOver()) return Fail(*failure);
+    if (const auto failure = server.TakeOver()) return FailServer(*failure);
     log.Info("ready", {{"address", address}, {"version", kVersion}});
     Print(stdout, ReadyLine(address));
   }

@@ -56,7 +56,7 @@ void HandleStopSignals() {
 }
 
 /// Ignores write errors: a full disk for standard error must not end the run.
-void PrintMessage(std::string_view line) {
+void PrintSinkMessage(std::string_view line) {
   const std::string_view begin = isatty(STDERR_FILENO) == 1 ? runner::kClearLine : "";
   std::fputs(fmt::format("{}sluice: {}\n", begin, Printable(line)).c_str(), stderr);
 }
@@ -141,12 +141,12 @@ StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments
   return all;
 }
 
-ExitCode Fail(ExitCode code, const Status& status) {
-  PrintMessage(Message(status));
+ExitCode FailSink(ExitCode code, const Status& status) {
+  PrintSinkMessage(Message(status));
   return code;
 }
 
-ExitCode CodeOf(const Status& status) {
+ExitCode ExitCodeOf(const Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kDataLoss:
       return ExitCode::kDataDamaged;
@@ -167,32 +167,32 @@ ExitCode CodeOfCheckpoint(const Status& status) {
                                                                    : ExitCode::kFailure;
 }
 
-ExitCode Run(const runner::RunnerOptions& options) {
+ExitCode RunWith(const runner::RunnerOptions& options) {
   env::PosixFileSystem files;
   const env::SteadyClock clock;
-  const auto warn = [](std::string_view line) { PrintMessage(line); };
+  const auto warn = [](std::string_view line) { PrintSinkMessage(line); };
   auto source = runner::MakeSource(options, warn);
-  if (!source.ok()) return Fail(CodeOfOpening(source.status()), source.status());
+  if (!source.ok()) return FailSink(CodeOfOpening(source.status()), source.status());
 
   std::optional<runner::CheckpointStore> checkpoints;
   if (!options.checkpoint_dir.empty()) {
     auto store = runner::CheckpointStore::Open(files, options.checkpoint_dir);
     if (!store.ok()) {
-      return Fail(
+      return FailSink(
           absl::IsFailedPrecondition(store.status()) ? ExitCode::kDataInUse : ExitCode::kFailure,
           store.status());
     }
     checkpoints.emplace(*std::move(store));
     const auto latest = checkpoints->Latest();  // before a client is created
-    if (!latest.ok()) return Fail(CodeOfCheckpoint(latest.status()), latest.status());
+    if (!latest.ok()) return FailSink(CodeOfCheckpoint(latest.status()), latest.status());
   }
 
   sink::MetricRegistry metrics;
   auto sink = runner::MakeTaskSink(options, &metrics, warn);
-  if (!sink.ok()) return Fail(CodeOfOpening(sink.status()), sink.status());
+  if (!sink.ok()) return FailSink(CodeOfOpening(sink.status()), sink.status());
 
   const auto interval = runner::CheckpointInterval(options);
-  if (!interval.ok()) return Fail(ExitCode::kUsage, interval.status());
+  if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
 
   HandleStopSignals();
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
@@ -232,7 +232,7 @@ ExitCode Run(const runner::RunnerOptions& options) {
     const std::int64_t dropped = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = runner::CheckNotAllDropped(host.stats().records, static_cast<std::uint64_t>(dropped));
   }
-  return status.ok() ? ExitCode::kOk : Fail(CodeOf(status), status);
+  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOf(status), status);
 }
 
 }  // namespace
@@ -244,10 +244,10 @@ ExitCode Sink(const std::vector<std::string>& arguments) {
   }
   env::PosixFileSystem files;
   const auto given = ReadAll(arguments, files);
-  if (!given.ok()) return Fail(ExitCode::kUsage, given.status());
+  if (!given.ok()) return FailSink(ExitCode::kUsage, given.status());
   const auto options = runner::ParseOptions(*given);
-  if (!options.ok()) return Fail(ExitCode::kUsage, options.status());
-  return Run(*options);
+  if (!options.ok()) return FailSink(ExitCode::kUsage, options.status());
+  return RunWith(*options);
 }
 
 }  // namespace sluice::cli

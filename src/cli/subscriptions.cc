@@ -33,7 +33,7 @@ std::string BeginOf(const Json& message) {
   return data.substr(0, end) + "...";
 }
 
-void Print(const Json& message) {
+void PrintPeeked(const Json& message) {
   PrintLine("{:<10} {:<28} {}", message.value("message_id", ""), message.value("publish_time", ""),
             BeginOf(message));
   if (message.contains("ordering_key")) {
@@ -56,7 +56,7 @@ std::string AgeText(const Json& subscription) {
   return absl::FormatDuration(absl::Trunc(now - oldest, absl::Seconds(1)));
 }
 
-void PrintRow(const Json& subscription) {
+void PrintSubscriptionRow(const Json& subscription) {
   PrintLine("{:>9} {:>9} {:>12}  {:<12}  {}", subscription.value("backlog", 0),
             subscription.value("leased", 0), AgeText(subscription),
             ValueText(subscription, "/waits/0/reason", "-"), ValueText(subscription, "/name", "-"));
@@ -188,7 +188,7 @@ ExitCode SubscriptionCommands::List() const {
     if (absl::IsNotFound(subscription.status())) continue;  // deleted since it was listed
     if (!subscription.ok()) return Fail(subscription.status());
     if (is_json_) PrintJson(*subscription);
-    if (!is_json_) PrintRow(*subscription);
+    if (!is_json_) PrintSubscriptionRow(*subscription);
   }
   return ExitCode::kOk;
 }
@@ -207,7 +207,7 @@ ExitCode SubscriptionCommands::Peek(const std::string& subscription) const {
     if (!answer.ok()) return Fail(answer.status());
     for (const Json& message : answer->value("messages", Json::array())) {
       if (is_json_) PrintJson(message);
-      if (!is_json_) Print(message);
+      if (!is_json_) PrintPeeked(message);
       --left;
     }
     // A page may be short or empty because of a filter or a read from disk.

@@ -29,7 +29,7 @@ std::string LastText(const Json& task) {
   return std::string(front::NameOf(static_cast<absl::StatusCode>(code.value_or(0))));
 }
 
-void PrintRow(const Json& task) {
+void PrintTaskRow(const Json& task) {
   PrintLine("{:<28} {:>8} {:<19} {}", ValueText(task, "/scheduleTime", "-"),
             ValueText(task, "/dispatchCount", "0"), LastText(task), ValueText(task, "/name", "-"));
 }
@@ -133,7 +133,7 @@ ExitCode TaskCommands::List(const std::string& queue) const {
   const Status status = PublicApi(server_).List(queue, "tasks", "", &left, [&](const Json& task) {
     print_headings();
     if (is_json_) PrintJson(task);
-    if (!is_json_) PrintRow(task);
+    if (!is_json_) PrintTaskRow(task);
   });
   if (!status.ok()) return Fail(status);
   print_headings();

@@ -21,7 +21,7 @@ using workqueue::KeyState;
 using workqueue::NewKey;
 using workqueue::Object;
 using workqueue::WorkQueue;
-using Missing = workqueue::FolderStore::Missing;
+using MissingFolder = workqueue::FolderStore::Missing;
 
 constexpr std::array<std::string_view, 3> kStateNames = {"queued", "in-progress", "dead-letter"};
 
@@ -45,7 +45,7 @@ Json JsonOf(KeyState state, const Object& object) {
           {"metadata", object.metadata}};
 }
 
-void PrintRow(KeyState state, const Object& object) {
+void PrintKeyRow(KeyState state, const Object& object) {
   PrintLine("{:<11} {:>8} {:>8} {:<20} {}", NameOf(state), workqueue::PriorityOf(object.metadata),
             workqueue::AttemptsOf(object.metadata), TimeText(TimeOf(state, object)),
             workqueue::KeyOf(object.name));
@@ -191,7 +191,7 @@ ExitCode WorkCommands::Enqueue() const {
   workqueue::EnqueueOptions options = {.priority = priority_};
   const StatusOr<Duration> delay = ParseSpan("delay", delay_.empty() ? "0s" : delay_);
   if (!delay.ok()) return Fail(delay.status());
-  const auto open = OpenQueue::Open(stores_, Missing::kCreate, {.leaves_hints = true});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
   if (!open.ok()) return Fail(open.status());
   if (!delay_.empty()) options.not_before = (*open)->store().Now() + *delay;
   Enqueuer enqueuer(&(*open)->queue(), options);
@@ -205,7 +205,7 @@ ExitCode WorkCommands::Enqueue() const {
 }
 
 ExitCode WorkCommands::List() const {
-  const auto open = OpenQueue::Open(stores_, Missing::kFail, {});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
   if (!open.ok()) return Fail(open.status());
   if (!is_json_) {
     PrintLine("{:<11} {:>8} {:>8} {:<20} {}", "STATE", "PRIORITY", "ATTEMPTS", "TIME", "KEY");
@@ -217,7 +217,7 @@ ExitCode WorkCommands::List() const {
       if (left == 0) return false;
       --left;
       if (is_json_) PrintJson(JsonOf(state, object));
-      if (!is_json_) PrintRow(state, object);
+      if (!is_json_) PrintKeyRow(state, object);
       return true;
     });
     if (!status.ok()) return Fail(status);
@@ -226,7 +226,7 @@ ExitCode WorkCommands::List() const {
 }
 
 ExitCode WorkCommands::Get() const {
-  const auto open = OpenQueue::Open(stores_, Missing::kFail, {});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
   if (!open.ok()) return Fail(open.status());
   const auto info = (*open)->queue().Get(keys_.front());
   if (!info.ok()) return Fail(info.status());
@@ -235,7 +235,7 @@ ExitCode WorkCommands::Get() const {
 }
 
 ExitCode WorkCommands::Requeue() const {
-  const auto open = OpenQueue::Open(stores_, Missing::kFail, {});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
   if (!open.ok()) return Fail(open.status());
   return ForEachName(
       keys_, [&](const std::string& key) { return RequeueRunning(**open, key, is_forced_); });
@@ -243,7 +243,7 @@ ExitCode WorkCommands::Requeue() const {
 
 ExitCode WorkCommands::Revive() const {
   if (keys_.empty() && !has_all_) return Fail(InvalidArgument("name keys, or use --all"));
-  const auto open = OpenQueue::Open(stores_, Missing::kFail, {});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
   if (!open.ok()) return Fail(open.status());
   std::vector<std::string> keys = keys_;
   if (has_all_) {
@@ -264,7 +264,7 @@ ExitCode WorkCommands::Revive() const {
 }
 
 ExitCode WorkCommands::Depth() const {
-  const auto open = OpenQueue::Open(stores_, Missing::kFail, {});
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
   if (!open.ok()) return Fail(open.status());
   const auto depth = (*open)->queue().QueuedDepth(limit_);
   if (!depth.ok()) return Fail(depth.status());

@@ -20,7 +20,7 @@ namespace {
 
 using core::HttpMethod;
 using testing::HasSubstr;
-using Kind = HttpResult::Kind;
+using ResultKind = HttpResult::Kind;
 
 // --- TLS ---
 
@@ -31,7 +31,7 @@ class HttpClientTlsTest : public HttpClientTest {
 
 TEST_F(HttpClientTlsTest, AnUntrustedCertificateFails) {
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr("certificate"));
   EXPECT_EQ(target_->request_count(), 0u);
 }
@@ -105,7 +105,7 @@ TEST_F(HttpClientTest, TheDeadlineCoversAllHops) {
                     .delay = kShortDeadline / 2},
                    {.form = ScriptedResponse::Form::kHang}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
-  EXPECT_EQ(result.kind, Kind::kTimedOut);
+  EXPECT_EQ(result.kind, ResultKind::kTimedOut);
   // libcurl counts whole milliseconds.
   EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
   EXPECT_LT(result.latency, kPatience);
@@ -119,7 +119,7 @@ TEST_F(HttpClientTest, ExchangesBeyondTheLimitFail) {
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   for (std::size_t i = 0; i < kLimit; ++i) Submit({.url = target_->Url("/")});
   const HttpResult refused = Send({.url = target_->Url("/")});
-  EXPECT_EQ(refused.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(refused.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(refused.message, HasSubstr("3 requests open"));
   EXPECT_EQ(client().stats().refused, 1u);
   ASSERT_TRUE(target_->WaitForRequests(kLimit, kPatience));
@@ -139,7 +139,7 @@ TEST_F(HttpClientTest, ManyRequestsUseSeveralCells) {
   EXPECT_EQ(target_->concurrency_max(), kCalls);
   target_->Stop();
   for (const HttpResult& result : results_.Wait(kCalls)) {
-    EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+    EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   }
   target_ = HttpTarget::Start();
   for (std::size_t i = 0; i < kCalls; ++i) Submit({.url = target_->Url("/")});

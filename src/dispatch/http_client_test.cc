@@ -19,7 +19,7 @@ namespace {
 
 using core::HttpMethod;
 using testing::HasSubstr;
-using Kind = HttpResult::Kind;
+using ResultKind = HttpResult::Kind;
 
 // --- Requests ---
 
@@ -102,7 +102,7 @@ TEST_F(HttpClientTest, ConnectionsAreReused) {
 TEST_F(HttpClientTest, AClosedConnectionIsReplaced) {
   const auto closing = HttpTarget::Start({.requests_per_connection_max = 2});
   for (int i = 0; i < 10; ++i) {
-    EXPECT_EQ(Send({.url = closing->Url("/")}).kind, Kind::kResponse);
+    EXPECT_EQ(Send({.url = closing->Url("/")}).kind, ResultKind::kResponse);
   }
   EXPECT_EQ(closing->request_count(), 10u);
   EXPECT_EQ(closing->connection_count(), 5u);
@@ -115,7 +115,7 @@ TEST_F(HttpClientTest, ProxySettingsOfTheEnvironmentAreIgnored) {
   const HttpResult result = Send({.url = target_->Url("/")});
   ::unsetenv("http_proxy");
   ::unsetenv("ALL_PROXY");
-  EXPECT_EQ(result.kind, Kind::kResponse) << result.message;
+  EXPECT_EQ(result.kind, ResultKind::kResponse) << result.message;
 }
 
 // --- Responses ---
@@ -125,7 +125,7 @@ TEST_F(HttpClientTest, EveryStatusIsAResponse) {
   for (const int status : statuses) {
     target_->Script({{.status = status}});
     const HttpResult result = Send({.url = target_->Url("/")});
-    EXPECT_EQ(result.kind, Kind::kResponse) << status;
+    EXPECT_EQ(result.kind, ResultKind::kResponse) << status;
     EXPECT_EQ(result.http_status, status);
     EXPECT_EQ(result.message, "");
   }
@@ -156,7 +156,7 @@ TEST_F(HttpClientTest, ABodyAboveTheLimitClosesTheConnection) {
 TEST_F(HttpClientTest, ASlowBodyEndsAtTheDeadlineWithItsStatus) {
   target_->Script({{.form = ScriptedResponse::Form::kEndlessBody, .pace = absl::Milliseconds(50)}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kMediumDeadline});
-  EXPECT_EQ(result.kind, Kind::kResponse);
+  EXPECT_EQ(result.kind, ResultKind::kResponse);
   EXPECT_EQ(result.http_status, 200);
 }
 
@@ -169,13 +169,13 @@ TEST_F(HttpClientTest, AnInterimStatusIsNotTheResult) {
   target_->Script(
       {{.status = 103}});  // then no final response: the target waits for the next request
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
-  EXPECT_EQ(result.kind, Kind::kTimedOut);
+  EXPECT_EQ(result.kind, ResultKind::kTimedOut);
 }
 
 TEST_F(HttpClientTest, EndlessHeadersFailAtTheLimit) {
   target_->Script({{.form = ScriptedResponse::Form::kEndlessHead}});
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr("262144 bytes"));
   EXPECT_TRUE(target_->WaitForCancelled(1, kPatience));
 }
@@ -183,14 +183,14 @@ TEST_F(HttpClientTest, EndlessHeadersFailAtTheLimit) {
 TEST_F(HttpClientTest, AMalformedResponseIsAFailedConnection) {
   target_->Script({{.form = ScriptedResponse::Form::kGarbage}});
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr(fmt::format("http://127.0.0.1:{}: ", target_->port())));
 }
 
 TEST_F(HttpClientTest, AConnectionClosedWithoutAResponseFails) {
   target_->Script({{.form = ScriptedResponse::Form::kClose}});
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_EQ(target_->request_count(), 1u);
 }
 
@@ -199,7 +199,7 @@ TEST_F(HttpClientTest, ARequestIsNotRepeatedWhenAReusedConnectionBreaks) {
   target_->Script({{}, {.form = ScriptedResponse::Form::kClose}, {.status = 202}});
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 200);
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr("the connection closed without an answer"));
   EXPECT_EQ(target_->request_count(), 2u);
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 202);
@@ -209,7 +209,7 @@ TEST_F(HttpClientTest, ARefusedConnectionFailsAndNamesTheTarget) {
   const std::uint16_t port = ClosedPort();
   const HttpResult result =
       Send({.url = fmt::format("http://user:secret@127.0.0.1:{}/p?token=x", port)});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr(fmt::format("http://127.0.0.1:{}: ", port)));
   EXPECT_THAT(result.message, testing::Not(HasSubstr("secret")));
   EXPECT_THAT(result.message, testing::Not(HasSubstr("token")));
@@ -219,14 +219,14 @@ TEST_F(HttpClientTest, AnInvalidUrlFails) {
   for (const char* url : {"", "http://", "http://h:99999/", "ftp://127.0.0.1/", "http://%zz/",
                           "file:///etc/passwd", "gopher://127.0.0.1/"}) {
     const HttpResult result = Send({.url = url});
-    EXPECT_EQ(result.kind, Kind::kConnectionFailed) << url;
+    EXPECT_EQ(result.kind, ResultKind::kConnectionFailed) << url;
     EXPECT_NE(result.message, "") << url;
   }
 }
 
 TEST_F(HttpClientTest, AnExchangeThatCannotBeDescribedFails) {
   const HttpResult result = Send({.url = target_->Url("/"), .headers = {{"X\xff", "1"}}});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr("header name 'X?'"));
   EXPECT_EQ(target_->request_count(), 0u);
 }
@@ -236,7 +236,7 @@ TEST_F(HttpClientTest, AnExchangeThatCannotBeDescribedFails) {
 TEST_F(HttpClientTest, ATargetThatHangsTimesOutAndIsCancelled) {
   target_->Script({{.form = ScriptedResponse::Form::kHang}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
-  EXPECT_EQ(result.kind, Kind::kTimedOut);
+  EXPECT_EQ(result.kind, ResultKind::kTimedOut);
   // libcurl counts whole milliseconds.
   EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
   EXPECT_THAT(result.message, HasSubstr("deadline of 0.2 s"));
@@ -246,7 +246,7 @@ TEST_F(HttpClientTest, ATargetThatHangsTimesOutAndIsCancelled) {
 TEST_F(HttpClientTest, ASlowHeadTimesOut) {
   target_->Script({{.form = ScriptedResponse::Form::kSlowHead, .pace = absl::Milliseconds(20)}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
-  EXPECT_EQ(result.kind, Kind::kTimedOut);
+  EXPECT_EQ(result.kind, ResultKind::kTimedOut);
 }
 
 TEST_F(HttpClientTest, AHangingTargetDoesNotDelayOthers) {
@@ -260,7 +260,7 @@ TEST_F(HttpClientTest, TheConnectTimeoutIsShorterThanTheDeadline) {
   // The connect timeout includes the TLS handshake; this target expects plain text.
   options_.transfer.connect_timeout = kShortDeadline;
   const HttpResult result = Send({.url = fmt::format("https://127.0.0.1:{}/", target_->port())});
-  EXPECT_EQ(result.kind, Kind::kConnectionFailed) << result.message;
+  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed) << result.message;
 }
 
 }  // namespace

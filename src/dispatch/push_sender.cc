@@ -15,7 +15,7 @@
 namespace sluice::dispatch {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 constexpr std::int32_t kAcknowledging[] = {102, 200, 201, 202, 204};
 constexpr std::string_view kPushUserAgent = "Sluice-Pubsub";
@@ -32,11 +32,11 @@ std::string IdOf(const core::StartPush& push) {
 std::string WrappedBody(const core::StartPush& push) {
   const core::MessageView view = push.message.view();
   const std::string time = TimeText(push.message.batch.publish_time);
-  Json message;
+  OrderedJson message;
   if (!view.data().empty()) {
     message["data"] = absl::Base64Escape(absl::string_view(view.data().data(), view.data().size()));
   }
-  Json attributes = Json::object();
+  OrderedJson attributes = OrderedJson::object();
   view.ForEachAttribute([&attributes](std::string_view key, std::string_view value) {
     attributes[std::string(key)] = std::string(value);
   });
@@ -45,12 +45,12 @@ std::string WrappedBody(const core::StartPush& push) {
   message["messageId"] = message["message_id"] = IdOf(push);
   message["publishTime"] = message["publish_time"] = time;
   if (!view.ordering_key().empty()) message["orderingKey"] = std::string(view.ordering_key());
-  Json body;
+  OrderedJson body;
   body["message"] = std::move(message);
   body["subscription"] = push.subscription.ToString();
   if (push.message.attempt > 0) body["deliveryAttempt"] = push.message.attempt;
   // Attributes may have bytes that are not UTF-8; they become replacement characters.
-  return body.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return body.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
 }
 
 // Skips attributes that cannot be headers, and those with the name of a framing or routing header:

@@ -17,7 +17,7 @@ constexpr std::size_t kBatchHeaderBytes = 20;
 // A position in the journal, followed by a frame of version 1.
 constexpr std::uint8_t kReplicatedFrameVersion = 2;
 
-std::uint64_t BytesOf(const TopicMessages& messages) {
+std::uint64_t PayloadBytesOf(const TopicMessages& messages) {
   std::uint64_t bytes = 0;
   for (const core::MessageBatch& batch : messages.batches) {
     bytes += kBatchHeaderBytes + batch.payload->bytes().size();
@@ -30,7 +30,7 @@ void PutMessages(const TopicMessages& messages, std::string* out, LogLocation* l
   location->first = messages.first();
   location->first_time = messages.batches.front().publish_time;
   location->last_time = messages.batches.back().publish_time;
-  location->bytes = BytesOf(messages);
+  location->bytes = PayloadBytesOf(messages);
   w.Varint(messages.topic);
   w.Varint(location->first);
   w.Varint(messages.last());
@@ -79,7 +79,7 @@ StatusOr<LogLocation> DecodeLogLocation(std::string_view value) {
 
 std::string EncodeFrame(const Frame& frame, std::vector<LogLocation>* locations) {
   std::size_t bytes = frame.batch.bytes().size() + 128;
-  for (const TopicMessages& messages : frame.messages) bytes += BytesOf(messages) + 64;
+  for (const TopicMessages& messages : frame.messages) bytes += PayloadBytesOf(messages) + 64;
   std::string out = BeginRecord();
   out.reserve(bytes);
   ByteWriter w(&out);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kCommandBytes = 256;
 
-std::size_t BytesOf(const MessageCommand& command) {
+std::size_t InboxBytesOf(const MessageCommand& command) {
   if (const auto* publish = std::get_if<Publish>(&command)) {
     return kCommandBytes + publish->messages->bytes().size();
   }
@@ -22,8 +22,8 @@ std::size_t BytesOf(const MessageCommand& command) {
   return kCommandBytes;
 }
 
-std::size_t BytesOf(const Command& command) {
-  if (const auto* message = std::get_if<MessageCommand>(&command)) return BytesOf(*message);
+std::size_t InboxBytesOf(const Command& command) {
+  if (const auto* message = std::get_if<MessageCommand>(&command)) return InboxBytesOf(*message);
   if (const auto* batch = std::get_if<CreateTasks>(&command)) {
     std::size_t bytes = kCommandBytes;
     for (const core::BatchTask& each : batch->tasks) {
@@ -46,7 +46,7 @@ bool IsOfOpenStream(const Command& command) {
 }  // namespace
 
 Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
-  const std::size_t bytes = BytesOf(command);
+  const std::size_t bytes = InboxBytesOf(command);
   const std::lock_guard lock(mutex_);
   if (is_closed_) return Refusal::kClosed;
   const bool is_full = commands_.size() >= commands_max_ || command_bytes_ + bytes > bytes_max_;

@@ -9,7 +9,7 @@
 namespace sluice::engine {
 namespace {
 
-constexpr Duration kLong = absl::Seconds(60);  // longer than a test may take
+constexpr Duration kNever = absl::Seconds(60);  // longer than a test may take
 
 Command SomeCommand(std::size_t body_bytes = 0) {
   CreateTask create;
@@ -27,7 +27,7 @@ TEST(Inbox, RefusesBeyondItsCountAndTakesAgainWhenEmptied) {
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kFull);
-  EXPECT_EQ(inbox.Take(1, kLong).commands.size(), 2u);
+  EXPECT_EQ(inbox.Take(1, kNever).commands.size(), 2u);
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
 }
 
@@ -56,14 +56,14 @@ TEST(Inbox, AClosedInboxTakesEventsOnly) {
   inbox.Close();
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kClosed);
   inbox.PutEvent(Committed{1});
-  EXPECT_EQ(inbox.Take(1, kLong).events.size(), 1u);
+  EXPECT_EQ(inbox.Take(1, kNever).events.size(), 1u);
 }
 
 TEST(Inbox, CommandsCanStayWhileEventsAreTaken) {
   Inbox inbox(2, 1 << 20);
   ASSERT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   inbox.PutEvent(Committed{1});
-  const Inbox::Taken taken = inbox.Take(Inbox::kNoCommands, kLong);
+  const Inbox::Taken taken = inbox.Take(Inbox::kNoCommands, kNever);
   EXPECT_EQ(taken.events.size(), 1u);
   EXPECT_TRUE(taken.commands.empty());
   EXPECT_EQ(inbox.command_count(), 1u);
@@ -79,7 +79,7 @@ TEST(Inbox, EventsCommandsAndWakeEndAWait) {
       }
       if (kind == 2) inbox.Wake();
     });
-    const Inbox::Taken taken = inbox.Take(1, kLong);
+    const Inbox::Taken taken = inbox.Take(1, kNever);
     EXPECT_EQ(taken.events.size() + taken.commands.size(), kind == 2 ? 0u : 1u);
     other.join();
   }
@@ -91,7 +91,7 @@ TEST(Inbox, CommandsGatherWhileTheLaneWaitsForMore) {
   EXPECT_EQ(inbox.Take(2, absl::ZeroDuration()).commands.size(), 1u) << "it is awake: it takes all";
   ASSERT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   std::thread other([&] { EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone); });
-  EXPECT_EQ(inbox.Take(2, kLong).commands.size(), 2u);
+  EXPECT_EQ(inbox.Take(2, kNever).commands.size(), 2u);
   other.join();
 }
 
@@ -99,14 +99,14 @@ TEST(Inbox, CommandsGatherUntilTheirBytesAreEnough) {
   Inbox inbox(4, 1 << 20);
   ASSERT_EQ(Put(inbox, SomeCommand(600)), Inbox::Refusal::kNone);
   std::thread other([&] { EXPECT_EQ(Put(inbox, SomeCommand(600)), Inbox::Refusal::kNone); });
-  EXPECT_EQ(inbox.Take(4, kLong, 1'200).commands.size(), 2u);
+  EXPECT_EQ(inbox.Take(4, kNever, 1'200).commands.size(), 2u);
   other.join();
 }
 
 TEST(Inbox, AnOutcomeEndsAWaitForOneCommand) {
   Inbox inbox(4, 1 << 20);
   std::thread other([&] { inbox.PutEvent(AttemptFinished{1, {}}); });
-  EXPECT_EQ(inbox.Take(1, kLong).events.size(), 1u);
+  EXPECT_EQ(inbox.Take(1, kNever).events.size(), 1u);
   other.join();
 }
 
@@ -118,7 +118,7 @@ TEST(Inbox, GatheredOutcomesComeWithTheNextEvent) {
     inbox.PutEvent(Committed{1});
   });
   std::size_t events = 0;
-  while (events < 3) events += inbox.Take(64, kLong).events.size();
+  while (events < 3) events += inbox.Take(64, kNever).events.size();
   other.join();
 }
 
@@ -127,7 +127,7 @@ TEST(Inbox, AFullInboxIsNotWaitedFor) {
   ASSERT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   ASSERT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kNone);
   std::thread other([&] { EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kFull); });
-  EXPECT_EQ(inbox.Take(4, kLong).commands.size(), 2u);
+  EXPECT_EQ(inbox.Take(4, kNever).commands.size(), 2u);
   other.join();
 }
 
@@ -143,7 +143,7 @@ TEST(Inbox, ManyWritersLoseNothing) {
     });
   }
   std::size_t got = 0;
-  while (got < kWriters * kEach) got += inbox.Take(1, kLong).commands.size();
+  while (got < kWriters * kEach) got += inbox.Take(1, kNever).commands.size();
   for (std::thread& writer : writers) writer.join();
   EXPECT_EQ(got, kWriters * kEach);
 }

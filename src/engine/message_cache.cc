@@ -11,7 +11,7 @@ constexpr std::size_t kEntryBytes = 128;
 // With fewer keys than this, those of erased messages are not worth a search.
 constexpr std::size_t kGoneKeysMin = 1024;
 
-std::size_t BytesOf(const core::MessageBatch& batch) {
+std::size_t BatchBytesOf(const core::MessageBatch& batch) {
   return batch.payload->bytes().size() + kEntryBytes + 4 * batch.payload->count();
 }
 
@@ -20,14 +20,14 @@ std::size_t BytesOf(const core::MessageBatch& batch) {
 void MessageCache::Add(core::Incarnation topic, const core::MessageBatch& batch,
                        FrameNumber frame) {
   topics_[topic][batch.last()] = {batch, frame};
-  bytes_ += BytesOf(batch);
+  bytes_ += BatchBytesOf(batch);
   ++entries_;
   unstored_.push_back({frame, {topic, batch.last()}});
 }
 
 void MessageCache::AddStored(core::Incarnation topic, const core::MessageBatch& batch) {
   if (!topics_[topic].try_emplace(batch.last(), Entry{batch, 0}).second) return;
-  bytes_ += BytesOf(batch);
+  bytes_ += BatchBytesOf(batch);
   ++entries_;
   stored_.push_back({topic, batch.last()});
 }
@@ -88,7 +88,7 @@ void MessageCache::Trim() {
 }
 
 void MessageCache::Erase(Topic& topic, Topic::iterator entry) {
-  bytes_ -= BytesOf(entry->second.batch);
+  bytes_ -= BatchBytesOf(entry->second.batch);
   --entries_;
   topic.erase(entry);
 }

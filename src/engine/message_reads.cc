@@ -45,7 +45,8 @@ StatusOr<std::vector<core::MessageBatch>> ReadBatches(const log::Log& log,
   return DecodeMessages(location, bytes);
 }
 
-MessagesFound Run(const store::Store& store, const log::Log& log, const core::LoadMessages& read) {
+MessagesFound Perform(const store::Store& store, const log::Log& log,
+                      const core::LoadMessages& read) {
   std::vector<LogLocation> locations;
   std::uint64_t bytes = 0;
   VisitLocations(store, read.topic, read.sequence, [&](const LogLocation& location) {
@@ -67,7 +68,8 @@ MessagesFound Run(const store::Store& store, const log::Log& log, const core::Lo
   return found;
 }
 
-MessagesFound Run(const store::Store& store, const log::Log& log, const core::FindByTime& read) {
+MessagesFound Perform(const store::Store& store, const log::Log& log,
+                      const core::FindByTime& read) {
   std::optional<LogLocation> location;
   VisitLocations(store, read.topic, read.from, [&](const LogLocation& each) {
     if (each.last_time < read.time) return true;
@@ -90,7 +92,8 @@ MessagesFound Run(const store::Store& store, const log::Log& log, const core::Fi
   return found;
 }
 
-MessagesFound Run(const store::Store& store, const log::Log& /*log*/, const FindLogPosition& read) {
+MessagesFound Perform(const store::Store& store, const log::Log& /*log*/,
+                      const FindLogPosition& read) {
   MessagesFound found;
   VisitLocations(store, read.topic, read.first, [&](const LogLocation& location) {
     found.position = location.frame;
@@ -99,8 +102,8 @@ MessagesFound Run(const store::Store& store, const log::Log& /*log*/, const Find
   return found;
 }
 
-MessagesFound Run(const store::Store& store, const log::Log& /*log*/,
-                  const FindPublishTimes& read) {
+MessagesFound Perform(const store::Store& store, const log::Log& /*log*/,
+                      const FindPublishTimes& read) {
   MessagesFound found;
   found.times.reserve(read.messages.size());
   for (const FindPublishTimes::Message& message : read.messages) {
@@ -117,7 +120,7 @@ MessagesFound Run(const store::Store& store, const log::Log& /*log*/,
 
 MessagesFound RunMessageRead(const store::Store& store, const log::Log& log,
                              const MessageRead& read) {
-  return std::visit([&](const auto& what) { return Run(store, log, what); }, read);
+  return std::visit([&](const auto& what) { return Perform(store, log, what); }, read);
 }
 
 }  // namespace sluice::engine

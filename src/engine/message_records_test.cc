@@ -14,7 +14,7 @@
 namespace sluice::engine {
 namespace {
 
-const Time kTime = absl::FromUnixMicros(1'800'000'000'123'456);
+const Time kPublished = absl::FromUnixMicros(1'800'000'000'123'456);
 
 core::Topic SomeTopic() {
   core::Topic topic;
@@ -49,10 +49,10 @@ core::Subscription SomeSubscription() {
   s.config.push = core::PushTarget{"https://e", true, true, true, "a@b", "aud", "v1"};
   s.config.shown = "labels";
   s.policy = {"policy", 4};
-  s.last_active = kTime;
+  s.last_active = kPublished;
   s.topic_retention = absl::Hours(3);
   s.retained_from = 12;
-  s.sought_at = kTime - absl::Hours(1);
+  s.sought_at = kPublished - absl::Hours(1);
   return s;
 }
 
@@ -61,7 +61,7 @@ core::Snapshot SomeSnapshot() {
   s.name = {"p", "snap"};
   s.topic = {"p", "topic"};
   s.topic_incarnation = 9;
-  s.expire_time = kTime;
+  s.expire_time = kPublished;
   s.topic_end = 30;
   s.done = {{1, 4}, {7, 7}};
   s.shown = "labels";
@@ -73,7 +73,7 @@ core::Schema SomeSchema() {
   core::Schema s;
   s.name = "projects/p/schemas/s";
   s.type = core::SchemaType::kProtocolBuffer;
-  s.revisions = {{"00000001", "one", kTime}, {"00000002", "two", kTime}};
+  s.revisions = {{"00000001", "one", kPublished}, {"00000002", "two", kPublished}};
   s.next_id = 3;
   s.policy = {"policy", 4};
   return s;
@@ -84,14 +84,14 @@ TEST(MessageRecords, ReadBackAsWritten) {
   EXPECT_EQ(*DecodeSubscription(EncodeSubscription(SomeSubscription())), SomeSubscription());
   EXPECT_EQ(*DecodeSnapshot(EncodeSnapshot(SomeSnapshot())), SomeSnapshot());
   EXPECT_EQ(*DecodeSchema(EncodeSchema(SomeSchema())), SomeSchema());
-  const core::TopicExtent extent{8, kTime, 3};
+  const core::TopicExtent extent{8, kPublished, 3};
   EXPECT_EQ(*DecodeExtent(EncodeExtent(extent)), extent);
-  const core::DeliveryProgress progress{"key", 2, 1u << 30, kTime};
+  const core::DeliveryProgress progress{"key", 2, 1u << 30, kPublished};
   EXPECT_EQ(*DecodeDeliveryProgress(EncodeDeliveryProgress(progress)), progress);
   const core::DeliveryProgress kept{"key", 0, 5, absl::UnixEpoch()};
   EXPECT_TRUE(DecodeDeliveryProgress(EncodeDeliveryProgress(kept))->is_acknowledged());
   EXPECT_EQ(*DecodeDoneThrough(EncodeDoneThrough(1234)), 1234u);
-  const LogLocation location{3, kTime, kTime + absl::Seconds(1), 99, 17, 200, 0xABCDEF01};
+  const LogLocation location{3, kPublished, kPublished + absl::Seconds(1), 99, 17, 200, 0xABCDEF01};
   EXPECT_EQ(*DecodeLogLocation(EncodeLogLocation(location)), location);
 }
 
@@ -104,10 +104,10 @@ TEST(MessageRecords, ATruncationIsRefused) {
       {EncodeSubscription(SomeSubscription()), status(DecodeSubscription)},
       {EncodeSnapshot(SomeSnapshot()), status(DecodeSnapshot)},
       {EncodeSchema(SomeSchema()), status(DecodeSchema)},
-      {EncodeExtent({8, kTime, 3}), status(DecodeExtent)},
-      {EncodeDeliveryProgress({"key", 2, 5, kTime}), status(DecodeDeliveryProgress)},
+      {EncodeExtent({8, kPublished, 3}), status(DecodeExtent)},
+      {EncodeDeliveryProgress({"key", 2, 5, kPublished}), status(DecodeDeliveryProgress)},
       {EncodeDoneThrough(1234), status(DecodeDoneThrough)},
-      {EncodeLogLocation({3, kTime, kTime, 99, 17, 200, 5}), status(DecodeLogLocation)},
+      {EncodeLogLocation({3, kPublished, kPublished, 99, 17, 200, 5}), status(DecodeLogLocation)},
   };
   for (const auto& [bytes, decode] : samples) {
     for (std::size_t n = 0; n < bytes.size(); ++n) {
@@ -127,10 +127,11 @@ core::MessageBatch BatchAt(core::MessageSequence first, std::string_view data, T
 
 Frame FrameWithMessages() {
   Frame frame;
-  frame.checkpoint = {kTime, 2, 3, kTime, 4, 5, 6};
+  frame.checkpoint = {kPublished, 2, 3, kPublished, 4, 5, 6};
   frame.batch.Put("key", "value");
-  frame.messages = {{7, {BatchAt(1, "one", kTime), BatchAt(2, "two", kTime + absl::Seconds(1))}},
-                    {8, {BatchAt(5, "five", kTime)}}};
+  frame.messages = {
+      {7, {BatchAt(1, "one", kPublished), BatchAt(2, "two", kPublished + absl::Seconds(1))}},
+      {8, {BatchAt(5, "five", kPublished)}}};
   return frame;
 }
 
@@ -155,13 +156,13 @@ TEST(Frame, PlacesLeadToMessagesAndAReplayFindsTheSame) {
   EXPECT_EQ(frame->messages[0].last, 2u);
   EXPECT_EQ(frame->messages[0].location, places[0]);
   EXPECT_EQ(frame->messages[1].location, places[1]);
-  EXPECT_EQ(places[0].last_time, kTime + absl::Seconds(1));
+  EXPECT_EQ(places[0].last_time, kPublished + absl::Seconds(1));
   const auto batches = DecodeMessages(
       places[0], std::string_view(payload).substr(places[0].offset, places[0].bytes));
   ASSERT_TRUE(batches.ok()) << batches.status();
   ASSERT_EQ(batches->size(), 2u);
   EXPECT_EQ((*batches)[1].first, 2u);
-  EXPECT_EQ((*batches)[1].publish_time, kTime + absl::Seconds(1));
+  EXPECT_EQ((*batches)[1].publish_time, kPublished + absl::Seconds(1));
   EXPECT_EQ((*batches)[1].At(2).data(), "two");
   EXPECT_EQ(BatchForStore(FrameWithMessages(), places, 50).bytes(),
             BatchForStore(*frame, 50).bytes());

@@ -26,16 +26,16 @@ namespace {
 
 constexpr int kSeeds = 30;
 constexpr int kSteps = 250;
-constexpr char kDir[] = "log";
+constexpr char kLogDir[] = "log";
 
 /// A lane on a simulated disk, whose targets respond at once.
 class RepairHarness : private LaneHost {
  public:
   explicit RepairHarness(std::uint64_t seed) : random_(seed) {
-    EXPECT_TRUE(disk_.CreateDirectory(kDir).ok());
+    EXPECT_TRUE(disk_.CreateDirectory(kLogDir).ok());
     const auto nothing = [](log::Position, std::string_view) { return absl::OkStatus(); };
     log::RecoveryReport report;
-    log_ = log::Log::Open(disk_, kDir, {}, log::kBeginning, nothing, &report).value();
+    log_ = log::Log::Open(disk_, kLogDir, {}, log::kBeginning, nothing, &report).value();
     Start(Checkpoint{}, log::kBeginning);
   }
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kRowOverheadBytes = 512;  // nodes, strings' headers, progress
 
-std::size_t BytesOf(const core::Task& task) {
+std::size_t TaskBytesOf(const core::Task& task) {
   std::size_t bytes = kRowOverheadBytes + task.body->task_id.size() +
                       task.body->request.url.size() + task.body->request.body.size() +
                       task.body->request.trace_parent.size();
@@ -31,7 +31,7 @@ const core::Task* TaskCache::Find(core::Incarnation queue, core::Sequence sequen
 
 void TaskCache::Put(core::Incarnation queue, const core::Task& task) {
   const Key key{queue, task.body->sequence};
-  const std::size_t bytes = BytesOf(task);
+  const std::size_t bytes = TaskBytesOf(task);
   if (const auto it = index_.find(key); it != index_.end()) {
     bytes_ += bytes - it->second->bytes;
     it->second->bytes = bytes;

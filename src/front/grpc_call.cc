@@ -24,30 +24,32 @@
 namespace sluice::front {
 namespace {
 
-using google::protobuf::Message;
+using ProtoMessage = google::protobuf::Message;
 namespace transport = sluice::net;  // `net` is the front's own
 
 // A field takes at least two bytes, so smaller requests cannot have too many.
 constexpr std::size_t kUncountedBytesMax = std::size_t{2} * net::kRequestFieldsMax;
 
-using RunFunction = absl::AnyInvocable<void(Message&, Message&, Call&) const>;
+using RunFunction = absl::AnyInvocable<void(ProtoMessage&, ProtoMessage&, Call&) const>;
 
 class UnaryMethod final : public transport::GrpcMethod {
  public:
   /// `request` and `response` are the default instances of their types.
-  UnaryMethod(const Message& request, const Message& response, RunFunction run)
+  UnaryMethod(const ProtoMessage& request, const ProtoMessage& response, RunFunction run)
       : request_(request), response_(response), run_(std::move(run)) {}
 
   transport::GrpcHandler* Begin(transport::GrpcCall* call) override;
   void BeginDrain() override { is_draining_.store(true, std::memory_order_relaxed); }
 
-  [[nodiscard]] const Message& request() const { return request_; }
-  [[nodiscard]] const Message& response() const { return response_; }
-  void Run(Message& request, Message& response, Call& call) const { run_(request, response, call); }
+  [[nodiscard]] const ProtoMessage& request() const { return request_; }
+  [[nodiscard]] const ProtoMessage& response() const { return response_; }
+  void Run(ProtoMessage& request, ProtoMessage& response, Call& call) const {
+    run_(request, response, call);
+  }
 
  private:
-  const Message& request_;
-  const Message& response_;
+  const ProtoMessage& request_;
+  const ProtoMessage& response_;
   const RunFunction run_;
   std::atomic<bool> is_draining_ = false;
 };
@@ -61,8 +63,8 @@ class Messages {
         request_(method.request().New(&arena_)),
         response_(method.response().New(&arena_)) {}
 
-  [[nodiscard]] Message* request() const { return request_; }
-  [[nodiscard]] Message* response() { return response_; }
+  [[nodiscard]] ProtoMessage* request() const { return request_; }
+  [[nodiscard]] ProtoMessage* response() { return response_; }
 
  private:
   /// Enough for a task with some headers; the arena grows for larger ones.
@@ -70,8 +72,8 @@ class Messages {
 
   alignas(std::max_align_t) std::array<char, kBlockBytes> block_;
   google::protobuf::Arena arena_;
-  Message* const request_;
-  Message* const response_;
+  ProtoMessage* const request_;
+  ProtoMessage* const response_;
 };
 
 class UnaryCall final : public Call, public transport::GrpcUnaryCall {
@@ -89,7 +91,7 @@ class UnaryCall final : public Call, public transport::GrpcUnaryCall {
   }
   [[nodiscard]] std::string_view TraceParent() const override { return trace_parent_; }
   [[nodiscard]] const access::Caller* caller() const override { return caller_.get(); }
-  [[nodiscard]] const Message* request() const override { return messages_->request(); }
+  [[nodiscard]] const ProtoMessage* request() const override { return messages_->request(); }
   void Finish(Status status) override {
     status_ = std::move(status);
     Done();
@@ -122,7 +124,7 @@ transport::GrpcHandler* UnaryMethod::Begin(transport::GrpcCall* call) {
 
 }  // namespace
 
-Status ParseRequest(std::string_view bytes, Message* request) {
+Status ParseRequest(std::string_view bytes, ProtoMessage* request) {
   const auto size = static_cast<int>(bytes.size());
   const google::protobuf::Descriptor& type = *request->GetDescriptor();
   if (bytes.size() > kUncountedBytesMax) {
@@ -137,8 +139,8 @@ void GrpcService::Add(std::string_view name, std::unique_ptr<transport::GrpcMeth
   methods_->Add(fmt::format("/{}/{}", name_, name), std::move(method));
 }
 
-void GrpcService::AddUnary(std::string_view name, const Message& request, const Message& response,
-                           Run run) {
+void GrpcService::AddUnary(std::string_view name, const ProtoMessage& request,
+                           const ProtoMessage& response, Run run) {
   Add(name, std::make_unique<UnaryMethod>(request, response, std::move(run)));
 }
 

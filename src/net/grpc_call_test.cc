@@ -16,6 +16,7 @@
 #include <string>
 #include <thread>
 
+#include "net/testing/framed.h"
 #include "net/testing/raw_client.h"
 #include "net/testing/test_server.h"
 
@@ -23,12 +24,11 @@ namespace sluice::net {
 namespace {
 
 using testing::Frame;
+using testing::Framed;
 using testing::RawAnswer;
 using testing::RawClient;
 using testing::TestCall;
 using testing::TestServer;
-
-std::string Framed(std::string_view message) { return std::string(ToGrpcPayload(message).view()); }
 
 std::string Gzip(std::string_view text) {
   z_stream stream{};

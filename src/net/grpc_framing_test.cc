@@ -6,13 +6,13 @@
 #include <algorithm>
 #include <string>
 #include <vector>
+#include "net/testing/framed.h"
 
 namespace sluice::net {
 namespace {
 
+using testing::Framed;
 using Result = GrpcMessageReader::Result;
-
-std::string Framed(std::string_view message) { return std::string(ToGrpcPayload(message).view()); }
 
 // The messages in `bytes` when they come in pieces of `piece_bytes`.
 std::vector<std::string> ReadInPieces(std::string_view bytes, std::size_t piece_bytes) {

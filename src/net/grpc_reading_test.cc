@@ -13,12 +13,14 @@
 #include <vector>
 
 #include "net/grpc_call.h"
+#include "net/testing/framed.h"
 #include "net/testing/raw_client.h"
 #include "net/testing/test_server.h"
 
 namespace sluice::net {
 namespace {
 
+using testing::Framed;
 using testing::RawClient;
 using testing::TestServer;
 
@@ -59,8 +61,6 @@ class Reader final : public GrpcHandler, public GrpcMethod {
   std::atomic<GrpcCall*> call_ = nullptr;
   std::string all_;
 };
-
-std::string Framed(std::string_view message) { return std::string(ToGrpcPayload(message).view()); }
 
 class GrpcReadingTest : public ::testing::Test {
  protected:

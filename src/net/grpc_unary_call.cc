@@ -5,7 +5,7 @@ namespace sluice::net {
 namespace {
 
 // What a call's messages and the work on them take beside the request's bytes.
-constexpr std::size_t kWorkBytes = 4096;
+constexpr std::size_t kCallWorkBytes = 4096;
 
 }  // namespace
 
@@ -25,7 +25,7 @@ void GrpcUnaryCall::OnMessage(std::string_view message) {
     delete this;
     return;
   }
-  request_bytes_ = kWorkBytes + message.size();
+  request_bytes_ = kCallWorkBytes + message.size();
   call_->HoldRequest(request_bytes_);
 }
 

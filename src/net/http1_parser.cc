@@ -9,7 +9,7 @@
 namespace sluice::net {
 namespace {
 
-constexpr std::size_t kFieldBytes = 4;  // ": " and CR LF
+constexpr std::size_t kFieldSyntaxBytes = 4;  // ": " and CR LF
 // A field takes 64 bytes however short it is.
 constexpr std::size_t kFieldsMax = 500;
 constexpr std::size_t kUsualFields = 12;
@@ -46,7 +46,7 @@ struct Http1Parser::Callbacks {
     Http1Parser& self = Self(parser);
     auto& headers = self.request_.headers;
     if (!std::exchange(self.is_in_name_, true)) {
-      if (const int error = self.CountHeader(kFieldBytes); error != HPE_OK) return error;
+      if (const int error = self.CountHeader(kFieldSyntaxBytes); error != HPE_OK) return error;
       if (!self.has_header_) headers.emplace_back();
     }
     if (!self.has_header_) headers.back().name.append(at, size);

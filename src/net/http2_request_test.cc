@@ -23,7 +23,7 @@ using testing::Text;
 using testing::WaitUntil;
 
 constexpr std::uint8_t kIsAll = NGHTTP2_FLAG_END_HEADERS | NGHTTP2_FLAG_END_STREAM;
-constexpr Duration kSoon = absl::Milliseconds(100);
+constexpr Duration kShortly = absl::Milliseconds(100);
 
 class Http2RequestTest : public ::testing::Test {
  protected:
@@ -162,7 +162,7 @@ TEST_F(Http2RequestTest, LargeBodiesPassBothWays) {
 }
 
 TEST_F(Http2RequestTest, SlowBodiesAndReadersAreReset) {
-  StartServer({.body_deadline = kSoon, .answer_deadline = kSoon});
+  StartServer({.body_deadline = kShortly, .answer_deadline = kShortly});
   handler_.set_function([](const HttpRequest&, HttpResponder responder) {
     responder.Send(Text(std::string(100'000, 'a')));  // more than the client's window
   });

@@ -10,10 +10,11 @@ namespace sluice::net {
 namespace {
 
 // What a handler needs for any request: parsed messages, a command, a place in a queue.
-constexpr std::size_t kWorkBytes = 4096;
+constexpr std::size_t kRequestWorkBytes = 4096;
 
 std::size_t BytesOf(const HttpRequest& request) {
-  std::size_t bytes = kWorkBytes + request.body.size() + request.path.size() + request.query.size();
+  std::size_t bytes =
+      kRequestWorkBytes + request.body.size() + request.path.size() + request.query.size();
   for (const HttpHeader& header : request.headers) {
     bytes += sizeof header + header.name.size() + header.value.size();
   }

@@ -33,7 +33,7 @@ using testing::WaitUntil;
 
 const std::string kEmptyMessage(5, '\0');
 
-std::unique_ptr<RawClient> Connect(const TestServer& server) {
+std::unique_ptr<RawClient> ConnectRaw(const TestServer& server) {
   auto client = std::make_unique<RawClient>(server.port());
   client->Begin();
   return client;
@@ -57,7 +57,7 @@ TEST(ServerEnd, EachThreadHasEquallyManyConnectionsAlsoWhenSomeHaveEnded) {
   std::map<std::string, std::vector<std::unique_ptr<RawClient>>> by_thread;
   const auto connect = [&](std::size_t count) {
     for (std::size_t i = 0; i < count; ++i) {
-      std::unique_ptr<RawClient> client = Connect(server);
+      std::unique_ptr<RawClient> client = ConnectRaw(server);
       Call(client.get(), 1, "/test/Thread");
       by_thread[client->ReadAnswer(1).data].push_back(std::move(client));
     }
@@ -77,7 +77,7 @@ TEST(ServerEnd, EachThreadHasEquallyManyConnectionsAlsoWhenSomeHaveEnded) {
 TEST(ServerEnd, AClientThatDoesNotAnswerDelaysADrainForAMomentOnly) {
   TestServer server;
   server.Start();
-  const std::unique_ptr<RawClient> silent = Connect(server);
+  const std::unique_ptr<RawClient> silent = ConnectRaw(server);
   std::thread stopper([&] { server.Stop(absl::Hours(1)); });
   std::vector<std::string> last_streams;
   while (const std::optional<Frame> goaway = silent->ReadUntil(NGHTTP2_GOAWAY)) {
@@ -145,7 +145,7 @@ TEST(ServerEnd, StreamsEndAfterTheClientHasHeardThatTheConnectionDoes) {
   UntilDrain* const method = added.get();
   server.Add("/test/Watch", std::move(added));
   server.Start();
-  const std::unique_ptr<RawClient> client = Connect(server);
+  const std::unique_ptr<RawClient> client = ConnectRaw(server);
   Call(client.get(), 1, "/test/Watch");
   ASSERT_TRUE(WaitUntil([&] { return method->has_stream(); }));
   std::thread stopper([&] { server.Stop(absl::Hours(1)); });
@@ -164,7 +164,7 @@ TEST(ServerEnd, AStopAnswersOpenCallsAndWaitsForTheirWork) {
   std::promise<TestCall*> began;
   server.Add("/test/Wait", [&](TestCall& call) { began.set_value(&call); });
   server.Start();
-  const std::unique_ptr<RawClient> client = Connect(server);
+  const std::unique_ptr<RawClient> client = ConnectRaw(server);
   Call(client.get(), 1, "/test/Wait");
   TestCall* const work = began.get_future().get();
   std::atomic<bool> is_stopped = false;

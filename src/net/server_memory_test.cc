@@ -21,6 +21,7 @@
 
 #include "env/posix/pause.h"
 #include "net/server.h"
+#include "net/testing/framed.h"
 #include "net/testing/raw_client.h"
 #include "net/testing/socket_client.h"
 #include "net/testing/test_server.h"
@@ -29,6 +30,7 @@ namespace sluice::net {
 namespace {
 
 using testing::Frame;
+using testing::Framed;
 using testing::RawAnswer;
 using testing::RawClient;
 using testing::TestCall;
@@ -40,11 +42,6 @@ constexpr std::size_t kBudget = 32 * kMiB;
 constexpr std::size_t kAnswerBytes = 2 * kMiB;
 // Each thread may answer a few calls before the connections that hold the most are closed.
 constexpr std::size_t kSlack = 4 * kAnswerBytes;
-
-std::string Framed(std::string_view message) {
-  const Payload payload = ToGrpcPayload(message);
-  return std::string(payload.view());
-}
 
 std::string Gzip(const std::string& bytes) {
   constexpr int kGzipWindowBits = 15 + 16;

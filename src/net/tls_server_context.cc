@@ -32,7 +32,7 @@ int ChooseProtocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* ch
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-BioPtr Reader(const std::string& text) {
+BioPtr BioOf(const std::string& text) {
   BioPtr reader(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
   SLUICE_CHECK(reader != nullptr, "there is memory");
   return reader;
@@ -51,7 +51,7 @@ bool IsAtEnd() {
 }
 
 Status UseCertificates(const std::string& pem, SSL_CTX* context) {
-  const BioPtr reader = Reader(pem);
+  const BioPtr reader = BioOf(pem);
   const auto next = [&reader] {
     ERR_clear_error();
     return CertificatePtr(PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr));
@@ -79,7 +79,7 @@ Status UseKey(const std::string& pem, SSL_CTX* context) {
   if (pem.find("PRIVATE KEY-----") == std::string::npos) {
     return InvalidArgument("TLS private key: there is none in PEM format");
   }
-  const BioPtr reader = Reader(pem);
+  const BioPtr reader = BioOf(pem);
   bool is_passphrase_asked = false;
   ERR_clear_error();
   const KeyPtr key(
@@ -100,7 +100,7 @@ Status UseKey(const std::string& pem, SSL_CTX* context) {
 }
 
 Status UseClientAuthorities(const std::string& pem, SSL_CTX* context) {
-  const BioPtr reader = Reader(pem);
+  const BioPtr reader = BioOf(pem);
   int count = 0;
   for (;; ++count) {
     ERR_clear_error();

@@ -13,7 +13,7 @@
 namespace sluice::consumer {
 namespace {
 
-using When = env::MonotonicTime;
+using SeenAt = env::MonotonicTime;
 
 // `After` recognises by its reason that an outcome is its own, and not a handler's.
 constexpr std::string_view kDone = "an equal message was acknowledged";
@@ -58,7 +58,7 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
  private:
   struct State {
     bool is_done = false;
-    When until = When::max();
+    SeenAt until = SeenAt::max();
   };
 
   /// Unset for a message without the header.
@@ -71,13 +71,13 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
   }
 
   void Set(const std::string& key, bool is_done, Duration span) {
-    const When until = env::After(timers_.Now(), span);
+    const SeenAt until = env::After(timers_.Now(), span);
     states_[key] = {.is_done = is_done, .until = until};
     ends_.emplace(until, key);
     Forget(timers_.Now());
   }
 
-  void Forget(When now) {
+  void Forget(SeenAt now) {
     while (!ends_.empty() && (ends_.begin()->first <= now || ends_.size() > options_.count_max)) {
       const auto state = states_.find(ends_.begin()->second);
       if (state != states_.end() && state->second.until == ends_.begin()->first) {
@@ -91,7 +91,7 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
   Timers& timers_;
   std::mutex mutex_;  // guards the rest
   absl::flat_hash_map<std::string, State> states_;
-  std::multimap<When, std::string> ends_;  // of states that end by themselves
+  std::multimap<SeenAt, std::string> ends_;  // of states that end by themselves
 };
 
 }  // namespace

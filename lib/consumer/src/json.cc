@@ -13,7 +13,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-std::string_view NameOf(Format format) {
+std::string_view FormatName(Format format) {
   switch (format) {
     case Format::kJson:
       return "JSON";
@@ -114,11 +114,11 @@ class Builder final : public nlohmann::json_sax<Json> {
 StatusOr<Json> ParseJson(std::string_view data, Format format) {
   if (data.size() > kJsonBytesMax) {
     return InvalidArgument("the data has {} bytes; the limit for {} is {}", data.size(),
-                           NameOf(format), kJsonBytesMax);
+                           FormatName(format), kJsonBytesMax);
   }
   Builder builder;
   if (Json::sax_parse(data, &builder, InputFormat(format))) return std::move(builder.value());
-  return InvalidArgument("the data is not valid {}: {}", NameOf(format), builder.error());
+  return InvalidArgument("the data is not valid {}: {}", FormatName(format), builder.error());
 }
 
 StatusOr<Json> ReadJson(const Message& message, const DecodeContext& context) {
@@ -143,7 +143,7 @@ Status WriteJson(const Json& value, Format format, std::string* data) {
         break;
     }
   } catch (const Json::exception& exception) {
-    return InvalidArgument("the value cannot be written as {}: {}", NameOf(format),
+    return InvalidArgument("the value cannot be written as {}: {}", FormatName(format),
                            WithoutId(exception.what()));
   }
   return absl::OkStatus();

@@ -29,7 +29,7 @@ Status CheckAttribute(std::string_view name, std::string_view value) {
   return absl::OkStatus();
 }
 
-Status CheckLimits(const pubsub::PubsubMessage& message) {
+Status CheckMessageLimits(const pubsub::PubsubMessage& message) {
   if (message.data().empty() && message.attributes().empty()) {
     return InvalidArgument("the message has neither data nor headers");
   }
@@ -82,7 +82,7 @@ Status PrepareMessage(PublishOptions options, pubsub::PubsubMessage* message) {
     }
   }
   if (!options.key.empty()) message->set_ordering_key(std::move(options.key));
-  return CheckLimits(*message);
+  return CheckMessageLimits(*message);
 }
 
 }  // namespace sluice::consumer

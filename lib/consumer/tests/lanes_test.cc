@@ -21,7 +21,7 @@ gcp::Delivery Make(std::string_view key, std::string_view data) {
   return delivery;
 }
 
-std::vector<std::string> DataOf(const std::vector<gcp::Delivery>& deliveries) {
+std::vector<std::string> DataOfDeliveries(const std::vector<gcp::Delivery>& deliveries) {
   std::vector<std::string> data;
   for (const gcp::Delivery& each : deliveries) data.push_back(each.message.data());
   return data;
@@ -34,7 +34,7 @@ std::vector<std::string> TakeReady(Lanes& lanes) {
     taken.push_back(std::move(*next));
     lanes.Pop();
   }
-  return DataOf(taken);
+  return DataOfDeliveries(taken);
 }
 
 TEST(Lanes, MessagesOfAKeyAreHandledOneAfterTheOther) {
@@ -67,7 +67,7 @@ TEST(Lanes, RemovedLaneStaysTakenUntilItsMessageIsSettled) {
   lanes.SetOrdered(true);
   for (const char* data : {"1", "2", "3"}) lanes.Add(Make("a", data));
   EXPECT_THAT(TakeReady(lanes), ElementsAre("1"));
-  EXPECT_THAT(DataOf(lanes.RemoveLane("a")), ElementsAre("2", "3"));
+  EXPECT_THAT(DataOfDeliveries(lanes.RemoveLane("a")), ElementsAre("2", "3"));
   lanes.Add(Make("a", "1 again"));
   EXPECT_THAT(TakeReady(lanes), IsEmpty());
   lanes.Free("a");
@@ -81,7 +81,7 @@ TEST(Lanes, RemoveAllKeepsOnlyTheLanesThatAreTaken) {
   EXPECT_THAT(TakeReady(lanes), ElementsAre("t1"));
   lanes.Add(Make("taken", "t2"));
   for (const char* data : {"r1", "r2"}) lanes.Add(Make("ready", data));
-  EXPECT_THAT(DataOf(lanes.RemoveAll()), ElementsAre("r2", "r1", "t2"));
+  EXPECT_THAT(DataOfDeliveries(lanes.RemoveAll()), ElementsAre("r2", "r1", "t2"));
   EXPECT_EQ(lanes.size(), 0);
   lanes.Add(Make("ready", "r3"));
   lanes.Add(Make("taken", "t3"));

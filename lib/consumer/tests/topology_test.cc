@@ -14,9 +14,9 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using Mode = ConsumerOptions::Resources;
 
-constexpr const char* kSubscription = "projects/p/subscriptions/worker";
+constexpr const char* kDeclaredSubscription = "projects/p/subscriptions/worker";
 constexpr const char* kOther = "projects/p/subscriptions/other";
-constexpr const char* kTopic = "projects/p/topics/orders";
+constexpr const char* kDeclaredTopic = "projects/p/topics/orders";
 constexpr const char* kDead = "projects/p/topics/dead";
 
 class TopologyTest : public testing::Test {
@@ -27,12 +27,12 @@ class TopologyTest : public testing::Test {
                             [this](std::string_view line) { log.emplace_back(line); });
   }
   void AddAll() {
-    broker.AddTopic(kTopic);
+    broker.AddTopic(kDeclaredTopic);
     broker.AddTopic(kDead);
-    broker.AddSubscription(kSubscription, kTopic);
+    broker.AddSubscription(kDeclaredSubscription, kDeclaredTopic);
   }
   void SetPolicy(int max_attempts) {
-    auto& policy = *broker.subscriptions[kSubscription].mutable_dead_letter_policy();
+    auto& policy = *broker.subscriptions[kDeclaredSubscription].mutable_dead_letter_policy();
     policy.set_dead_letter_topic(kDead);
     policy.set_max_delivery_attempts(max_attempts);
   }
@@ -46,11 +46,13 @@ class TopologyTest : public testing::Test {
 
   RecordingBroker broker;
   std::vector<std::string> log;
-  const SubscriptionPlan plain{.subscription = kSubscription};
+  const SubscriptionPlan plain{.subscription = kDeclaredSubscription};
   const SubscriptionPlan declared{
-      .subscription = kSubscription, .dead_letter = kDead, .max_attempts = 5};
-  const SubscriptionPlan complete{
-      .subscription = kSubscription, .topic = kTopic, .dead_letter = kDead, .max_attempts = 5};
+      .subscription = kDeclaredSubscription, .dead_letter = kDead, .max_attempts = 5};
+  const SubscriptionPlan complete{.subscription = kDeclaredSubscription,
+                                  .topic = kDeclaredTopic,
+                                  .dead_letter = kDead,
+                                  .max_attempts = 5};
 };
 
 TEST_F(TopologyTest, WithoutADeclarationThePolicyStays) {
@@ -59,18 +61,18 @@ TEST_F(TopologyTest, WithoutADeclarationThePolicyStays) {
   const auto policies = Prepare({plain});
   ASSERT_TRUE(policies.ok()) << policies.status();
   EXPECT_THAT(*policies, ElementsAre(DeadLetterPolicy{.topic = kDead, .max_attempts = 7}));
-  EXPECT_THAT(broker.calls, ElementsAre(std::string("GetSubscription ") + kSubscription));
+  EXPECT_THAT(broker.calls, ElementsAre(std::string("GetSubscription ") + kDeclaredSubscription));
 }
 
 TEST_F(TopologyTest, CreatesWhatIsMissingWithThePolicy) {
   const auto policies = Prepare({complete});
   ASSERT_TRUE(policies.ok()) << policies.status();
   EXPECT_THAT(*policies, ElementsAre(DeadLetterPolicy{.topic = kDead, .max_attempts = 5}));
-  EXPECT_THAT(Writes(),
-              ElementsAre(std::string("CreateTopic ") + kTopic, std::string("CreateTopic ") + kDead,
-                          std::string("CreateSubscription ") + kSubscription));
-  const pubsub::Subscription& created = broker.subscriptions.at(kSubscription);
-  EXPECT_EQ(created.topic(), kTopic);
+  EXPECT_THAT(Writes(), ElementsAre(std::string("CreateTopic ") + kDeclaredTopic,
+                                    std::string("CreateTopic ") + kDead,
+                                    std::string("CreateSubscription ") + kDeclaredSubscription));
+  const pubsub::Subscription& created = broker.subscriptions.at(kDeclaredSubscription);
+  EXPECT_EQ(created.topic(), kDeclaredTopic);
   EXPECT_TRUE(created.enable_message_ordering());
   EXPECT_EQ(created.dead_letter_policy().dead_letter_topic(), kDead);
   EXPECT_EQ(created.dead_letter_policy().max_delivery_attempts(), 5);
@@ -78,24 +80,26 @@ TEST_F(TopologyTest, CreatesWhatIsMissingWithThePolicy) {
 }
 
 TEST_F(TopologyTest, CreatesASubscriptionWithoutAPolicy) {
-  broker.AddTopic(kTopic);
-  ASSERT_TRUE(Prepare({{.subscription = kSubscription, .topic = kTopic}}).ok());
-  EXPECT_THAT(Writes(), ElementsAre(std::string("CreateSubscription ") + kSubscription));
-  EXPECT_EQ(broker.subscriptions.at(kSubscription).topic(), kTopic);
-  EXPECT_FALSE(broker.subscriptions.at(kSubscription).has_dead_letter_policy());
+  broker.AddTopic(kDeclaredTopic);
+  ASSERT_TRUE(Prepare({{.subscription = kDeclaredSubscription, .topic = kDeclaredTopic}}).ok());
+  EXPECT_THAT(Writes(), ElementsAre(std::string("CreateSubscription ") + kDeclaredSubscription));
+  EXPECT_EQ(broker.subscriptions.at(kDeclaredSubscription).topic(), kDeclaredTopic);
+  EXPECT_FALSE(broker.subscriptions.at(kDeclaredSubscription).has_dead_letter_policy());
 }
 
 TEST_F(TopologyTest, AnExistingSubscriptionGetsOnlyThePolicy) {
   AddAll();
-  broker.subscriptions[kSubscription].set_ack_deadline_seconds(33);
+  broker.subscriptions[kDeclaredSubscription].set_ack_deadline_seconds(33);
   for (const SubscriptionPlan& plan : {declared, complete}) {
-    broker.subscriptions[kSubscription].clear_dead_letter_policy();
+    broker.subscriptions[kDeclaredSubscription].clear_dead_letter_policy();
     broker.updates.clear();
     ASSERT_TRUE(Prepare({plan}).ok());
     ASSERT_EQ(broker.updates.size(), 1);
     EXPECT_THAT(broker.updates[0].update_mask().paths(), ElementsAre("dead_letter_policy"));
-    EXPECT_EQ(broker.subscriptions[kSubscription].dead_letter_policy().max_delivery_attempts(), 5);
-    EXPECT_EQ(broker.subscriptions[kSubscription].ack_deadline_seconds(), 33);
+    EXPECT_EQ(
+        broker.subscriptions[kDeclaredSubscription].dead_letter_policy().max_delivery_attempts(),
+        5);
+    EXPECT_EQ(broker.subscriptions[kDeclaredSubscription].ack_deadline_seconds(), 33);
   }
 }
 
@@ -123,7 +127,7 @@ TEST_F(TopologyTest, AMissingSubscriptionWithoutATopicIsAnError) {
   for (const SubscriptionPlan& plan : {plain, declared}) {
     const Status status = Prepare({plan}).status();
     EXPECT_TRUE(absl::IsNotFound(status)) << status;
-    EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr(kSubscription));
+    EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr(kDeclaredSubscription));
   }
   EXPECT_THAT(Writes(), IsEmpty());
 }
@@ -133,7 +137,7 @@ TEST_F(TopologyTest, AMissingDeadLetterTopicIsAnErrorThatNamesTheSubscription) {
   broker.topics.erase(kDead);
   const Status status = Prepare({declared}).status();
   EXPECT_TRUE(absl::IsNotFound(status)) << status;
-  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr(kSubscription));
+  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr(kDeclaredSubscription));
   EXPECT_THAT(Writes(), IsEmpty());
 }
 
@@ -163,7 +167,7 @@ TEST_F(TopologyTest, DifferentDeclarationsOfASubscriptionAreRefusedBeforeAnyCall
 
 TEST_F(TopologyTest, ADeadLetterTopicThatFeedsItsSubscriptionIsRefused) {
   SubscriptionPlan loop = complete;
-  loop.dead_letter = kTopic;
+  loop.dead_letter = kDeclaredTopic;
   EXPECT_TRUE(absl::IsInvalidArgument(Prepare({loop}).status()));
   EXPECT_THAT(broker.calls, IsEmpty());
   AddAll();
@@ -173,8 +177,8 @@ TEST_F(TopologyTest, ADeadLetterTopicThatFeedsItsSubscriptionIsRefused) {
 }
 
 TEST_F(TopologyTest, OnlyMissingResourcesAreCreated) {
-  for (const std::string& call :
-       {std::string("GetTopic ") + kTopic, std::string("GetSubscription ") + kSubscription}) {
+  for (const std::string& call : {std::string("GetTopic ") + kDeclaredTopic,
+                                  std::string("GetSubscription ") + kDeclaredSubscription}) {
     broker.failures = {{call, Status(absl::StatusCode::kPermissionDenied, "not allowed")}};
     const Status status = Prepare({complete}).status();
     EXPECT_TRUE(absl::IsPermissionDenied(status)) << status;
@@ -185,7 +189,7 @@ TEST_F(TopologyTest, OnlyMissingResourcesAreCreated) {
 TEST_F(TopologyTest, ASubscriptionThatCannotBeReadIsFineIfNothingIsDeclared) {
   AddAll();
   SetPolicy(5);
-  broker.failures[std::string("GetSubscription ") + kSubscription] =
+  broker.failures[std::string("GetSubscription ") + kDeclaredSubscription] =
       Status(absl::StatusCode::kPermissionDenied, "not allowed");
   const auto policies = Prepare({plain});
   ASSERT_TRUE(policies.ok()) << policies.status();
@@ -197,7 +201,8 @@ TEST_F(TopologyTest, TwoConsumersCanCreateTheSameResourcesAtOnce) {
   // The other one creates each of them just before this one does, without the policy.
   broker.meanwhile = [this](const std::string& call) {
     if (call.starts_with("CreateTopic ")) broker.AddTopic(call.substr(call.find(' ') + 1));
-    if (call.starts_with("CreateSubscription ")) broker.AddSubscription(kSubscription, kTopic);
+    if (call.starts_with("CreateSubscription "))
+      broker.AddSubscription(kDeclaredSubscription, kDeclaredTopic);
   };
   const auto policies = Prepare({complete});
   ASSERT_TRUE(policies.ok()) << policies.status();
@@ -207,7 +212,7 @@ TEST_F(TopologyTest, TwoConsumersCanCreateTheSameResourcesAtOnce) {
 
 TEST_F(TopologyTest, ASubscriptionOfAnotherTopicIsRefused) {
   AddAll();
-  broker.subscriptions[kSubscription].set_topic("projects/p/topics/others");
+  broker.subscriptions[kDeclaredSubscription].set_topic("projects/p/topics/others");
   const Status status = Prepare({complete}).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
   EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr("projects/p/topics/others"));
@@ -223,7 +228,7 @@ TEST_F(TopologyTest, NothingIsWrittenIfALaterHandlerCannotStart) {
 TEST_F(TopologyTest, VerifyingRefusesAndListsAllDifferences) {
   Status status = Prepare({complete}, Mode::kVerify).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
-  for (const char* const name : {kTopic, kDead, kSubscription}) {
+  for (const char* const name : {kDeclaredTopic, kDead, kDeclaredSubscription}) {
     EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr(std::string(name) + " is missing"));
   }
   AddAll();
@@ -241,8 +246,8 @@ TEST(Names, ImpossibleNamesAreRefused) {
     EXPECT_TRUE(absl::IsInvalidArgument(FullTopicName(broker, text).status())) << text;
     EXPECT_TRUE(absl::IsInvalidArgument(FullSubscriptionName(broker, text).status())) << text;
   }
-  EXPECT_EQ(FullTopicName(broker, "orders").value(), kTopic);
-  EXPECT_EQ(FullTopicName(broker, kTopic).value(), kTopic);
+  EXPECT_EQ(FullTopicName(broker, "orders").value(), kDeclaredTopic);
+  EXPECT_EQ(FullTopicName(broker, kDeclaredTopic).value(), kDeclaredTopic);
 }
 
 }  // namespace

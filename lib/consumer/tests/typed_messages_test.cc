@@ -15,11 +15,11 @@ namespace {
 using ::testing::ElementsAre;
 using namespace std::string_literals;
 
-struct Order {
+struct PlacedOrder {
   std::string id;
   int count = 0;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Order, id, count)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PlacedOrder, id, count)
 
 class TypedMessagesTest : public testing::ConsumerTest {
  protected:
@@ -27,7 +27,9 @@ class TypedMessagesTest : public testing::ConsumerTest {
   void Start(HandlerSettings settings = {}) {
     consumer_->Handle(
         "worker",
-        [this](const Order& order) { seen_.Add(fmt::format("{} {}", order.id, order.count)); },
+        [this](const PlacedOrder& order) {
+          seen_.Add(fmt::format("{} {}", order.id, order.count));
+        },
         std::move(settings));
     const Status status = consumer_->Start();
     ASSERT_TRUE(status.ok()) << status;
@@ -37,7 +39,7 @@ class TypedMessagesTest : public testing::ConsumerTest {
 TEST_F(TypedMessagesTest, ValuesPassFromPublisherToHandler) {
   Start();
   Publisher publisher(broker_);
-  EXPECT_TRUE(publisher.Publish("orders", Order{"a", 3}).Get().ok());
+  EXPECT_TRUE(publisher.Publish("orders", PlacedOrder{"a", 3}).Get().ok());
   Settle();
   EXPECT_THAT(seen_.all(), ElementsAre("a 3"));
 }
@@ -67,7 +69,7 @@ TEST_F(TypedMessagesTest, HandlersGetAvroAsTheirType) {
   topic.mutable_schema_settings()->set_encoding(pubsub::BINARY);
   ASSERT_TRUE(broker_->CreateTopic(topic).ok());
   ASSERT_TRUE(broker_->Subscribe("avro-worker", "avro").ok());
-  consumer_->Handle("avro-worker", [this](const Order& order) {
+  consumer_->Handle("avro-worker", [this](const PlacedOrder& order) {
     seen_.Add(fmt::format("{} {}", order.id, order.count));
   });
   ASSERT_TRUE(consumer_->Start().ok());
@@ -101,7 +103,7 @@ TEST_F(TypedMessagesTest, ThrottledMessagesWait) {
 TEST_F(TypedMessagesTest, ReplyContinuesTheTraceOfTheHandler) {
   ASSERT_TRUE(broker_->Subscribe("reader", "replies").ok());
   std::vector<Span> spans;
-  consumer_->Handle("worker", [](const Order& order) { return order; },
+  consumer_->Handle("worker", [](const PlacedOrder& order) { return order; },
                     {.reply = "replies",
                      .middleware = {Trace([&](const Span& span) { spans.push_back(span); })}});
   ASSERT_TRUE(consumer_->Start().ok());

@@ -19,7 +19,7 @@ namespace sluice::gcp {
 namespace {
 
 namespace pubsub = google::pubsub::v1;
-using When = env::MonotonicTime;
+using Deadline = env::MonotonicTime;
 
 constexpr Method kAcknowledge{"/google.pubsub.v1.Subscriber/Acknowledge", "subscription"};
 constexpr Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAckDeadline",
@@ -66,7 +66,7 @@ class Subscriber::Impl final : private PullStream::Owner,
                 .delayed_max = settings_.delayed_max},
                &random_) {
     const std::lock_guard lock(mutex_);
-    WakeBy(When::min());
+    WakeBy(Deadline::min());
   }
 
   StatusOr<std::optional<Delivery>> Next(Duration timeout) {
@@ -109,7 +109,7 @@ class Subscriber::Impl final : private PullStream::Owner,
     const std::lock_guard lock(mutex_);
     if (std::exchange(is_stopping_, true)) return;
     for (const Delivery& delivery : inbox_.Take(inbox_.size())) ReturnUnseen(delivery.lease);
-    WakeBy(When::min());
+    WakeBy(Deadline::min());
   }
 
   std::size_t Close(Duration limit) {
@@ -121,10 +121,10 @@ class Subscriber::Impl final : private PullStream::Owner,
       const auto has_ended = [this] { return has_ended_; };
       changed_.wait_until(lock, env::After(clock_.Now(), std::min(limit, kDrainLimit)), has_ended);
       is_cancelled_ = true;
-      WakeBy(When::min());
+      WakeBy(Deadline::min());
       changed_.wait(lock, has_ended);
       table_.ReturnAll();
-      WakeBy(When::min());
+      WakeBy(Deadline::min());
       changed_.wait_until(lock, env::After(clock_.Now(), limit),
                           [this] { return table_.is_empty(); });
       table_.FailPending(Unavailable("the subscriber was closed before the response"), &callbacks);
@@ -149,9 +149,9 @@ class Subscriber::Impl final : private PullStream::Owner,
   // --- Any thread, with the lock ---
 
   /// Lets Work run at this time or earlier.
-  void WakeBy(When when) {
+  void WakeBy(Deadline when) {
     if (when >= wake_at_ || is_closed_) return;
-    wake_at_ = When::min();
+    wake_at_ = Deadline::min();
     pool_->loop().Post(this);
   }
 
@@ -181,7 +181,7 @@ class Subscriber::Impl final : private PullStream::Owner,
     std::vector<LeaseTable::Call> calls;
     {
       const std::lock_guard lock(mutex_);
-      const When now = clock_.Now();
+      const Deadline now = clock_.Now();
       while (std::optional<LeaseTable::Call> call = table_.NextCall(now)) {
         calls.push_back(*std::move(call));
       }
@@ -190,7 +190,7 @@ class Subscriber::Impl final : private PullStream::Owner,
       if (HasRoom()) stream_.Resume();
       if (IsStreamCrowded()) stream_.Replace();
       const int opened = stream_.opened();
-      const When next = std::min(stream_.Run(), table_.next_time());
+      const Deadline next = std::min(stream_.Run(), table_.next_time());
       if (stream_.opened() > opened) table_.BeginStream();
       if (is_stopping_ && !stream_.is_open()) has_ended_ = true;
       changed_.notify_all();
@@ -199,9 +199,9 @@ class Subscriber::Impl final : private PullStream::Owner,
     for (LeaseTable::Call& call : calls) Send(std::move(call));
   }
 
-  void SetTimer(When next, When now) {
+  void SetTimer(Deadline next, Deadline now) {
     wake_at_ = next;
-    if (next == When::max() || is_closed_) return pool_->loop().timers().Clear(this);
+    if (next == Deadline::max() || is_closed_) return pool_->loop().timers().Clear(this);
     pool_->loop().timers().Set(this, std::max(next, now));
   }
 
@@ -233,7 +233,7 @@ class Subscriber::Impl final : private PullStream::Owner,
 
   bool TakeMessages(pubsub::StreamingPullResponse* response) {
     const std::size_t before = inbox_.size();
-    const When now = clock_.Now();
+    const Deadline now = clock_.Now();
     inbox_.Reserve(static_cast<std::size_t>(response->received_messages_size()));
     for (pubsub::ReceivedMessage& received : *response->mutable_received_messages()) {
       const std::optional<LeaseTable::Id> lease =
@@ -259,7 +259,7 @@ class Subscriber::Impl final : private PullStream::Owner,
       const std::lock_guard lock(mutex_);
       if (!error.ok()) status_ = error;
       arrived_.notify_all();
-      WakeBy(When::min());
+      WakeBy(Deadline::min());
     }
     if (!error.ok() && settings_.on_change) settings_.on_change();
   }
@@ -321,7 +321,7 @@ class Subscriber::Impl final : private PullStream::Owner,
   Inbox inbox_;
   std::optional<SubscriptionProperties> properties_;
   Status status_;
-  When wake_at_ = When::max();  // when Work runs; in the past: it is about to
+  Deadline wake_at_ = Deadline::max();  // when Work runs; in the past: it is about to
   bool is_stopping_ = false;
   bool is_cancelled_ = false;  // the stream ends at once
   bool has_ended_ = false;     // there is no stream, and none follows

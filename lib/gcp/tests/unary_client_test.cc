@@ -24,7 +24,7 @@ namespace v2 = google::cloud::tasks::v2;
 namespace v2beta3 = google::cloud::tasks::v2beta3;
 constexpr const char* kQueue = "projects/p/locations/l/queues/q";
 
-class Service : public v2::CloudTasks::CallbackService {
+class TasksService : public v2::CloudTasks::CallbackService {
  public:
   grpc::ServerUnaryReactor* CreateTask(grpc::CallbackServerContext* context,
                                        const v2::CreateTaskRequest* request,
@@ -98,7 +98,7 @@ class UnaryClientTest : public testing::Test {
     return request;
   }
 
-  Service service_;
+  TasksService service_;
   Queues queues_;
   int port_ = 0;
   std::unique_ptr<grpc::Server> server_;

@@ -18,7 +18,7 @@ HeldKey Held(const HeldLease& held) {
   return {.object = held.object, .pin = {.generation = held.object.version.generation}};
 }
 
-Duration Age(const HeldLease& held) {
+Duration LeaseAge(const HeldLease& held) {
   return std::max(held.context.store.Now() - held.object.created, absl::ZeroDuration());
 }
 
@@ -26,10 +26,11 @@ void CountOutcome(HeldLease& held, std::string_view status) {
   if (std::exchange(held.is_counted, true)) return;
   Metrics& metrics = held.context.metrics;
   const std::string priority = PriorityClass(PriorityOf(held.object.metadata));
-  metrics.Observe("workqueue_time_to_completion_seconds", Age(held),
+  metrics.Observe("workqueue_time_to_completion_seconds", LeaseAge(held),
                   {{"priority_class", priority}, {"status", std::string(status)}});
   if (status != kSuccess) return;
-  metrics.Observe("workqueue_process_latency_seconds", Age(held), {{"priority_class", priority}});
+  metrics.Observe("workqueue_process_latency_seconds", LeaseAge(held),
+                  {{"priority_class", priority}});
   metrics.Observe("workqueue_attempts_at_completion",
                   static_cast<double>(AttemptsOf(held.object.metadata)));
 }

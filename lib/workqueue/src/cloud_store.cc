@@ -24,14 +24,15 @@ std::string Encoded(std::string_view text) {
 
 /// Appends a parameter to a target.
 template <typename Value>
-void Add(std::string_view name, const Value& value, std::string* target) {
+void AddParameter(std::string_view name, const Value& value, std::string* target) {
   const char separator = target->find('?') == std::string::npos ? '?' : '&';
   *target += fmt::format("{}{}={}", separator, name, value);
 }
 
 void AddConditions(ObjectVersion version, std::string* target) {
-  if (version.generation != 0) Add("ifGenerationMatch", version.generation, target);
-  if (version.metageneration != 0) Add("ifMetagenerationMatch", version.metageneration, target);
+  if (version.generation != 0) AddParameter("ifGenerationMatch", version.generation, target);
+  if (version.metageneration != 0)
+    AddParameter("ifMetagenerationMatch", version.metageneration, target);
 }
 
 }  // namespace
@@ -64,7 +65,7 @@ Time CloudStore::Now() const { return clock_.Now() + DurationFromMicros(ahead_us
 
 Status CloudStore::CheckBucket() {
   std::string target = bucket_path_;
-  Add("fields", Encoded(kBucketFields), &target);
+  AddParameter("fields", Encoded(kBucketFields), &target);
   const StatusOr<std::string> body = Send({.method = "GET", .target = target});
   // Accounts that may only use objects are usual.
   if (absl::IsPermissionDenied(body.status())) return absl::OkStatus();
@@ -77,15 +78,16 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
   const bool is_continued = request.after >= request.prefix && !request.after.empty();
   const std::size_t limit = std::min(request.limit + (is_continued ? 1 : 0), kPageMax);
   std::string target = bucket_path_ + "/o";
-  Add("prefix", Encoded(request.prefix), &target);
-  Add("maxResults", limit, &target);
-  Add("projection", "noAcl", &target);
-  Add("prettyPrint", "false", &target);
-  Add("fields",
+  AddParameter("prefix", Encoded(request.prefix), &target);
+  AddParameter("maxResults", limit, &target);
+  AddParameter("projection", "noAcl", &target);
+  AddParameter("prettyPrint", "false", &target);
+  AddParameter(
+      "fields",
       Encoded(fmt::format("items({}),nextPageToken",
                           request.has_names_only ? std::string_view("name") : kObjectFields)),
       &target);
-  if (is_continued) Add("startOffset", Encoded(request.after), &target);
+  if (is_continued) AddParameter("startOffset", Encoded(request.after), &target);
   std::string next = target;
   for (int calls = 0; calls < kContinuationsMax; ++calls) {
     SLUICE_ASSIGN_OR_RETURN(const std::string body, Send({.method = "GET", .target = next}));
@@ -100,14 +102,14 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
     // A page may have fewer objects than there are, even none.
     if (!page.objects.empty() || !page.has_more) return page;
     next = target;
-    Add("pageToken", Encoded(listed.next_page_token), &next);
+    AddParameter("pageToken", Encoded(listed.next_page_token), &next);
   }
   return Unavailable("{}: the listing did not go on", request.prefix);
 }
 
 StatusOr<Object> CloudStore::Get(const std::string& name) {
   std::string target = TargetOf(name);
-  Add("fields", Encoded(kObjectFields), &target);
+  AddParameter("fields", Encoded(kObjectFields), &target);
   SLUICE_ASSIGN_OR_RETURN(const std::string body, Send({.method = "GET", .target = target}));
   return ParseObject(body);
 }
@@ -120,8 +122,8 @@ StatusOr<Object> CloudStore::Create(const std::string& name, const Metadata& met
       "--{0}\r\nContent-Type: application/octet-stream\r\n\r\n\r\n--{0}--\r\n",
       kBoundary, ResourceJson(name, metadata));
   std::string target = "/upload" + bucket_path_ + "/o";
-  Add("uploadType", "multipart", &target);
-  Add("ifGenerationMatch", 0, &target);
+  AddParameter("uploadType", "multipart", &target);
+  AddParameter("ifGenerationMatch", 0, &target);
   const StatusOr<std::string> answer =
       Send({.method = "POST",
             .target = target,
@@ -137,9 +139,9 @@ StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
       fmt::format("{}/rewriteTo{}/o/{}", TargetOf(request.source),
                   bucket_path_.substr(bucket_path_.find("/b/")), Encoded(request.destination));
   const auto [generation, metageneration] = request.source_version;
-  if (generation != 0) Add("sourceGeneration", generation, &target);
-  if (metageneration != 0) Add("ifSourceMetagenerationMatch", metageneration, &target);
-  if (request.must_be_new) Add("ifGenerationMatch", 0, &target);
+  if (generation != 0) AddParameter("sourceGeneration", generation, &target);
+  if (metageneration != 0) AddParameter("ifSourceMetagenerationMatch", metageneration, &target);
+  if (request.must_be_new) AddParameter("ifGenerationMatch", 0, &target);
   const std::string resource = ResourceJson("", request.metadata);
   std::string next = target;
   // Objects without content are copied at once; a token has only been seen for large ones.
@@ -151,7 +153,7 @@ StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
     SLUICE_ASSIGN_OR_RETURN(const std::string token, ParseRewriteToken(body));
     if (token.empty()) return ParseRewritten(body);
     next = target;
-    Add("rewriteToken", Encoded(token), &next);
+    AddParameter("rewriteToken", Encoded(token), &next);
   }
   return Unavailable("{}: the copy did not end", request.source);
 }

@@ -7,7 +7,7 @@
 namespace sluice::workqueue {
 namespace {
 
-Status Validate(const NewKey& key) {
+Status ValidateNewKey(const NewKey& key) {
   SLUICE_RETURN_IF_ERROR(ValidateKey(key.key));
   if (key.options.is_floor && !key.options.not_before) {
     return InvalidArgument("key {}: a floor needs a time", key.key);
@@ -41,7 +41,7 @@ std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys) 
   std::vector<NewObject> objects;
   std::vector<std::size_t> places;  // of the objects' keys
   for (const NewKey& key : keys) {
-    results.push_back(Validate(key));
+    results.push_back(ValidateNewKey(key));
     if (!results.back().ok()) continue;
     context.metrics.Add("workqueue_added_keys");
     objects.push_back({ObjectName(KeyState::kQueued, key.key), MetadataForNewKey(key.options)});

@@ -33,14 +33,14 @@ constexpr const char* kSchema = R"(
 constexpr std::string_view kColumns =
     "SELECT name, generation, metageneration, created_us, metadata FROM objects WHERE name ";
 
-StatusOr<std::string> Encode(const Metadata& metadata) {
+StatusOr<std::string> EncodeMetadata(const Metadata& metadata) {
   for (const auto& [name, value] : metadata) {
     if (!IsUtf8(name) || !IsUtf8(value)) return InvalidArgument("metadata {}: not UTF-8", name);
   }
   return Json(metadata).dump();
 }
 
-StatusOr<Object> ObjectIn(const SqliteStatement& row) {
+StatusOr<Object> ObjectInRow(const SqliteStatement& row) {
   Object object{.name = std::string(row.Text(0)),
                 .version = {.generation = row.Number(1), .metageneration = row.Number(2)},
                 .created = FromMicros(row.Number(3))};
@@ -56,7 +56,7 @@ StatusOr<Object> ObjectIn(const SqliteStatement& row) {
 StatusOr<Object> FindObject(SqliteStatement& find, const std::string& name) {
   SLUICE_ASSIGN_OR_RETURN(const bool is_found, find.Start(std::string_view(name)).Next());
   if (!is_found) return Missing(name);
-  StatusOr<Object> object = ObjectIn(find);
+  StatusOr<Object> object = ObjectInRow(find);
   find.End();
   return object;
 }
@@ -137,7 +137,7 @@ class FolderStore::Reader {
       if (request.has_names_only) {
         page.objects.push_back({.name = std::string(rows.Text(0))});
       } else {
-        SLUICE_ASSIGN_OR_RETURN(Object object, ObjectIn(rows));
+        SLUICE_ASSIGN_OR_RETURN(Object object, ObjectInRow(rows));
         page.objects.push_back(std::move(object));
       }
     }
@@ -210,7 +210,7 @@ class FolderStore::Writer {
   }
 
   Status Put(const Object& object) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string metadata, Encode(object.metadata));
+    SLUICE_ASSIGN_OR_RETURN(const std::string metadata, EncodeMetadata(object.metadata));
     return put_
         .Start(std::string_view(object.name), object.version.generation,
                object.version.metageneration, ToMicros(object.created), std::string_view(metadata))

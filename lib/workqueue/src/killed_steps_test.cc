@@ -11,7 +11,7 @@
 namespace sluice::workqueue {
 namespace {
 
-enum class Left : std::uint8_t {
+enum class Remains : std::uint8_t {
   kRun,            // the key must run once more
   kRunOrComplete,  // the killed process may have completed it
   kRunOrDead,      // it may be a dead letter instead
@@ -19,7 +19,7 @@ enum class Left : std::uint8_t {
 
 struct Operation {
   const char* name;
-  Left left;
+  Remains left;
   /// Runs on the process that is killed. The key "a" is queued before.
   std::function<Status(WorkQueue&, const Object& queued)> run;
 };
@@ -35,19 +35,19 @@ auto ClaimAnd(const Settle& settle) {
 
 const std::vector<Operation>& Operations() {
   static const std::vector<Operation> operations = {
-      {"raised", Left::kRun,
+      {"raised", Remains::kRun,
        [](WorkQueue& queue, const Object&) { return queue.Enqueue("a", {.priority = 5}); }},
-      {"claimed", Left::kRun,
+      {"claimed", Remains::kRun,
        ClaimAnd([](WorkQueue&, Claim&) -> Status { return absl::OkStatus(); })},
-      {"completed", Left::kRunOrComplete,
+      {"completed", Remains::kRunOrComplete,
        ClaimAnd([](WorkQueue&, Claim& claim) { return claim.Complete(); })},
-      {"requeued", Left::kRun,
+      {"requeued", Remains::kRun,
        ClaimAnd([](WorkQueue&, Claim& claim) { return claim.Requeue().status(); })},
-      {"merged", Left::kRun, ClaimAnd([](WorkQueue& queue, Claim& claim) -> Status {
+      {"merged", Remains::kRun, ClaimAnd([](WorkQueue& queue, Claim& claim) -> Status {
          SLUICE_RETURN_IF_ERROR(queue.Enqueue("a"));
          return claim.Requeue().status();
        })},
-      {"dead-lettered", Left::kRunOrDead,
+      {"dead-lettered", Remains::kRunOrDead,
        ClaimAnd([](WorkQueue&, Claim& claim) { return claim.DeadLetter(); })}};
   return operations;
 }
@@ -105,8 +105,8 @@ TEST_F(KilledStepsTest, NoKeyIsLostOrKeepsTwoStates) {
 
       const int runs = RunTheRest();
       const std::vector<std::string> names = Names();
-      const bool may_be_dead = operation.left == Left::kRunOrDead;
-      const int runs_min = operation.left == Left::kRun ? 1 : 0;
+      const bool may_be_dead = operation.left == Remains::kRunOrDead;
+      const int runs_min = operation.left == Remains::kRun ? 1 : 0;
       EXPECT_GE(runs, may_be_dead && names.empty() ? 1 : runs_min);
       EXPECT_EQ(names, may_be_dead && runs == 0 ? std::vector<std::string>{"dead-letter/a"}
                                                 : std::vector<std::string>());

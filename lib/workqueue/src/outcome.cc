@@ -13,12 +13,12 @@ constexpr Duration kLeastDelay = absl::Seconds(1);
 constexpr Duration kInterruptedDelay = absl::Seconds(15);
 constexpr Duration kInterruptedJitter = absl::Seconds(30);
 constexpr int kRepetitionsMax = 4;
-constexpr Duration kFirstPause = absl::Milliseconds(250);
+constexpr Duration kFirstOutcomePause = absl::Milliseconds(250);
 
 /// Calls a settlement until the store answers.
 template <typename Call>
 auto WithRepetitions(Context& context, const Call& call) {
-  Duration pause = kFirstPause;
+  Duration pause = kFirstOutcomePause;
   for (int repetitions = 0;; ++repetitions) {
     auto result = call();
     const Status status = [&] {

@@ -14,9 +14,9 @@ namespace {
 constexpr Duration kFirstPause = absl::Seconds(1);
 constexpr Duration kPausesMax = absl::Seconds(30);  // in all
 
-const Status& StatusOf(const Status& status) { return status; }
+const Status& StatusIn(const Status& status) { return status; }
 template <typename T>
-const Status& StatusOf(const StatusOr<T>& result) {
+const Status& StatusIn(const StatusOr<T>& result) {
   return result.status();
 }
 
@@ -42,7 +42,7 @@ auto RepeatingStore::Repeat(const Call& call, const Condition& should_repeat, St
   Duration waited = absl::ZeroDuration();
   for (;;) {
     auto result = call();
-    const Status& status = StatusOf(result);
+    const Status& status = StatusIn(result);
     if (!should_repeat(status)) {
       is_silent_ = false;
       return result;

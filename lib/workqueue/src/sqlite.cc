@@ -21,7 +21,7 @@ int WaitForLock(void* /*unused*/, int tries) {
   return 1;
 }
 
-Status ErrorOf(sqlite3* connection) {
+Status LastError(sqlite3* connection) {
   const char* const text = sqlite3_errmsg(connection);
   const char* const file = sqlite3_db_filename(connection, "main");
   const std::string what = fmt::format("{}: {}", file == nullptr ? "database" : file, text);
@@ -55,7 +55,7 @@ StatusOr<bool> SqliteStatement::Next() {
       sqlite3_reset(statement_.get());
       return false;
     default: {
-      Status error = ErrorOf(sqlite3_db_handle(statement_.get()));
+      Status error = LastError(sqlite3_db_handle(statement_.get()));
       sqlite3_reset(statement_.get());
       return error;
     }
@@ -87,7 +87,7 @@ StatusOr<SqliteConnection> SqliteConnection::Open(const std::string& path) {
       sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   SLUICE_CHECK(opened != nullptr, "out of memory");
   SqliteConnection connection(opened);
-  if (result != SQLITE_OK) return ErrorOf(opened);
+  if (result != SQLITE_OK) return LastError(opened);
   sqlite3_busy_handler(opened, &WaitForLock, nullptr);
   return connection;
 }
@@ -96,7 +96,7 @@ StatusOr<SqliteStatement> SqliteConnection::Prepare(std::string_view sql) {
   sqlite3_stmt* statement = nullptr;
   if (sqlite3_prepare_v3(connection_.get(), sql.data(), static_cast<int>(sql.size()),
                          SQLITE_PREPARE_PERSISTENT, &statement, nullptr) != SQLITE_OK) {
-    return ErrorOf(connection_.get());
+    return LastError(connection_.get());
   }
   return SqliteStatement(statement);
 }
@@ -105,7 +105,7 @@ Status SqliteConnection::Execute(const char* sql) {
   if (sqlite3_exec(connection_.get(), sql, nullptr, nullptr, nullptr) == SQLITE_OK) {
     return absl::OkStatus();
   }
-  return ErrorOf(connection_.get());
+  return LastError(connection_.get());
 }
 
 Status SqliteConnection::ExecuteWithRetries(const char* sql) {

@@ -10,10 +10,11 @@ void Set(Metadata* metadata, std::string_view name, std::string value) {
   (*metadata)[std::string(name)] = std::move(value);
 }
 
-void Remove(Metadata* metadata, std::string_view name) { metadata->erase(std::string(name)); }
+void RemoveEntry(Metadata* metadata, std::string_view name) { metadata->erase(std::string(name)); }
 
 void RemoveClaim(Metadata* metadata) {
-  for (const std::string_view name : {kLeaseExpiration, kOwner, kClaimId}) Remove(metadata, name);
+  for (const std::string_view name : {kLeaseExpiration, kOwner, kClaimId})
+    RemoveEntry(metadata, name);
 }
 
 /// The wait of a key with a priority after its `attempts`-th run.
@@ -38,7 +39,7 @@ Metadata MetadataForClaim(Metadata queued, const ClaimDetails& claim) {
   if (!claim.owner.empty()) Set(&queued, kOwner, claim.owner);
   Set(&queued, kAttempts, std::to_string(AttemptsOf(queued) + 1));
   Set(&queued, kNotBefore, FormatWholeSeconds(NoTime()));
-  Remove(&queued, kNotBeforeFloor);
+  RemoveEntry(&queued, kNotBeforeFloor);
   return queued;
 }
 

@@ -109,7 +109,7 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
 }
 
 // When the receiver ends. A pull waits a little longer for messages that are being read from disk.
-Time EndOf(const SubscriptionState& sub, const Receiver& receiver) {
+Time EndOfLease(const SubscriptionState& sub, const Receiver& receiver) {
   return sub.load_needed_at && !receiver.is_stream ? receiver.until + kLoadWaitMax : receiver.until;
 }
 
@@ -117,7 +117,7 @@ Time EndOf(const SubscriptionState& sub, const Receiver& receiver) {
 void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
   std::vector<const Receiver*> expired;
   for (const Receiver* receiver : sub.receivers) {
-    if (EndOf(sub, *receiver) <= s.now) expired.push_back(receiver);
+    if (EndOfLease(sub, *receiver) <= s.now) expired.push_back(receiver);
   }
   for (const Receiver* receiver : expired) {
     const ReceiverId id = receiver->id;
@@ -133,7 +133,7 @@ void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
 
 void Reschedule(MessageState& s, SubscriptionState& sub) {
   Time next = sub.machine->NextDeadline(s.now);
-  for (const Receiver* receiver : sub.receivers) next = std::min(next, EndOf(sub, *receiver));
+  for (const Receiver* receiver : sub.receivers) next = std::min(next, EndOfLease(sub, *receiver));
   if (sub.resource.config.push && sub.window.paused_until() > s.now) {
     next = std::min(next, sub.window.paused_until());
   }

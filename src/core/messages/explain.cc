@@ -13,8 +13,8 @@
 namespace sluice::core {
 namespace {
 
-using Reason = MessageWait::Reason;
-using Place = SubscriptionMachine::MessageLocation::Place;
+using MessageReason = MessageWait::Reason;
+using MessagePlace = SubscriptionMachine::MessageLocation::Place;
 
 constexpr std::size_t kReceiversListedMax = 100;
 /// Messages that one call of Peek reads, filtered ones included: it must not block other commands.
@@ -74,34 +74,35 @@ bool HasCredit(const MessageState& s, const Receiver& receiver) {
 /// Why receivers do not get messages that are ready.
 MessageWait ReceiverWait(const MessageState& s, const SubscriptionState& sub) {
   if (sub.resource.config.push) {
-    if (sub.window.paused_until() > s.now) return {Reason::kPushPaused, sub.window.paused_until()};
-    if (sub.pushes_open >= sub.window.Allowed(s.now)) return {Reason::kPushBusy};
+    if (sub.window.paused_until() > s.now)
+      return {MessageReason::kPushPaused, sub.window.paused_until()};
+    if (sub.pushes_open >= sub.window.Allowed(s.now)) return {MessageReason::kPushBusy};
   } else {
-    if (sub.receivers.empty()) return {Reason::kNoReceiver};
+    if (sub.receivers.empty()) return {MessageReason::kNoReceiver};
     const bool has_credit =
         std::any_of(sub.receivers.begin(), sub.receivers.end(),
                     [&s](const Receiver* receiver) { return HasCredit(s, *receiver); });
-    if (!has_credit) return {Reason::kNoCredit};
+    if (!has_credit) return {MessageReason::kNoCredit};
   }
-  if (sub.topic.is_loading) return {Reason::kReading};
+  if (sub.topic.is_loading) return {MessageReason::kReading};
   // Receivers with credit have taken all that they may get.
-  return {sub.resource.config.is_ordered ? Reason::kKeysTaken : Reason::kNoCredit};
+  return {sub.resource.config.is_ordered ? MessageReason::kKeysTaken : MessageReason::kNoCredit};
 }
 
 std::vector<MessageWait> WaitsOf(const MessageState& s, const SubscriptionState& sub) {
-  if (sub.resource.is_detached) return {{Reason::kDetached}};
+  if (sub.resource.is_detached) return {{MessageReason::kDetached}};
   const SubscriptionMachine& machine = *sub.machine;
-  if (machine.done().NextMissing(1) > machine.topic_end()) return {{Reason::kNoBacklog}};
+  if (machine.done().NextMissing(1) > machine.topic_end()) return {{MessageReason::kNoBacklog}};
   const SubscriptionMachine::Readiness readiness = machine.GetReadiness();
   const bool has_ready = readiness.next_ready <= s.now;
   if (has_ready || (readiness.has_fresh && !readiness.is_full)) return {ReceiverWait(s, sub)};
   std::vector<MessageWait> waits;
-  if (readiness.has_fresh) waits.push_back({Reason::kLeaseLimit});
+  if (readiness.has_fresh) waits.push_back({MessageReason::kLeaseLimit});
   if (readiness.next_lease_end != absl::InfiniteFuture()) {
-    waits.push_back({Reason::kAllLeased, readiness.next_lease_end});
+    waits.push_back({MessageReason::kAllLeased, readiness.next_lease_end});
   }
   if (readiness.next_ready != absl::InfiniteFuture()) {
-    waits.push_back({Reason::kAllRetried, readiness.next_ready});
+    waits.push_back({MessageReason::kAllRetried, readiness.next_ready});
   }
   return waits;
 }
@@ -112,44 +113,45 @@ bool IsWanted(const SubscriptionState& sub, const MessageView& message) {
 }
 
 /// What happened to a message that is done.
-MessageWait EndOf(const SubscriptionState& sub, const MessageExplanation& message) {
+MessageWait LastWait(const SubscriptionState& sub, const MessageExplanation& message) {
   const auto dead_letter =
       std::find_if(sub.recent_dead_letters.begin(), sub.recent_dead_letters.end(),
                    [&message](const auto& each) { return each.first == message.sequence; });
   if (dead_letter != sub.recent_dead_letters.end()) {
-    return {Reason::kDeadLettered, std::nullopt, dead_letter->second};
+    return {MessageReason::kDeadLettered, std::nullopt, dead_letter->second};
   }
-  if (!message.batch) return {Reason::kNotStored};
-  if (!IsWanted(sub, message.batch->At(message.sequence))) return {Reason::kFiltered};
-  return {Reason::kDone};
+  if (!message.batch) return {MessageReason::kNotStored};
+  if (!IsWanted(sub, message.batch->At(message.sequence))) return {MessageReason::kFiltered};
+  return {MessageReason::kDone};
 }
 
 void ExplainHeld(const MessageState& s, const SubscriptionMachine::MessageLocation& location,
                  MessageExplanation* message) {
-  const auto wait = [message](Reason reason, std::optional<Time> until, std::uint64_t other = 0) {
+  const auto wait = [message](MessageReason reason, std::optional<Time> until,
+                              std::uint64_t other = 0) {
     message->waits.push_back({reason, until, other});
   };
   switch (location.place) {
-    case Place::kLeased:
-      wait(Reason::kLeased, location.until);
+    case MessagePlace::kLeased:
+      wait(MessageReason::kLeased, location.until);
       if (const auto receiver = s.receivers.find(location.receiver);
           receiver != s.receivers.end()) {
         message->holder = StatsOf(s, *receiver->second);
       }
       break;
-    case Place::kAcknowledged:
-      wait(Reason::kKept, std::nullopt, location.behind);
+    case MessagePlace::kAcknowledged:
+      wait(MessageReason::kKept, std::nullopt, location.behind);
       break;
-    case Place::kWaiting:
+    case MessagePlace::kWaiting:
       if (location.is_dead_letter_pending) {
-        wait(Reason::kForwarding, std::nullopt);
+        wait(MessageReason::kForwarding, std::nullopt);
       } else if (location.until > s.now) {
-        wait(Reason::kRetried, location.until);
+        wait(MessageReason::kRetried, location.until);
       }
-      if (location.behind != 0) wait(Reason::kBehindKey, std::nullopt, location.behind);
+      if (location.behind != 0) wait(MessageReason::kBehindKey, std::nullopt, location.behind);
       break;
-    case Place::kDone:
-    case Place::kFresh:
+    case MessagePlace::kDone:
+    case MessagePlace::kFresh:
       break;
   }
 }
@@ -169,35 +171,36 @@ StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& 
   }
   const SubscriptionMachine::MessageLocation location = sub.machine->Locate(sequence);
   message.failures = location.failures;
-  if (location.place == Place::kDone) {
-    message.waits.push_back(EndOf(sub, message));
+  if (location.place == MessagePlace::kDone) {
+    message.waits.push_back(LastWait(sub, message));
     return message;
   }
   if (!message.batch) {
-    message.waits.push_back({Reason::kNotStored});
+    message.waits.push_back({MessageReason::kNotStored});
     return message;
   }
-  if (location.place == Place::kFresh && !IsWanted(sub, message.batch->At(sequence))) {
-    message.waits.push_back({Reason::kFiltered});
+  if (location.place == MessagePlace::kFresh && !IsWanted(sub, message.batch->At(sequence))) {
+    message.waits.push_back({MessageReason::kFiltered});
     return message;
   }
   const Duration retention = std::min(sub.resource.config.retention, s.limits.retention_max);
   if (message.batch->publish_time + retention <= s.now) {
-    message.waits.push_back({Reason::kExpired});
+    message.waits.push_back({MessageReason::kExpired});
   }
   ExplainHeld(s, location, &message);
-  if (location.place == Place::kFresh) {
+  if (location.place == MessagePlace::kFresh) {
     const std::uint64_t before = sequence - 1 - sub.machine->done().CountBelow(sequence);
-    if (before > 0) message.waits.push_back({Reason::kBehind, std::nullopt, before});
+    if (before > 0) message.waits.push_back({MessageReason::kBehind, std::nullopt, before});
   }
   return message;
 }
 
 /// Whether the message waits only for what the whole subscription waits for.
-bool CanDeliver(const SubscriptionMachine::MessageLocation& location,
-                const MessageExplanation& message) {
-  if (location.place != Place::kWaiting && location.place != Place::kFresh) return false;
-  return message.waits.empty() || message.waits.back().reason == Reason::kBehind;
+bool IsDeliverable(const SubscriptionMachine::MessageLocation& location,
+                   const MessageExplanation& message) {
+  if (location.place != MessagePlace::kWaiting && location.place != MessagePlace::kFresh)
+    return false;
+  return message.waits.empty() || message.waits.back().reason == MessageReason::kBehind;
 }
 
 }  // namespace
@@ -231,8 +234,9 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
       break;
     }
     at = next;
-    const bool is_wanted = message->batch && (message->waits.empty() ||
-                                              message->waits.front().reason != Reason::kFiltered);
+    const bool is_wanted =
+        message->batch &&
+        (message->waits.empty() || message->waits.front().reason != MessageReason::kFiltered);
     if (is_wanted) page.messages.push_back(*std::move(message));
   }
   page.next_after = at;
@@ -272,7 +276,7 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
     e.is_dead_letter_topic_gone = topic == s.topics.end();
     if (topic != s.topics.end()) e.dead_letter_subscriptions = topic->second->readers.size();
   }
-  if (e.message && CanDeliver(sub->machine->Locate(*message), *e.message)) {
+  if (e.message && IsDeliverable(sub->machine->Locate(*message), *e.message)) {
     e.message->waits.insert(e.message->waits.end(), e.waits.begin(), e.waits.end());
   }
   return e;

@@ -16,12 +16,11 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
+using testing::kLease;
 using testing::MessageMachineHarness;
 using testing::TestSubscription;
 using testing::TestTopic;
 using Reason = MessageWait::Reason;
-
-constexpr Duration kLease = absl::Seconds(10);
 
 class Explain : public ::testing::Test {
  protected:

@@ -19,14 +19,13 @@ using testing::DataOf;
 using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
+using testing::kLease;
 using testing::MessageMachineHarness;
 using ::testing::Pair;
 using ::testing::SizeIs;
 using testing::TestSubscription;
 using testing::TestTopic;
 using ::testing::UnorderedElementsAre;
-
-constexpr Duration kLease = absl::Seconds(10);
 
 // --- Order ---
 

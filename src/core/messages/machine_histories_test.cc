@@ -24,6 +24,7 @@
 namespace sluice::core {
 namespace {
 
+using testing::kLease;
 using testing::MessageMachineHarness;
 using testing::TestMessage;
 using testing::TestSnapshot;
@@ -48,8 +49,6 @@ struct Sent {
   bool is_marked = false;  // has the attribute that filters select
   Time time;
 };
-
-constexpr Duration kLease = absl::Seconds(10);
 
 /// A lease as the test knows it; it may have ended already.
 struct Lease {

@@ -17,17 +17,13 @@ namespace {
 using testing::DataOf;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
+using testing::kLease;
 using testing::MessageMachineHarness;
+using testing::Messages;
 using ::testing::SizeIs;
 using testing::TestMessage;
 using testing::TestSubscription;
 using testing::TestTopic;
-
-constexpr Duration kLease = absl::Seconds(10);
-
-std::vector<TestMessage> Messages(int count, std::string data = "m") {
-  return std::vector<TestMessage>(static_cast<std::size_t>(count), TestMessage{std::move(data)});
-}
 
 class Push : public ::testing::Test {
  protected:

@@ -18,13 +18,12 @@ namespace {
 using testing::DataOf;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
+using testing::kLease;
 using testing::MessageMachineHarness;
 using ::testing::SizeIs;
 using testing::TestSnapshot;
 using testing::TestSubscription;
 using testing::TestTopic;
-
-constexpr Duration kLease = absl::Seconds(10);
 
 class Retention : public testing::TimedMessagesTest {};
 

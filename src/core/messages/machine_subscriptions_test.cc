@@ -17,12 +17,11 @@ using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using testing::kLease;
 using testing::MessageMachineHarness;
 using ::testing::SizeIs;
 using testing::TestSubscription;
 using testing::TestTopic;
-
-constexpr Duration kLease = absl::Seconds(10);
 
 TEST(Subscriptions, AreCreatedOnceForAnExistingTopic) {
   MessageMachineHarness harness;

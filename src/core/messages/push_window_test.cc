@@ -6,22 +6,22 @@
 namespace sluice::core {
 namespace {
 
-const Time kNow = absl::FromUnixSeconds(1'800'000'000);
+const Time kOpened = absl::FromUnixSeconds(1'800'000'000);
 
 TEST(PushWindow, GrowsWithQuickSuccessesUpToItsLimit) {
   PushWindow window({.first = 2, .most = 4});
-  EXPECT_EQ(window.Allowed(kNow), 2);
+  EXPECT_EQ(window.Allowed(kOpened), 2);
   window.OnSuccess(absl::Milliseconds(5));
-  EXPECT_EQ(window.Allowed(kNow), 3);
+  EXPECT_EQ(window.Allowed(kOpened), 3);
   window.OnSuccess(absl::Seconds(2));  // slow: no more at once
-  EXPECT_EQ(window.Allowed(kNow), 3);
+  EXPECT_EQ(window.Allowed(kOpened), 3);
   for (int i = 0; i < 9; ++i) window.OnSuccess(absl::Milliseconds(5));
-  EXPECT_EQ(window.Allowed(kNow), 4);
+  EXPECT_EQ(window.Allowed(kOpened), 4);
 }
 
 TEST(PushWindow, PausesLongerWithEachFailure) {
   PushWindow window({.first = 8});
-  Time now = kNow;
+  Time now = kOpened;
   window.OnFailure(now, true);
   EXPECT_EQ(window.Allowed(now), 0);
   EXPECT_EQ(window.paused_until(), now + absl::Milliseconds(100));
@@ -42,8 +42,8 @@ TEST(PushWindow, PausesLongerWithEachFailure) {
 
 TEST(PushWindow, DoesNotPauseWithARetryPolicy) {
   PushWindow window({.first = 8});
-  window.OnFailure(kNow, false);
-  EXPECT_EQ(window.Allowed(kNow), 4);
+  window.OnFailure(kOpened, false);
+  EXPECT_EQ(window.Allowed(kOpened), 4);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ Schema WithLatestRevision(const Schema& schema) {
 }
 
 // Records the changed schema and updates the topics that use it.
-void RecordChange(MessageState& s, const SchemaName& name, const Schema& schema) {
+void RecordSchema(MessageState& s, const SchemaName& name, const Schema& schema) {
   s.ledger.PutSchema(schema);
   for (const auto& [topic_name, topic] : s.topics) {
     const auto& settings = topic->topic->config.schema;
@@ -47,7 +47,7 @@ StatusOr<Schema> MessageMachine::CreateSchema(const SchemaName& name, SchemaDraf
   }
   Schema& schema = s.schemas[name] = MakeSchema(name.ToString(), std::move(draft),
                                                 FirstRevisionId(name, s.next_incarnation++), s.now);
-  RecordChange(s, name, schema);
+  RecordSchema(s, name, schema);
   return schema;
 }
 
@@ -66,7 +66,7 @@ StatusOr<Schema> MessageMachine::CommitSchema(const SchemaName& name, SchemaDraf
   state_->Observe(now);
   SLUICE_ASSIGN_OR_RETURN(Schema * schema, FindSchema(*state_, name));
   SLUICE_RETURN_IF_ERROR(CommitRevision(std::move(draft), state_->now, schema));
-  RecordChange(*state_, name, *schema);
+  RecordSchema(*state_, name, *schema);
   return *schema;
 }
 
@@ -75,7 +75,7 @@ StatusOr<Schema> MessageMachine::RollbackSchema(const SchemaName& name, std::str
   state_->Observe(now);
   SLUICE_ASSIGN_OR_RETURN(Schema * schema, FindSchema(*state_, name));
   SLUICE_RETURN_IF_ERROR(RollbackTo(revision, state_->now, schema));
-  RecordChange(*state_, name, *schema);
+  RecordSchema(*state_, name, *schema);
   return *schema;
 }
 
@@ -83,7 +83,7 @@ StatusOr<Schema> MessageMachine::DeleteSchemaRevision(const SchemaName& name,
                                                       std::string_view revision) {
   SLUICE_ASSIGN_OR_RETURN(Schema * schema, FindSchema(*state_, name));
   SLUICE_RETURN_IF_ERROR(DeleteRevision(revision, schema));
-  RecordChange(*state_, name, *schema);
+  RecordSchema(*state_, name, *schema);
   return *schema;
 }
 

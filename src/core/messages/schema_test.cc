@@ -17,14 +17,14 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-const Time kNow = absl::FromUnixSeconds(2'000'000'000);
+const Time kCreated = absl::FromUnixSeconds(2'000'000'000);
 
-Schema Make(std::uint32_t random = 7) {
-  return MakeSchema("projects/p/schemas/s", {SchemaType::kAvro, "one"}, random, kNow);
+Schema NewSchema(std::uint32_t random = 7) {
+  return MakeSchema("projects/p/schemas/s", {SchemaType::kAvro, "one"}, random, kCreated);
 }
 
 Status Commit(std::string definition, Schema* schema) {
-  return CommitRevision({SchemaType::kAvro, std::move(definition)}, kNow + absl::Seconds(1),
+  return CommitRevision({SchemaType::kAvro, std::move(definition)}, kCreated + absl::Seconds(1),
                         schema);
 }
 
@@ -34,73 +34,74 @@ std::vector<std::string> Definitions(std::span<const SchemaRevision> revisions) 
   return definitions;
 }
 
-void ExpectRefused(const Status& status, absl::StatusCode code, const std::string& why) {
+void ExpectSchemaRefused(const Status& status, absl::StatusCode code, const std::string& why) {
   EXPECT_EQ(status.code(), code) << status;
   EXPECT_THAT(std::string(Message(status)), HasSubstr(why));
 }
 
 TEST(Schema, RollbackCopiesAnOlderRevision) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   EXPECT_THAT(Definitions(schema.revisions), ElementsAre("one"));
   ASSERT_TRUE(Commit("two", &schema).ok());
   EXPECT_THAT(Definitions(schema.revisions), ElementsAre("one", "two"));
-  ASSERT_TRUE(RollbackTo(schema.revisions[0].id, kNow + absl::Seconds(2), &schema).ok());
+  ASSERT_TRUE(RollbackTo(schema.revisions[0].id, kCreated + absl::Seconds(2), &schema).ok());
   EXPECT_THAT(Definitions(schema.revisions), ElementsAre("one", "two", "one"));
   EXPECT_NE(schema.latest().id, schema.revisions[0].id);
-  EXPECT_EQ(schema.latest().create_time, kNow + absl::Seconds(2));
+  EXPECT_EQ(schema.latest().create_time, kCreated + absl::Seconds(2));
 }
 
 TEST(Schema, CommitOfTheSameDefinitionAddsARevision) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   ASSERT_TRUE(Commit("one", &schema).ok());
   EXPECT_THAT(Definitions(schema.revisions), ElementsAre("one", "one"));
 }
 
 TEST(Schema, RefusesARevisionOfAnotherType) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   const Schema before = schema;
-  ExpectRefused(CommitRevision({SchemaType::kProtocolBuffer, "two"}, kNow, &schema),
-                absl::StatusCode::kInvalidArgument, "is of type AVRO");
+  ExpectSchemaRefused(CommitRevision({SchemaType::kProtocolBuffer, "two"}, kCreated, &schema),
+                      absl::StatusCode::kInvalidArgument, "is of type AVRO");
   EXPECT_EQ(schema, before);
 }
 
 TEST(Schema, IsLimitedToTwentyRevisions) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   while (schema.revisions.size() < kSchemaRevisionsMax) ASSERT_TRUE(Commit("more", &schema).ok());
   const Schema full = schema;
   const auto exhausted = absl::StatusCode::kResourceExhausted;
-  ExpectRefused(Commit("more", &schema), exhausted, "has 20 revisions; the limit is 20");
-  ExpectRefused(RollbackTo(full.revisions[0].id, kNow, &schema), exhausted, "the limit is 20");
+  ExpectSchemaRefused(Commit("more", &schema), exhausted, "has 20 revisions; the limit is 20");
+  ExpectSchemaRefused(RollbackTo(full.revisions[0].id, kCreated, &schema), exhausted,
+                      "the limit is 20");
   EXPECT_EQ(schema, full);
   ASSERT_TRUE(DeleteRevision(full.revisions[3].id, &schema).ok());
   EXPECT_TRUE(Commit("more", &schema).ok());
 }
 
 TEST(Schema, KeepsItsOnlyRevision) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   const std::string first = schema.latest().id;
-  ExpectRefused(DeleteRevision(first, &schema), absl::StatusCode::kInvalidArgument,
-                "is the only one of schema projects/p/schemas/s");
+  ExpectSchemaRefused(DeleteRevision(first, &schema), absl::StatusCode::kInvalidArgument,
+                      "is the only one of schema projects/p/schemas/s");
   ASSERT_TRUE(Commit("two", &schema).ok());
   ASSERT_TRUE(DeleteRevision(schema.latest().id, &schema).ok());
   EXPECT_EQ(schema.latest().id, first);
 }
 
 TEST(Schema, FindsRevisionsById) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   ASSERT_TRUE(Commit("two", &schema).ok());
   EXPECT_EQ((*FindRevision(schema, ""))->definition, "two");
   EXPECT_EQ((*FindRevision(schema, schema.revisions[0].id))->definition, "one");
   const auto missing = absl::StatusCode::kNotFound;
-  ExpectRefused(FindRevision(schema, "nope").status(), missing, "has no revision nope");
-  ExpectRefused(RollbackTo("nope", kNow, &schema), missing, "has no revision nope");
-  ExpectRefused(RollbackTo("", kNow, &schema), missing, "has no revision");
-  ExpectRefused(DeleteRevision("nope", &schema), missing, "has no revision nope");
+  ExpectSchemaRefused(FindRevision(schema, "nope").status(), missing, "has no revision nope");
+  ExpectSchemaRefused(RollbackTo("nope", kCreated, &schema), missing, "has no revision nope");
+  ExpectSchemaRefused(RollbackTo("", kCreated, &schema), missing, "has no revision");
+  ExpectSchemaRefused(DeleteRevision("nope", &schema), missing, "has no revision nope");
 }
 
 TEST(Schema, NeverReusesARevisionId) {
   for (const std::uint32_t random : {0U, 7U, std::numeric_limits<std::uint32_t>::max()}) {
-    Schema schema = Make(random);
+    Schema schema = NewSchema(random);
     std::set<std::string> ids = {schema.latest().id};
     for (int i = 0; i < 5'000; ++i) {
       ASSERT_TRUE(Commit("x", &schema).ok());
@@ -112,7 +113,7 @@ TEST(Schema, NeverReusesARevisionId) {
 }
 
 TEST(Schema, ReturnsTheRevisionsOfARange) {
-  Schema schema = Make();
+  Schema schema = NewSchema();
   for (const char* definition : {"two", "three", "four"})
     ASSERT_TRUE(Commit(definition, &schema).ok());
   const auto id = [&](std::size_t at) { return schema.revisions[at].id; };
@@ -121,10 +122,12 @@ TEST(Schema, ReturnsTheRevisionsOfARange) {
   EXPECT_THAT(Definitions(*RevisionRange(schema, id(2), "")), ElementsAre("three", "four"));
   EXPECT_THAT(Definitions(*RevisionRange(schema, "", id(1))), ElementsAre("one", "two"));
   EXPECT_THAT(Definitions(*RevisionRange(schema, id(1), id(1))), ElementsAre("two"));
-  ExpectRefused(RevisionRange(schema, id(2), id(1)).status(), absl::StatusCode::kInvalidArgument,
-                "cannot be first");
-  ExpectRefused(RevisionRange(schema, "x", "").status(), absl::StatusCode::kNotFound, "revision x");
-  ExpectRefused(RevisionRange(schema, "", "y").status(), absl::StatusCode::kNotFound, "revision y");
+  ExpectSchemaRefused(RevisionRange(schema, id(2), id(1)).status(),
+                      absl::StatusCode::kInvalidArgument, "cannot be first");
+  ExpectSchemaRefused(RevisionRange(schema, "x", "").status(), absl::StatusCode::kNotFound,
+                      "revision x");
+  ExpectSchemaRefused(RevisionRange(schema, "", "y").status(), absl::StatusCode::kNotFound,
+                      "revision y");
 }
 
 }  // namespace

@@ -66,8 +66,8 @@ std::vector<Sequence> Select(const MachineState& state, const QueueRuntime& queu
 }
 
 /// Tries all reads, so that all cold records are requested at once.
-Status Load(const MachineState& state, Incarnation queue, const std::vector<Sequence>& sequences,
-            std::vector<DeadLetter>* letters) {
+Status LoadLetters(const MachineState& state, Incarnation queue,
+                   const std::vector<Sequence>& sequences, std::vector<DeadLetter>* letters) {
   bool is_cold = false;
   for (const Sequence sequence : sequences) {
     DeadLetter letter;
@@ -155,7 +155,7 @@ StatusOr<DeadLetterStep> ListDeadLetters(const MachineState& state, const QueueN
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   DeadLetterStep step;
   const std::vector<Sequence> chosen = Select(state, *queue, selection, &step);
-  SLUICE_RETURN_IF_ERROR(Load(state, queue->incarnation(), chosen, &step.letters));
+  SLUICE_RETURN_IF_ERROR(LoadLetters(state, queue->incarnation(), chosen, &step.letters));
   return step;
 }
 
@@ -165,7 +165,7 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
   DeadLetterStep step;
   const std::vector<Sequence> chosen = Select(state, *queue, selection, &step);
   std::vector<DeadLetter> letters;
-  SLUICE_RETURN_IF_ERROR(Load(state, queue->incarnation(), chosen, &letters));
+  SLUICE_RETURN_IF_ERROR(LoadLetters(state, queue->incarnation(), chosen, &letters));
   std::vector<Redrive> redrives;
   SLUICE_RETURN_IF_ERROR(PlanRedrives(state, *queue, letters, &redrives, &step.taken));
 

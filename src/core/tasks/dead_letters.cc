@@ -7,7 +7,7 @@ namespace sluice::core {
 
 namespace {
 
-constexpr int kExpiredPerAdvance = 256;
+constexpr int kLettersExpiredPerAdvance = 256;
 
 DeadLetterHead HeadOf(const DeadLetter& letter) {
   const TaskProgress& progress = letter.task.progress;
@@ -65,7 +65,7 @@ Time NextDeadLetterExpiry(const MachineState& state) {
 }
 
 void ExpireDeadLetters(MachineState& state, Time now) {
-  for (int n = 0; n < kExpiredPerAdvance && NextDeadLetterExpiry(state) <= now; ++n) {
+  for (int n = 0; n < kLettersExpiredPerAdvance && NextDeadLetterExpiry(state) <= now; ++n) {
     const Incarnation queue = state.dead_letters.Oldest()->second;
     EraseDeadLetter(state, queue, state.dead_letters.Find(queue)->by_end.begin()->second);
     ++state.dead_letters.stats.expired;

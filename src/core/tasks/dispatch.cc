@@ -38,7 +38,7 @@ Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
   return queue.window.WantsLoad() ? absl::InfinitePast() : NextTaskExpiry(state, queue);
 }
 
-void RunMaintenance(MachineState& state, QueueRuntime& queue, Time now) {
+void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   if (queue.window.WantsLoad()) {
     LoadWindow load{.queue = queue.incarnation()};
     queue.window.BeginLoad(&load.after, &load.rows_max);
@@ -100,7 +100,7 @@ void DispatchReadyQueues(MachineState& state, Time now) {
     queue.scheduler_entry.is_waiting = false;
     const bool has_capacity = HasCapacity(state, queue);
     if (has_capacity && NextDispatch(queue) <= now) DispatchFront(state, queue, now);
-    RunMaintenance(state, queue, now);
+    MaintainQueue(state, queue, now);
     if (NextDispatch(queue) <= now) {
       if (has_capacity) {
         state.scheduler.AddReady(queue.incarnation(), &queue.scheduler_entry);
@@ -148,7 +148,7 @@ void Advance(MachineState& state, Time now) {
   ExpireOperations(state, state.sure_now());
   while (const auto due = state.scheduler.FirstDueTimer(now)) {
     QueueRuntime& queue = *state.catalogue.Find(*due);
-    RunMaintenance(state, queue, now);
+    MaintainQueue(state, queue, now);
     if (NextDispatch(queue) <= now) state.scheduler.AddReady(*due, &queue.scheduler_entry);
     UpdateTimer(state, queue);
   }

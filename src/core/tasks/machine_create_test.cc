@@ -13,14 +13,11 @@ namespace sluice::core {
 namespace {
 
 using testing::MachineHarness;
+using testing::Mentions;
 using testing::TestEpoch;
 using testing::TestQueue;
 
 constexpr Duration kTombstoneTtl = kTombstoneTtlDefault;
-
-bool Mentions(const Status& status, std::string_view text) {
-  return Message(status).find(text) != std::string_view::npos;
-}
 
 class MachineCreate : public ::testing::Test {
  protected:

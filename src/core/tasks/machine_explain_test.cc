@@ -30,14 +30,14 @@ std::optional<Time> Until(MachineHarness& h, std::string_view task_id, Reason re
   return std::nullopt;
 }
 
-using List = std::vector<Reason>;
+using ReasonList = std::vector<Reason>;
 
 TEST(MachineExplain, AFutureTaskWaitsForItsTime) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q").ok());
   const Time due = h.now() + absl::Hours(1);
   ASSERT_TRUE(h.CreateTask("q", {.task_id = "t", .schedule_time = due}).ok());
-  EXPECT_EQ(Reasons(h, "t"), List{Reason::kScheduled});
+  EXPECT_EQ(Reasons(h, "t"), ReasonList{Reason::kScheduled});
   EXPECT_EQ(Until(h, "t", Reason::kScheduled), due);
 }
 
@@ -46,12 +46,12 @@ TEST(MachineExplain, AFailedTaskWaitsForItsBackoffAndAPausedQueueToo) {
   ASSERT_TRUE(h.CreateQueue("q", {.min_backoff = absl::Seconds(60)}).ok());
   ASSERT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());
   h.Settle();
-  EXPECT_EQ(Reasons(h, "t"), List{Reason::kInFlight});
+  EXPECT_EQ(Reasons(h, "t"), ReasonList{Reason::kInFlight});
   h.RespondFirst(500);
-  EXPECT_EQ(Reasons(h, "t"), List{Reason::kBackoff});
+  EXPECT_EQ(Reasons(h, "t"), ReasonList{Reason::kBackoff});
   EXPECT_EQ(Until(h, "t", Reason::kBackoff), h.now() + absl::Seconds(60));
   ASSERT_TRUE(h.PauseQueue("q").ok());
-  EXPECT_EQ(Reasons(h, "t"), (List{Reason::kBackoff, Reason::kQueuePaused}));
+  EXPECT_EQ(Reasons(h, "t"), (ReasonList{Reason::kBackoff, Reason::kQueuePaused}));
 }
 
 TEST(MachineExplain, ADueTaskWaitsForATokenBehindAnother) {
@@ -59,9 +59,9 @@ TEST(MachineExplain, ADueTaskWaitsForATokenBehindAnother) {
   ASSERT_TRUE(h.CreateQueue("q", {.max_dispatches_per_second = 1, .max_burst_size = 1}).ok());
   for (const char* id : {"a", "b", "c"}) ASSERT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
   h.Settle();
-  EXPECT_EQ(Reasons(h, "b"), List{Reason::kRate});
+  EXPECT_EQ(Reasons(h, "b"), ReasonList{Reason::kRate});
   EXPECT_EQ(Until(h, "b", Reason::kRate), h.now() + absl::Seconds(1));
-  EXPECT_EQ(Reasons(h, "c"), (List{Reason::kRate, Reason::kBehind}));
+  EXPECT_EQ(Reasons(h, "c"), (ReasonList{Reason::kRate, Reason::kBehind}));
 }
 
 TEST(MachineExplain, ADueTaskWaitsForCapacity) {
@@ -69,7 +69,7 @@ TEST(MachineExplain, ADueTaskWaitsForCapacity) {
   ASSERT_TRUE(h.CreateQueue("q", {.max_concurrent_dispatches = 1}).ok());
   for (const char* id : {"a", "b"}) ASSERT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
   h.Settle();
-  EXPECT_EQ(Reasons(h, "b"), (List{Reason::kConcurrency, Reason::kServerCapacity}));
+  EXPECT_EQ(Reasons(h, "b"), (ReasonList{Reason::kConcurrency, Reason::kServerCapacity}));
 }
 
 TEST(MachineExplain, ADueTaskWaitsForItsBody) {
@@ -79,21 +79,21 @@ TEST(MachineExplain, ADueTaskWaitsForItsBody) {
   h.ledger().MakeReadsCold();
   h.ledger().EvictAll();
   h.Advance();
-  EXPECT_EQ(Reasons(h, "t"), List{Reason::kLoading});
+  EXPECT_EQ(Reasons(h, "t"), ReasonList{Reason::kLoading});
 }
 
 TEST(MachineExplain, ATaskBeyondTheWindowIsBehindAndNotLoadedYet) {
   MachineHarness h({.window_rows_max = 2, .window_rows_low = 1});
   ASSERT_TRUE(h.CreateQueue("q", {.max_dispatches_per_second = 1, .max_burst_size = 1}).ok());
   for (const char* id : {"a", "b", "c", "d"}) ASSERT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
-  EXPECT_EQ(Reasons(h, "d"), (List{Reason::kBehind, Reason::kLoading}));
+  EXPECT_EQ(Reasons(h, "d"), (ReasonList{Reason::kBehind, Reason::kLoading}));
 }
 
 TEST(MachineExplain, ATaskThatIsAboutToBeSentWaitsForNothing) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q").ok());
   ASSERT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());
-  EXPECT_EQ(Reasons(h, "t"), List{});
+  EXPECT_EQ(Reasons(h, "t"), ReasonList{});
 }
 
 }  // namespace

@@ -14,15 +14,12 @@ namespace sluice::core {
 namespace {
 
 using testing::MachineHarness;
+using testing::Mentions;
 using testing::TestEpoch;
 using testing::TestQueue;
 
 constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
 constexpr double kInfinity = std::numeric_limits<double>::infinity();
-
-bool Mentions(const Status& status, std::string_view text) {
-  return Message(status).find(text) != std::string_view::npos;
-}
 
 TEST(MachineQueues, AQueueWithoutSettingsHasTheServicesDefaults) {
   MachineHarness h;

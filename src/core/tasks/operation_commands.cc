@@ -11,7 +11,7 @@ namespace sluice::core {
 
 namespace {
 
-constexpr int kExpiredPerAdvance = 256;
+constexpr int kOperationsExpiredPerAdvance = 256;
 
 /// An id in the form of a UUID. Ids are unique because the digits include a generated task id; its
 /// keys are those of incarnations that no queue has.
@@ -78,7 +78,7 @@ Time NextOperationExpiry(const MachineState& state) {
 }
 
 void ExpireOperations(MachineState& state, Time now) {
-  for (int n = 0; n < kExpiredPerAdvance && NextOperationExpiry(state) <= now; ++n)
+  for (int n = 0; n < kOperationsExpiredPerAdvance && NextOperationExpiry(state) <= now; ++n)
     EraseOldest(state);
 }
 

@@ -16,7 +16,7 @@ namespace sluice::core {
 namespace {
 
 constexpr std::int32_t kGatewayTimeout = 504;
-constexpr std::int32_t kServiceUnavailable = 503;
+constexpr std::int32_t kConnectionFailedStatus = 503;
 
 struct RpcCode {
   std::int32_t number;
@@ -98,7 +98,7 @@ void RecordFailure(const AttemptOutcome& outcome, bool is_latest, bool is_app_en
       progress->previous_response = is_app_engine ? 0 : kGatewayTimeout;
       break;
     case AttemptOutcome::Kind::kConnectionFailed:
-      progress->previous_response = is_app_engine ? 0 : kServiceUnavailable;
+      progress->previous_response = is_app_engine ? 0 : kConnectionFailedStatus;
       break;
   }
   if (is_latest) {

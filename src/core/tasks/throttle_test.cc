@@ -10,7 +10,7 @@ namespace {
 
 using Kind = AttemptOutcome::Kind;
 
-const Time kStart = absl::FromUnixSeconds(2'000'000'000);
+const Time kFirstAttempt = absl::FromUnixSeconds(2'000'000'000);
 constexpr double kRate = 100;
 
 AttemptOutcome Response(std::int32_t status, Duration retry_after = absl::ZeroDuration()) {
@@ -39,12 +39,12 @@ TEST(Throttle, RetryAfterCountsOnlyWithOverloadAndHasALimit) {
 TEST(Throttle, OverloadHalvesAtMostOnceASecondAndStopsAtTheFloor) {
   Throttle throttle;
   EXPECT_FALSE(throttle.is_slow());
-  throttle.Overloaded(kRate, {}, kStart);
-  throttle.Overloaded(kRate, {}, kStart + absl::Milliseconds(999));
+  throttle.Overloaded(kRate, {}, kFirstAttempt);
+  throttle.Overloaded(kRate, {}, kFirstAttempt + absl::Milliseconds(999));
   EXPECT_EQ(throttle.RateFor(kRate), 50);
-  throttle.Overloaded(kRate, {}, kStart + absl::Seconds(1));
+  throttle.Overloaded(kRate, {}, kFirstAttempt + absl::Seconds(1));
   EXPECT_EQ(throttle.RateFor(kRate), 25);
-  for (int i = 2; i < 40; ++i) throttle.Overloaded(kRate, {}, kStart + absl::Seconds(i));
+  for (int i = 2; i < 40; ++i) throttle.Overloaded(kRate, {}, kFirstAttempt + absl::Seconds(i));
   EXPECT_EQ(throttle.RateFor(kRate), kThrottledRateMin);
   EXPECT_TRUE(throttle.is_slow());
 }
@@ -53,17 +53,19 @@ TEST(Throttle, ASampleIsBadWhenMoreThanHalfOfItFailed) {
   for (const int failures : {50, 51, 100}) {
     Throttle throttle;
     for (int i = 1; i < kSampleAttempts; ++i) {
-      EXPECT_FALSE(throttle.CompletesBadSample(i > failures, kStart)) << i;
+      EXPECT_FALSE(throttle.CompletesBadSample(i > failures, kFirstAttempt)) << i;
     }
-    EXPECT_EQ(throttle.CompletesBadSample(failures < 100, kStart), failures > 50) << failures;
-    EXPECT_FALSE(throttle.CompletesBadSample(false, kStart)) << "the next one begins";
+    EXPECT_EQ(throttle.CompletesBadSample(failures < 100, kFirstAttempt), failures > 50)
+        << failures;
+    EXPECT_FALSE(throttle.CompletesBadSample(false, kFirstAttempt)) << "the next one begins";
   }
 }
 
 TEST(Throttle, FailuresOfLongerThanAMinuteAreNoSample) {
   Throttle throttle;
   for (int i = 0; i < 10 * kSampleAttempts; ++i) {
-    const Time now = kStart + i * (kSampleSpan / (kSampleAttempts - 1) + absl::Microseconds(1));
+    const Time now =
+        kFirstAttempt + i * (kSampleSpan / (kSampleAttempts - 1) + absl::Microseconds(1));
     EXPECT_FALSE(throttle.CompletesBadSample(false, now)) << i;
   }
 }
@@ -72,7 +74,7 @@ TEST(Throttle, ATargetWithAFifthOfTheCapacityGetsAboutThat) {
   Throttle throttle;
   double sent = 0;
   for (int i = 0; i < 60'000; ++i) {  // milliseconds
-    const Time now = kStart + absl::Milliseconds(i);
+    const Time now = kFirstAttempt + absl::Milliseconds(i);
     const double rate = throttle.RateFor(kRate);
     sent += rate / 1000;
     throttle.Succeeded(now);
@@ -84,10 +86,10 @@ TEST(Throttle, ATargetWithAFifthOfTheCapacityGetsAboutThat) {
 
 TEST(Throttle, TwentySecondsOfSuccessRestoreTheRate) {
   Throttle throttle;
-  for (int i = 0; i < 40; ++i) throttle.Overloaded(kRate, {}, kStart + absl::Seconds(i));
+  for (int i = 0; i < 40; ++i) throttle.Overloaded(kRate, {}, kFirstAttempt + absl::Seconds(i));
   double rate = throttle.RateFor(kRate);
   for (int i = 0; i < 20; ++i) {
-    const Time now = kStart + absl::Seconds(40 + i);
+    const Time now = kFirstAttempt + absl::Seconds(40 + i);
     throttle.Succeeded(now);
     EXPECT_GT(throttle.RateFor(kRate), rate);
     throttle.Succeeded(now + absl::Milliseconds(999));
@@ -99,18 +101,18 @@ TEST(Throttle, TwentySecondsOfSuccessRestoreTheRate) {
 
 TEST(Throttle, AQueueSlowerThanTheFloorKeepsItsRate) {
   Throttle throttle;
-  throttle.Overloaded(0.05, {}, kStart);
+  throttle.Overloaded(0.05, {}, kFirstAttempt);
   EXPECT_EQ(throttle.RateFor(0.05), 0.05);
   EXPECT_FALSE(throttle.is_slow());
 }
 
 TEST(Throttle, TheLatestRetryAfterPausesTheQueue) {
   Throttle throttle;
-  throttle.Overloaded(kRate, absl::Seconds(30), kStart);
-  throttle.Overloaded(kRate, absl::Seconds(10), kStart);
-  EXPECT_EQ(throttle.paused_until(), kStart + absl::Seconds(30));
-  throttle.Overloaded(kRate, absl::Seconds(31), kStart);
-  EXPECT_EQ(throttle.paused_until(), kStart + absl::Seconds(31)) << "also between halvings";
+  throttle.Overloaded(kRate, absl::Seconds(30), kFirstAttempt);
+  throttle.Overloaded(kRate, absl::Seconds(10), kFirstAttempt);
+  EXPECT_EQ(throttle.paused_until(), kFirstAttempt + absl::Seconds(30));
+  throttle.Overloaded(kRate, absl::Seconds(31), kFirstAttempt);
+  EXPECT_EQ(throttle.paused_until(), kFirstAttempt + absl::Seconds(31)) << "also between halvings";
 }
 
 }  // namespace

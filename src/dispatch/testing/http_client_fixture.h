@@ -14,13 +14,10 @@
 
 #include "dispatch/http_client.h"
 #include "dispatch/testing/http_target.h"
+#include "dispatch/testing/patience.h"
 
 namespace sluice::dispatch {
 
-/// Far longer than any test takes; reached only when a test fails.
-inline constexpr Duration kPatience = absl::Seconds(60);
-/// For requests that must time out.
-inline constexpr Duration kShortDeadline = absl::Milliseconds(200);
 /// Long enough for a status to arrive on a busy machine, short enough to wait for.
 inline constexpr Duration kMediumDeadline = absl::Seconds(2);
 

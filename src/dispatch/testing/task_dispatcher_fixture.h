@@ -13,11 +13,10 @@
 
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/testing/http_target.h"
+#include "dispatch/testing/patience.h"
 
 namespace sluice::dispatch {
 
-inline constexpr Duration kPatience = absl::Seconds(60);
-inline constexpr Duration kShortDeadline = absl::Milliseconds(200);
 inline constexpr std::int64_t kScheduledUs = 1'700'000'000'000'042;
 
 class TaskDispatcherTest : public testing::Test {

@@ -15,7 +15,7 @@ namespace {
 using access::CallRule;
 using access::Permission;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::Message;
+using ProtoMessage = google::protobuf::Message;
 
 constexpr Permission kFullView("cloudtasks.tasks.fullView");
 constexpr int kFullViewNumber = 2;  // of Task.View
@@ -55,14 +55,14 @@ std::string_view WithoutRevision(std::string_view resource) {
   return resource.substr(0, resource.find('@'));
 }
 
-bool AsksForFullView(const Message& request) {
+bool AsksForFullView(const ProtoMessage& request) {
   const FieldDescriptor* const view = request.GetDescriptor()->FindFieldByName("response_view");
   return view != nullptr && request.GetReflection()->GetEnumValue(request, view) == kFullViewNumber;
 }
 
 /// Whether an update leaves the field `path` of its resource as it is. `path` begins with the field
 /// of the request that has the resource. The mask is read as the services read it.
-bool IsLeftAlone(const Message& request, std::string_view path) {
+bool IsLeftAlone(const ProtoMessage& request, std::string_view path) {
   const FieldDescriptor* const field = request.GetDescriptor()->FindFieldByName("update_mask");
   if (field == nullptr) return false;
   google::protobuf::FieldMask mask;

@@ -18,7 +18,7 @@ namespace {
 
 using simdjson::dom::element;
 using simdjson::dom::element_type;
-using Kind = JsonField::Kind;
+using FieldKind = JsonField::Kind;
 
 // A parser keeps its memory for the next text, if that is not longer than this.
 constexpr std::size_t kKeptParserBytes = std::size_t{64} << 10;
@@ -36,7 +36,7 @@ class Reader {
     std::uint64_t taken = 0;
     for (const auto& [name, value] : object) {
       const JsonField* const field = type.Find(name);
-      if (field == nullptr || field->kind == Kind::kOther) return false;
+      if (field == nullptr || field->kind == FieldKind::kOther) return false;
       if (value.is_null()) continue;
       const std::uint64_t slot = std::uint64_t{1} << field->slot;
       if ((taken & slot) != 0) return false;
@@ -66,7 +66,7 @@ class Reader {
 
   bool ReadMap(const element& json, const JsonField& field) {
     simdjson::dom::object object;
-    if (json.get(object) != simdjson::SUCCESS || field.type->key().kind != Kind::kString) {
+    if (json.get(object) != simdjson::SUCCESS || field.type->key().kind != FieldKind::kString) {
       return false;
     }
     std::vector<std::string_view> keys;
@@ -87,30 +87,30 @@ class Reader {
   bool ReadValue(const element& json, const JsonField& field) {
     PutTag(field);
     switch (field.kind) {
-      case Kind::kBool: {
+      case FieldKind::kBool: {
         bool value = false;
         if (json.get(value) != simdjson::SUCCESS) return false;
         out_ += value ? '\1' : '\0';
         return true;
       }
-      case Kind::kInt32:
+      case FieldKind::kInt32:
         return ReadInteger<std::int32_t>(json);
-      case Kind::kInt64:
+      case FieldKind::kInt64:
         return ReadInteger<std::int64_t>(json);
-      case Kind::kUint32:
+      case FieldKind::kUint32:
         return ReadInteger<std::uint32_t>(json);
-      case Kind::kUint64:
+      case FieldKind::kUint64:
         return ReadInteger<std::uint64_t>(json);
-      case Kind::kDouble:
+      case FieldKind::kDouble:
         return ReadDouble(json);
-      case Kind::kEnum:
+      case FieldKind::kEnum:
         return ReadEnum(json, *field.values);
-      case Kind::kString:
-      case Kind::kBytes:
-        return ReadText(json, field.kind == Kind::kBytes);
-      case Kind::kMessage:
+      case FieldKind::kString:
+      case FieldKind::kBytes:
+        return ReadText(json, field.kind == FieldKind::kBytes);
+      case FieldKind::kMessage:
         return ReadMessage(json, *field.type);
-      case Kind::kOther:
+      case FieldKind::kOther:
         break;
     }
     return false;

@@ -18,35 +18,35 @@ using google::protobuf::DescriptorPool;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::FileDescriptor;
 using google::protobuf::internal::WireFormatLite;
-using Kind = JsonField::Kind;
+using FieldKind = JsonField::Kind;
 
 constexpr int kFieldNumberMax = 1000;  // the size of a table by number
 
-Kind KindOf(const FieldDescriptor& field) {
+FieldKind KindOf(const FieldDescriptor& field) {
   switch (field.type()) {
     case FieldDescriptor::TYPE_BOOL:
-      return Kind::kBool;
+      return FieldKind::kBool;
     case FieldDescriptor::TYPE_INT32:
-      return Kind::kInt32;
+      return FieldKind::kInt32;
     case FieldDescriptor::TYPE_INT64:
-      return Kind::kInt64;
+      return FieldKind::kInt64;
     case FieldDescriptor::TYPE_UINT32:
-      return Kind::kUint32;
+      return FieldKind::kUint32;
     case FieldDescriptor::TYPE_UINT64:
-      return Kind::kUint64;
+      return FieldKind::kUint64;
     case FieldDescriptor::TYPE_DOUBLE:
-      return Kind::kDouble;
+      return FieldKind::kDouble;
     case FieldDescriptor::TYPE_STRING:
-      return Kind::kString;
+      return FieldKind::kString;
     case FieldDescriptor::TYPE_BYTES:
-      return Kind::kBytes;
+      return FieldKind::kBytes;
     case FieldDescriptor::TYPE_ENUM:
-      return field.enum_type()->full_name() == "google.protobuf.NullValue" ? Kind::kOther
-                                                                           : Kind::kEnum;
+      return field.enum_type()->full_name() == "google.protobuf.NullValue" ? FieldKind::kOther
+                                                                           : FieldKind::kEnum;
     case FieldDescriptor::TYPE_MESSAGE:
-      return Kind::kMessage;
+      return FieldKind::kMessage;
     default:
-      return Kind::kOther;
+      return FieldKind::kOther;
   }
 }
 
@@ -108,10 +108,10 @@ class Tables {
     field.tag = WireFormatLite::MakeTag(
         from.number(),
         WireFormatLite::WireTypeForFieldType(static_cast<WireFormatLite::FieldType>(from.type())));
-    if (field.kind == Kind::kEnum) field.values = from.enum_type();
-    if (field.kind == Kind::kMessage) {
+    if (field.kind == FieldKind::kEnum) field.values = from.enum_type();
+    if (field.kind == FieldKind::kMessage) {
       field.type = Make(*from.message_type());
-      if (field.type == nullptr) field.kind = Kind::kOther;
+      if (field.type == nullptr) field.kind = FieldKind::kOther;
     }
     const auto number = static_cast<std::size_t>(from.number());
     table->by_number.resize(std::max(table->by_number.size(), number + 1));

@@ -14,7 +14,7 @@
 namespace sluice::front {
 namespace {
 
-using Kind = JsonField::Kind;
+using FieldKind = JsonField::Kind;
 
 /// Reads a message in wire format. After malformed bytes, `is_valid` is false and all values are
 /// zero or empty.
@@ -114,7 +114,7 @@ class Writer {
   /// Serialized entries have both fields, in this order.
   bool WriteEntry(std::string_view wire, const JsonType& type) {
     WireReader in(wire);
-    if (type.key().kind != Kind::kString || !in.TakeTag(type.key().tag)) return false;
+    if (type.key().kind != FieldKind::kString || !in.TakeTag(type.key().tag)) return false;
     if (!AppendJsonString(in.Bytes(), &out_)) return false;
     out_ += ':';
     if (style_.is_pretty) out_ += ' ';
@@ -123,37 +123,37 @@ class Writer {
 
   bool WriteValue(WireReader* in, const JsonField& field) {
     switch (field.kind) {
-      case Kind::kBool:
+      case FieldKind::kBool:
         out_ += in->Varint() != 0 ? "true" : "false";
         return true;
-      case Kind::kInt32:
+      case FieldKind::kInt32:
         WriteNumber(static_cast<std::int32_t>(in->Varint()));
         return true;
-      case Kind::kUint32:
+      case FieldKind::kUint32:
         WriteNumber(static_cast<std::uint32_t>(in->Varint()));
         return true;
-      case Kind::kInt64:
+      case FieldKind::kInt64:
         WriteQuoted(static_cast<std::int64_t>(in->Varint()));
         return true;
-      case Kind::kUint64:
+      case FieldKind::kUint64:
         WriteQuoted(in->Varint());
         return true;
-      case Kind::kDouble: {
+      case FieldKind::kDouble: {
         const double value = in->Double();
         if (std::isfinite(value)) AppendJsonDouble(value, &out_);
         return std::isfinite(value);
       }
-      case Kind::kEnum:
+      case FieldKind::kEnum:
         WriteEnum(static_cast<std::int32_t>(in->Varint()), *field.values);
         return true;
-      case Kind::kString:
+      case FieldKind::kString:
         return AppendJsonString(in->Bytes(), &out_);
-      case Kind::kBytes:
+      case FieldKind::kBytes:
         AppendJsonBytes(in->Bytes(), &out_);
         return true;
-      case Kind::kMessage:
+      case FieldKind::kMessage:
         return WriteMessage(in->Bytes(), *field.type);
-      case Kind::kOther:
+      case FieldKind::kOther:
         break;
     }
     return false;

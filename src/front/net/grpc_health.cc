@@ -17,7 +17,7 @@ namespace {
 
 namespace health = grpc::health::v1;
 namespace transport = sluice::net;
-using Answer = health::HealthCheckResponse;
+using HealthAnswer = health::HealthCheckResponse;
 using transport::GrpcStatus;
 
 // Of a name that is not known, in an error.
@@ -32,9 +32,9 @@ GrpcStatus UnknownService(std::string_view name) {
 
 class GrpcHealth::State {
  public:
-  [[nodiscard]] Answer::ServingStatus Status() {
+  [[nodiscard]] HealthAnswer::ServingStatus Status() {
     const std::lock_guard lock(mutex_);
-    return is_serving_ ? Answer::SERVING : Answer::NOT_SERVING;
+    return is_serving_ ? HealthAnswer::SERVING : HealthAnswer::NOT_SERVING;
   }
   [[nodiscard]] bool IsEnding() {
     const std::lock_guard lock(mutex_);
@@ -100,10 +100,11 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
   void Update() {
     // Before the status: whoever ends the server has set it before.
     const bool is_ending = state_->IsEnding();
-    const Answer::ServingStatus status = is_known_ ? state_->Status() : Answer::SERVICE_UNKNOWN;
+    const HealthAnswer::ServingStatus status =
+        is_known_ ? state_->Status() : HealthAnswer::SERVICE_UNKNOWN;
     if (status != last_sent_) {
       last_sent_ = status;
-      Answer answer;
+      HealthAnswer answer;
       answer.set_status(status);
       call_->Send(transport::ToGrpcPayload(answer));
     }
@@ -121,7 +122,7 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
   transport::Token token_;
   bool has_request_ = false;
   bool is_known_ = false;
-  Answer::ServingStatus last_sent_ = Answer::UNKNOWN;  // which is never sent
+  HealthAnswer::ServingStatus last_sent_ = HealthAnswer::UNKNOWN;  // which is never sent
 };
 
 class GrpcHealth::WatchMethod final : public transport::GrpcMethod {
@@ -157,13 +158,14 @@ GrpcHealth::~GrpcHealth() = default;
 
 void GrpcHealth::AddTo(sluice::net::GrpcMethods* methods) {
   State* const state = state_.get();
-  using Check = transport::GrpcFunction<health::HealthCheckRequest, Answer>;
-  methods->Add("/grpc.health.v1.Health/Check",
-               std::make_unique<Check>([state](const auto& request, Answer* answer) -> GrpcStatus {
-                 if (!request.service().empty()) return UnknownService(request.service());
-                 answer->set_status(state->Status());
-                 return {};
-               }));
+  using Check = transport::GrpcFunction<health::HealthCheckRequest, HealthAnswer>;
+  methods->Add(
+      "/grpc.health.v1.Health/Check",
+      std::make_unique<Check>([state](const auto& request, HealthAnswer* answer) -> GrpcStatus {
+        if (!request.service().empty()) return UnknownService(request.service());
+        answer->set_status(state->Status());
+        return {};
+      }));
   using List = transport::GrpcFunction<health::HealthListRequest, health::HealthListResponse>;
   methods->Add("/grpc.health.v1.Health/List",
                std::make_unique<List>([state](const auto& /*request*/, auto* answer) -> GrpcStatus {

@@ -25,7 +25,7 @@ using sluice::net::testing::TestSocket;
 using sluice::net::testing::TestTlsClient;
 using sluice::net::testing::WaitUntil;
 
-constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 // Does not expire within a test.
 constexpr Duration kNever = absl::Hours(1);
 constexpr Duration kSoon = absl::Milliseconds(50);
@@ -104,9 +104,9 @@ TEST_F(ListenerTest, PeekedBytesRemainInTheSocket) {
 TEST_F(ListenerTest, PrefaceInSingleBytesIsHttp2) {
   StartListener(Patient());
   TestSocket client(port_);
-  SendInPieces(client, kPreface.substr(0, kPreface.size() - 1));
+  SendInPieces(client, kHttp2Preface.substr(0, kHttp2Preface.size() - 1));
   EXPECT_EQ(sink_.count(), 0U);
-  ASSERT_TRUE(client.Send(kPreface.substr(kPreface.size() - 1)));
+  ASSERT_TRUE(client.Send(kHttp2Preface.substr(kHttp2Preface.size() - 1)));
   EXPECT_EQ(sink_.Next()->protocol, Protocol::kHttp2);
 }
 
@@ -192,7 +192,7 @@ TEST_F(ListenerTest, PlainTextWhereOnlyTlsIsAllowedGetsAnExplanation) {
   EXPECT_NE(reply.header.find("Content-Length: " + std::to_string(reply.body.size()) + "\r\n"),
             std::string::npos);
   TestSocket grpc(port_);
-  ASSERT_TRUE(grpc.Send(kPreface));
+  ASSERT_TRUE(grpc.Send(kHttp2Preface));
   EXPECT_TRUE(grpc.IsClosedByPeer());
   EXPECT_EQ(sink_.count(), 0U);
 }
@@ -222,7 +222,7 @@ TEST_F(ListenerTest, ClosedConnectionReleasesItsPlace) {
   options.connections_max = 1;
   StartListener(options);
   TestSocket client(port_);
-  ASSERT_TRUE(client.Send(kPreface));
+  ASSERT_TRUE(client.Send(kHttp2Preface));
   auto taken = sink_.Next();
   ASSERT_TRUE(taken);
   EXPECT_EQ(listener_->stats().open, 1);
@@ -230,7 +230,7 @@ TEST_F(ListenerTest, ClosedConnectionReleasesItsPlace) {
   EXPECT_TRUE(client.IsClosedByPeer());
   EXPECT_TRUE(WaitUntil([&] { return listener_->stats().open == 0; }));
   TestSocket next(port_);
-  ASSERT_TRUE(next.Send(kPreface));
+  ASSERT_TRUE(next.Send(kHttp2Preface));
   EXPECT_TRUE(sink_.Next());
 }
 

@@ -14,7 +14,7 @@ namespace {
 constexpr int kSchemaTriesMax = 5;
 constexpr std::size_t kCheckedHereBytesMax = std::size_t{64} << 10;
 
-auto EncodeTo(pubsub::Topic& response) {
+auto EncodeTopicTo(pubsub::Topic& response) {
   return [&response](const core::Topic& topic) { EncodeTopic(topic, &response); };
 }
 
@@ -27,7 +27,7 @@ void PublisherService::CreateTopic(pubsub::Topic& request, pubsub::Topic& respon
     return engine::CreateTopic{std::move(name), std::move(config)};
   };
   Serve<core::Topic>(method::kCreateTopic, {kTopicType, request.name()}, call, decode,
-                     EncodeTo(response));
+                     EncodeTopicTo(response));
 }
 
 void PublisherService::UpdateTopic(pubsub::UpdateTopicRequest& request, pubsub::Topic& response,
@@ -38,7 +38,7 @@ void PublisherService::UpdateTopic(pubsub::UpdateTopicRequest& request, pubsub::
     return engine::UpdateTopic{std::move(name), DecodeTopicUpdate(request)};
   };
   Serve<core::Topic>(method::kUpdateTopic, {kTopicType, request.topic().name()}, call, decode,
-                     EncodeTo(response));
+                     EncodeTopicTo(response));
 }
 
 void PublisherService::GetTopic(pubsub::GetTopicRequest& request, pubsub::Topic& response,
@@ -46,7 +46,7 @@ void PublisherService::GetTopic(pubsub::GetTopicRequest& request, pubsub::Topic&
   Serve<core::Topic>(
       method::kGetTopic, {kTopicType, request.topic()}, call,
       [&request] { return DecodeName<engine::GetTopic>(request.topic(), "topic"); },
-      EncodeTo(response));
+      EncodeTopicTo(response));
 }
 
 void PublisherService::ListTopics(pubsub::ListTopicsRequest& request,

@@ -11,7 +11,7 @@
 namespace sluice::front {
 namespace {
 
-using Request = google::pubsub::v1::StreamingPullRequest;
+using PullRequest = google::pubsub::v1::StreamingPullRequest;
 
 constexpr std::int32_t kLeaseMin = 10;
 constexpr std::int32_t kLeaseMax = 600;
@@ -19,7 +19,7 @@ constexpr std::size_t kClientIdBytesMax = 1024;
 
 bool IsLease(std::int32_t seconds) { return seconds >= kLeaseMin && seconds <= kLeaseMax; }
 
-Status CheckStart(const Request& request) {
+Status CheckStart(const PullRequest& request) {
   if (!IsLease(request.stream_ack_deadline_seconds())) {
     return AtField(
         "stream_ack_deadline_seconds",
@@ -39,7 +39,7 @@ std::vector<std::string> CopyOf(const google::protobuf::RepeatedPtrField<std::st
 
 }  // namespace
 
-StatusOr<engine::OpenStream> DecodeStreamStart(const Request& request) {
+StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request) {
   engine::OpenStream open;
   SLUICE_ASSIGN_OR_RETURN(open.name,
                           ReadName<SubscriptionName>(request.subscription(), "subscription"));
@@ -51,7 +51,7 @@ StatusOr<engine::OpenStream> DecodeStreamStart(const Request& request) {
   return open;
 }
 
-Status CheckLaterRequest(const Request& request) {
+Status CheckLaterRequest(const PullRequest& request) {
   if (!request.subscription().empty()) {
     return AtField("subscription",
                    InvalidArgument("subscription may stand in the first request only"));
@@ -68,13 +68,13 @@ Status CheckLaterRequest(const Request& request) {
   return absl::OkStatus();
 }
 
-std::optional<Duration> NewLeaseIn(const Request& request) {
+std::optional<Duration> NewLeaseIn(const PullRequest& request) {
   // Some client libraries send values out of range, which are ignored.
   if (!IsLease(request.stream_ack_deadline_seconds())) return std::nullopt;
   return absl::Seconds(request.stream_ack_deadline_seconds());
 }
 
-Status DecodeStreamAcks(const Request& request, const SubscriptionName& subscription,
+Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subscription,
                         const AckIdSealer& ids, std::vector<StreamAcks>* acks) {
   if (request.modify_deadline_seconds_size() != request.modify_deadline_ack_ids_size()) {
     return AtField(

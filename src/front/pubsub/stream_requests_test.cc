@@ -23,7 +23,7 @@ using Request = google::pubsub::v1::StreamingPullRequest;
 constexpr const char* kSub = "subscription: 'projects/p/subscriptions/sub' ";
 const SubscriptionName kName{"p", "sub"};
 
-Request Read(const std::string& text) {
+Request ReadRequest(const std::string& text) {
   Request request;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
   return request;
@@ -34,12 +34,14 @@ void ExpectRefused(const Status& status, std::string_view text) {
   EXPECT_THAT(std::string(status.message()), HasSubstr(std::string(text)));
 }
 
-Status StartWith(const std::string& rest) { return DecodeStreamStart(Read(kSub + rest)).status(); }
+Status StartWith(const std::string& rest) {
+  return DecodeStreamStart(ReadRequest(kSub + rest)).status();
+}
 
 TEST(StreamRequests, TheFirstOneOpensTheStream) {
   const auto open = DecodeStreamStart(
-      Read(std::string(kSub) + "stream_ack_deadline_seconds: 20 max_outstanding_messages: 5 "
-                               "max_outstanding_bytes: -1 client_id: 'me'"));
+      ReadRequest(std::string(kSub) + "stream_ack_deadline_seconds: 20 max_outstanding_messages: 5 "
+                                      "max_outstanding_bytes: -1 client_id: 'me'"));
   ASSERT_TRUE(open.ok()) << open.status();
   EXPECT_EQ(open->name, kName);
   EXPECT_EQ(open->request.lease, absl::Seconds(20));
@@ -65,31 +67,34 @@ TEST(StreamRequests, AClientIdHasALimit) {
 TEST(StreamRequests, AMissingSubscriptionPrecedesErrorsOfOtherFields) {
   Status lease = StartWith("");
   EXPECT_EQ(TakeResource(&lease), core::MessageResource(kName));
-  Status name = DecodeStreamStart(Read("subscription: 'x'")).status();
+  Status name = DecodeStreamStart(ReadRequest("subscription: 'x'")).status();
   EXPECT_EQ(TakeResource(&name), std::nullopt);
 }
 
 TEST(StreamRequests, LaterOnesHaveNoFieldsOfTheFirst) {
-  EXPECT_TRUE(CheckLaterRequest(Read("stream_ack_deadline_seconds: 1 client_id: 'me'")).ok());
-  ExpectRefused(CheckLaterRequest(Read(kSub)), "subscription may stand in the first");
-  ExpectRefused(CheckLaterRequest(Read("max_outstanding_messages: 1")), "max_outstanding_messages");
-  ExpectRefused(CheckLaterRequest(Read("max_outstanding_bytes: 1")), "max_outstanding_bytes");
-  ExpectRefused(CheckLaterRequest(Read("protocol_version: 1")), "protocol_version");
+  EXPECT_TRUE(
+      CheckLaterRequest(ReadRequest("stream_ack_deadline_seconds: 1 client_id: 'me'")).ok());
+  ExpectRefused(CheckLaterRequest(ReadRequest(kSub)), "subscription may stand in the first");
+  ExpectRefused(CheckLaterRequest(ReadRequest("max_outstanding_messages: 1")),
+                "max_outstanding_messages");
+  ExpectRefused(CheckLaterRequest(ReadRequest("max_outstanding_bytes: 1")),
+                "max_outstanding_bytes");
+  ExpectRefused(CheckLaterRequest(ReadRequest("protocol_version: 1")), "protocol_version");
 }
 
 TEST(StreamRequests, ALaterLeaseOutOfRangeIsIgnored) {
-  EXPECT_EQ(NewLeaseIn(Read("stream_ack_deadline_seconds: 10")), absl::Seconds(10));
-  EXPECT_EQ(NewLeaseIn(Read("stream_ack_deadline_seconds: 9")), std::nullopt);
-  EXPECT_EQ(NewLeaseIn(Read("")), std::nullopt);
+  EXPECT_EQ(NewLeaseIn(ReadRequest("stream_ack_deadline_seconds: 10")), absl::Seconds(10));
+  EXPECT_EQ(NewLeaseIn(ReadRequest("stream_ack_deadline_seconds: 9")), std::nullopt);
+  EXPECT_EQ(NewLeaseIn(ReadRequest("")), std::nullopt);
 }
 
 TEST(StreamRequests, AcknowledgementsAndDeadlinesAreCommands) {
   const AckIdSealer ids(1);
   const std::string valid = ids.Seal({7, {1, 1}});
   std::vector<StreamAcks> acks;
-  ASSERT_TRUE(DecodeStreamAcks(Read("ack_ids: ['" + valid +
-                                    "', 'x'] modify_deadline_ack_ids: 'y' "
-                                    "modify_deadline_seconds: 601"),
+  ASSERT_TRUE(DecodeStreamAcks(ReadRequest("ack_ids: ['" + valid +
+                                           "', 'x'] modify_deadline_ack_ids: 'y' "
+                                           "modify_deadline_seconds: 601"),
                                kName, ids, &acks)
                   .ok());
   ASSERT_THAT(acks, SizeIs(2));
@@ -107,13 +112,13 @@ TEST(StreamRequests, AcknowledgementsAndDeadlinesAreCommands) {
 TEST(StreamRequests, AcknowledgementsBeforeAnInvalidDeadlineTakeEffect) {
   const AckIdSealer ids(1);
   std::vector<StreamAcks> acks;
-  ExpectRefused(DecodeStreamAcks(Read("ack_ids: 'x' modify_deadline_ack_ids: 'y' "
-                                      "modify_deadline_seconds: -1"),
+  ExpectRefused(DecodeStreamAcks(ReadRequest("ack_ids: 'x' modify_deadline_ack_ids: 'y' "
+                                             "modify_deadline_seconds: -1"),
                                  kName, ids, &acks),
                 "-1 is below zero");
   EXPECT_THAT(acks, SizeIs(1));
   ExpectRefused(
-      DecodeStreamAcks(Read("ack_ids: 'x' modify_deadline_seconds: 1"), kName, ids, &acks),
+      DecodeStreamAcks(ReadRequest("ack_ids: 'x' modify_deadline_seconds: 1"), kName, ids, &acks),
       "modify_deadline_seconds has 1 entries, modify_deadline_ack_ids 0");
   EXPECT_THAT(acks, SizeIs(1));
 }

@@ -13,19 +13,19 @@
 namespace sluice::front {
 namespace {
 
-constexpr std::string_view kMutable[] = {"push_config",
-                                         "bigquery_config",
-                                         "cloud_storage_config",
-                                         "bigtable_config",
-                                         "ack_deadline_seconds",
-                                         "retain_acked_messages",
-                                         "message_retention_duration",
-                                         "labels",
-                                         "expiration_policy",
-                                         "dead_letter_policy",
-                                         "retry_policy",
-                                         "enable_exactly_once_delivery",
-                                         "message_transforms"};
+constexpr std::string_view kMutableSubscriptionFields[] = {"push_config",
+                                                           "bigquery_config",
+                                                           "cloud_storage_config",
+                                                           "bigtable_config",
+                                                           "ack_deadline_seconds",
+                                                           "retain_acked_messages",
+                                                           "message_retention_duration",
+                                                           "labels",
+                                                           "expiration_policy",
+                                                           "dead_letter_policy",
+                                                           "retry_policy",
+                                                           "enable_exactly_once_delivery",
+                                                           "message_transforms"};
 constexpr std::string_view kSnapshotMutable[] = {"labels", "expire_time"};
 
 constexpr std::int32_t kAckDeadlineMin = 10;
@@ -54,7 +54,7 @@ void EncodePush(const core::PushTarget& push, pubsub::PushConfig* out) {
   }
 }
 
-void EncodeConfig(const core::SubscriptionConfig& config, pubsub::Subscription* out) {
+void EncodeSubscriptionConfig(const core::SubscriptionConfig& config, pubsub::Subscription* out) {
   SLUICE_CHECK(out->ParseFromString(config.shown), "the stored message must parse");
   out->mutable_push_config();
   if (config.push) EncodePush(*config.push, out->mutable_push_config());
@@ -99,7 +99,7 @@ bool IsCallable(std::string_view url) {
 void KeepVersion(const core::SubscriptionConfig& present, pubsub::PushConfig* changed) {
   if (changed->attributes_size() > 0) return;
   pubsub::Subscription shown;
-  EncodeConfig(present, &shown);
+  EncodeSubscriptionConfig(present, &shown);
   *changed->mutable_attributes() = shown.push_config().attributes();
 }
 
@@ -230,7 +230,7 @@ StatusOr<std::int32_t> DecodeAckDeadline(std::int32_t seconds) {
 }  // namespace
 
 void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out) {
-  EncodeConfig(subscription.config, out);
+  EncodeSubscriptionConfig(subscription.config, out);
   out->set_name(subscription.name.ToString());
   out->set_topic(subscription.is_topic_deleted ? std::string(kDeletedTopic)
                                                : subscription.topic.ToString());
@@ -285,9 +285,9 @@ core::SubscriptionChange DecodeSubscriptionUpdate(
     const pubsub::UpdateSubscriptionRequest& request) {
   return [request](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
     pubsub::Subscription merged;
-    EncodeConfig(present, &merged);
-    SLUICE_RETURN_IF_ERROR(
-        MergeByMask(request.update_mask(), request.subscription(), kMutable, &merged));
+    EncodeSubscriptionConfig(present, &merged);
+    SLUICE_RETURN_IF_ERROR(MergeByMask(request.update_mask(), request.subscription(),
+                                       kMutableSubscriptionFields, &merged));
     KeepVersion(present, merged.mutable_push_config());
     return DecodeSubscription(merged);
   };
@@ -296,7 +296,7 @@ core::SubscriptionChange DecodeSubscriptionUpdate(
 core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push) {
   return [push](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
     pubsub::Subscription changed;
-    EncodeConfig(present, &changed);
+    EncodeSubscriptionConfig(present, &changed);
     *changed.mutable_push_config() = push;
     KeepVersion(present, changed.mutable_push_config());
     return DecodeSubscription(changed);

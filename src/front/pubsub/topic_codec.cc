@@ -9,12 +9,12 @@
 namespace sluice::front {
 namespace {
 
-constexpr std::string_view kMutable[] = {"labels",
-                                         "message_storage_policy",
-                                         "schema_settings",
-                                         "message_transforms",
-                                         "message_retention_duration",
-                                         "ingestion_data_source_settings"};
+constexpr std::string_view kMutableTopicFields[] = {"labels",
+                                                    "message_storage_policy",
+                                                    "schema_settings",
+                                                    "message_transforms",
+                                                    "message_retention_duration",
+                                                    "ingestion_data_source_settings"};
 
 void EncodeSettings(const core::SchemaSettings& settings, pubsub::SchemaSettings* out) {
   out->set_schema(settings.is_schema_deleted ? std::string(kDeletedSchema)
@@ -25,7 +25,7 @@ void EncodeSettings(const core::SchemaSettings& settings, pubsub::SchemaSettings
   out->set_last_revision_id(settings.last_revision);
 }
 
-void EncodeConfig(const core::TopicConfig& config, pubsub::Topic* out) {
+void EncodeTopicConfig(const core::TopicConfig& config, pubsub::Topic* out) {
   SLUICE_CHECK(out->ParseFromString(config.shown), "the stored message must parse");
   if (config.retention) {
     EncodeSpan(*config.retention, out->mutable_message_retention_duration());
@@ -92,7 +92,7 @@ StatusOr<core::TopicConfig> Decode(const pubsub::Topic& topic, const core::Topic
 }  // namespace
 
 void EncodeTopic(const core::Topic& topic, pubsub::Topic* out) {
-  EncodeConfig(topic.config, out);
+  EncodeTopicConfig(topic.config, out);
   out->set_name(topic.name.ToString());
   out->set_state(pubsub::Topic::ACTIVE);
 }
@@ -104,8 +104,9 @@ StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic) {
 core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request) {
   return [request](const core::TopicConfig& present) -> StatusOr<core::TopicConfig> {
     pubsub::Topic topic;
-    EncodeConfig(present, &topic);
-    SLUICE_RETURN_IF_ERROR(MergeByMask(request.update_mask(), request.topic(), kMutable, &topic));
+    EncodeTopicConfig(present, &topic);
+    SLUICE_RETURN_IF_ERROR(
+        MergeByMask(request.update_mask(), request.topic(), kMutableTopicFields, &topic));
     return Decode(topic, &present);
   };
 }

@@ -12,7 +12,7 @@
 namespace sluice::front {
 namespace {
 
-using Request = FirebaseTasks::Request;
+using FirebaseRequest = FirebaseTasks::Request;
 
 /// The URL of the function in Firebase's emulator.
 std::string UrlOf(std::string_view functions_url, const QueueName& queue) {
@@ -41,7 +41,8 @@ bool IsQueueMissing(const Status& status) {
 /// with Finish; the last one ends the call of the client and deletes this object.
 class EnqueueCall final : public Call {
  public:
-  EnqueueCall(TasksServiceV2* tasks, Request& request, Request& response, Call& call)
+  EnqueueCall(TasksServiceV2* tasks, FirebaseRequest& request, FirebaseRequest& response,
+              Call& call)
       : tasks_(tasks), request_(request), response_(response), call_(call) {}
 
   void Begin() {
@@ -76,18 +77,18 @@ class EnqueueCall final : public Call {
   enum class Step : std::uint8_t { kTask, kQueue, kAgain };
 
   TasksServiceV2* const tasks_;
-  Request& request_;
-  Request& response_;
+  FirebaseRequest& request_;
+  FirebaseRequest& response_;
   Call& call_;
   Step step_ = Step::kTask;
-  Request first_;
+  FirebaseRequest first_;
   ApiV2::CreateQueueRequest queue_request_;
   ApiV2::Queue queue_;
 };
 
 }  // namespace
 
-void FirebaseTasks::Enqueue(Request& request, Request& response, Call& call) {
+void FirebaseTasks::Enqueue(FirebaseRequest& request, FirebaseRequest& response, Call& call) {
   const StatusOr<QueueName> queue = QueueName::Parse(request.parent());
   const bool has_no_url =
       request.task().has_http_request() && request.task().http_request().url().empty();

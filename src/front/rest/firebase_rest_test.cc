@@ -23,7 +23,7 @@ using Json = nlohmann::json;
 const std::string kFunctionQueue = "projects/shop-dev/locations/us-central1/queues/sendMail";
 const std::string kTasks = "/" + kFunctionQueue + "/tasks";
 
-class Answered final : public net::HttpResponder::Target {
+class FirebaseAnswer final : public net::HttpResponder::Target {
  public:
   void Answer(net::HttpResponse response) override { answer = std::move(response); }
   std::optional<net::HttpResponse> answer;
@@ -50,7 +50,7 @@ class FirebaseTest : public testing::ServiceV2Test {
       request.body = body.dump();
     }
     EXPECT_TRUE(api.Owns(request.path));
-    auto target = std::make_shared<Answered>();
+    auto target = std::make_shared<FirebaseAnswer>();
     api.Handle(std::move(request), net::HttpResponder(target));
     if (!target->answer) {
       ADD_FAILURE() << "no answer";

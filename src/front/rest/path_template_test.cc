@@ -7,7 +7,7 @@ namespace sluice::front {
 namespace {
 
 constexpr std::string_view kPause = "/v2/{name=projects/*/locations/*/queues/*}:pause";
-constexpr std::string_view kTasks = "/v2/{parent=projects/*/locations/*/queues/*}/tasks";
+constexpr std::string_view kTasksTemplate = "/v2/{parent=projects/*/locations/*/queues/*}/tasks";
 
 std::optional<std::string> Bound(std::string_view text, std::string_view path) {
   const StatusOr<PathTemplate> parsed = PathTemplate::Parse(text);
@@ -19,7 +19,7 @@ std::optional<std::string> Bound(std::string_view text, std::string_view path) {
 }
 
 TEST(PathTemplate, AVariableMatchesTheSegmentsOfItsPattern) {
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/p/locations/l/queues/q/tasks"),
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/p/locations/l/queues/q/tasks"),
             "parent=projects/p/locations/l/queues/q");
   EXPECT_EQ(Bound(kPause, "/v2/projects/p/locations/l/queues/q:pause"),
             "name=projects/p/locations/l/queues/q");
@@ -34,7 +34,7 @@ TEST(PathTemplate, OtherPathsDoNotMatch) {
         "/v2/projects/p/locations/l/queues//tasks", "v2/projects/p/locations/l/queues/q/tasks",
         "/v3/projects/p/locations/l/queues/q/tasks", "/v2/projects/p/locations/l/queues/q/Tasks",
         "/v2/projects/p/locations/l/queues/q/x/../tasks", "", "/"}) {
-    EXPECT_EQ(Bound(kTasks, path), std::nullopt) << path;
+    EXPECT_EQ(Bound(kTasksTemplate, path), std::nullopt) << path;
   }
   EXPECT_EQ(Bound(kPause, "/v2/projects/p/locations/l/queues/q:resume"), std::nullopt);
   EXPECT_EQ(Bound(kPause, "/v2/projects/p/locations/l/queues/q"), std::nullopt);
@@ -42,12 +42,13 @@ TEST(PathTemplate, OtherPathsDoNotMatch) {
 }
 
 TEST(PathTemplate, SegmentsAreDecodedAndMustNotContainASlash) {
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/a%3Ab/locations/l/queues/q/tasks"),
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/a%3Ab/locations/l/queues/q/tasks"),
             "parent=projects/a:b/locations/l/queues/q");
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/p/locations/l/queues/q%2Ftasks/tasks"), std::nullopt);
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/p/locations/l/queues/q%2/tasks"), std::nullopt);
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/p/locations/l/queues/q%zz/tasks"), std::nullopt);
-  EXPECT_EQ(Bound(kTasks, "/v2/projects/p/locations/l/queues/q%ff/tasks"), std::nullopt);
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/p/locations/l/queues/q%2Ftasks/tasks"),
+            std::nullopt);
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/p/locations/l/queues/q%2/tasks"), std::nullopt);
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/p/locations/l/queues/q%zz/tasks"), std::nullopt);
+  EXPECT_EQ(Bound(kTasksTemplate, "/v2/projects/p/locations/l/queues/q%ff/tasks"), std::nullopt);
 }
 
 TEST(PathTemplate, UnsupportedTemplatesAreRefused) {

@@ -16,7 +16,7 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::Message;
+using ProtoMessage = google::protobuf::Message;
 using google::protobuf::Reflection;
 
 Status Refused(std::string_view path, std::string_view value, std::string_view why) {
@@ -52,7 +52,7 @@ void SetMask(std::string_view value, google::protobuf::FieldMask* mask) {
   }
 }
 
-Status SetLeaf(Message* message, const FieldDescriptor& field, std::string_view path,
+Status SetLeaf(ProtoMessage* message, const FieldDescriptor& field, std::string_view path,
                std::string_view value) {
   const Reflection& reflection = *message->GetReflection();
   const bool is_repeated = field.is_repeated();
@@ -130,7 +130,7 @@ StatusOr<std::vector<QueryParameter>> ParseQuery(std::string_view query) {
   return parameters;
 }
 
-Status SetFieldFromText(Message* message, std::string_view path, std::string_view value) {
+Status SetFieldFromText(ProtoMessage* message, std::string_view path, std::string_view value) {
   std::string_view rest = path;
   while (true) {
     const std::size_t dot = rest.find('.');
@@ -148,8 +148,8 @@ Status SetFieldFromText(Message* message, std::string_view path, std::string_vie
   }
 }
 
-std::string GetFieldText(const Message& message, std::string_view path) {
-  const Message* at = &message;
+std::string GetFieldText(const ProtoMessage& message, std::string_view path) {
+  const ProtoMessage* at = &message;
   while (true) {
     const std::size_t dot = path.find('.');
     const FieldDescriptor* field = FindField(*at->GetDescriptor(), path.substr(0, dot));

@@ -10,7 +10,7 @@ namespace sluice::front {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 TEST(QueryFields, AQueryIsSplitAndDecoded) {
   const auto parsed = ParseQuery("a=1&b=x%20y+z&&c&d=%3D");
@@ -45,7 +45,7 @@ TEST(QueryFields, AllTypesAreParsed) {
   EXPECT_EQ(update.queue().name(), "n");
   ASSERT_TRUE(SetFieldFromText(&update, "updateMask", "rateLimits.maxBurstSize,retry_config").ok());
   EXPECT_THAT(update.update_mask().paths(),
-              testing::ElementsAre("rate_limits.max_burst_size", "retry_config"));
+              ::testing::ElementsAre("rate_limits.max_burst_size", "retry_config"));
 }
 
 TEST(QueryFields, InvalidValuesAreRefusedByName) {

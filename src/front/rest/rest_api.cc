@@ -21,7 +21,7 @@ namespace sluice::front {
 namespace {
 
 using google::protobuf::FieldDescriptor;
-using google::protobuf::Message;
+using ProtoMessage = google::protobuf::Message;
 
 /// Decompresses the body according to Content-Encoding.
 Status DecompressBody(std::size_t bytes_max, net::HttpRequest* request) {
@@ -55,8 +55,8 @@ Status CheckContentType(const net::HttpRequest& request, bool is_raw) {
 /// A call over REST. Owns the messages and sends the response.
 class RestCall final : public Call {
  public:
-  RestCall(env::Executor* worker, net::HttpResponder responder, const Message& request,
-           const Message& response, JsonStyle style, std::string wrap,
+  RestCall(env::Executor* worker, net::HttpResponder responder, const ProtoMessage& request,
+           const ProtoMessage& response, JsonStyle style, std::string wrap,
            std::string_view trace_parent, const std::shared_ptr<const void>& caller)
       : worker_(worker),
         responder_(std::move(responder)),
@@ -67,9 +67,9 @@ class RestCall final : public Call {
         trace_parent_(trace_parent),
         caller_(CallerFrom(caller)) {}
 
-  Message& mutable_request() { return *request_; }
-  Message& response() { return *response_; }
-  [[nodiscard]] const Message* request() const override { return request_.get(); }
+  ProtoMessage& mutable_request() { return *request_; }
+  ProtoMessage& response() { return *response_; }
+  [[nodiscard]] const ProtoMessage* request() const override { return request_.get(); }
   [[nodiscard]] const access::Caller* caller() const override { return caller_.get(); }
 
   // The HTTP layer does not report disconnected clients; the command is executed and its response
@@ -101,8 +101,8 @@ class RestCall final : public Call {
 
   env::Executor* const worker_;
   net::HttpResponder responder_;
-  const std::unique_ptr<Message> request_;
-  const std::unique_ptr<Message> response_;
+  const std::unique_ptr<ProtoMessage> request_;
+  const std::unique_ptr<ProtoMessage> response_;
   const JsonStyle style_;
   const std::string wrap_;
   const std::string trace_parent_;
@@ -110,7 +110,7 @@ class RestCall final : public Call {
 };
 
 /// Parses the body into `message` or the field `body_field` of it.
-Status ParseBody(const std::string& body_field, const std::string& body, Message* message) {
+Status ParseBody(const std::string& body_field, const std::string& body, ProtoMessage* message) {
   if (body_field.empty()) {
     if (body.empty()) return absl::OkStatus();
     return InvalidArgument("this method takes no body (got {} bytes)", body.size());
@@ -123,7 +123,7 @@ Status ParseBody(const std::string& body_field, const std::string& body, Message
 
 Status FillRequest(const net::HttpRequest& http, const std::string& body_field,
                    const std::vector<PathBinding>& bindings,
-                   const std::vector<QueryParameter>& parameters, Message* message) {
+                   const std::vector<QueryParameter>& parameters, ProtoMessage* message) {
   // The body takes precedence over parameters, and repeated fields are concatenated, as in Google's
   // transcoder (grpc-httpjson-transcoding, request_weaver.cc).
   for (const QueryParameter& parameter : parameters) {

@@ -47,7 +47,7 @@ void AddBuffers(TasksService<Api>* service, RestApi* api) {
 }
 
 template <typename Api>
-void AddAll(TasksService<Api>* service, RestApi* api) {
+void AddRoutes(TasksService<Api>* service, RestApi* api) {
   const google::protobuf::ServiceDescriptor* descriptor =
       Api::CreateTaskRequest::descriptor()->file()->FindServiceByName("CloudTasks");
   SLUICE_CHECK(descriptor != nullptr, "the file of the requests must define the service");
@@ -78,8 +78,8 @@ void AddAll(TasksService<Api>* service, RestApi* api) {
 
 }  // namespace
 
-void AddTasks(TasksServiceV2* service, RestApi* api) { AddAll(service, api); }
-void AddTasks(TasksServiceV2Beta3* service, RestApi* api) { AddAll(service, api); }
+void AddTasks(TasksServiceV2* service, RestApi* api) { AddRoutes(service, api); }
+void AddTasks(TasksServiceV2Beta3* service, RestApi* api) { AddRoutes(service, api); }
 
 void AddLocations(LocationsService* service, RestApi* api) {
   for (const std::string_view version : {ApiV2::kVersion, ApiV2Beta3::kVersion}) {

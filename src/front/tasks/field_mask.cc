@@ -14,7 +14,7 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
-constexpr std::size_t kShownLengthMax = 100;
+constexpr std::size_t kShownPathLengthMax = 100;
 
 // Whether `path` is `ancestor` or a field in it.
 bool IsWithin(std::string_view path, std::string_view ancestor) {
@@ -65,7 +65,7 @@ StatusOr<FieldSelection> FieldSelection::Resolve(const google::protobuf::FieldMa
     std::string canonical = Canonical(path, message);
     if (canonical.empty()) {
       return AtField(field, InvalidArgument("{}: \"{}\" is not a field of {}", field,
-                                            path.substr(0, kShownLengthMax), message.name()));
+                                            path.substr(0, kShownPathLengthMax), message.name()));
     }
     selection.paths_.push_back(std::move(canonical));
   }

@@ -25,8 +25,8 @@ namespace {
 using Node = Filter::Node;
 using NodePtr = std::unique_ptr<const Node>;
 
-constexpr std::string_view kField = "filter";
-constexpr std::size_t kShownLengthMax = 50;
+constexpr std::string_view kFilterField = "filter";
+constexpr std::size_t kShownNameLengthMax = 50;
 
 enum class TokenKind { kEnd, kWord, kQuoted, kOperator, kOpen, kClose };
 
@@ -44,7 +44,8 @@ bool IsWordEnd(char c) {
 
 // `position` counts bytes from 1.
 Status SyntaxError(std::size_t position, std::string_view what) {
-  return AtField(kField, InvalidArgument("{}: at byte {}: {}", kField, position + 1, what));
+  return AtField(kFilterField,
+                 InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
 }
 
 class Lexer {
@@ -210,7 +211,7 @@ class Parser {
     if (token_.kind != TokenKind::kOperator) {
       return SyntaxError(token_.position,
                          fmt::format("after \"{}\" one of = != < <= > >= : is expected",
-                                     std::string_view(field.text).substr(0, kShownLengthMax)));
+                                     std::string_view(field.text).substr(0, kShownNameLengthMax)));
     }
     const FilterOperator op = token_.op;
     SLUICE_RETURN_IF_ERROR(Advance());
@@ -268,8 +269,8 @@ Filter& Filter::operator=(Filter&&) noexcept = default;
 
 StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message) {
   if (text.size() > kFilterBytesMax) {
-    return AtField(kField, InvalidArgument("{} has {} bytes; allowed are {}", kField, text.size(),
-                                           kFilterBytesMax));
+    return AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}", kFilterField,
+                                                 text.size(), kFilterBytesMax));
   }
   Filter filter;
   SLUICE_ASSIGN_OR_RETURN(filter.root_, Parser(text, message).Run());

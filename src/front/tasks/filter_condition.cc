@@ -16,7 +16,7 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::EnumValueDescriptor;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::Message;
+using ProtoMessage = google::protobuf::Message;
 using google::protobuf::Reflection;
 
 constexpr int kNotRepeated = -1;
@@ -63,7 +63,7 @@ bool IsDuration(const FieldDescriptor& field) {
 }
 
 // Uses field numbers, since a dynamic message is not of the generated class.
-std::pair<std::int64_t, std::int32_t> SecondsAndNanos(const Message& message) {
+std::pair<std::int64_t, std::int32_t> TimeParts(const ProtoMessage& message) {
   const Descriptor* type = message.GetDescriptor();
   const Reflection* reflection = message.GetReflection();
   return {reflection->GetInt64(message, type->FindFieldByNumber(1)),
@@ -185,9 +185,9 @@ Status FilterCondition::ReadValue(std::string_view path, std::string_view value)
   return refuse("nothing: its type cannot be filtered");
 }
 
-bool FilterCondition::Matches(const Message& message) const { return MatchesFrom(message, 0); }
+bool FilterCondition::Matches(const ProtoMessage& message) const { return MatchesFrom(message, 0); }
 
-bool FilterCondition::MatchesFrom(const Message& message, std::size_t depth) const {
+bool FilterCondition::MatchesFrom(const ProtoMessage& message, std::size_t depth) const {
   const FieldDescriptor& field = *path_[depth];
   const Reflection& reflection = *message.GetReflection();
   const bool is_last = depth + 1 == path_.size();
@@ -211,7 +211,7 @@ bool FilterCondition::MatchesFrom(const Message& message, std::size_t depth) con
   return MatchesElement(message, field, kNotRepeated);
 }
 
-bool FilterCondition::MatchesElement(const Message& message, const FieldDescriptor& field,
+bool FilterCondition::MatchesElement(const ProtoMessage& message, const FieldDescriptor& field,
                                      int index) const {
   const Reflection& reflection = *message.GetReflection();
   const bool is_single = index == kNotRepeated;
@@ -262,8 +262,8 @@ bool FilterCondition::MatchesElement(const Message& message, const FieldDescript
     }
     case FieldDescriptor::CPPTYPE_MESSAGE: {
       const auto [seconds, nanos] =
-          SecondsAndNanos(is_single ? reflection.GetMessage(message, &field)
-                                    : reflection.GetRepeatedMessage(message, &field, index));
+          TimeParts(is_single ? reflection.GetMessage(message, &field)
+                              : reflection.GetRepeatedMessage(message, &field, index));
       const Duration span = absl::Seconds(seconds) + absl::Nanoseconds(nanos);
       if (IsDuration(field)) return Compare(op_, span, std::get<Duration>(value_));
       return Compare(op_, absl::UnixEpoch() + span, std::get<absl::Time>(value_));

@@ -7,7 +7,7 @@ namespace sluice::front {
 namespace {
 
 template <typename Api>
-void AddAll(TasksService<Api>* service, sluice::net::GrpcMethods* methods) {
+void AddMethods(TasksService<Api>* service, sluice::net::GrpcMethods* methods) {
   GrpcService tasks(Api::kService, methods);
 #define SLUICE_RPC(method) tasks.Add(#method, service, &TasksService<Api>::method)
   SLUICE_RPC(ListQueues);
@@ -36,11 +36,11 @@ void AddAll(TasksService<Api>* service, sluice::net::GrpcMethods* methods) {
 }  // namespace
 
 void AddTasks(TasksServiceV2* service, sluice::net::GrpcMethods* methods) {
-  AddAll(service, methods);
+  AddMethods(service, methods);
 }
 
 void AddTasks(TasksServiceV2Beta3* service, sluice::net::GrpcMethods* methods) {
-  AddAll(service, methods);
+  AddMethods(service, methods);
 }
 
 void AddLocations(LocationsService* service, sluice::net::GrpcMethods* methods) {

@@ -17,7 +17,7 @@ namespace {
 
 using Context = CallFlow::Context;
 
-constexpr std::array<Method, 2> kMethods{{
+constexpr std::array<Method, 2> kLocationMethods{{
     {"google.cloud.location.Locations", "ListLocations"},
     {"google.cloud.location.Locations", "GetLocation"},
 }};
@@ -76,7 +76,7 @@ std::string EncodePage(const std::set<std::string>& ids, const LocationListing& 
 
 }  // namespace
 
-std::span<const Method> LocationsService::Methods() { return kMethods; }
+std::span<const Method> LocationsService::Methods() { return kLocationMethods; }
 
 template <typename Then>
 void LocationsService::WithLocations(const Context& context, std::string project, Then then) {
@@ -109,7 +109,7 @@ void LocationsService::ListLocations(location::ListLocationsRequest& request,
                     flow_.End(last_context, absl::OkStatus());
                   });
   };
-  flow_.Begin(kMethods[0], request.name(), call, work);
+  flow_.Begin(kLocationMethods[0], request.name(), call, work);
 }
 
 void LocationsService::GetLocation(location::GetLocationRequest& request,
@@ -130,7 +130,7 @@ void LocationsService::GetLocation(location::GetLocationRequest& request,
                     flow_.End(last_context, absl::OkStatus());
                   });
   };
-  flow_.Begin(kMethods[1], request.name(), call, work);
+  flow_.Begin(kLocationMethods[1], request.name(), call, work);
 }
 
 }  // namespace sluice::front

@@ -16,7 +16,7 @@ constexpr std::string_view kService = "google.longrunning.Operations";
 constexpr std::string_view kOperationType = "longrunning.googleapis.com/Operation";
 
 enum OperationsMethod : std::size_t { kGet, kList, kDelete, kCancel, kWait };
-constexpr std::array<Method, 5> kMethods{{
+constexpr std::array<Method, 5> kOperationMethods{{
     {kService, "GetOperation"},
     {kService, "ListOperations"},
     {kService, "DeleteOperation"},
@@ -26,7 +26,7 @@ constexpr std::array<Method, 5> kMethods{{
 
 }  // namespace
 
-std::span<const Method> OperationsService::Methods() { return kMethods; }
+std::span<const Method> OperationsService::Methods() { return kOperationMethods; }
 
 void OperationsService::GetOperation(longrunning::GetOperationRequest& request,
                                      longrunning::Operation& response, Call& call) {
@@ -39,7 +39,7 @@ void OperationsService::GetOperation(longrunning::GetOperationRequest& request,
                     flow_.End(last_context, absl::OkStatus());
                   });
   };
-  flow_.Begin(kMethods[kGet], request.name(), call, work);
+  flow_.Begin(kOperationMethods[kGet], request.name(), call, work);
 }
 
 void OperationsService::Refuse(const Method& method, std::string_view resource, Call& call) {
@@ -53,22 +53,22 @@ void OperationsService::Refuse(const Method& method, std::string_view resource, 
 void OperationsService::ListOperations(longrunning::ListOperationsRequest& request,
                                        longrunning::ListOperationsResponse& /*response*/,
                                        Call& call) {
-  Refuse(kMethods[kList], request.name(), call);
+  Refuse(kOperationMethods[kList], request.name(), call);
 }
 
 void OperationsService::DeleteOperation(longrunning::DeleteOperationRequest& request,
                                         google::protobuf::Empty& /*response*/, Call& call) {
-  Refuse(kMethods[kDelete], request.name(), call);
+  Refuse(kOperationMethods[kDelete], request.name(), call);
 }
 
 void OperationsService::CancelOperation(longrunning::CancelOperationRequest& request,
                                         google::protobuf::Empty& /*response*/, Call& call) {
-  Refuse(kMethods[kCancel], request.name(), call);
+  Refuse(kOperationMethods[kCancel], request.name(), call);
 }
 
 void OperationsService::WaitOperation(longrunning::WaitOperationRequest& request,
                                       longrunning::Operation& /*response*/, Call& call) {
-  Refuse(kMethods[kWait], request.name(), call);
+  Refuse(kOperationMethods[kWait], request.name(), call);
 }
 
 }  // namespace sluice::front

@@ -11,7 +11,7 @@
 namespace sluice::front {
 namespace {
 
-constexpr std::string_view kField = "page_token";
+constexpr std::string_view kTokenField = "page_token";
 constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kTokenLengthMax = 1024;
 // Distinguishes this checksum from the hash of the request within the token.
@@ -45,9 +45,9 @@ std::uint64_t ChecksumOf(std::string_view bytes) {
 }  // namespace
 
 Status InvalidPageToken() {
-  return AtField(kField, InvalidArgument("{} is not a token of this service; pass back "
-                                         "next_page_token unchanged",
-                                         kField));
+  return AtField(kTokenField, InvalidArgument("{} is not a token of this service; pass back "
+                                              "next_page_token unchanged",
+                                              kTokenField));
 }
 
 StatusOr<std::size_t> PageSize(std::int32_t asked, std::int32_t limit) {
@@ -87,15 +87,16 @@ StatusOr<std::string> ReadPageToken(const Listing& listing, std::string_view tok
     return InvalidPageToken();
   }
   if (listing_hash != HashOf(listing)) {
-    return AtField(kField, InvalidArgument("{} belongs to another listing: method, parent and "
-                                           "filter must stay the same from page to page",
-                                           kField));
+    return AtField(kTokenField, InvalidArgument("{} belongs to another listing: method, parent and "
+                                                "filter must stay the same from page to page",
+                                                kTokenField));
   }
   // A token from the future is valid: the clock of the server was set back.
   if (now - issued > kPageTokenTtl) {
-    return AtField(kField, InvalidArgument("{} was issued at {}; tokens are valid for {}", kField,
-                                           absl::FormatTime(issued, absl::UTCTimeZone()),
-                                           absl::FormatDuration(kPageTokenTtl)));
+    return AtField(kTokenField,
+                   InvalidArgument("{} was issued at {}; tokens are valid for {}", kTokenField,
+                                   absl::FormatTime(issued, absl::UTCTimeZone()),
+                                   absl::FormatDuration(kPageTokenTtl)));
   }
   return cursor;
 }

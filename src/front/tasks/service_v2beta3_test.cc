@@ -21,7 +21,7 @@ nlohmann::json JsonOf(const google::protobuf::Message& message) {
   return nlohmann::json::parse(text);
 }
 
-constexpr std::int64_t kDay = 24 * 3600;
+constexpr std::int64_t kDaySeconds = 24 * 3600;
 
 class ServiceV2Beta3 : public ServiceTest<ApiV2Beta3> {
  protected:
@@ -112,13 +112,13 @@ TEST_F(ServiceV2Beta3, TtlsAreLimited) {
     engine_.DeleteAllState();
     return CreateQueue("q", fmt::format("{} {{ seconds: {} }}", field, seconds));
   };
-  EXPECT_TRUE(absl::IsInvalidArgument(create("task_ttl", 9 * kDay).status));
-  EXPECT_TRUE(absl::IsInvalidArgument(create("task_ttl", 3654 * kDay).status));
-  EXPECT_EQ(create("task_ttl", 10 * kDay)->task_ttl().seconds(), 10 * kDay);
+  EXPECT_TRUE(absl::IsInvalidArgument(create("task_ttl", 9 * kDaySeconds).status));
+  EXPECT_TRUE(absl::IsInvalidArgument(create("task_ttl", 3654 * kDaySeconds).status));
+  EXPECT_EQ(create("task_ttl", 10 * kDaySeconds)->task_ttl().seconds(), 10 * kDaySeconds);
   EXPECT_TRUE(absl::IsInvalidArgument(create("tombstone_ttl", 59 * 60).status));
-  EXPECT_TRUE(absl::IsInvalidArgument(create("tombstone_ttl", 10 * kDay).status));
+  EXPECT_TRUE(absl::IsInvalidArgument(create("tombstone_ttl", 10 * kDaySeconds).status));
   EXPECT_TRUE(absl::IsInvalidArgument(create("tombstone_ttl", -1).status));
-  EXPECT_EQ(create("tombstone_ttl", 9 * kDay)->tombstone_ttl().seconds(), 9 * kDay);
+  EXPECT_EQ(create("tombstone_ttl", 9 * kDaySeconds)->tombstone_ttl().seconds(), 9 * kDaySeconds);
 }
 
 TEST_F(ServiceV2Beta3, TheTombstoneTtlReservesNames) {
@@ -132,7 +132,7 @@ TEST_F(ServiceV2Beta3, TheTombstoneTtlReservesNames) {
 }
 
 TEST_F(ServiceV2Beta3, TheTaskTtlDeletesATask) {
-  ASSERT_TRUE(CreateQueue("q", fmt::format("task_ttl {{ seconds: {} }}", 10 * kDay)).ok());
+  ASSERT_TRUE(CreateQueue("q", fmt::format("task_ttl {{ seconds: {} }}", 10 * kDaySeconds)).ok());
   ASSERT_TRUE(Invoke(&TasksServiceV2Beta3::PauseQueue, fmt::format("name: '{}'", kQueue)).ok());
   ASSERT_TRUE(CreateTask(TaskNameField("t")).ok());
   engine_.harness().RunFor(absl::Hours(239));
@@ -144,12 +144,12 @@ TEST_F(ServiceV2Beta3, TheTaskTtlDeletesATask) {
 TEST_F(ServiceV2Beta3, AnUpdateWithV2KeepsTheTtls) {
   ASSERT_TRUE(CreateQueue("q", fmt::format("task_ttl {{ seconds: {} }} "
                                            "tombstone_ttl {{ seconds: 7200 }}",
-                                           20 * kDay))
+                                           20 * kDaySeconds))
                   .ok());
   ASSERT_TRUE(
       InvokeV2(&TasksServiceV2::UpdateQueue, fmt::format("queue {{ name: '{}' }}", kQueue)).ok());
   const auto queue = Get();
-  EXPECT_EQ(queue->task_ttl().seconds(), 20 * kDay);
+  EXPECT_EQ(queue->task_ttl().seconds(), 20 * kDaySeconds);
   EXPECT_EQ(queue->tombstone_ttl().seconds(), 7200);
   // The same update with v2beta3 includes the fields of v2beta3.
   ASSERT_TRUE(

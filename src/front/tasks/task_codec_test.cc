@@ -24,18 +24,18 @@ v2::Task TaskOf(const std::string& text) {
   return task;
 }
 
-StatusOr<core::NewTask> Decode(v2::Task task) {
+StatusOr<core::NewTask> DecodedTask(v2::Task task) {
   return DecodeNewTask(task, QueueName::Parse(kQueueName).value(), kQueueName);
 }
 
-StatusOr<core::NewTask> Decode(const std::string& text) { return Decode(TaskOf(text)); }
+StatusOr<core::NewTask> DecodedTask(const std::string& text) { return DecodedTask(TaskOf(text)); }
 
 StatusOr<core::NewTask> DecodeWithUrl(const std::string& rest) {
-  return Decode("http_request { url: 'http://h/' } " + rest);
+  return DecodedTask("http_request { url: 'http://h/' } " + rest);
 }
 
 TEST(TaskCodec, AUrlIsSufficient) {
-  const core::NewTask task = Decode("http_request { url: 'http://h/' }").value();
+  const core::NewTask task = DecodedTask("http_request { url: 'http://h/' }").value();
   EXPECT_EQ(task.task_id, "");
   EXPECT_FALSE(task.schedule_time.has_value());
   EXPECT_EQ(task.dispatch_deadline, absl::Minutes(10));
@@ -47,7 +47,7 @@ TEST(TaskCodec, AUrlIsSufficient) {
 }
 
 TEST(TaskCodec, AllFieldsAreDecoded) {
-  const core::NewTask task = Decode(R"pb(
+  const core::NewTask task = DecodedTask(R"pb(
                                name: "projects/p/locations/l/queues/q/tasks/my_Task-1"
                                http_request {
                                  url: "https://h/x"
@@ -94,19 +94,19 @@ TEST(TaskCodec, NamesMustBeTaskNamesOfTheQueue) {
 }
 
 TEST(TaskCodec, ATaskNeedsATarget) {
-  EXPECT_TRUE(absl::IsInvalidArgument(Decode("").status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(Decode("http_request {}").status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(DecodedTask("").status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(DecodedTask("http_request {}").status()));
 }
 
 TEST(TaskCodec, TheMethodMustAllowABody) {
-  EXPECT_TRUE(Decode("http_request { url: 'http://h/' http_method: PUT body: 'x' }").ok());
-  EXPECT_FALSE(Decode("http_request { url: 'http://h/' http_method: GET body: 'x' }").ok());
+  EXPECT_TRUE(DecodedTask("http_request { url: 'http://h/' http_method: PUT body: 'x' }").ok());
+  EXPECT_FALSE(DecodedTask("http_request { url: 'http://h/' http_method: GET body: 'x' }").ok());
   v2::Task task = TaskOf("http_request { url: 'http://h/' }");
   task.mutable_http_request()->set_http_method(static_cast<v2::HttpMethod>(99));
-  EXPECT_TRUE(absl::IsInvalidArgument(Decode(task).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(DecodedTask(task).status()));
   for (int method = v2::HttpMethod_MIN; method <= v2::HttpMethod_MAX; ++method) {
     task.mutable_http_request()->set_http_method(static_cast<v2::HttpMethod>(method));
-    const core::NewTask decoded = Decode(task).value();
+    const core::NewTask decoded = DecodedTask(task).value();
     v2::Task out;
     EncodeTarget(decoded.request, TaskView::kFull, &out);
     EXPECT_EQ(out.http_request().http_method(), method == 0 ? v2::POST : method);
@@ -136,7 +136,7 @@ TEST(TaskCodec, ScheduleTimesMustBeValid) {
 
 TEST(TaskCodec, AppEngineTasksHaveOtherDeadlineLimits) {
   const auto decode = [](const std::string& rest) {
-    return Decode("app_engine_http_request {} " + rest);
+    return DecodedTask("app_engine_http_request {} " + rest);
   };
   EXPECT_EQ(decode("")->dispatch_deadline, absl::ZeroDuration());
   EXPECT_EQ(decode("dispatch_deadline {}")->dispatch_deadline, absl::ZeroDuration());
@@ -168,7 +168,7 @@ core::Task StoredTask(const core::NewTask& task) {
   return stored;
 }
 
-v2::Task Encode(const core::Task& task, TaskView view) {
+v2::Task EncodedTask(const core::Task& task, TaskView view) {
   v2::Task out;
   EncodeTask(FullTaskName(kQueueName, task.body->task_id), task, view, &out);
   return out;
@@ -176,7 +176,8 @@ v2::Task Encode(const core::Task& task, TaskView view) {
 
 TEST(TaskCodec, ANewTaskIsEncodedAsStored) {
   core::Task task = StoredTask(
-      Decode("http_request { url: 'http://h/' body: 'secret' headers { key: 'X-A' value: '1' } }")
+      DecodedTask(
+          "http_request { url: 'http://h/' body: 'secret' headers { key: 'X-A' value: '1' } }")
           .value());
   task.progress.schedule_time = kNow + absl::Microseconds(1);
   const std::string expected_basic = R"pb(
@@ -192,9 +193,9 @@ TEST(TaskCodec, ANewTaskIsEncodedAsStored) {
     dispatch_deadline { seconds: 600 }
     view: BASIC
   )pb";
-  const v2::Task basic = Encode(task, TaskView::kBasic);
+  const v2::Task basic = EncodedTask(task, TaskView::kBasic);
   EXPECT_EQ(basic.DebugString(), TaskOf(expected_basic).DebugString());
-  const v2::Task full = Encode(task, TaskView::kFull);
+  const v2::Task full = EncodedTask(task, TaskView::kFull);
   EXPECT_EQ(full.http_request().body(), "secret");
   EXPECT_EQ(full.view(), v2::Task::FULL);
   EXPECT_EQ(full.http_request().headers_size(), 2);
@@ -209,7 +210,7 @@ TEST(TaskCodec, AttemptsAreEncodedByTheirProgress) {
   attempt.schedule_time = kNow + absl::Seconds(1);
   attempt.dispatch_time = kNow + absl::Seconds(2);
   task.progress.last_attempt = attempt;
-  v2::Task out = Encode(task, TaskView::kBasic);
+  v2::Task out = EncodedTask(task, TaskView::kBasic);
   EXPECT_EQ(out.dispatch_count(), 2);
   EXPECT_EQ(out.response_count(), 1);
   EXPECT_TRUE(out.first_attempt().has_dispatch_time());
@@ -220,17 +221,17 @@ TEST(TaskCodec, AttemptsAreEncodedByTheirProgress) {
 
   task.progress.last_attempt->response_time = kNow + absl::Seconds(3);
   task.progress.last_attempt->status = {14, "UNAVAILABLE(14): HTTP status code 503"};
-  out = Encode(task, TaskView::kBasic);
+  out = EncodedTask(task, TaskView::kBasic);
   EXPECT_EQ(out.last_attempt().response_time().seconds(), 1'800'000'003);
   EXPECT_EQ(out.last_attempt().response_status().code(), 14);
 }
 
 TEST(TaskCodec, ATasksOwnRetrySettingsAreShown) {
   core::NewTask task = DecodeWithUrl("").value();
-  EXPECT_FALSE(Encode(StoredTask(task), TaskView::kBasic).has_retry_config());
+  EXPECT_FALSE(EncodedTask(StoredTask(task), TaskView::kBasic).has_retry_config());
   task.retry = core::RetryConfig{};
   task.retry->max_attempts = 2;
-  EXPECT_EQ(Encode(StoredTask(task), TaskView::kBasic).retry_config().max_attempts(), 2);
+  EXPECT_EQ(EncodedTask(StoredTask(task), TaskView::kBasic).retry_config().max_attempts(), 2);
 }
 
 TEST(TaskCodec, TheSizeLimitIsThatOfTheStoredMessage) {
@@ -242,7 +243,7 @@ TEST(TaskCodec, TheSizeLimitIsThatOfTheStoredMessage) {
     // The limit applies to the stored task, without the view.
     core::Task stored = StoredTask(task);
     if (!task.schedule_time) stored.progress.schedule_time = kNow + absl::Microseconds(999'999);
-    v2::Task canonical = Encode(stored, TaskView::kFull);
+    v2::Task canonical = EncodedTask(stored, TaskView::kFull);
     canonical.clear_view();
     const std::size_t spare = kTaskBytesMax - canonical.ByteSizeLong();
     task.request.body.append(spare, 'b');

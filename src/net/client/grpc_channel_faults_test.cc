@@ -13,6 +13,7 @@
 
 #include "net/client/grpc_channel.h"
 #include "net/testing/channel_client.h"
+#include "net/testing/framed.h"
 #include "net/testing/loopback.h"
 #include "net/testing/raw_server.h"
 #include "net/testing/socket_client.h"
@@ -22,6 +23,7 @@ namespace {
 
 using absl::StatusCode;
 using testing::ChannelClient;
+using testing::Framed;
 using testing::Outcome;
 using testing::RawConnection;
 using testing::RawServer;
@@ -228,8 +230,6 @@ RawServer::Serve Respond(RawConnection::Fields header, std::string body,
 
 const RawConnection::Fields kGrpc{{":status", "200"}, {"content-type", "application/grpc"}};
 const RawConnection::Fields kOk{{"grpc-status", "0"}};
-
-std::string Framed(std::string_view message) { return std::string(ToGrpcPayload(message).view()); }
 
 TEST(GrpcChannelFaults, ResponsesOfOtherServersAreNamed) {
   ExpectOutcome(CallServer(Respond({{":status", "502"}}, "<html>", {})), StatusCode::kUnavailable,

@@ -13,9 +13,9 @@
 namespace sluice::net::testing {
 namespace {
 
-constexpr std::size_t kFrameHeadBytes = 9;
+constexpr std::size_t kHeadBytes = 9;
 
-std::uint32_t Number(std::string_view bytes) {
+std::uint32_t ReadNumber(std::string_view bytes) {
   std::uint32_t number = 0;
   for (const char c : bytes) number = number << 8U | static_cast<unsigned char>(c);
   return number;
@@ -43,7 +43,7 @@ void AppendText(std::string_view text, std::string* out) {
 
 std::uint32_t Frame::ErrorCode() const {
   const std::size_t offset = type == NGHTTP2_GOAWAY ? 4 : 0;
-  return Number(std::string_view(payload).substr(offset, 4));
+  return ReadNumber(std::string_view(payload).substr(offset, 4));
 }
 
 RawClient::RawClient(int port) : socket_(ConnectToLoopback(port)) {
@@ -111,14 +111,14 @@ void RawClient::Data(std::int32_t stream, std::string_view bytes, bool is_end) {
 }
 
 std::optional<Frame> RawClient::Read() {
-  std::string head(kFrameHeadBytes, '\0');
+  std::string head(kHeadBytes, '\0');
   const ssize_t got = ::recv(socket_.get(), head.data(), head.size(), MSG_WAITALL);
   SLUICE_CHECK(got >= 0 || errno != EAGAIN, "the server sends or closes within ten seconds");
   if (got != static_cast<ssize_t>(head.size())) return std::nullopt;
   const std::string_view view = head;
   Frame frame{static_cast<std::uint8_t>(head[3]), static_cast<std::uint8_t>(head[4]),
-              static_cast<std::int32_t>(Number(view.substr(5))),
-              std::string(Number(view.substr(0, 3)), '\0')};
+              static_cast<std::int32_t>(ReadNumber(view.substr(5))),
+              std::string(ReadNumber(view.substr(0, 3)), '\0')};
   if (!frame.payload.empty() && ::recv(socket_.get(), frame.payload.data(), frame.payload.size(),
                                        MSG_WAITALL) != static_cast<ssize_t>(frame.payload.size())) {
     return std::nullopt;

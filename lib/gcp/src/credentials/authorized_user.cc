@@ -5,11 +5,7 @@
 #include "json_request.h"
 
 namespace sluice::gcp {
-namespace {
-
-constexpr const char* kTokenUrl = "https://oauth2.googleapis.com/token";
-
-}  // namespace
+namespace {}  // namespace
 
 StatusOr<std::shared_ptr<TokenProvider>> AuthorizedUserTokens::Make(const nlohmann::json& user,
                                                                     net::HttpClient* http) {

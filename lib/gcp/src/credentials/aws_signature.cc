@@ -27,7 +27,7 @@ const unsigned char* Bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-std::string Text(const std::array<unsigned char, kSha256Bytes>& hash) {
+std::string HashBytes(const std::array<unsigned char, kSha256Bytes>& hash) {
   return {hash.begin(), hash.end()};
 }
 
@@ -36,7 +36,7 @@ std::string Sha256Hex(std::string_view text) {
   SLUICE_CHECK(
       EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1,
       "OpenSSL has SHA-256");
-  return absl::BytesToHexString(Text(hash));
+  return absl::BytesToHexString(HashBytes(hash));
 }
 
 std::string Hmac(std::string_view key, std::string_view text) {
@@ -44,7 +44,7 @@ std::string Hmac(std::string_view key, std::string_view text) {
   SLUICE_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(text),
                     text.size(), hash.data(), nullptr) != nullptr,
                "OpenSSL has HMAC with SHA-256");
-  return Text(hash);
+  return HashBytes(hash);
 }
 
 std::string Encoded(std::string_view text) {

@@ -10,13 +10,13 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "json_fields.h"
+#include "json_request.h"
 
 namespace sluice::gcp {
 namespace {
 
 using nlohmann::json;
 
-constexpr int kOk = 200;
 constexpr const char* kEnvironment = "aws1";
 // Long enough for the requests of one search.
 constexpr const char* kSessionSeconds = "300";
@@ -133,7 +133,7 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
     settings_->http->Send(
         request, [self = shared_from_this(), next = std::move(next)](auto response) mutable {
           if (!response.ok()) return self->done_(response.status());
-          if (response->status != kOk) {
+          if (response->status != kHttpOk) {
             return self->Fail(
                 fmt::format("has a metadata server that answers with status {}", response->status));
           }

@@ -16,7 +16,7 @@ namespace {
 using nlohmann::json;
 
 constexpr const char* kAllowed = "GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES";
-constexpr std::uint64_t kFileBytesMax = 1 << 20;
+constexpr std::uint64_t kOutputFileBytesMax = 1 << 20;
 constexpr std::int64_t kLimitMsDefault = 30'000;
 constexpr std::int64_t kLimitMsMin = 5'000;
 constexpr std::int64_t kLimitMsMax = 120'000;
@@ -36,7 +36,7 @@ struct Response {
 };
 
 /// `needs_expiry`: where responses are kept, they must tell how long they are valid.
-StatusOr<Response> ReadResponse(const std::string& text, bool needs_expiry) {
+StatusOr<Response> ReadOutput(const std::string& text, bool needs_expiry) {
   const json object = json::parse(text, nullptr, false);
   if (!object.is_object()) return InvalidArgument("it is no JSON object");
   JsonFields fields(object);
@@ -108,9 +108,9 @@ void ExecutableSubjectToken::Fetch(Done done) {
   const env::Clock* const clock = context_.clock;
   const bool is_kept = !output_file_.empty();
   if (is_kept) {
-    const auto content = env::ReadFile(*context_.files, output_file_, kFileBytesMax);
+    const auto content = env::ReadFile(*context_.files, output_file_, kOutputFileBytesMax);
     if (content.ok() && !content->empty()) {
-      const StatusOr<Response> kept = ReadResponse(*content, true);
+      const StatusOr<Response> kept = ReadOutput(*content, true);
       if (!kept.ok()) {
         return done(Unavailable("the response in {}: {}", output_file_, Message(kept.status())));
       }
@@ -120,7 +120,7 @@ void ExecutableSubjectToken::Fetch(Done done) {
   context_.programs->Run(program_, [clock, is_kept, name = program_.words[0],
                                     done = std::move(done)](const auto& output) mutable {
     if (!output.ok()) return done(output.status());
-    const StatusOr<Response> response = ReadResponse(*output, is_kept);
+    const StatusOr<Response> response = ReadOutput(*output, is_kept);
     if (!response.ok()) {
       return done(Unavailable("the response of {}: {}", name, Message(response.status())));
     }

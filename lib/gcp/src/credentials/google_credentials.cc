@@ -10,8 +10,8 @@ namespace {
 
 constexpr std::string_view kBearer = "Bearer ";
 
-StatusOr<FoundCredentials> Find(const Credentials& credentials,
-                                const GoogleCredentials::Context& context) {
+StatusOr<FoundCredentials> FindCredentials(const Credentials& credentials,
+                                           const GoogleCredentials::Context& context) {
   const CredentialsEnvironment& environment = context.environment;
   switch (credentials.kind) {
     case Credentials::Kind::kPlaintext:
@@ -43,7 +43,7 @@ StatusOr<FoundCredentials> Find(const Credentials& credentials,
 
 StatusOr<std::shared_ptr<GoogleCredentials>> GoogleCredentials::Make(const Credentials& credentials,
                                                                      const Context& context) {
-  SLUICE_ASSIGN_OR_RETURN(FoundCredentials found, Find(credentials, context));
+  SLUICE_ASSIGN_OR_RETURN(FoundCredentials found, FindCredentials(credentials, context));
   if (found.provider == nullptr) return nullptr;
   if (!credentials.id_token_audience.empty()) {
     found.provider = found.provider->IdTokens(credentials.id_token_audience);

@@ -15,7 +15,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr int kOk = 200;
 constexpr std::size_t kReasonBytesMax = 300;
 
 std::string TextAt(const json& object, const char* field) {
@@ -50,7 +49,7 @@ void SendForJson(net::HttpClient* http, const net::HttpClientRequest& request,
   http->Send(request, [address = url->Address(), secrets = std::move(secrets),
                        done = std::move(done)](StatusOr<net::HttpClientResponse> response) mutable {
     if (!response.ok()) return done(response.status());
-    if (response->status != kOk) {
+    if (response->status != kHttpOk) {
       return done(Unavailable(
           "{} answered with status {}{}{}", address, response->status,
           ReasonOf(response->body, secrets),

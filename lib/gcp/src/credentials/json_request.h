@@ -21,6 +21,10 @@
 
 namespace sluice::gcp {
 
+inline constexpr int kHttpOk = 200;
+/// Unless the credentials name another.
+inline constexpr const char* kTokenUrl = "https://oauth2.googleapis.com/token";
+
 using JsonDone = absl::AnyInvocable<void(StatusOr<nlohmann::json>)>;
 
 /// Errors: those of HttpClient::Send; UNAVAILABLE for a status other than 200 and for an answer

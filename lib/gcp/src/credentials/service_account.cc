@@ -6,6 +6,7 @@
 #include "base/rs256.h"
 #include "id_token.h"
 #include "json_fields.h"
+#include "json_request.h"
 
 namespace sluice::gcp {
 namespace {
@@ -14,7 +15,6 @@ using nlohmann::json;
 
 // Google accepts exactly this lifetime.
 constexpr Duration kLifetime = absl::Seconds(3600);
-constexpr const char* kTokenUrl = "https://oauth2.googleapis.com/token";
 
 }  // namespace
 

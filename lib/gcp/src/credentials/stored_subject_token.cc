@@ -7,14 +7,14 @@
 #include "absl/strings/strip.h"
 #include "base/text_encoding.h"
 #include "json_fields.h"
+#include "json_request.h"
 
 namespace sluice::gcp {
 namespace {
 
 using nlohmann::json;
 
-constexpr std::uint64_t kFileBytesMax = 1 << 20;
-constexpr int kOk = 200;
+constexpr std::uint64_t kSubjectFileBytesMax = 1 << 20;
 
 /// The token in `content`; `place` is where it was.
 StatusOr<std::string> Extract(const std::string& content, const std::string& field,
@@ -63,7 +63,7 @@ StatusOr<std::unique_ptr<SubjectTokenSource>> StoredSubjectToken::Make(
 
 void StoredSubjectToken::Fetch(Done done) {
   if (!file_.empty()) {
-    const StatusOr<std::string> content = env::ReadFile(*files_, file_, kFileBytesMax);
+    const StatusOr<std::string> content = env::ReadFile(*files_, file_, kSubjectFileBytesMax);
     if (!content.ok()) return done(Unavailable("{}", Message(content.status())));
     return done(Extract(*content, field_, file_));
   }
@@ -72,7 +72,7 @@ void StoredSubjectToken::Fetch(Done done) {
   http_->Send(request_, [field = field_, place = "the answer of " + url->Address(),
                          done = std::move(done)](const auto& response) mutable {
     if (!response.ok()) return done(response.status());
-    if (response->status != kOk) {
+    if (response->status != kHttpOk) {
       return done(Unavailable("{} has the status {}", place, response->status));
     }
     done(Extract(response->body, field, place));

@@ -13,7 +13,7 @@
 namespace sluice::sink {
 namespace {
 
-constexpr std::string_view kMagic = "SLCC";
+constexpr std::string_view kStateMagic = "SLCC";
 constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kChecksumBytes = 4;
 
@@ -51,7 +51,7 @@ Status Encode(std::int64_t last_checkpoint_id, const Batches& batches, std::stri
   bytes->clear();
   bytes->reserve(EncodedBytesMax(batches));
   ByteWriter out(bytes);
-  out.Raw(kMagic);
+  out.Raw(kStateMagic);
   out.U8(kVersion);
   out.U8(kEnvelopeVersion);
   out.SignedVarint(last_checkpoint_id);
@@ -69,14 +69,14 @@ Status Encode(std::int64_t last_checkpoint_id, const Batches& batches, std::stri
 }
 
 StatusOr<State> Decode(std::string_view bytes) {
-  if (bytes.size() < kMagic.size() + 1 + kChecksumBytes ||
-      bytes.substr(0, kMagic.size()) != kMagic) {
+  if (bytes.size() < kStateMagic.size() + 1 + kChecksumBytes ||
+      bytes.substr(0, kStateMagic.size()) != kStateMagic) {
     return DataLoss("committer state of {} bytes has no valid beginning", bytes.size());
   }
   const std::string_view covered = bytes.substr(0, bytes.size() - kChecksumBytes);
   ByteReader tail(bytes.substr(covered.size()));
   if (tail.U32() != Crc32c(covered)) return DataLoss("committer state: checksum does not match");
-  ByteReader in(covered.substr(kMagic.size()));
+  ByteReader in(covered.substr(kStateMagic.size()));
   const std::uint8_t version = in.U8();
   if (version != kVersion) {
     return DataLoss("committer state has format version {}, this program reads version {}", version,

@@ -60,7 +60,7 @@ std::string Frame(std::string_view queue, std::string_view task, std::uint32_t q
   return frame + BigEndian(Crc32c(frame), 4);
 }
 
-std::string Refusal(std::string_view frame, int version = 1) {
+std::string FrameRefusal(std::string_view frame, int version = 1) {
   const StatusOr<Envelope> decoded = DecodeEnvelope(version, frame);
   EXPECT_EQ(decoded.status().code(), absl::StatusCode::kDataLoss);
   return std::string(Message(decoded.status()));
@@ -122,50 +122,52 @@ TEST(EnvelopeTest, TokensSurviveByteForByte) {
 
 TEST(EnvelopeTest, OtherVersionAndMagicAreNamed) {
   const std::string frame = Encoded(Make("t"));
-  EXPECT_THAT(Refusal(frame, 2), AllOf(HasSubstr("version 2"), HasSubstr("version 1")));
-  EXPECT_THAT(Refusal(Frame(kQueue, "t", kQueue.size(), 1, 0x43545346)), HasSubstr("magic"));
+  EXPECT_THAT(FrameRefusal(frame, 2), AllOf(HasSubstr("version 2"), HasSubstr("version 1")));
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", kQueue.size(), 1, 0x43545346)), HasSubstr("magic"));
 }
 
 TEST(EnvelopeTest, EveryTruncationAndEveryFlippedBitIsRefused) {
   const std::string frame = Encoded(Make(ATask().SerializeAsString()));
   for (std::size_t length = 0; length < frame.size(); ++length) {
-    Refusal(std::string_view(frame).substr(0, length));
+    FrameRefusal(std::string_view(frame).substr(0, length));
   }
   for (std::size_t at = 0; at < frame.size(); ++at) {
     for (int bit = 0; bit < 8; ++bit) {
       std::string flipped = frame;
       flipped[at] = static_cast<char>(flipped[at] ^ (1 << bit));
-      Refusal(flipped);
+      FrameRefusal(flipped);
     }
   }
 }
 
 TEST(EnvelopeTest, LengthsOutOfRangeAreNamed) {
   for (const std::uint32_t length : {0x80000000U, 0xffffffffU, 0U, 100'001U, 0x7fffffffU}) {
-    EXPECT_THAT(Refusal(Frame(kQueue, "t", length, 1)), HasSubstr("queue length")) << length;
-    EXPECT_THAT(Refusal(Frame(kQueue, "t", kQueue.size(), length)), HasSubstr("task length"))
+    EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", length, 1)), HasSubstr("queue length")) << length;
+    EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", kQueue.size(), length)), HasSubstr("task length"))
         << length;
   }
 }
 
 TEST(EnvelopeTest, FrameSizeHasBounds) {
-  EXPECT_THAT(Refusal(std::string(200'033, 'x')), HasSubstr("frame size"));
-  EXPECT_THAT(Refusal(std::string(31, 'x')), HasSubstr("frame size"));
+  EXPECT_THAT(FrameRefusal(std::string(200'033, 'x')), HasSubstr("frame size"));
+  EXPECT_THAT(FrameRefusal(std::string(31, 'x')), HasSubstr("frame size"));
   const StatusOr<Envelope> none = DecodeEnvelope(1, std::nullopt);
   EXPECT_THAT(std::string(Message(none.status())), HasSubstr("frame size"));
 }
 
 TEST(EnvelopeTest, ContentsAreCheckedUnderAValidChecksum) {
   const auto n = static_cast<std::uint32_t>(kQueue.size());
-  EXPECT_THAT(Refusal(Frame(kQueue, "tx", n, 1)), HasSubstr("trailing bytes"));
-  EXPECT_THAT(Refusal(Frame("\xff", "t", 1, 1)), HasSubstr("encoding"));
-  EXPECT_THAT(Refusal(Frame("\xed\xa0\x80", "t", 3, 1)), HasSubstr("encoding"));  // a surrogate
-  EXPECT_THAT(Refusal(Frame(kQueue, "t", n, 1, 0x43545345, 1000, 1000)), HasSubstr("deadline"));
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "tx", n, 1)), HasSubstr("trailing bytes"));
+  EXPECT_THAT(FrameRefusal(Frame("\xff", "t", 1, 1)), HasSubstr("encoding"));
+  EXPECT_THAT(FrameRefusal(Frame("\xed\xa0\x80", "t", 3, 1)),
+              HasSubstr("encoding"));  // a surrogate
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", n, 1, 0x43545345, 1000, 1000)),
+              HasSubstr("deadline"));
   for (const std::string path :
        {"queue", "projects/p/locations/l/queues/", "projects//locations/l/queues/q",
         "projects/p/locations/ l/queues/q", "projects/p/locations/l/queues/q/tasks/t"}) {
     const auto length = static_cast<std::uint32_t>(path.size());
-    EXPECT_THAT(Refusal(Frame(path, "t", length, 1)), HasSubstr("queue path")) << path;
+    EXPECT_THAT(FrameRefusal(Frame(path, "t", length, 1)), HasSubstr("queue path")) << path;
   }
 }
 

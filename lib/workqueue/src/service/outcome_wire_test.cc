@@ -23,7 +23,7 @@ Outcome RoundTrip(const Outcome& outcome) {
   return ToOutcome(answer.status, answer.response.SerializeAsString(), kNow);
 }
 
-Outcome OutcomeOf(const wire::ProcessResponse& response) {
+Outcome DecodedOutcome(const wire::ProcessResponse& response) {
   return ToOutcome({}, response.SerializeAsString(), kNow);
 }
 
@@ -105,18 +105,18 @@ TEST(OutcomeWire, LaterWinsOverNextKeys) {
   wire::ProcessResponse response;
   response.set_requeue_after_seconds(10);
   response.add_queue_keys()->set_key("a");
-  EXPECT_EQ(OutcomeOf(response).kind, Outcome::Kind::kLater);
-  EXPECT_TRUE(OutcomeOf(response).next_keys.empty());
+  EXPECT_EQ(DecodedOutcome(response).kind, Outcome::Kind::kLater);
+  EXPECT_TRUE(DecodedOutcome(response).next_keys.empty());
   response.set_requeue_after_seconds(-10);
-  EXPECT_EQ(OutcomeOf(response).kind, Outcome::Kind::kDone);
-  EXPECT_EQ(OutcomeOf(response).next_keys.size(), 1u);
+  EXPECT_EQ(DecodedOutcome(response).kind, Outcome::Kind::kDone);
+  EXPECT_EQ(DecodedOutcome(response).next_keys.size(), 1u);
 }
 
 TEST(OutcomeWire, LargeDelaysAreBounded) {
   constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
   wire::ProcessResponse response;
   response.set_requeue_after_seconds(kMax);
-  EXPECT_LT(kNow + OutcomeOf(response).delay,
+  EXPECT_LT(kNow + DecodedOutcome(response).delay,
             absl::FromUnixSeconds(253'402'300'800));  // year 10000
   EXPECT_LT(*ToEnqueueOptions(0, kMax, kNow).not_before, absl::FromUnixSeconds(253'402'300'800));
   EXPECT_FALSE(ToEnqueueOptions(0, 0, kNow).not_before);

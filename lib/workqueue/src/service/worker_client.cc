@@ -30,7 +30,7 @@ std::int32_t Bounded(std::int64_t number) {
 }
 
 /// The end of one call.
-struct Answer {
+struct CallResult {
   net::GrpcStatus status;
   std::string response;
   bool was_sent = false;     // a worker may have begun
@@ -42,7 +42,7 @@ class PendingAnswer {
  public:
   void Set(const net::GrpcStatus& status, std::string_view response) {
     const std::lock_guard lock(mutex_);
-    answer_ = Answer{.status = status, .response = std::string(response)};
+    answer_ = CallResult{.status = status, .response = std::string(response)};
     changed_.notify_all();
   }
   /// Returns when the call is over, or a stop is requested.
@@ -60,7 +60,7 @@ class PendingAnswer {
     const std::lock_guard lock(mutex_);
     return answer_.has_value();
   }
-  Answer Take() {
+  CallResult Take() {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return answer_.has_value(); });
     return *std::move(answer_);
@@ -69,7 +69,7 @@ class PendingAnswer {
  private:
   std::mutex mutex_;
   std::condition_variable_any changed_;
-  std::optional<Answer> answer_;
+  std::optional<CallResult> answer_;
 };
 
 }  // namespace
@@ -78,7 +78,7 @@ class WorkerClient::Channel {
  public:
   explicit Channel(std::unique_ptr<gcp::ChannelPool> pool) : pool_(std::move(pool)) {}
 
-  Answer Call(const Run& run, const WorkerClientOptions& options) {
+  CallResult Call(const Run& run, const WorkerClientOptions& options) {
     wire::ProcessRequest request;
     request.set_key(run.key);
     request.set_priority(run.priority);
@@ -92,7 +92,7 @@ class WorkerClient::Channel {
     pending->WaitOrStop(run.stop);
     if (!pending->IsSet()) pending->WaitOrStop(run.lost, options.grace);
     if (!pending->IsSet()) call->Cancel();
-    Answer answer = pending->Take();
+    CallResult answer = pending->Take();
     answer.was_sent = call->was_sent();
     answer.was_cut_off = call->was_cut_off();
     return answer;
@@ -131,7 +131,7 @@ StatusOr<std::unique_ptr<WorkerClient>> WorkerClient::Make(const WorkerClientOpt
 Outcome WorkerClient::Process(const Run& run) {
   const env::MonotonicTime begin = std::chrono::steady_clock::now();
   for (;;) {
-    const Answer answer = channel_->Call(run, options_);
+    const CallResult answer = channel_->Call(run, options_);
     if (answer.was_cut_off) return Outcome::Unknown(answer.status.message);
     const bool was_reached = answer.was_sent || answer.status.code != StatusCode::kUnavailable;
     const Duration waited = absl::FromChrono(std::chrono::steady_clock::now() - begin);

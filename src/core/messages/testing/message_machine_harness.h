@@ -24,6 +24,8 @@
 
 namespace sluice::core::testing {
 
+inline constexpr Duration kLease = absl::Seconds(10);
+
 [[nodiscard]] inline TopicName TestTopic(std::string_view id) { return {"p", std::string(id)}; }
 [[nodiscard]] inline SubscriptionName TestSubscription(std::string_view id) {
   return {"p", std::string(id)};
@@ -39,6 +41,9 @@ struct TestMessage {
   std::string key;
   std::vector<std::pair<std::string, std::string>> attributes;
 };
+[[nodiscard]] inline std::vector<TestMessage> Messages(int count, std::string data = "m") {
+  return std::vector<TestMessage>(static_cast<std::size_t>(count), TestMessage{std::move(data)});
+}
 std::shared_ptr<const MessagePayload> TestPayload(const std::vector<TestMessage>& messages);
 
 /// The data of the messages, in order.

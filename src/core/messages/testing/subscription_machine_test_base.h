@@ -9,11 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/messages/testing/message_machine_harness.h"
 #include "core/messages/testing/subscription_machine_harness.h"
 
 namespace sluice::core::testing {
-
-inline constexpr Duration kLease = absl::Seconds(10);
 
 class SubscriptionMachineTest : public ::testing::Test {
  protected:

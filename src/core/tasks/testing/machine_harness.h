@@ -36,6 +36,10 @@ namespace sluice::core::testing {
 [[nodiscard]] QueueName TestQueue(std::string_view queue_id);
 [[nodiscard]] TaskName TestTask(std::string_view queue_id, std::string_view task_id);
 
+[[nodiscard]] inline bool Mentions(const Status& status, std::string_view text) {
+  return Message(status).find(text) != std::string_view::npos;
+}
+
 /// An effect of the machine that has not been answered.
 struct PendingLoad {
   std::variant<LoadWindow, LoadTasks, FindOldest, FindPurged, FindTombstones> request;

@@ -17,7 +17,7 @@ namespace {
 using testing::HasSubstr;
 using Schema = std::unique_ptr<const MessageSchema>;
 
-const std::string kOrder = R"(syntax = "proto3";
+const std::string kProtobufOrder = R"(syntax = "proto3";
 package shop;
 message Order {
   enum Kind { NONE = 0; GIFT = 1; }
@@ -29,13 +29,13 @@ message Order {
   Order next = 5;
 })";
 
-Schema Parsed(std::string_view definition) {
+Schema ParsedProtobuf(std::string_view definition) {
   auto schema = ParseSchema(core::SchemaType::kProtocolBuffer, definition);
   EXPECT_TRUE(schema.ok()) << definition << ": " << schema.status();
   return schema.ok() ? *std::move(schema) : nullptr;
 }
 
-std::string Refusal(std::string_view definition) {
+std::string ProtobufRefusal(std::string_view definition) {
   const Status status = ParseSchema(core::SchemaType::kProtocolBuffer, definition).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << definition.substr(0, 200);
   return std::string(Message(status));
@@ -62,36 +62,37 @@ TEST(ProtobufSchema, RefusesInvalidDefinitions) {
       {"syntax = \"proto3\"; message M {} service S {}", "a service or an extension"},
       {"syntax = \"proto3\"; message M { string x = 1 [(nope) = 1]; }", "nope"}};
   for (const auto& [definition, why] : refused) {
-    EXPECT_THAT(Refusal(definition), HasSubstr(why)) << definition;
+    EXPECT_THAT(ProtobufRefusal(definition), HasSubstr(why)) << definition;
   }
 }
 
 TEST(ProtobufSchema, IsProto2ByDefault) {
-  EXPECT_NE(Parsed("message M { required int32 x = 1; }"), nullptr);
-  EXPECT_THAT(Refusal("message M {\n  int32 x = 1;\n}"), HasSubstr("line 2, column 3"));
+  EXPECT_NE(ParsedProtobuf("message M { required int32 x = 1; }"), nullptr);
+  EXPECT_THAT(ProtobufRefusal("message M {\n  int32 x = 1;\n}"), HasSubstr("line 2, column 3"));
 }
 
 TEST(ProtobufSchema, LimitsSizeAndNesting) {
   const std::string text = "syntax = \"proto3\"; message M {}";
-  EXPECT_NE(Parsed(text + std::string(kSchemaBytesMax - text.size(), ' ')), nullptr);
-  EXPECT_EQ(Refusal(text + std::string(kSchemaBytesMax - text.size() + 1, ' ')),
+  EXPECT_NE(ParsedProtobuf(text + std::string(kSchemaBytesMax - text.size(), ' ')), nullptr);
+  EXPECT_EQ(ProtobufRefusal(text + std::string(kSchemaBytesMax - text.size() + 1, ' ')),
             "the schema's definition has 300001 bytes; the limit is 300000");
   const auto nested = [](std::size_t depth) {
     std::string nest = "syntax = \"proto3\";";
     for (std::size_t i = 0; i < depth; ++i) nest += "message M{";
     return nest + std::string(depth, '}');
   };
-  EXPECT_NE(Parsed(nested(31)), nullptr);
-  EXPECT_THAT(Refusal(nested(32)), HasSubstr("maximum recursion limit"));
-  EXPECT_EQ(Refusal(nested(33)), "the schema nests deeper than 32 at line 1");
-  EXPECT_EQ(Refusal(nested(20'000)), "the schema nests deeper than 32 at line 1");
-  EXPECT_THAT(Refusal("option (x) = " + std::string(100'000, '{')), HasSubstr("nests deeper"));
+  EXPECT_NE(ParsedProtobuf(nested(31)), nullptr);
+  EXPECT_THAT(ProtobufRefusal(nested(32)), HasSubstr("maximum recursion limit"));
+  EXPECT_EQ(ProtobufRefusal(nested(33)), "the schema nests deeper than 32 at line 1");
+  EXPECT_EQ(ProtobufRefusal(nested(20'000)), "the schema nests deeper than 32 at line 1");
+  EXPECT_THAT(ProtobufRefusal("option (x) = " + std::string(100'000, '{')),
+              HasSubstr("nests deeper"));
 }
 
 TEST(ProtobufSchema, LimitsTheMemoryOfMessages) {
   std::string text = "syntax = \"proto3\"; message M { repeated M m = 1;";
   for (int i = 2; i < 10'000; ++i) text += fmt::format("int64 f{0}={0};", i);
-  const Schema schema = Parsed(text + "}");
+  const Schema schema = ParsedProtobuf(text + "}");
   std::string few;
   for (int i = 0; i < 100; ++i) few += std::string("\x0a\x00", 2);
   EXPECT_TRUE(schema->Validate(few, SchemaEncoding::kBinary).ok());
@@ -102,7 +103,7 @@ TEST(ProtobufSchema, LimitsTheMemoryOfMessages) {
 }
 
 TEST(ProtobufSchema, AcceptsTheJsonMappingOfProto3) {
-  const Schema schema = Parsed(kOrder);
+  const Schema schema = ParsedProtobuf(kProtobufOrder);
   const auto json = SchemaEncoding::kJson;
   EXPECT_TRUE(schema
                   ->Validate(R"({"id":"7","kind":"GIFT","lines":[{"name":"a","count":2}],
@@ -117,7 +118,7 @@ TEST(ProtobufSchema, AcceptsTheJsonMappingOfProto3) {
 
 TEST(ProtobufSchema, ChecksBinaryAndRequiredFields) {
   const auto binary = SchemaEncoding::kBinary;
-  const Schema schema = Parsed(kOrder);
+  const Schema schema = ParsedProtobuf(kProtobufOrder);
   EXPECT_TRUE(schema->Validate("\x08\x07", binary).ok());
   EXPECT_TRUE(schema->Validate("", binary).ok());
   EXPECT_TRUE(schema->Validate("\x98\x06\x01", binary).ok()) << "an unknown field";
@@ -125,7 +126,7 @@ TEST(ProtobufSchema, ChecksBinaryAndRequiredFields) {
   Error(schema, "\x1a\x7f", binary);
   Error(schema, "\x1a\x03\x0a\x01\xff", binary);  // invalid UTF-8
   Error(schema, "\x0c", binary);                  // an unexpected end of a group
-  const Schema needs = Parsed("syntax = \"proto2\"; message M { required int32 x = 1; }");
+  const Schema needs = ParsedProtobuf("syntax = \"proto2\"; message M { required int32 x = 1; }");
   EXPECT_TRUE(needs->Validate("\x08\x07", binary).ok());
   EXPECT_THAT(Error(needs, "", binary), HasSubstr("requires: x"));
   EXPECT_TRUE(needs->Validate(R"({"x":1})", SchemaEncoding::kJson).ok());
@@ -133,7 +134,7 @@ TEST(ProtobufSchema, ChecksBinaryAndRequiredFields) {
 }
 
 TEST(ProtobufSchema, LimitsTheDepthOfMessages) {
-  const Schema schema = Parsed(kOrder);
+  const Schema schema = ParsedProtobuf(kProtobufOrder);
   std::string json;
   for (int i = 0; i < 100'000; ++i) json += R"({"next":)";
   Error(schema, json + "{}" + std::string(100'000, '}'), SchemaEncoding::kJson);
@@ -152,10 +153,10 @@ TEST(ProtobufSchema, LimitsTheDepthOfMessages) {
 TEST(ProtobufSchema, SurvivesRandomDefinitionsAndMessages) {
   std::mt19937_64 random(13);
   const std::string bytes = "{};=1<>()[]\"message";
-  const Schema schema = Parsed(kOrder);
+  const Schema schema = ParsedProtobuf(kProtobufOrder);
   std::size_t accepted = 0;
   for (int round = 0; round < 5'000; ++round) {
-    std::string text = kOrder;
+    std::string text = kProtobufOrder;
     for (std::uint64_t left = 1 + random() % 2; left > 0; --left) {
       text[random() % text.size()] = bytes[random() % bytes.size()];
     }

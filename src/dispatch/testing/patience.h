@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// How long the tests of this folder and their requests wait.
+
+#include "sluice/time.h"
+
+namespace sluice::dispatch {
+
+/// Far longer than any test takes; reached only when a test fails.
+inline constexpr Duration kPatience = absl::Seconds(60);
+/// For requests that must time out.
+inline constexpr Duration kShortDeadline = absl::Milliseconds(200);
+
+}  // namespace sluice::dispatch
