@@ -78,14 +78,30 @@ function(generate kind set)
     VERBATIM)
 endfunction()
 
+function(generated_options name)
+  target_compile_options(${name} PRIVATE -w $<$<NOT:$<BOOL:${SLUICE_PROTO_DEBUG_INFO}>>:-g0>)
+endfunction()
+
+# Most generated files are small, and spend their time in the headers of protobuf.
+sluice_precompiled_headers(sluice_protobuf_headers
+  HEADERS
+    <google/protobuf/descriptor.pb.h> <google/protobuf/generated_message_reflection.h> <google/protobuf/map_entry.h>
+    <google/protobuf/map_field_inl.h> <google/protobuf/reflection_ops.h> <google/protobuf/wire_format.h>
+  DEPS protobuf::libprotobuf)
+if(TARGET sluice_protobuf_headers)
+  generated_options(sluice_protobuf_headers)
+endif()
+
 # generated_library(NAME KIND FILES ... DEPS ...)
 function(generated_library name kind)
   cmake_parse_arguments(ARG "" "" "FILES;DEPS" ${ARGN})
   generated_files(sources ${kind} ${ARG_FILES})
   add_library(${name} STATIC ${sources})
-  target_compile_options(${name} PRIVATE -w)
-  if(NOT SLUICE_PROTO_DEBUG_INFO)
-    target_compile_options(${name} PRIVATE -g0)
+  generated_options(${name})
+  if(kind STREQUAL "grpc.pb")
+    set_target_properties(${name} PROPERTIES UNITY_BUILD ON)  # once the headers of gRPC, too
+  elseif(TARGET sluice_protobuf_headers)
+    target_precompile_headers(${name} REUSE_FROM sluice_protobuf_headers)
   endif()
   target_include_directories(${name} SYSTEM PUBLIC
     "$<BUILD_INTERFACE:${generated_dir}>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/sluice/proto>")
@@ -98,6 +114,17 @@ generated_library(sluice_proto_messages pb
   FILES ${message_protos} ${service_protos}
   DEPS protobuf::libprotobuf)
 generated_library(sluice_proto_pubsub_messages pb FILES ${pubsub_protos} DEPS sluice_proto_messages)
+
+# What the files that speak these APIs share.
+find_package(nlohmann_json REQUIRED)
+sluice_header_sets(sluice_api_
+  HEADERS
+    <google/cloud/tasks/v2/cloudtasks.pb.h> <google/cloud/tasks/v2beta3/cloudtasks.pb.h>
+    <google/pubsub/v1/pubsub.pb.h> <google/pubsub/v1/schema.pb.h>
+    <google/protobuf/util/json_util.h> <nlohmann/json.hpp>
+  DEPS sluice_proto_pubsub_messages nlohmann_json::nlohmann_json)
+sluice_api_code(sluice_api_headers)
+
 if(SLUICE_CORE_ONLY)
   return()
 endif()
@@ -116,15 +143,6 @@ function(own_protocol name file)
 endfunction()
 own_protocol(sluice_proto_workqueue_messages chainguard/workqueue/workqueue)
 own_protocol(sluice_proto_cluster_messages cluster/node)
-
-# What the files that speak these APIs share.
-find_package(nlohmann_json REQUIRED)
-sluice_header_sets(sluice_api_
-  HEADERS
-    <google/cloud/tasks/v2/cloudtasks.pb.h> <google/cloud/tasks/v2beta3/cloudtasks.pb.h>
-    <google/pubsub/v1/pubsub.pb.h> <google/pubsub/v1/schema.pb.h>
-    <google/protobuf/util/json_util.h> <nlohmann/json.hpp>
-  DEPS sluice_proto_pubsub_messages nlohmann_json::nlohmann_json)
 
 sluice_package_libraries(sluice_proto_messages sluice_proto_pubsub_messages)
 install(DIRECTORY "${generated_dir}/google" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/sluice/proto"

@@ -99,6 +99,7 @@ sluice_simulation_notices(messages
 if(NOT SLUICE_HAS_MESSAGES)
   return()
 endif()
+set(SLUICE_SPEAKS_API ON)
 sluice_executable(sluice_sink_sim
   SOURCES sink_main.cc task_service_model.cc sink_simulation.cc
   DEPS sluice_sink_staged sluice_sink sluice_env CLI11::CLI11)

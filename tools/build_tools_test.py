@@ -54,6 +54,14 @@ class BuildToolsTest(unittest.TestCase):
         c = self.write("c.cc", "using Number = long;\n")
         self.assertEqual(source_groups.groups([a, b, c], 8), [[a, b], [c]])
 
+    def test_enumerations_and_aliases_of_namespaces_clash_by_their_names(self) -> None:
+        text = "namespace {{\nnamespace api = {space};\nenum class {name} {{ kOne }};\n}}  // namespace\n"
+        a = self.write("a.cc", text.format(space="v1", name="A"))
+        b = self.write("b.cc", text.format(space="::v1", name="B"))
+        c = self.write("c.cc", text.format(space="v2", name="C"))
+        d = self.write("d.cc", text.format(space="v1", name="A"))
+        self.assertEqual(source_groups.groups([a, b, c, d], 8), [[a, b], [c], [d]])
+
     def test_tests_are_together_unless_their_classes_clash(self) -> None:
         text = "namespace {{\nclass {name} : public Base {{}};\nTEST({name}, Works) {{}}\n}}  // namespace\n"
         a = self.write("a.cc", text.format(name="One"))
@@ -73,6 +81,15 @@ class BuildToolsTest(unittest.TestCase):
         rule = pathlib.Path(f"{output}.d").read_text(encoding="utf-8")
         self.assertEqual(rule.count(":"), 1)
         self.assertTrue(str(a) in rule and str(b) in rule, rule)
+
+    def test_the_other_files_stay_together(self) -> None:
+        clashing = [self.write(f"{name}.cc", HELPER.format(name=name, value=1)) for name in "AB"]
+        others = [self.write(f"{name}.cc", f"int {name}() {{ return 2; }}\n") for name in "CD"]
+        done, output = self.compile_unity(others[0], *clashing, others[1])
+        self.assertIn("2 files compiled one by one", done.stderr)
+        main = self.write("main.cc", "int A(), B(), C(), D();\nint main() { return A() + B() + C() + D(); }\n")
+        subprocess.run(["c++", "-o", str(self.folder / "main"), str(main), str(output)], check=True)
+        self.assertEqual(subprocess.call([str(self.folder / "main")]), 6)
 
     def test_a_mistake_is_reported_for_its_file(self) -> None:
         done, _ = self.compile_unity(self.write("a.cc", "int A() { return 1; }\n"), self.write("b.cc", "int B() {\n"))

@@ -15,15 +15,14 @@ import typing
 
 NOT_CODE = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"')
 LOCAL = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.M | re.S)
-TYPE = re.compile(r"^(?:template .*\n)?(?:class|struct|union|enum|enum class) (\w+)", re.M)
+TYPE = re.compile(r"^(?:template .*\n)?(?:enum class|class|struct|union|enum) (\w+)", re.M)
 MATCHER = re.compile(r"^MATCHER\w*\((\w+)", re.M)
 MACROS = {"TEST", "TEST_F", "TEST_P", "TYPED_TEST", "MATCHER", "MATCHER_P", "MATCHER_P2", "MATCHER_P3",
-          "TYPED_TEST_SUITE", "INSTANTIATE_TEST_SUITE_P"}
+          "TYPED_TEST_SUITE", "INSTANTIATE_TEST_SUITE_P", "NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE"}
 DEFINITION = re.compile(r"^(?:[A-Za-z][^\n(={;]*?[ &*>])?(\w+)(?: = |[({;[]| \{)", re.M)
-ALIAS = re.compile(r"^using (?:(\w+) = )?(.+?(\w+)(?:<.*>)?);", re.M | re.S)
+ALIAS = re.compile(r"^(?:using|namespace(?= \w+ = )) (?:(\w+) = )?(?:::)?([^;]*?(\w+)(?:<[^;]*>)?);", re.M)
 MENTION = re.compile(r"(?<![\w.:>])[A-Za-z_]\w*")
 UNITY_INCLUDE = re.compile(r'^#include "(.+)"$', re.M)
-GROUP_FILES = 8  # the more, the less time in headers, and the longer the build after a change of one file
 
 
 class Names:
@@ -79,7 +78,7 @@ def members(source: pathlib.Path) -> typing.List[pathlib.Path]:
 def main() -> None:
     paths = [pathlib.Path(name) for name in sys.argv[1:]]
     numbers = {}
-    for number, group in enumerate(groups(paths, GROUP_FILES)):
+    for number, group in enumerate(groups(paths, len(paths))):
         for path in group:
             numbers[path] = number if len(group) > 1 else -1
     print(";".join(str(numbers[path]) for path in paths))

@@ -7,6 +7,14 @@ find_package(CLI11 REQUIRED)
 include(SluiceArchives)
 configure_file(version.h.in "${CMAKE_CURRENT_BINARY_DIR}/gen/cli/version.h" @ONLY)
 
+set(SLUICE_COMMIT "" CACHE STRING "The commit for `sluice version`; empty: that of the git repository")
+set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/gen/cli/commit.cc")
+add_custom_target(sluice_commit
+  COMMAND "${CMAKE_COMMAND}" -D "SOURCE=${PROJECT_SOURCE_DIR}" -D "OUTPUT=${commit_source}"
+    -D "COMMIT=${SLUICE_COMMIT}" -P "${PROJECT_SOURCE_DIR}/cmake/WriteCommit.cmake"
+  BYPRODUCTS "${commit_source}"
+  VERBATIM)
+
 # Everything but main, so that tests can use it.
 sluice_library(sluice_cli
   SOURCES
@@ -15,6 +23,7 @@ sluice_library(sluice_cli
     admin_client.cc
     backup.cc
     cluster.cc
+    command_line.cc
     consume.cc
     data_directory.cc
     dead_letters.cc
@@ -53,6 +62,7 @@ sluice_library(sluice_cli
     work_queue.cc
     work_receive.cc
     work_run.cc
+    "${commit_source}"
   DEPS
     sluice_access sluice_admin sluice_pages sluice_front_pubsub sluice_store_rocksdb sluice_consumer sluice_task_sink
     sluice_journal_kafka
@@ -60,19 +70,11 @@ sluice_library(sluice_cli
     sluice_workqueue_service
     CLI11::CLI11 CURL::libcurl)
 target_include_directories(sluice_cli PUBLIC "${CMAKE_CURRENT_BINARY_DIR}/gen")
-
-set(SLUICE_COMMIT "" CACHE STRING "The commit for `sluice version`; empty: that of the git repository")
-set(commit_source "${CMAKE_CURRENT_BINARY_DIR}/gen/cli/commit.cc")
-add_custom_target(sluice_commit
-  COMMAND "${CMAKE_COMMAND}" -D "SOURCE=${PROJECT_SOURCE_DIR}" -D "OUTPUT=${commit_source}"
-    -D "COMMIT=${SLUICE_COMMIT}" -P "${PROJECT_SOURCE_DIR}/cmake/WriteCommit.cmake"
-  BYPRODUCTS "${commit_source}"
-  VERBATIM)
+add_dependencies(sluice_cli sluice_commit)
 
 sluice_executable(sluice
-  SOURCES main.cc libcurl_on_demand.cc "${commit_source}"
-  DEPS sluice_cli CLI11::CLI11)
-add_dependencies(sluice sluice_commit)
+  SOURCES main.cc libcurl_on_demand.cc
+  DEPS sluice_cli)
 set_target_properties(sluice PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 sluice_link_archives(sluice)
 sluice_link_lean(sluice)

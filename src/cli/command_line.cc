@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/command_line.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <cerrno>
+#include <cstdio>
+#include <map>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+#include "absl/synchronization/mutex.h"
+#include "admin/option_table.h"
+#include "base/printable.h"
+#include "cli/backup.h"
+#include "cli/cluster.h"
+#include "cli/consume.h"
+#include "cli/dead_letters.h"
+#include "cli/exit_code.h"
+#include "cli/explain.h"
+#include "cli/messages.h"
+#include "cli/queues.h"
+#include "cli/resources.h"
+#include "cli/serve.h"
+#include "cli/short_names.h"
+#include "cli/sink.h"
+#include "cli/subscriptions.h"
+#include "cli/suggestion.h"
+#include "cli/tasks.h"
+#include "cli/token.h"
+#include "cli/topics.h"
+#include "cli/version.h"
+#include "cli/work.h"
+
+namespace sluice::cli {
+namespace {
+
+/// The values of the flags of `serve`, by option key.
+struct ServeFlags {
+  std::map<std::string_view, std::string> values;
+  std::map<std::string_view, std::vector<std::string>> lists;
+  std::map<std::string_view, CLI::Option*> flags;
+
+  FlagValues Given() {
+    FlagValues given;
+    for (const auto& [key, flag] : flags) {
+      if (flag->count() == 0) continue;
+      const auto list = lists.find(key);
+      given[key] =
+          list == lists.end() ? values[key] : fmt::format("{}", fmt::join(list->second, ","));
+    }
+    return given;
+  }
+};
+
+void AddServeFlags(CLI::App* serve, ServeFlags* out) {
+  for (const admin::Option& option : admin::Options()) {
+    const std::string name = admin::FlagName(option);
+    const std::string help = fmt::format("{} [{}]", option.help, admin::EnvironmentName(option));
+    CLI::Option* flag = nullptr;
+    switch (option.kind) {
+      case OptionKind::kSwitch:
+        flag = serve->add_flag(name, out->values[option.key], help);
+        break;
+      case OptionKind::kList:
+        flag = serve->add_option(name, out->lists[option.key], help)->allow_extra_args(false);
+        break;
+      case OptionKind::kValue:
+        flag = serve->add_option(name, out->values[option.key], help);
+        break;
+    }
+    if (option.kind != OptionKind::kSwitch) {
+      flag->type_name(std::string(option.value_form));
+    }
+    if (option.key.starts_with("limits.")) flag->group("Limits");
+    out->flags[option.key] = flag;
+  }
+  serve->get_option("--data-dir")->excludes(serve->get_option("--in-memory"));
+}
+
+/// A process may be started with closed standard streams. The next file that it opened would get
+/// their descriptor, and be read or written in their place.
+void OpenStandardStreams() {
+  for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (fcntl(file, F_GETFD) >= 0) continue;
+    // This is the lowest free descriptor. Reads from such an input fail, as they should.
+    static_cast<void>(open("/dev/null", O_WRONLY));
+  }
+}
+
+/// Reports incomplete output, so that a script does not use it.
+int FailOutput(const std::error_code& error) {
+  std::fprintf(stderr, "sluice: standard output: %s\n", error.message().c_str());
+  return static_cast<int>(ExitCode::kFailure);
+}
+
+/// Help and version also end the parse, but are not failures.
+int FailParse(CLI::App& app, const CLI::ParseError& error,
+              const std::vector<std::string>& arguments) {
+  app.failure_message([&arguments](const CLI::App* failed, const CLI::Error& why) {
+    const std::string unknown = UnknownWord(*failed, arguments);
+    return fmt::format("sluice: {}\nRun with --help for more information.\n",
+                       Printable(unknown.empty() ? why.what() : unknown));
+  });
+  return static_cast<int>(app.exit(error) == 0 ? ExitCode::kOk : ExitCode::kUsage);
+}
+
+std::string VersionLine() { return fmt::format("sluice {} ({})", kVersion, kCommit); }
+
+/// All subcommands except sink.
+class Commands {
+ public:
+  /// This must outlive the parser.
+  void AddTo(CLI::App* app) {
+    serve_ = app->add_subcommand(
+        "serve", "Run the server. Flags win over the environment, it over the file.");
+    AddServeFlags(serve_, &serve_flags_);
+    version_ =
+        app->add_subcommand("version", "Print the version and the commit it was built from.");
+    backup_ = app->add_subcommand("backup", "Make a running server write a backup.");
+    backup_->add_option("DIR", backup_dir_, "A new directory on the server's machine")->required();
+    explain_ = app->add_subcommand(
+        "explain", "Explain why a task or a queue waits, or why a message was not delivered.");
+    explain_
+        ->add_option("NAME", explained_,
+                     "queues/Q, queues/Q/tasks/T, subscriptions/S, topics/T, or a full name")
+        ->required();
+    names_.AddLocationOptions(explain_);
+    explain_->add_option("MESSAGE_ID", message_, "A message of the subscription");
+    for (CLI::App* command : {backup_, explain_}) AddServerOption(command, &server_);
+    queues_.AddTo(app);
+    CLI::App* tasks = app->add_subcommand("tasks", "Create, list, show, run and delete tasks.");
+    tasks->require_subcommand(1);
+    tasks_.AddTo(tasks);
+    dead_letters_.AddTo(tasks);
+    topics_.AddTo(app);
+    subscriptions_.AddTo(app);
+    publish_.AddTo(app);
+    pull_.AddTo(app);
+    consume_.AddTo(app);
+    work_.AddTo(app);
+    token_.AddTo(app);
+    cluster_.AddTo(app);
+  }
+
+  [[nodiscard]] bool is_serve() const { return serve_->parsed(); }
+  ExitCode RunServer() { return Serve(serve_flags_.Given()); }
+
+  /// Runs the parsed command, which is not serve. May throw std::system_error from fmt::print.
+  ExitCode Run() {
+    if (*backup_) return Backup(server_, backup_dir_);
+    if (*explain_) return Explain(server_, names_.Resource(explained_), message_);
+    if (queues_.is_chosen()) return queues_.Run();
+    if (tasks_.is_chosen()) return tasks_.Run();
+    if (dead_letters_.is_chosen()) return dead_letters_.Run();
+    if (topics_.is_chosen()) return topics_.Run();
+    if (subscriptions_.is_chosen()) return subscriptions_.Run();
+    if (publish_.is_chosen()) return publish_.Run();
+    if (pull_.is_chosen()) return pull_.Run();
+    if (consume_.is_chosen()) return consume_.Run();
+    if (work_.is_chosen()) return work_.Run();
+    if (token_.is_chosen()) return token_.Run();
+    if (cluster_.is_chosen()) return cluster_.Run();
+    if (*version_) fmt::print("{}\n", VersionLine());
+    return ExitCode::kOk;
+  }
+
+ private:
+  CLI::App* serve_ = nullptr;
+  CLI::App* version_ = nullptr;
+  CLI::App* backup_ = nullptr;
+  CLI::App* explain_ = nullptr;
+  ServeFlags serve_flags_;
+  std::string server_;
+  std::string backup_dir_;
+  std::string explained_;
+  std::string message_;
+  ShortNames names_;
+  QueueCommands queues_;
+  TaskCommands tasks_;
+  DeadLetterCommands dead_letters_;
+  TopicCommands topics_;
+  SubscriptionCommands subscriptions_;
+  PublishCommand publish_;
+  PullCommand pull_;
+  ConsumeCommand consume_;
+  WorkCommands work_;
+  TokenCommands token_;
+  ClusterCommands cluster_;
+};
+
+}  // namespace
+
+int RunCommandLine(int argc, char** argv) {
+  OpenStandardStreams();
+  // Debian builds abseil with deadlock detection, which is slow: gRPC locks a dozen of its mutexes
+  // for each call, in clients and servers.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  Commands commands;
+  CLI::App app("Sluice: durable task queues that speak the Cloud Tasks API.", "sluice");
+  app.set_version_flag("--version", VersionLine());
+  app.require_subcommand(1);
+  commands.AddTo(&app);
+  app.add_subcommand("sink", "Create tasks from a stream of records (sink --help).");
+  if (argc > 1 && std::string_view(argv[1]) == "sink") {
+    // Its keys have dots, which the parser would interpret as subcommands.
+    return static_cast<int>(Sink({argv + 2, argv + argc}));
+  }
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return FailParse(app, error, {argv + 1, argv + argc});
+  }
+  // A server ignores errors of standard output.
+  if (commands.is_serve()) return static_cast<int>(commands.RunServer());
+  ExitCode code = ExitCode::kOk;
+  try {
+    code = commands.Run();
+  } catch (const std::system_error& error) {  // from fmt::print
+    return FailOutput(error.code());
+  }
+  if (std::fflush(stdout) != 0) return FailOutput({errno, std::generic_category()});
+  return static_cast<int>(code);
+}
+
+}  // namespace sluice::cli
