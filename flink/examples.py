@@ -24,7 +24,7 @@ SQL_ADDRESS, SQL_RECORDS = "127.0.0.1:8085", 1000  # in orders.sql
 PLACE = ("demo", "local", "orders")
 TOPIC = "orders"
 KAFKA = maven.FLINK / "kafka-source/pom.xml"
-JVM_OPTIONS = ("-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+JVM_OPTIONS = ("-Xmx512m", *maven.SHORT_RUN, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
 
 
 def call(server: Server, method: str, path: str, body: dict[str, str] | None = None) -> dict[str, Any]:

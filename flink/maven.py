@@ -3,18 +3,22 @@
 
 from __future__ import annotations
 
+import os
 import pathlib
 import subprocess
 import sys
 
 FLINK = pathlib.Path(__file__).resolve().parent
 COPY_LIBRARIES = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+# For a JVM that ends before its optimising compiler would pay.
+SHORT_RUN = ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
 
 
 def run_maven(pom: pathlib.Path, repository: pathlib.Path, *arguments: str) -> None:
     """Ends this program with Maven's exit code if that is not 0."""
     command = ["mvn", "--batch-mode", "--quiet", "-f", str(pom), f"-Dmaven.repo.local={repository}", *arguments]
-    code = subprocess.run(command, check=False).returncode
+    options = " ".join([*SHORT_RUN, os.environ.get("MAVEN_OPTS", "")])
+    code = subprocess.run(command, env={**os.environ, "MAVEN_OPTS": options}, check=False).returncode
     if code != 0:
         sys.exit(code)
 

@@ -175,7 +175,7 @@
         <configuration>
           <groups>${sluice.test.groups}</groups>
           <trimStackTrace>false</trimStackTrace>
-          <argLine>-Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=error</argLine>
+          <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=error</argLine>
         </configuration>
       </plugin>
       <plugin>

@@ -105,11 +105,11 @@ sluice_executable(sluice_interop_server
        "$<LINK_LIBRARY:WHOLE_ARCHIVE,sluice_proto_interop_messages>")
 sluice_binary_test(conformance_http2
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/http2/http2_test.py"
-    --server "$<TARGET_FILE:sluice_interop_server>" --h2spec "${SLUICE_DEPS_DIR}/go/bin/http2/h2spec"
+    --server "$<TARGET_FILE:sluice_interop_server>" --h2spec "${SLUICE_DEPS_DIR}/go/bin/h2spec"
   LABELS conformance TIMEOUT 300 SKIP 77)
 sluice_binary_test(conformance_interop
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/interop/interop_test.py"
-    --server "$<TARGET_FILE:sluice_interop_server>" --client "${SLUICE_DEPS_DIR}/go/bin/interop/client"
+    --server "$<TARGET_FILE:sluice_interop_server>" --client "${SLUICE_DEPS_DIR}/go/bin/client"
   LABELS conformance TIMEOUT 300 SKIP 77)
 sluice_binary_test(conformance_reflection
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/interop/reflection_test.py"
@@ -306,7 +306,7 @@ endforeach()
 sluice_binary_test(work_queue_cloud
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/cloud_test.py"
     --server "$<TARGET_FILE:sluice>" --cloud-server "$<TARGET_FILE:workqueue_cloud_server>"
-    --fake-gcs-server "${SLUICE_DEPS_DIR}/go/bin/storage/fake-gcs-server"
+    --fake-gcs-server "${SLUICE_DEPS_DIR}/go/bin/fake-gcs-server"
   LABELS workqueue TIMEOUT 300)
 
 # The consumer framework with real services.
