@@ -16,6 +16,13 @@ SLUICE_SOAK_BURN_IN_SECONDS ?= 600
 # Arguments for `make run`, `make demo`, `make flink-example`, `make bench`.
 ARGS ?=
 
+PRESETS := dev asan-ubsan tsan
+# `make test` builds and runs these unit tests only with the sanitizers; `make soak` also without.
+SANITIZED_TESTS := build-asan-ubsan/unit_tests.txt
+# Shows the output of a command only if it fails.
+quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
+
+.PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) run-unsanitized build-sanitized
 .PHONY: help bootstrap build server release packages run demo flink-example test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
 
 help: ## list the targets
@@ -26,8 +33,8 @@ bootstrap: ## install all that builds and tests need and this machine lacks, onc
 	@tools/test-times run "installation" tools/bootstrap
 
 build: bootstrap ## build server and tests; leaves build/sluice
-	@cmake --preset dev >build.log 2>&1 || { cat build.log; exit 1; }
-	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS)
+	@$(MAKE) configure-dev
+	@cmake --build --preset dev -j $(JOBS)
 
 release: ## build the server without debug information; leaves build-release/sluice
 	@tools/bootstrap server
@@ -41,7 +48,7 @@ packages: release ## build a Python wheel, a container image and a Debian packag
 # Keeps a build folder that `make build` has configured.
 server:
 	@tools/bootstrap server
-	@[ -f build/build.ninja ] || cmake --preset server >build.log 2>&1 || { cat build.log; exit 1; }
+	@[ -f build/build.ninja ] || $(call quietly,cmake --preset server)
 	@cmake --build build -j $(JOBS) --target sluice
 
 run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
@@ -57,22 +64,41 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
 
-test: test-dev test-asan-ubsan test-tsan ## everything a change must pass: checks, tests, sanitizers
+test: ## everything a change must pass: checks, tests, sanitizers
+	@tools/test-times clear
+	@$(MAKE) bootstrap
+	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan configure-tsan
+	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS) \
+	  --target programs $$(grep -vxFf $(SANITIZED_TESTS) build/unit_tests.txt)
+	@tools/test-times run "tests, and beside them the builds with sanitizers" $(MAKE) -j 2 run-unsanitized build-sanitized
+	@tools/test-times run "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan run-tsan
 	@echo "make test: all three builds passed"
 	@tools/test-times report
 
-test-dev: build ## checks and tests of the ordinary build
-	@tools/test-times run "tests" ctest --preset dev
+test-dev: build ## checks and all tests of the ordinary build
+	@$(MAKE) run-dev
 
 test-asan-ubsan: bootstrap ## unit tests and simulation with address and undefined behaviour sanitizers
-	@cmake --preset asan-ubsan >build.log 2>&1 || { cat build.log; exit 1; }
-	@tools/test-times run "build, address and undefined behaviour sanitizers" cmake --build --preset asan-ubsan -j $(JOBS)
-	@tools/test-times run "tests, address and undefined behaviour sanitizers" ctest --preset asan-ubsan
-
 test-tsan: bootstrap ## unit tests with the thread sanitizer
-	@cmake --preset tsan >build.log 2>&1 || { cat build.log; exit 1; }
-	@tools/test-times run "build, thread sanitizer" cmake --build --preset tsan -j $(JOBS)
-	@tools/test-times run "tests, thread sanitizer" ctest --preset tsan
+test-asan-ubsan test-tsan: test-%:
+	@$(MAKE) configure-$*
+	@cmake --build --preset $* -j $(JOBS)
+	@$(MAKE) run-$*
+
+# The steps of these, by the names of CMake's presets.
+$(PRESETS:%=configure-%): configure-%:
+	@$(call quietly,cmake --preset $*)
+
+$(PRESETS:%=run-%): run-%:
+	@ctest --preset $*
+
+run-unsanitized:
+	@ctest --preset dev --exclude-regex "^($$(paste -sd '|' $(SANITIZED_TESTS)))$$"
+
+# Tests wait much of their time. These compilers get only the CPU time that no other process wants.
+build-sanitized:
+	@$(call quietly,chrt --idle 0 cmake --build --preset asan-ubsan -j $(JOBS))
+	@$(call quietly,chrt --idle 0 cmake --build --preset tsan -j $(JOBS))
 
 benchmarks: build ## build the programs that bench/run needs
 	@cmake --build build -j $(JOBS) --target benchmarks
@@ -95,4 +121,4 @@ lint: build ## clang-tidy over all C++ files, Error Prone over those in Java; AR
 	@flink/run lint
 
 clean: ## remove what was built, keep what was downloaded
-	@cmake -E rm -rf build build-release build-asan-ubsan build-tsan build.log
+	@cmake -E rm -rf build build-release build-asan-ubsan build-tsan

@@ -12,10 +12,15 @@ execute_process(COMMAND "${Python3_EXECUTABLE}" -c "import sys; print(sys.execut
   OUTPUT_VARIABLE SLUICE_INTERPRETER COMMAND_ERROR_IS_FATAL ANY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tools/source_groups.py")
 
-# The largest groups take 2 GB each, which a machine with many cores may not have for all of them.
-cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-math(EXPR groups_at_once "1 + ${memory_mib} / 2560")
-set_property(GLOBAL APPEND PROPERTY JOB_POOLS sluice_groups=${groups_at_once})
+# The largest groups of the server take 2 GB each, which a machine with many cores may not have for all of them.
+# Pools are global, so those of another project are left alone.
+set(sluice_group_pool "")
+if(PROJECT_IS_TOP_LEVEL)
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  math(EXPR groups_at_once "1 + ${memory_mib} / 2560")
+  list(APPEND CMAKE_JOB_POOLS groups=${groups_at_once})
+  set(sluice_group_pool JOB_POOL_COMPILE groups)
+endif()
 
 function(sluice_unity_build target)
   set(sources ${ARGN})
@@ -40,6 +45,6 @@ function(sluice_unity_build target)
   set_target_properties(${target} PROPERTIES
     UNITY_BUILD ON
     UNITY_BUILD_MODE GROUP
-    JOB_POOL_COMPILE sluice_groups
+    ${sluice_group_pool}
     CXX_COMPILER_LAUNCHER "${launcher}")
 endfunction()

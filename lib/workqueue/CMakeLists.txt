@@ -32,7 +32,7 @@ sluice_test(workqueue_store_test
   DEPS sluice_workqueue
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
 
-sluice_test(workqueue_queue_test
+sluice_test(workqueue_queue_test IN_EACH_BUILD  # work_queue_conditions runs it, too
   SOURCES
     src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/queue_test.cc

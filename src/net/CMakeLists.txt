@@ -79,8 +79,8 @@ sluice_test(net_client_test
     client/grpc_client_wire_test.cc client/host_connector_test.cc client/proxy_test.cc
   DEPS sluice_net_client sluice_net_testing)
 
-# Measures the process, so it is one of its own.
-sluice_test(net_memory_test
+# Measures the process, so it is one of its own, and sanitizers change what it measures.
+sluice_test(net_memory_test IN_EACH_BUILD
   SOURCES server_memory_test.cc
   DEPS sluice_net sluice_net_testing ZLIB::ZLIB)
 
