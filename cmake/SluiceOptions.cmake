@@ -64,9 +64,4 @@ if(SLUICE_SANITIZE)
 endif()
 # A test runs for moments and is compiled by everyone: optimising it takes half of its
 # compile time and gives nothing back. Last, so that it wins over the level of the build.
-target_compile_options(sluice_flags INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:SLUICE_UNOPTIMISED>>:-O0>")
-# Calls of the address sanitizer check the same as its inline code, and are compiled faster.
-if(SLUICE_SANITIZE MATCHES "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(sluice_flags INTERFACE
-    "$<$<BOOL:$<TARGET_PROPERTY:SLUICE_UNOPTIMISED>>:--param=asan-instrumentation-with-call-threshold=0>")
-endif()
+target_compile_options(sluice_flags INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:SLUICE_TEST_CODE>>:-O0>")

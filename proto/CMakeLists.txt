@@ -123,7 +123,6 @@ sluice_header_sets(sluice_api_
     <google/pubsub/v1/pubsub.pb.h> <google/pubsub/v1/schema.pb.h>
     <google/protobuf/util/json_util.h> <nlohmann/json.hpp>
   DEPS sluice_proto_pubsub_messages nlohmann_json::nlohmann_json)
-sluice_api_code(sluice_api_headers)
 
 if(SLUICE_CORE_ONLY)
   return()
