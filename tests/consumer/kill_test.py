@@ -12,7 +12,6 @@ import argparse
 import os
 import pathlib
 import random
-import signal
 import subprocess
 import sys
 import threading
@@ -20,7 +19,7 @@ import typing
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from pubsub import PROJECT, Clients  # noqa: E402
-from server import Server, end_with_the_test, scratch, wait_until  # noqa: E402
+from server import Server, end_with_the_test, scratch, stop_gracefully, wait_until  # noqa: E402
 
 TOPIC = f"{PROJECT}/topics/load"
 SUBSCRIPTIONS: typing.Dict[str, typing.Dict[str, bool]] = {
@@ -66,9 +65,7 @@ class Consumers:
         self.processes[index] = self.start()
 
     def stop(self) -> None:
-        for each in self.processes:
-            each.send_signal(signal.SIGTERM)
-        codes = [each.wait(timeout=60) for each in self.processes]
+        codes = stop_gracefully(self.processes)
         assert codes == [0] * CONSUMERS, codes
 
     def events(self, subscription: str) -> typing.List[typing.List[str]]:

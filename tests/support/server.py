@@ -95,6 +95,24 @@ def wait_until(condition, seconds, describe):
         time.sleep(0.005)
 
 
+def stop_gracefully(processes):
+    """Sends SIGTERM, and returns the exit codes. A process that has only just started would die of it, so this waits
+    until each blocks or catches the signal."""
+
+    def is_prepared(process):
+        lines = pathlib.Path(f"/proc/{process.pid}/status").read_text().splitlines()
+        blocked, caught = (int(line.split()[1], 16) for line in lines if line.startswith(("SigBlk:", "SigCgt:")))
+        term, segv = (1 << (each - 1) for each in (signal.SIGTERM, signal.SIGSEGV))
+        # While a thread is created, all signals are blocked.
+        return caught & term or blocked & (term | segv) == term
+
+    for process in processes:
+        wait_until(lambda: process.poll() is not None or is_prepared(process), READY_SECONDS,
+                   lambda: f"{process.args} does not handle SIGTERM")
+        process.terminate()
+    return [process.wait(timeout=60) for process in processes]
+
+
 class Request:
     def __init__(self, method, path, headers, body):
         self.method = method

@@ -8,7 +8,7 @@ import subprocess
 import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
-from server import end_with_the_test
+from server import end_with_the_test, stop_gracefully
 
 SERVICE = "chainguard.workqueue.WorkqueueService"
 
@@ -55,7 +55,10 @@ class Dispatcher:
         end_with_the_test(self.process)
 
     kill = Process.kill
-    stop = Process.stop
+
+    def stop(self):
+        """Returns the exit code."""
+        return stop_gracefully([self.process])[0]
 
 
 class Deployment:

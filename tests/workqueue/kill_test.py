@@ -18,7 +18,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import end_with_the_test, wait_until  # noqa: E402
+from server import end_with_the_test, stop_gracefully, wait_until  # noqa: E402
 
 RUNNERS = 3
 KEYS_A_ROUND = 150
@@ -131,9 +131,7 @@ def main():
             accepted += run_round(queue, chance, number, runners)
         wait_until(lambda: all(row["state"] == "dead-letter" for row in queue.rows()), END_SECONDS,
                    lambda: f"keys are left: {queue.rows()[:10]}")
-        for runner in runners:
-            runner.terminate()
-        codes = [runner.wait() for runner in runners]
+        codes = stop_gracefully(runners)
         dead = {row["key"]: row["attempts"] for row in queue.rows()}
         runs = queue.lines("runs")
         lost = set(accepted) - set(runs)
