@@ -57,6 +57,13 @@ void PullStream::OnWoken() {
   Step(lock);
 }
 
+void PullStream::RepeatResponse() {
+  const std::lock_guard lock(mutex_);
+  if (!watches_responses_ || phase_ != Phase::kOpen) return;
+  outbox_.OweResponse();
+  Wake();
+}
+
 void PullStream::OnOver() {
   Lock lock(mutex_);
   Advance(Phase::kOver);
@@ -160,6 +167,7 @@ void PullStream::TakeFirst() {
   if (!open.ok()) return Refuse(open.status());
   name_ = open->name;
   resource_ = request_.subscription();
+  watches_responses_ = request_.protocol_version() >= 1;
   std::vector<StreamAcks> acks;
   const Status status = DecodeStreamAcks(request_, name_, *parts_.ack_ids, &acks);
   if (status.ok()) {

@@ -77,6 +77,8 @@ class PullStream final : public engine::StreamSink,
   void OnInvalidRequest(Status error);
   void OnWritten(bool is_ok);
   void OnWoken();
+  /// Answers a keepalive again, if the client is one that watches for the answers.
+  void RepeatResponse();
   /// The call is over for the transport, although operations may be pending. Called once, also for
   /// a call that was cancelled; possibly before Begin.
   void OnOver();
@@ -160,6 +162,7 @@ class PullStream final : public engine::StreamSink,
 
   // Pending operations of the transport. The headers are the first write.
   bool is_reading_ = false;
+  bool watches_responses_ = false;  // protocol_version is 1 or more
   bool is_writing_ = true;
   bool is_wake_posted_ = false;
   StreamTransport::Request request_;

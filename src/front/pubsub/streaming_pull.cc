@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -15,6 +16,7 @@
 #include "front/pubsub/pull_stream.h"
 #include "net/grpc_call.h"
 #include "net/grpc_message.h"
+#include "net/timer_heap.h"
 
 namespace sluice::front {
 namespace {
@@ -24,6 +26,10 @@ namespace transport = sluice::net;  // `net` is the front's own
 // What an open stream holds beside its messages: this object, the PullStream, and the engine's
 // receiver.
 constexpr std::size_t kStreamBytes = std::size_t{4} * 1024;
+
+// Google's Java client notes the time of a keepalive after it has sent it. It overlooks a response
+// that comes in between, as one from the same machine can, and closes the stream 15 s later.
+constexpr std::chrono::seconds kRepeatResponseAfter(1);
 
 // As gRPC libraries write addresses.
 std::string NameOf(const transport::PeerInfo& peer) {
@@ -39,7 +45,8 @@ std::string NameOf(const transport::PeerInfo& peer) {
 // Deletes itself when the stream has ended.
 class StreamingPull::Stream final : public StreamTransport,
                                     public transport::GrpcHandler,
-                                    private transport::LoopTask {
+                                    private transport::LoopTask,
+                                    private transport::Timer {
  public:
   Stream(StreamingPull* method, transport::GrpcCall* call)
       : method_(method),
@@ -57,7 +64,7 @@ class StreamingPull::Stream final : public StreamTransport,
   void EndForServer() { pull_->EndForServer(); }
 
  private:
-  ~Stream() = default;
+  ~Stream() override = default;
 
   // --- GrpcHandler ---
 
@@ -67,6 +74,9 @@ class StreamingPull::Stream final : public StreamTransport,
     call_->HoldRequest(kStreamBytes + message.size());
     read_status_ = ParseRequest(message, std::exchange(request_, nullptr));
     has_read_ = true;
+    if (message.empty()) {
+      context_.loop->timers().Set(this, context_.loop->now() + kRepeatResponseAfter);
+    }
     Proceed();
   }
   void OnHalfClose() override {
@@ -85,6 +95,10 @@ class StreamingPull::Stream final : public StreamTransport,
     is_woken_ = true;
     Proceed();
   }
+
+  // --- Timer ---
+
+  void OnTime() override { pull_->RepeatResponse(); }
 
   // --- StreamTransport ---
 
@@ -144,6 +158,7 @@ void StreamingPull::Stream::Proceed() {
   is_proceeding_ = false;
   if (!has_left_) return;
   method_->Remove(this);
+  context_.loop->timers().Clear(this);
   context_.EndWork();
   delete this;
 }

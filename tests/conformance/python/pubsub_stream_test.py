@@ -72,6 +72,16 @@ class Requests(PubsubTest):
                 stream.send()
             self.assertFalse(stream.has_ended)
 
+    def test_a_ping_is_answered_again_for_a_client_that_watches_for_it(self):
+        self.new_pair()
+        older, watching = (self.stream(protocol_version=version) for version in (0, 1))
+        for stream in (older, watching):
+            stream.wait_response(has_properties)
+            stream.send()
+            wait_until(lambda: len(stream.responses) >= 2, SOON, lambda: "a ping got no answer")
+        wait_until(lambda: len(watching.responses) == 3, SOON, lambda: "the answer was not repeated")
+        self.assertEqual(len(older.responses), 2)
+
     def test_what_only_the_first_request_says(self):
         self.new_pair()
         for field, value in (("subscription", self.subscription), ("max_outstanding_messages", 5),
