@@ -99,7 +99,7 @@ function(generated_library name kind)
   add_library(${name} STATIC ${sources})
   generated_options(${name})
   if(kind STREQUAL "grpc.pb")
-    set_target_properties(${name} PROPERTIES UNITY_BUILD ON)  # once the headers of gRPC, too
+    set_target_properties(${name} PROPERTIES UNITY_BUILD ${SLUICE_UNITY_BUILD})  # the headers of gRPC once
   elseif(TARGET sluice_protobuf_headers)
     target_precompile_headers(${name} REUSE_FROM sluice_protobuf_headers)
   endif()
