@@ -6,11 +6,13 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <functional>
 #include <string>
-#include <thread>
 
+#include "env/posix/pause.h"
 #include "store/all_rows.h"
 #include "store/faulty_files_testing.h"
+#include "store/rocksdb_options.h"
 
 namespace sluice::store {
 namespace {
@@ -19,6 +21,11 @@ constexpr std::uint64_t kBytes = 200'000;
 /// RocksDB slows writes down from 20 files in level 0 on and stops them at 36.
 constexpr int kFilesToSlowDown = 20;
 constexpr int kFilesToStop = 60;
+
+/// The test's time limit ends a wait that never succeeds.
+void WaitFor(const std::function<bool()>& is_done) {
+  while (!is_done()) env::Pause(absl::Milliseconds(1));
+}
 
 class CompactionSpaceTest : public RocksDbFaults {
  protected:
@@ -34,6 +41,14 @@ class CompactionSpaceTest : public RocksDbFaults {
     ASSERT_TRUE(store_->Apply(PutOne("k", std::string(bytes, 'x'))).ok());
     ASSERT_TRUE(store_->Flush().ok());
   }
+  /// Adds just enough tables for a compaction. Wait for it before adding more, or the scheduler
+  /// decides whether their number reaches the next limit.
+  void CauseCompaction(std::uint64_t bytes = kBytes) {
+    // RocksDB would move tables that have only one key to another level without writing anything.
+    ASSERT_TRUE(store_->Apply(PutOne("first", "old")).ok());
+    const int tables = TunedOptions({}).level0_file_num_compaction_trigger;
+    for (int i = 0; i < tables; ++i) Rewrite(bytes);
+  }
   int Tables() const {
     int count = 0;
     for (const auto& entry : std::filesystem::directory_iterator(dir_.path())) {
@@ -45,27 +60,27 @@ class CompactionSpaceTest : public RocksDbFaults {
 
 TEST_F(CompactionSpaceTest, ACompactionLeavesSpaceFreeAndIsRetried) {
   FillDisk();
-  while (files_->free_space_calls == 0) Rewrite();  // until a compaction begins
+  CauseCompaction();
+  WaitFor([this] { return files_->free_space_calls > 0; });
   for (int i = 0; i < 4; ++i) Rewrite();
   EXPECT_GT(store_->Stats().disk_bytes, 4 * kBytes);
   files_->free_bytes = 0;
-  // The test's time limit ends a wait that never succeeds.
-  while (store_->Stats().disk_bytes > 4 * kBytes) std::this_thread::yield();
+  WaitFor([this] { return store_->Stats().disk_bytes < 2 * kBytes; });
   Rewrite();
 }
 
 TEST_F(CompactionSpaceTest, ACompactionLeavesSpaceFreeWhileWritesAreSlowedDown) {
   constexpr std::uint64_t kRest = kFilesToSlowDown * kBytes;
   files_->is_compaction_held = true;
-  while (files_->held_compactions == 0) Rewrite();
+  CauseCompaction();
+  WaitFor([this] { return files_->held_compactions > 0; });
   // The tables left by the first compaction are enough to slow writes down.
   for (int i = 0; i <= kFilesToSlowDown; ++i) Rewrite();
   EXPECT_GT(files_->urgent_writes, 0) << "writes are not slowed down";
   FillDisk();
   files_->is_compaction_held = false;
   files_->is_compaction_held.notify_all();
-  while (files_->free_space_calls == 0 && store_->Stats().disk_bytes >= kRest)
-    std::this_thread::yield();
+  WaitFor([this] { return files_->free_space_calls > 0 || store_->Stats().disk_bytes < kRest; });
   EXPECT_GE(store_->Stats().disk_bytes, kRest);
 }
 
@@ -81,21 +96,36 @@ TEST_F(CompactionSpaceTest, WritesContinueWhileCompactionsHaveNoSpace) {
   }
 }
 
+TEST_F(CompactionSpaceTest, AStoreIsFlushedAndClosedWhileCompactionsHaveNoSpace) {
+  const RocksDbOptions options{.path = dir_.path(),
+                               .write_buffer_bytes = 64U << 10,
+                               .flush_on_close = true,
+                               .env = env_.get()};
+  store_.reset();
+  store_ = MustOpen(options);
+  FillDisk();
+  for (int i = 0; i < kFilesToStop; ++i) Rewrite();
+  ASSERT_TRUE(store_->Apply(PutOne("k", "last")).ok());
+  store_.reset();
+  store_ = MustOpen(options);
+  EXPECT_EQ(AllRows(*store_), (Rows{{"k", "last"}}));
+}
+
 TEST_F(CompactionSpaceTest, SmallTablesAreMergedWhileCompactionsHaveNoSpace) {
   constexpr int kTablesMax = 20;
-  ASSERT_TRUE(store_->Apply(PutOne("deleted", "old")).ok());
   FillDisk();
-  while (files_->free_space_calls == 0) Rewrite(/*bytes=*/1000);
+  CauseCompaction(/*bytes=*/1000);
+  WaitFor([this] { return files_->free_space_calls > 0; });
   for (int i = 0; i < kFilesToStop; ++i) {
     Rewrite(/*bytes=*/1000);
     if (i == kFilesToStop / 2) {
       Batch batch;
-      batch.Delete("deleted");
+      batch.Delete("first");
       ASSERT_TRUE(store_->Apply(batch).ok());
     }
   }
   // Files that were merged are removed a little later.
-  while (Tables() > kTablesMax) std::this_thread::yield();
+  WaitFor([this] { return Tables() <= kTablesMax; });
   const Rows rows{{"k", std::string(1000, 'x')}};
   EXPECT_EQ(AllRows(*store_), rows);
   Open(RocksDbOptions{}.write_buffer_bytes);

@@ -77,8 +77,8 @@ rocksdb::Options TunedOptions(const RocksDbOptions& options) {
   out.allow_concurrent_memtable_write = false;
   out.enable_write_thread_adaptive_yield = false;
 
-  out.avoid_flush_during_shutdown = !options.flush_on_close;
-  out.max_bgerror_resume_count = 0;  // an error is final
+  out.avoid_flush_during_shutdown = true;  // that flush would wait for stalled compactions
+  out.max_bgerror_resume_count = 0;        // an error is final
 
   // For a quick start and a short log. Each thread that opens files is created even without a file.
   out.max_file_opening_threads = 1;

@@ -2,6 +2,7 @@
 #include "store/rocksdb_store.h"
 
 #include <rocksdb/cache.h>
+#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
@@ -86,16 +87,25 @@ class ToWriteBatch final : public Batch::Visitor {
 
 class RocksDbStore final : public Store {
  public:
-  RocksDbStore(std::string path, std::unique_ptr<rocksdb::Env> env,
+  RocksDbStore(const RocksDbOptions& options, std::unique_ptr<rocksdb::Env> env,
                std::shared_ptr<FailureLatch> latch, std::shared_ptr<StalledCompactions> waiting,
                std::unique_ptr<rocksdb::DB> db, std::shared_ptr<rocksdb::Cache> cache)
-      : path_(std::move(path)),
+      : path_(options.path),
+        flushes_on_close_(options.flush_on_close),
         env_(std::move(env)),
         latch_(std::move(latch)),
         waiting_(std::move(waiting)),
         cache_(std::move(cache)),
         db_(std::move(db)) {
     write_options_.disableWAL = true;
+  }
+
+  ~RocksDbStore() override {
+    // If it fails, the log is replayed, as after a crash.
+    if (flushes_on_close_ && latch_->Check().ok()) FlushAndWait().PermitUncheckedError();
+    // If a compaction runs out of space while RocksDB 7.8 closes, the close may wait until there is
+    // space again. So the compactions end first.
+    rocksdb::CancelAllBackgroundWork(db_.get(), /*wait=*/true);
   }
 
   Status Apply(const Batch& batch) override {
@@ -216,6 +226,7 @@ class RocksDbStore final : public Store {
   }
 
   const std::string path_;
+  const bool flushes_on_close_;
   const std::unique_ptr<rocksdb::Env> env_;  // outlives the database
   // RocksDB's threads share the listeners, and its tables the cache. The database, which is closed
   // first, is the last to release them.
@@ -255,7 +266,7 @@ StatusOr<std::unique_ptr<Store>> OpenRocksDb(const RocksDbOptions& options) {
   std::unique_ptr<rocksdb::DB> db(raw);
   const auto* table = rocks.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
   SLUICE_CHECK(table != nullptr, "the table factory is block based");
-  return std::make_unique<RocksDbStore>(options.path, std::move(env), std::move(latch),
+  return std::make_unique<RocksDbStore>(options, std::move(env), std::move(latch),
                                         std::move(waiting), std::move(db), table->block_cache);
 }
 
