@@ -26,8 +26,7 @@ sluice_test(runner_test
     option_parser_test.cc progress_test.cc record_mapper_test.cc sink_settings_test.cc
     taken_messages_test.cc create_results_test.cc topic_position_test.cc
   DEPS sluice_runner sluice_env_sim
-  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  TIMEOUT 300)  # reading up to the limit of blank lines takes minutes with sanitizers
+  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_task_sink  # the part with real clients

@@ -153,7 +153,21 @@ bool FileSource::Take(Record* record) {
   return framing_ == Framing::kLines ? TakeLine(record) : TakeValue(record);
 }
 
+/// All at once, since a few compressed kilobytes may hold millions.
+void FileSource::SkipEmptyLines() {
+  if (is_overlong_) return;  // the next line break ends that record
+  const std::size_t end = std::min(buffer_.find_first_not_of('\n', begin_), buffer_.size());
+  const std::size_t lines = end - begin_;
+  if (lines == 0) return;
+  blank_lines_ += lines;
+  position_.line += lines;
+  position_.offset += lines;
+  next_offset_ = position_.offset;
+  begin_ = scanned_ = end;
+}
+
 bool FileSource::TakeLine(Record* record) {
+  SkipEmptyLines();
   std::size_t end = buffer_.find('\n', scanned_);
   const bool has_break = end != std::string::npos;
   if (!has_break) {

@@ -57,6 +57,7 @@ class FileSource final : public RecordSource {
   StatusOr<bool> Skip(Duration timeout);  // to the position; false: more input is needed
   StatusOr<bool> Fill(Duration timeout);  // false: no input within the timeout
   bool Take(Record* record);              // false: no complete record in the buffer
+  void SkipEmptyLines();
   bool TakeLine(Record* record);
   bool TakeValue(Record* record);
   void Emit(Record* record, std::size_t end, std::size_t break_bytes);

@@ -47,6 +47,22 @@ TEST_F(FileSourceTest, LinesComeInTheOrderOfTheSources) {
   EXPECT_EQ(source->blank_lines(), 2);
 }
 
+TEST_F(FileSourceTest, RunsOfEmptyLinesAreCountedAcrossReads) {
+  constexpr std::size_t kLines = 3'000'000;
+  const std::string empty(kLines, '\n');
+  auto source = *FileSource::Make(
+      {File("a", std::string(2 * kRecordBytesMax, 'x') + empty + "last" + empty)});
+  Record record;
+  ASSERT_EQ(*source->Next(absl::Seconds(5), &record), RecordSource::Outcome::kRecord);
+  EXPECT_TRUE(record.is_too_long);
+  ASSERT_EQ(*source->Next(absl::Seconds(5), &record), RecordSource::Outcome::kRecord);
+  EXPECT_EQ(record.text, "last");
+  EXPECT_EQ(record.begin.offset, 2 * kRecordBytesMax + kLines);
+  EXPECT_THAT(record.place, testing::EndsWith("/a:3000001"));
+  EXPECT_THAT(Rest(*source), testing::IsEmpty());
+  EXPECT_EQ(source->blank_lines(), 2 * (kLines - 1));
+}
+
 TEST_F(FileSourceTest, CanSeekToEveryPosition) {
   const std::vector<std::string> names = {File("a", "one\n\ntwo\n"), File("b", "three\nfour")};
   auto source = *FileSource::Make(names);
