@@ -38,9 +38,9 @@ set(seeds_of_tasks 500)
 set(seeds_of_messages 500)
 set(seeds_of_both 100)
 if(SLUICE_SANITIZE)
-  set(seeds_of_tasks 100)
-  set(seeds_of_messages 25)
-  set(seeds_of_both 10)
+  set(seeds_of_tasks 50)
+  set(seeds_of_messages 10)
+  set(seeds_of_both 5)
 endif()
 foreach(clients tasks messages both)
   add_test(NAME simulation_of_${clients}
@@ -96,7 +96,7 @@ sluice_simulation_notices(messages
   ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts)
 
 # The sink with a model of the task service (docs/adr/0011).
-if(NOT SLUICE_HAS_MESSAGES)
+if(NOT TARGET sluice_sink_staged)
   return()
 endif()
 set(SLUICE_SPEAKS_API ON)
@@ -105,7 +105,7 @@ sluice_executable(sluice_sink_sim
   DEPS sluice_sink_staged sluice_sink sluice_env CLI11::CLI11)
 target_include_directories(sluice_sink_sim PRIVATE "${PROJECT_SOURCE_DIR}")
 
-add_test(NAME sink_simulation COMMAND sluice_sink_sim --seeds 2000)
+add_test(NAME sink_simulation COMMAND sluice_sink_sim --seeds $<IF:$<BOOL:${SLUICE_SANITIZE}>,200,2000>)
 set_tests_properties(sink_simulation PROPERTIES TIMEOUT 300 LABELS "simulation")
 add_test(NAME sink_simulation_soak
   COMMAND sh -c "exec $<TARGET_FILE:sluice_sink_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")

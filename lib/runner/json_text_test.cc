@@ -7,6 +7,7 @@
 #include <random>
 #include <string_view>
 #include <vector>
+#include "base/testing/rounds.h"
 
 namespace sluice::runner {
 namespace {
@@ -49,7 +50,7 @@ TEST(IsJson, AgreesWithParseJsonOnDamagedTexts) {
   constexpr std::string_view kBytes = "{}[]\",:\\ 019.eE+-uDd8c\n\xe6\x9d\x80\xff\x01t";
   std::minstd_rand random(4711);  // NOLINT(cert-msc51-cpp,cert-msc32-c): the same run each time
   int accepted = 0;
-  constexpr int kRounds = 60'000;
+  constexpr int kRounds = Rounds(60'000);
   for (int round = 0; round < kRounds; ++round) {
     std::string text = kTexts[random() % kTexts.size()];
     for (std::size_t changes = random() % 4; changes > 0; --changes) {

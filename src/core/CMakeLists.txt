@@ -125,15 +125,16 @@ sluice_test(core_message_machine_test
     messages/machine_topics_test.cc
   DEPS sluice_core_testing)
 
-sluice_test(core_machine_model_test
+# With sanitizers, these three run a tenth of their seeds.
+sluice_test(core_machine_model_test IN_EACH_BUILD
   SOURCES tasks/machine_model_test.cc
   DEPS sluice_core_testing
   TIMEOUT 600)
 
-sluice_test(core_subscription_model_test
+sluice_test(core_subscription_model_test IN_EACH_BUILD
   SOURCES messages/subscription_model_test.cc
   DEPS sluice_core)
 
-sluice_test(core_message_histories_test
+sluice_test(core_message_histories_test IN_EACH_BUILD
   SOURCES messages/machine_histories_test.cc
   DEPS sluice_core_testing)

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "engine/lane_testing.h"
 #include "engine/scan_family.h"
 #include "env/sim/file_system.h"
@@ -24,7 +25,7 @@
 namespace sluice::engine {
 namespace {
 
-constexpr int kSeeds = 30;
+constexpr int kSeeds = Rounds(30);
 constexpr int kSteps = 250;
 constexpr char kLogDir[] = "log";
 

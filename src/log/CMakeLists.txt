@@ -19,13 +19,14 @@ sluice_test(log_test
   DEPS sluice_log sluice_env_sim
   TIMEOUT 300)
 
-sluice_test(log_damage_test
+# With sanitizers, these two run only a part of their cases.
+sluice_test(log_damage_test IN_EACH_BUILD
   SOURCES log_damage_test.cc
   DEPS sluice_log sluice_env_sim
   LABELS model
   TIMEOUT 900)
 
-sluice_test(log_model_test
+sluice_test(log_model_test IN_EACH_BUILD
   SOURCES log_model_test.cc
   DEPS sluice_log sluice_env_sim
   LABELS model

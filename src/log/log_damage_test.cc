@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <random>
 
+#include "base/testing/rounds.h"
 #include "log/format.h"
 #include "log/log_testing.h"
 
@@ -72,6 +73,7 @@ TEST(LogDamage, EveryFlippedBitOfASealedLogIsDetectedOrConcernsNoFrame) {
       const bool is_frame = std::any_of(log.frames.begin(), log.frames.end(),
                                         [&](const Replayed& f) { return log.IsIn(f, name, at); });
       for (int bit = 0; bit < 8; ++bit) {
+        if (kIsSanitized && at % 8 != static_cast<std::uint64_t>(bit)) continue;
         SCOPED_TRACE(name + " byte " + std::to_string(at) + " bit " + std::to_string(bit));
         const auto fs = DiskWith(log.files);
         fs->FlipBit(env::JoinPath(kDir, name), at, bit);
@@ -95,7 +97,7 @@ TEST(LogDamage, EveryFlippedBitOfASealedLogIsDetectedOrConcernsNoFrame) {
     }
   }
   // 5 headers of 40 bytes and 4,443 bytes of payload.
-  EXPECT_EQ(detected, (5 * 40 + 10 + 1900 + 1800 + 700 + 33) * 8u);
+  EXPECT_EQ(detected, (5 * 40 + 10 + 1900 + 1800 + 700 + 33) * (kIsSanitized ? 1u : 8u));
   EXPECT_GT(harmless, 0u);
 }
 
@@ -392,7 +394,7 @@ TEST(LogDamage, AFrameOfThisLogInsideAPayloadIsNeverMistakenForOne) {
 TEST(LogDamage, RandomDamageNeverCreatesAFrame) {
   // Overwrites random ranges with zeros, ones or random bytes. The replayed frames must be a
   // subsequence of the written ones, and all of them unless there is a warning, a cut or an error.
-  constexpr std::uint64_t kRounds = 3000;
+  constexpr std::uint64_t kRounds = Rounds(3000U);
   const SmallLog log(/*is_sealed=*/true);
   for (std::uint64_t seed = 1; seed <= kRounds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -19,6 +19,7 @@
 #include <optional>
 #include <random>
 
+#include "base/testing/rounds.h"
 #include "env/executor.h"
 #include "env/virtual_clock.h"
 #include "log/log_testing.h"
@@ -29,11 +30,6 @@ namespace {
 constexpr std::uint64_t kSeedsDefault = 400;
 constexpr int kStepsMax = 60;
 constexpr char kBackupDir[] = "backup";
-
-std::uint64_t FromEnvironment(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 class History {
  public:
@@ -325,11 +321,8 @@ class History {
 };
 
 TEST(LogModel, RandomHistoriesKeepEverySyncedFrameAndNothingHalf) {
-  const std::uint64_t one = FromEnvironment("SLUICE_SEED", 0);
-  const std::uint64_t seeds = FromEnvironment("SLUICE_SOAK_SEEDS", kSeedsDefault);
-  const std::uint64_t first = one != 0 ? one : 1;
-  const std::uint64_t last = one != 0 ? one : seeds;
-  for (std::uint64_t seed = first; seed <= last; ++seed) {
+  const SeedRange seeds(kSeedsDefault);
+  for (std::uint64_t seed = seeds.first; seed < seeds.end; ++seed) {
     SCOPED_TRACE("reproduce: SLUICE_SEED=" + std::to_string(seed) + " log_model_test");
     History(seed).Run();
     ASSERT_FALSE(HasFailure());

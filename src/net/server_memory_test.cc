@@ -19,6 +19,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "env/posix/pause.h"
 #include "net/server.h"
 #include "net/testing/framed.h"
@@ -59,12 +60,6 @@ std::string Gzip(const std::string& bytes) {
   deflateEnd(&stream);
   return packed;
 }
-
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool kIsSanitized = true;
-#else
-constexpr bool kIsSanitized = false;
-#endif
 
 std::size_t ResidentBytes() {
   std::ifstream file("/proc/self/statm");
@@ -134,7 +129,7 @@ bool IsClosed(const RawClient& client) {
 }
 
 TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryIsGone) {
-  constexpr int kClients = 20;
+  constexpr int kClients = kIsSanitized ? 5 : 20;
   constexpr int kCalls = 10'000;
   Start();
   std::vector<std::unique_ptr<RawClient>> clients;
@@ -150,7 +145,7 @@ TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryIsGone) {
 }
 
 TEST_F(ServerMemoryTest, ClientsThatReadNoLargeAnswersAreClosed) {
-  constexpr int kClients = 100;
+  constexpr int kClients = kIsSanitized ? 40 : 100;
   server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(kAnswerBytes, 'x')); });
   Start();
   std::vector<std::unique_ptr<RawClient>> clients;

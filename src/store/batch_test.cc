@@ -9,6 +9,7 @@
 #include <limits>
 #include <string>
 #include <vector>
+#include "base/testing/rounds.h"
 
 namespace sluice::store {
 namespace {
@@ -111,7 +112,7 @@ TEST(Batch, FlippedByteNeverCrashesOrReadsOutsideTheBatch) {
   const std::string whole = Example().bytes();
   int reported = 0;
   for (std::size_t at = 0; at < whole.size(); ++at) {
-    for (int mask = 1; mask < 256; ++mask) {
+    for (int mask = 1; mask < 256; mask += kIsSanitized ? mask : 1) {  // or single bits only
       std::string damaged = whole;
       damaged[at] = static_cast<char>(damaged[at] ^ mask);
       Transcript seen;

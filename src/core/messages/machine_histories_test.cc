@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "core/messages/machine.h"
 #include "core/messages/testing/message_machine_harness.h"
 
@@ -413,20 +414,13 @@ class History {
   std::map<std::string, std::map<MessageSequence, Is>> snapshots_;
 };
 
-std::uint64_t EnvironmentNumber(const char* name, std::uint64_t fallback) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): one thread
-  return value == nullptr ? fallback : std::strtoull(value, nullptr, 10);
-}
-
 TEST(MessageHistories, LoseAndRepeatNothing) {
-  const std::uint64_t only = EnvironmentNumber("SLUICE_SEED", 0);
-  const std::uint64_t first = only != 0 ? only : 1;
-  const std::uint64_t count = only != 0 ? 1 : EnvironmentNumber("SLUICE_SOAK_SEEDS", kSeedsDefault);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  const SeedRange seeds(kSeedsDefault);
+  for (std::uint64_t seed = seeds.first; seed < seeds.end; ++seed) {
     History(seed).Run();
     ASSERT_FALSE(HasFailure()) << "run again with SLUICE_SEED=" << seed;
   }
-  if (count < kSeedsDefault) return;
+  if (seeds.count() < kSeedsDefault) return;
   // About a third of what the default seeds reach.
   EXPECT_GT(coverage.delivered, 60'000);
   EXPECT_GT(coverage.streamed, 10'000);

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "core/messages/testing/subscription_model.h"
 
 // Random histories of one subscription, compared with a simple model. To repeat one history:
@@ -228,20 +229,13 @@ class History {
   std::vector<LeaseToken> tokens_;
 };
 
-std::uint64_t EnvironmentNumber(const char* name, std::uint64_t fallback) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): one thread
-  return value == nullptr ? fallback : std::strtoull(value, nullptr, 10);
-}
-
 TEST(SubscriptionModel, RandomHistoriesAgreeWithTheModel) {
-  const std::uint64_t only = EnvironmentNumber("SLUICE_SEED", 0);
-  const std::uint64_t first = only != 0 ? only : 1;
-  const std::uint64_t count = only != 0 ? 1 : EnvironmentNumber("SLUICE_SOAK_SEEDS", kSeedsDefault);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  const SeedRange seeds(kSeedsDefault);
+  for (std::uint64_t seed = seeds.first; seed < seeds.end; ++seed) {
     History(seed).Run();
     ASSERT_FALSE(HasFailure()) << "run again with SLUICE_SEED=" << seed;
   }
-  if (count < kSeedsDefault) return;
+  if (seeds.count() < kSeedsDefault) return;
   // About a third of what the default seeds reach.
   EXPECT_GT(coverage.deliveries, 50'000);
   EXPECT_GT(coverage.redeliveries, 25'000);

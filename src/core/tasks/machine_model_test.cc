@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "core/tasks/testing/machine_harness.h"
 #include "core/tasks/testing/task_model.h"
 
@@ -412,23 +413,16 @@ class History {
   bool is_slow_ = false;  // days pass, tasks expire
 };
 
-std::uint64_t EnvironmentNumber(const char* name, std::uint64_t fallback) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? fallback : std::strtoull(value, nullptr, 10);
-}
-
 TEST(MachineModel, RandomHistoriesAgreeWithTheModel) {
-  const std::uint64_t only = EnvironmentNumber("SLUICE_SEED", 0);
-  const std::uint64_t first = only != 0 ? only : 1;
-  const std::uint64_t count = only != 0 ? 1 : EnvironmentNumber("SLUICE_SOAK_SEEDS", kSeedsDefault);
+  const SeedRange seeds(kSeedsDefault);
   std::signal(SIGABRT, PrintSeed);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  for (std::uint64_t seed = seeds.first; seed < seeds.end; ++seed) {
     current_seed = seed;
     const std::string error = History(seed).Execute();
     ASSERT_EQ(error, "") << "run again with SLUICE_SEED=" << seed << " core_machine_model_test";
   }
   std::signal(SIGABRT, SIG_DFL);
-  if (count < kSeedsDefault) return;
+  if (seeds.count() < kSeedsDefault) return;
   // About a third of the counts of the default seeds.
   EXPECT_GT(coverage.ends[TaskEnd::kDone], 5000);
   EXPECT_GT(coverage.ends[TaskEnd::kDeleted], 2000);

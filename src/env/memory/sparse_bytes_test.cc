@@ -5,6 +5,7 @@
 
 #include <random>
 #include <string>
+#include "base/testing/rounds.h"
 
 namespace sluice::env {
 namespace {
@@ -24,7 +25,7 @@ TEST(SparseBytes, BehavesAsAStringUnderRandomChanges) {
   std::mt19937_64 random(kSeed);
   SparseBytes bytes;
   std::string model;
-  for (int step = 0; step < 2000; ++step) {
+  for (int step = 0; step < Rounds(2000); ++step) {
     const std::uint64_t offset = random() % kSizeMax;
     // Some changes end at the end of a page.
     const std::uint64_t end = random() % 4 == 0 ? (offset / kPage + 1) * kPage

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "front/pubsub/schemas/parse_schema.h"
 
 namespace sluice::front {
@@ -262,7 +263,7 @@ TEST(AvroSchema, FindsSymbolsAndBranchesByName) {
   const Schema unions = Parsed(R"({"type":"array","items":[)" + branches + "]}");
   std::string words = "[";
   std::string values = "[";
-  for (int i = 0; i < 750'000; ++i) {
+  for (int i = 0; i < Rounds(750'000); ++i) {
     words += i == 0 ? R"("S3999")" : R"(,"S3999")";
     values += i == 0 ? R"({"F3999":""})" : R"(,{"F3999":""})";
   }
@@ -292,7 +293,7 @@ TEST(AvroSchema, SurvivesRandomDefinitionsAndMessages) {
   const std::string bytes = R"({}[]":,0"int""null"recordname)";
   const Schema schema = Parsed(kOrder);
   std::size_t accepted = 0;
-  for (int round = 0; round < 30'000; ++round) {
+  for (int round = 0; round < Rounds(30'000); ++round) {
     std::string text = kOrder;
     for (std::uint64_t left = 1 + random() % 3; left > 0; --left) {
       const std::size_t at = random() % text.size();
@@ -312,7 +313,7 @@ TEST(AvroSchema, SurvivesRandomDefinitionsAndMessages) {
       static_cast<void>(schema->Validate(message, encoding));
     }
   }
-  EXPECT_GT(accepted, 100U);
+  EXPECT_GT(accepted, Rounds(100U));
 }
 
 }  // namespace
