@@ -48,6 +48,12 @@ class BuildToolsTest(unittest.TestCase):
         c = self.write("c.cc", "int C() { return 3; }\n")
         self.assertEqual(source_groups.groups([a, b, c], 8), [[a, c], [b]])
 
+    def test_names_clash_only_within_a_namespace_and_those_inside_it(self) -> None:
+        text = "namespace {space} {{\n" + HELPER + "}}  // namespace {space}\n"
+        net, network, client = (self.write(f"{number}.cc", text.format(space=space, name="A", value=1))
+                                for number, space in enumerate(["a::net", "a::network", "a::net::client"]))
+        self.assertEqual(source_groups.groups([net, network, client], 8), [[net, network], [client]])
+
     def test_equal_aliases_may_be_together(self) -> None:
         a = self.write("a.cc", "using Number = int;\n")
         b = self.write("b.cc", "using Number = int;\n")
