@@ -25,10 +25,11 @@ if(NOT areas)
   else()
     list(APPEND areas src/core src/front)  # for workers of the work queue, and for consumers and their tests
   endif()
-  list(APPEND areas lib)
   if(SLUICE_SERVER)
+    # Ahead of the libraries that it uses: Ninja follows this order, and the longest step would run last and alone.
     list(APPEND areas src/cli)
   endif()
+  list(APPEND areas lib)
   if(SLUICE_TESTS)
     list(APPEND areas sim tests bench fuzz tools flink)
   endif()

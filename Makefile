@@ -16,9 +16,9 @@ SLUICE_SOAK_BURN_IN_SECONDS ?= 600
 # Arguments for `make run`, `make demo`, `make flink-example`, `make bench`.
 ARGS ?=
 
-PRESETS := dev asan-ubsan tsan
+PRESETS := dev asan-ubsan asan-ubsan-core tsan
 # `make test` builds and runs these unit tests only with the sanitizers; `make soak` also without.
-SANITIZED_TESTS := build-asan-ubsan/unit_tests.txt
+SANITIZED_TESTS := build-asan-ubsan-core/unit_tests.txt
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
 
@@ -67,11 +67,11 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 test: ## everything a change must pass: checks, tests, sanitizers
 	@tools/test-times clear
 	@$(MAKE) bootstrap
-	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan configure-tsan
+	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan-core configure-tsan
 	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS) \
 	  --target programs $$(grep -vxFf $(SANITIZED_TESTS) build/unit_tests.txt)
 	@tools/test-times run "tests, and beside them the builds with sanitizers" $(MAKE) -j 2 run-unsanitized build-sanitized
-	@tools/test-times run "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan run-tsan
+	@tools/test-times run "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
 	@echo "make test: all three builds passed"
 	@tools/test-times report
 
@@ -97,7 +97,7 @@ run-unsanitized:
 
 # Tests wait much of their time. These compilers get only the CPU time that no other process wants.
 build-sanitized:
-	@$(call quietly,chrt --idle 0 cmake --build --preset asan-ubsan -j $(JOBS))
+	@$(call quietly,chrt --idle 0 cmake --build --preset asan-ubsan-core -j $(JOBS))
 	@$(call quietly,chrt --idle 0 cmake --build --preset tsan -j $(JOBS))
 
 benchmarks: build ## build the programs that bench/run needs
@@ -109,6 +109,7 @@ soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at t
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
 	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) ctest --preset soak
+	@$(MAKE) test-asan-ubsan
 
 bench: benchmarks ## benchmarks beside their peers; prints ratios
 	@exec bench/run --build build $(ARGS)
@@ -121,4 +122,4 @@ lint: build ## clang-tidy over all C++ files, Error Prone over those in Java; AR
 	@flink/run lint
 
 clean: ## remove what was built, keep what was downloaded
-	@cmake -E rm -rf build build-release build-asan-ubsan build-tsan
+	@cmake -E rm -rf build build-release build-asan-ubsan build-asan-ubsan-core build-tsan

@@ -118,8 +118,12 @@ sluice_binary_test(conformance_reflection
 
 sluice_binary_test(conformance_gcloud
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/gcloud/gcloud_test.py"
-    --server "$<TARGET_FILE:sluice>"
+    --server "$<TARGET_FILE:sluice>" Gcloud
   LABELS conformance TIMEOUT 300 SKIP 77)
+sluice_binary_test(conformance_gcloud_beta
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/gcloud/gcloud_test.py"
+    --server "$<TARGET_FILE:sluice>" GcloudBeta
+  LABELS soak-only TIMEOUT 300 SKIP 77)
 
 # Runs with a project in Google's service, and is skipped without one. The same tests always run with Sluice.
 set(google_test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/google/google_test.py")
