@@ -13,8 +13,7 @@ include(SluiceTargets)
 include(SluiceLinks)
 include(SluicePackage)
 
-# Modules in dependency order; see ARCHITECTURE.md for the rule that includes
-# only point down this list. SLUICE_AREAS picks a part, for work on one module.
+# ARCHITECTURE.md says which module may include which. SLUICE_AREAS picks a part, for work on one module.
 set(SLUICE_AREAS "" CACHE STRING "Folders to build; empty means all")
 set(areas ${SLUICE_AREAS})
 if(NOT areas)

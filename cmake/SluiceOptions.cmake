@@ -7,6 +7,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(SLUICE_SANITIZE "" CACHE STRING "Sanitizers for our code: empty, address,undefined or thread")
 # They double the time of a build, and the address sanitizer finds most of what they find.
 option(SLUICE_SANITIZE_POINTERS "With undefined: check each use of a pointer for null, alignment and overflow" OFF)
+option(SLUICE_SANITIZE_ALL_TESTS "With sanitizers: also build the tests that are marked OPTIMISED" ON)
 option(SLUICE_CORE_ONLY "Build only what needs neither gRPC nor RocksDB (thread sanitizer)" OFF)
 
 set(deps_dir "${PROJECT_SOURCE_DIR}/.deps")

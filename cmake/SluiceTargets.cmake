@@ -1,7 +1,7 @@
 # sluice_library(NAME SOURCES ... DEPS ...)   one target a module
 # sluice_test(NAME SOURCES ... DEPS ... [INCLUDES folder ...] [DEFINITIONS ...] [PROGRAMS target ...]
-#             [LABELS ...] [TIMEOUT s] [IN_EACH_BUILD])   one ctest a binary; PROGRAMS are built with it.
-#             `make test` leaves a test to the build with sanitizers if that has it, unless it is IN_EACH_BUILD
+#             [LABELS ...] [TIMEOUT s] [OPTIMISED])   one ctest a binary; PROGRAMS are built with it.
+#             `make test` leaves a test to the build with sanitizers if that has it, unless it is marked OPTIMISED
 # sluice_test_library(NAME SOURCES ... DEPS ...)   what several tests share
 # Without SLUICE_TESTS, the last two do nothing.
 #
@@ -89,6 +89,7 @@ endfunction()
 function(sluice_test_library name)
   if(SLUICE_TESTS)
     sluice_library(${name} ${ARGN})
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # a build of parts may have none of its tests
   endif()
 endfunction()
 
@@ -117,7 +118,7 @@ function(sluice_test name)
   if(NOT SLUICE_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "IN_EACH_BUILD" "TIMEOUT" "SOURCES;DEPS;INCLUDES;DEFINITIONS;PROGRAMS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMISED" "TIMEOUT" "SOURCES;DEPS;INCLUDES;DEFINITIONS;PROGRAMS;LABELS" ${ARGN})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 120)
   endif()
@@ -128,6 +129,9 @@ function(sluice_test name)
     set(ARG_LABELS unit)
   endif()
   if(SLUICE_SANITIZE STREQUAL "thread" AND (SLUICE_NO_THREADS OR "model" IN_LIST ARG_LABELS))
+    return()
+  endif()
+  if(ARG_OPTIMISED AND SLUICE_SANITIZE AND NOT SLUICE_SANITIZE_ALL_TESTS)
     return()
   endif()
   add_executable(${name} ${ARG_SOURCES})
@@ -142,7 +146,7 @@ function(sluice_test name)
   set_target_properties(${name} PROPERTIES SLUICE_TEST_CODE ON)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
-  if(NOT ARG_IN_EACH_BUILD)
+  if(NOT ARG_OPTIMISED)
     set_property(GLOBAL APPEND PROPERTY SLUICE_UNIT_TESTS ${name})
   endif()
 endfunction()

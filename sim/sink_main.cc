@@ -7,20 +7,18 @@
 
 namespace {
 
-using sluice::sim::SinkSabotage;
-
 struct SinkSimulation {
   using Options = sluice::sim::SinkSimulationOptions;
   using Report = sluice::sim::SinkSimulationReport;
   static constexpr const char* kProgram = "sluice_sink_sim";
   static constexpr const char* kAbout = "Runs the sink in a deterministic simulation.";
 
-  static std::map<std::string, SinkSabotage> Rules() {
-    return {{"ignore-deadline", SinkSabotage::kIgnoreDeadline},
-            {"rename-on-retry", SinkSabotage::kRenameOnRetry},
-            {"commit-before-durable", SinkSabotage::kCommitBeforeDurable},
-            {"forget-pending", SinkSabotage::kForgetPending},
-            {"skip-flush", SinkSabotage::kSkipFlush}};
+  static std::map<std::string, sluice::sim::SinkSabotage> Rules() {
+    return {{"ignore-deadline", sluice::sim::SinkSabotage::kIgnoreDeadline},
+            {"rename-on-retry", sluice::sim::SinkSabotage::kRenameOnRetry},
+            {"commit-before-durable", sluice::sim::SinkSabotage::kCommitBeforeDurable},
+            {"forget-pending", sluice::sim::SinkSabotage::kForgetPending},
+            {"skip-flush", sluice::sim::SinkSabotage::kSkipFlush}};
   }
   static Report Run(std::uint64_t seed, const Options& options) {
     return sluice::sim::RunSinkSimulation(seed, options);

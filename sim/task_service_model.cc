@@ -8,7 +8,6 @@ namespace sluice::sim {
 namespace {
 
 constexpr std::int64_t kMillisecond = 1000;
-constexpr std::int64_t kSecond = 1000 * kMillisecond;
 constexpr std::int64_t kForever = INT64_MAX;
 
 }  // namespace
@@ -88,7 +87,7 @@ void TaskServiceModel::Call(std::string name, std::string body, std::int64_t lim
                             Reply reply) {
   ++stats_.calls;
   if (!are_faults_stopped_ && random_.OneIn(60))
-    outage_until_ = now_us_ + random_.Between(1, 4) * kSecond;
+    outage_until_ = now_us_ + random_.Between(1, 4) * 1000 * kMillisecond;
   if (!are_faults_stopped_ && random_.OneIn(200))
     queue_missing_until_ = now_us_ + random_.Between(1, 900) * kMillisecond;
   std::int64_t delay = random_.Between(1, 200) * kMillisecond;

@@ -293,7 +293,7 @@ sluice_binary_test(work_queue_kill_rounds_cloud
 
 sluice_binary_test(work_queue_conditions
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/conditions_test.py"
-    --tests "$<TARGET_FILE:workqueue_queue_test>"
+    --tests "$<TARGET_FILE:workqueue_test>"
   LABELS workqueue TIMEOUT 120)
 
 sluice_test(workqueue_cloud_test

@@ -60,6 +60,11 @@ class BuildToolsTest(unittest.TestCase):
         c = self.write("c.cc", "using Number = long;\n")
         self.assertEqual(source_groups.groups([a, b, c], 8), [[a, b], [c]])
 
+    def test_using_a_namespace_defines_no_name(self) -> None:
+        a = self.write("a.cc", "using namespace shop::order;\n")
+        b = self.write("b.cc", "int Count(int order) { return order; }\n")
+        self.assertEqual(source_groups.groups([a, b], 8), [[a, b]])
+
     def test_enumerations_and_aliases_of_namespaces_clash_by_their_names(self) -> None:
         text = "namespace {{\nnamespace api = {space};\nenum class {name} {{ kOne }};\n}}  // namespace\n"
         a = self.write("a.cc", text.format(space="v1", name="A"))

@@ -20,7 +20,7 @@ MATCHER = re.compile(r"^MATCHER\w*\((\w+)", re.M)
 MACROS = {"TEST", "TEST_F", "TEST_P", "TYPED_TEST", "MATCHER", "MATCHER_P", "MATCHER_P2", "MATCHER_P3",
           "TYPED_TEST_SUITE", "INSTANTIATE_TEST_SUITE_P", "NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE"}
 DEFINITION = re.compile(r"^(?:[A-Za-z][^\n(={;]*?[ &*>])?(\w+)(?: = |[({;[]| \{)", re.M)
-ALIAS = re.compile(r"^(?:using|namespace(?= \w+ = )) (?:(\w+) = )?(?:::)?([^;]*?(\w+)(?:<[^;]*>)?);", re.M)
+ALIAS = re.compile(r"^(?:using(?! namespace )|namespace(?= \w+ = )) (?:(\w+) = )?(?:::)?([^;]*?(\w+)(?:<[^;]*>)?);", re.M)
 MENTION = re.compile(r"(?<![\w.:>])[A-Za-z_]\w*")
 NAMESPACE = re.compile(r"^namespace ([\w:]*) ?\{", re.M)
 UNITY_INCLUDE = re.compile(r'^#include "(.+)"$', re.M)

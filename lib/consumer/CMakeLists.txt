@@ -22,20 +22,6 @@ target_include_directories(sluice_consumer PUBLIC "$<BUILD_INTERFACE:${CMAKE_CUR
 sluice_package_libraries(sluice_consumer)
 sluice_package_headers("${CMAKE_CURRENT_SOURCE_DIR}/include")
 
-sluice_test(consumer_broker_test
-  SOURCES
-    ../gcp/tests/strict_service.cc tests/pubsub_place_test.cc tests/pubsub_test.cc tests/system_timers_test.cc
-    tests/topology_test.cc
-  DEPS sluice_consumer sluice_net_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/lib/gcp/tests")
-
-sluice_test(consumer_test
-  SOURCES
-    tests/lanes_test.cc tests/lifecycle_test.cc tests/outcomes_test.cc tests/scheduling_test.cc
-    tests/settings_test.cc
-  DEPS sluice_consumer_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
-
 # A broker inside the process, and the checks of brokers: for tests of consumers.
 sluice_library(sluice_consumer_testing
   SOURCES
@@ -46,15 +32,14 @@ sluice_library(sluice_consumer_testing
   DEPS sluice_consumer sluice_pubsub_codecs sluice_core sluice_env Threads::Threads)
 target_include_directories(sluice_consumer_testing PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
 
-sluice_test(consumer_local_test
-  SOURCES src/conformance/conformance_test.cc src/local/local_broker_test.cc ../../docs/examples/testing_a_consumer.cc
-  DEPS sluice_consumer_testing)
-
 sluice_package_libraries(sluice_consumer_testing sluice_core sluice_front_fields sluice_pubsub_codecs sluice_schemas)
 
-sluice_test(consumer_codec_test
+sluice_test(consumer_test
   SOURCES
-    tests/codec_test.cc tests/middlewares_test.cc tests/publisher_test.cc tests/schema_reader_test.cc
-    tests/typed_messages_test.cc
-  DEPS sluice_consumer_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
+    ../../docs/examples/testing_a_consumer.cc ../gcp/tests/strict_service.cc src/conformance/conformance_test.cc
+    src/local/local_broker_test.cc tests/codec_test.cc tests/lanes_test.cc tests/lifecycle_test.cc
+    tests/middlewares_test.cc tests/outcomes_test.cc tests/publisher_test.cc tests/pubsub_place_test.cc
+    tests/pubsub_test.cc tests/scheduling_test.cc tests/schema_reader_test.cc tests/settings_test.cc
+    tests/system_timers_test.cc tests/topology_test.cc tests/typed_messages_test.cc
+  DEPS sluice_consumer sluice_net_testing sluice_consumer_testing
+  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/lib/gcp/tests")

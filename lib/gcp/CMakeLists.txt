@@ -16,24 +16,11 @@ sluice_library(sluice_gcp_credentials
        OpenSSL::Crypto absl::flat_hash_map)
 target_include_directories(sluice_gcp_credentials PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>")
 
-sluice_test(gcp_credentials_test
-  SOURCES
-    tests/aws_signature_test.cc tests/credentials_fixture.cc tests/default_credentials_test.cc
-    tests/google_credentials_test.cc tests/id_token_test.cc tests/program_runner_test.cc tests/subject_token_test.cc
-    tests/token_cache_test.cc tests/token_provider_test.cc
-  DEPS sluice_gcp_credentials sluice_net_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
-
 # Calls of JSON APIs.
 sluice_library(sluice_gcp_rest
   SOURCES src/rest_client.cc
   DEPS sluice_gcp_credentials sluice_net_http_client sluice_base sluice_env)
 target_include_directories(sluice_gcp_rest PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
-
-sluice_test(gcp_rest_test
-  SOURCES tests/credentials_fixture.cc tests/rest_client_test.cc
-  DEPS sluice_gcp_rest sluice_net_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
 
 # Channels to a service of Google's kind, its credentials and calls, and the Pub/Sub subscriber.
 sluice_library(sluice_gcp
@@ -50,41 +37,35 @@ target_include_directories(sluice_gcp PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_
 sluice_package_libraries(sluice_gcp_credentials sluice_gcp_rest sluice_gcp)
 sluice_package_headers("${CMAKE_CURRENT_SOURCE_DIR}/include")
 
-sluice_test(gcp_limits_test
-  SOURCES tests/bad_server_test.cc tests/strict_service.cc tests/strict_service_test.cc
-  DEPS sluice_gcp sluice_net_testing)
-
-if(SLUICE_CORE_ONLY)
-  return()
+if(SLUICE_GRPC AND NOT SLUICE_CORE_ONLY)
+  # ChannelPool::channel and MakeChannelCredentials: for programs that use generated stubs of gRPC C++.
+  sluice_library(sluice_gcp_grpc
+    SOURCES src/grpc/channels.cc src/grpc/credentials.cc
+    DEPS sluice_gcp gRPC::grpc++ nlohmann_json::nlohmann_json)
+  target_include_directories(sluice_gcp_grpc PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
+  sluice_package_libraries(sluice_gcp_grpc)
 endif()
 
-if(SLUICE_TESTS)
+if(SLUICE_TESTS AND NOT SLUICE_CORE_ONLY)
   # A client for tests in a process of its own.
   include(SluiceArchives)
   sluice_executable(gcp_create_task SOURCES tests/program/create_task.cc DEPS sluice_gcp)
   sluice_link_static(gcp_create_task)
+
+  set(more_tests
+    tests/client_process.cc tests/client_process_test.cc tests/credentials_test.cc tests/lease_table_test.cc
+    tests/request_headers_test.cc tests/stream_schedule_test.cc tests/subscriber_test.cc tests/unary_client_test.cc)
+  set(more_options
+    DEPS sluice_gcp_grpc sluice_proto sluice_proto_pubsub
+    DEFINITIONS GCP_CREATE_TASK="$<TARGET_FILE:gcp_create_task>"
+    PROGRAMS gcp_create_task)
 endif()
-sluice_test(gcp_process_test
-  SOURCES tests/client_process.cc tests/client_process_test.cc tests/credentials_fixture.cc
-  DEPS sluice_gcp_credentials sluice_net_testing
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
-  DEFINITIONS GCP_CREATE_TASK="$<TARGET_FILE:gcp_create_task>"
-  PROGRAMS gcp_create_task)
-
-if(NOT SLUICE_GRPC)
-  return()
-endif()
-
-# ChannelPool::channel and MakeChannelCredentials: for programs that use generated stubs of gRPC C++.
-sluice_library(sluice_gcp_grpc
-  SOURCES src/grpc/channels.cc src/grpc/credentials.cc
-  DEPS sluice_gcp gRPC::grpc++ nlohmann_json::nlohmann_json)
-target_include_directories(sluice_gcp_grpc PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
-sluice_package_libraries(sluice_gcp_grpc)
-
 sluice_test(gcp_test
   SOURCES
-    tests/credentials_test.cc tests/lease_table_test.cc tests/request_headers_test.cc
-    tests/stream_schedule_test.cc tests/subscriber_test.cc tests/unary_client_test.cc
-  DEPS sluice_gcp sluice_gcp_grpc sluice_net_testing sluice_proto sluice_proto_pubsub
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
+    tests/aws_signature_test.cc tests/bad_server_test.cc tests/credentials_fixture.cc
+    tests/default_credentials_test.cc tests/google_credentials_test.cc tests/id_token_test.cc
+    tests/program_runner_test.cc tests/rest_client_test.cc tests/strict_service.cc tests/strict_service_test.cc
+    tests/subject_token_test.cc tests/token_cache_test.cc tests/token_provider_test.cc ${more_tests}
+  DEPS sluice_gcp sluice_gcp_rest sluice_net_testing
+  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
+  ${more_options})

@@ -23,43 +23,31 @@ sluice_library(sluice_workqueue_cloud
   DEPS sluice_workqueue sluice_gcp_rest)
 sluice_package_libraries(sluice_workqueue_cloud)
 
-sluice_test(workqueue_store_test
-  SOURCES
-    src/cloud_store_test.cc src/folder_store_test.cc src/in_parallel_test.cc
-    src/key_metadata_test.cc src/key_test.cc
-    src/object_store_test.cc src/repeating_store_test.cc src/sharded_store_test.cc
-    src/testing/strict_cloud.cc
-  DEPS sluice_workqueue
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
-
-sluice_test(workqueue_queue_test IN_EACH_BUILD  # work_queue_conditions runs it, too
-  SOURCES
-    src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
-    src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/queue_test.cc
-    src/races_test.cc src/shortlist_test.cc src/transitions_test.cc
-  DEPS sluice_workqueue
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
-
 # Receiver, worker and the client of workers, with the network server.
-if(NOT TARGET sluice_front_net)  # a build of parts
-  return()
+if(TARGET sluice_front_net)  # not in a build of parts
+  sluice_library(sluice_workqueue_service
+    SOURCES
+      src/service/failure_events.cc src/service/key_gatherer.cc src/service/outcome_wire.cc
+      src/service/receiver.cc src/service/service_server.cc src/service/timed_threads.cc
+      src/service/worker.cc src/service/worker_client.cc src/service/worker_runs.cc
+    DEPS sluice_workqueue sluice_front_net sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
+      sluice_proto_workqueue_messages)
+  target_include_directories(sluice_workqueue_service PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
+  sluice_package_libraries(sluice_workqueue_service sluice_front_net sluice_front_net_services
+    sluice_proto_reflection_messages sluice_proto_workqueue_messages)
+
+  set(more_tests
+    src/service/failure_events_test.cc src/service/key_gatherer_test.cc src/service/outcome_wire_test.cc
+    src/service/receiver_test.cc src/service/timed_threads_test.cc src/service/worker_client_test.cc
+    src/service/worker_test.cc)
+  set(more_deps sluice_workqueue_service sluice_net_testing)
 endif()
-
-sluice_library(sluice_workqueue_service
+sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
   SOURCES
-    src/service/failure_events.cc src/service/key_gatherer.cc src/service/outcome_wire.cc
-    src/service/receiver.cc src/service/service_server.cc src/service/timed_threads.cc
-    src/service/worker.cc src/service/worker_client.cc src/service/worker_runs.cc
-  DEPS sluice_workqueue sluice_front_net sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
-    sluice_proto_workqueue_messages)
-target_include_directories(sluice_workqueue_service PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
-sluice_package_libraries(sluice_workqueue_service sluice_front_net sluice_front_net_services
-  sluice_proto_reflection_messages sluice_proto_workqueue_messages)
-
-sluice_test(workqueue_service_test
-  SOURCES
-    src/service/failure_events_test.cc src/service/key_gatherer_test.cc
-    src/service/outcome_wire_test.cc src/service/receiver_test.cc
-    src/service/timed_threads_test.cc src/service/worker_client_test.cc src/service/worker_test.cc
-  DEPS sluice_workqueue_service sluice_net_testing
+    src/cloud_store_test.cc src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
+    src/folder_store_test.cc src/in_parallel_test.cc src/key_metadata_test.cc src/key_test.cc
+    src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/queue_test.cc
+    src/races_test.cc src/repeating_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
+    src/transitions_test.cc src/testing/strict_cloud.cc ${more_tests}
+  DEPS sluice_workqueue ${more_deps}
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")

@@ -5,7 +5,7 @@
 
 #include "access/testing/token_signer.h"
 
-namespace sluice::access {
+namespace sluice::access::key_set_test {
 namespace {
 
 using testing::TokenSigner;
@@ -53,4 +53,4 @@ TEST(KeySet, ATokenWithoutAKeyIdFitsTheOnlyKeyOfItsAlgorithm) {
 }
 
 }  // namespace
-}  // namespace sluice::access
+}  // namespace sluice::access::key_set_test

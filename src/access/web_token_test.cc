@@ -7,7 +7,7 @@
 #include "access/testing/token_signer.h"
 #include "base/rs256.h"
 
-namespace sluice::access {
+namespace sluice::access::web_token_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -145,4 +145,4 @@ TEST_F(WebTokenTest, AnUnknownKeyOfAKnownIssuerIsReported) {
 }
 
 }  // namespace
-}  // namespace sluice::access
+}  // namespace sluice::access::web_token_test

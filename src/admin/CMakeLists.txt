@@ -77,5 +77,5 @@ sluice_test(admin_test
     task_list_test.cc
     value_text_test.cc
     warning_limiter_test.cc
-  DEPS sluice_admin sluice_front_pubsub_testing sluice_front_testing
+  DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

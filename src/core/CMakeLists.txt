@@ -80,61 +80,29 @@ sluice_test_library(sluice_core_testing
 
 sluice_test(core_test
   SOURCES
-    messages/batch_test.cc
-    messages/filter_test.cc
-    messages/key_window_test.cc
-    messages/push_window_test.cc
-    messages/schema_test.cc
-    messages/sequence_set_test.cc
-    messages/subscription_machine_test.cc
-    messages/subscription_order_test.cc
-    tasks/minute_counter_test.cc
-    tasks/retry_test.cc
-    tasks/target_config_test.cc
-    tasks/task_id_test.cc
-    tasks/throttle_test.cc
-    tasks/token_bucket_test.cc
-    tasks/window_test.cc
-  DEPS sluice_core)
-
-sluice_test(core_machine_test
-  SOURCES
-    tasks/machine_cold_test.cc
-    tasks/machine_create_test.cc
-    tasks/machine_dispatch_test.cc
-    tasks/machine_expiry_test.cc
-    tasks/machine_explain_test.cc
-    tasks/machine_purge_test.cc
-    tasks/machine_queues_test.cc
-    tasks/machine_batch_test.cc
-    tasks/machine_dead_letters_test.cc
-    tasks/machine_retry_test.cc
-    tasks/machine_run_task_test.cc
-    tasks/machine_throttle_test.cc
-  DEPS sluice_core_testing)
-
-sluice_test(core_message_machine_test
-  SOURCES
-    messages/explain_test.cc
-    messages/machine_delivery_test.cc
-    messages/machine_push_test.cc
-    messages/machine_receivers_test.cc
-    messages/machine_retention_test.cc
-    messages/machine_seek_test.cc
-    messages/machine_subscriptions_test.cc
-    messages/machine_topics_test.cc
-  DEPS sluice_core_testing)
+    messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
+    messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
+    messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
+    messages/machine_topics_test.cc messages/push_window_test.cc messages/schema_test.cc
+    messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
+    tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
+    tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
+    tasks/machine_explain_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
+    tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
+    tasks/minute_counter_test.cc tasks/retry_test.cc tasks/target_config_test.cc tasks/task_id_test.cc
+    tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/window_test.cc
+  DEPS sluice_core sluice_core_testing)
 
 # With sanitizers, these three run a tenth of their seeds.
-sluice_test(core_machine_model_test IN_EACH_BUILD
+sluice_test(core_machine_model_test OPTIMISED
   SOURCES tasks/machine_model_test.cc
   DEPS sluice_core_testing
   TIMEOUT 600)
 
-sluice_test(core_subscription_model_test IN_EACH_BUILD
+sluice_test(core_subscription_model_test OPTIMISED
   SOURCES messages/subscription_model_test.cc
   DEPS sluice_core)
 
-sluice_test(core_message_histories_test IN_EACH_BUILD
+sluice_test(core_message_histories_test OPTIMISED
   SOURCES messages/machine_histories_test.cc
   DEPS sluice_core_testing)

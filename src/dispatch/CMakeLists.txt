@@ -18,16 +18,11 @@ if(NOT SLUICE_CORE_ONLY)
     DEPS sluice_base OpenSSL::SSL Threads::Threads)
 
   sluice_test(dispatch_test
-    SOURCES app_engine_test.cc header_lines_test.cc redirect_test.cc request_headers_test.cc
-            stats_test.cc uri_override_test.cc url_test.cc
-    DEPS sluice_dispatch)
-  sluice_test(dispatch_tokens_test
-    SOURCES tokens/token_issuer_test.cc
-    DEPS sluice_dispatch sluice_env_sim)
-  sluice_test(dispatch_http_test
-    SOURCES dispatcher_targets_test.cc http_client_limits_test.cc http_client_test.cc
-            push_sender_test.cc task_dispatcher_test.cc
-    DEPS sluice_dispatch sluice_http_target)
+    SOURCES
+      app_engine_test.cc dispatcher_targets_test.cc header_lines_test.cc http_client_limits_test.cc
+      http_client_test.cc push_sender_test.cc redirect_test.cc request_headers_test.cc stats_test.cc
+      task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc
+    DEPS sluice_dispatch sluice_env_sim sluice_http_target)
   # Separate, because it replaces getaddrinfo for the whole process.
   sluice_test(dispatch_dns_test SOURCES dns_test.cc DEPS sluice_dispatch sluice_http_target)
 endif()

@@ -12,10 +12,6 @@ sluice_test_library(sluice_env_sim
   SOURCES sim/file_system.cc sim/file_system_faults.cc
   DEPS sluice_env)
 
-sluice_test(env_clock_test
-  SOURCES virtual_clock_test.cc
-  DEPS sluice_env)
-
-sluice_test(env_file_system_test
-  SOURCES file_system_test.cc memory/sparse_bytes_test.cc sim/file_system_test.cc
+sluice_test(env_test
+  SOURCES file_system_test.cc virtual_clock_test.cc memory/sparse_bytes_test.cc sim/file_system_test.cc
   DEPS sluice_env sluice_env_sim)

@@ -51,43 +51,6 @@ sluice_library(sluice_front_cluster
     cluster/forwarded_call.cc cluster/http_tunnel.cc cluster/owner_link.cc cluster/proof.cc cluster/roster.cc
     cluster/router.cc
   DEPS sluice_front sluice_net_client sluice_proto_cluster_messages OpenSSL::Crypto)
-sluice_test(front_cluster_test
-  SOURCES cluster/proof_test.cc cluster/roster_test.cc cluster/router_test.cc
-  DEPS sluice_front_cluster sluice_net_testing)
-
-# A fake engine for tests.
-sluice_test_library(sluice_front_testing
-  SOURCES tasks/testing/machine_engine.cc
-  DEPS sluice_core_testing sluice_core sluice_base)
-
-sluice_test(front_test
-  SOURCES
-    errors_test.cc
-    tasks/field_mask_test.cc tasks/filter_test.cc tasks/http_rules_test.cc
-    tasks/page_token_test.cc tasks/queue_codec_test.cc tasks/target_codec_test.cc
-    tasks/task_codec_test.cc
-  DEPS sluice_front)
-
-# Compares the conversion of JSON with protobuf's.
-sluice_test_library(sluice_front_json_testing
-  SOURCES json/random_message.cc
-  DEPS sluice_front)
-sluice_test(front_json_test
-  SOURCES json/message_json_test.cc
-  DEPS sluice_front sluice_front_json_testing sluice_proto_pubsub_messages)
-
-sluice_test(front_rest_test
-  SOURCES rest/firebase_rest_test.cc rest/gzip_test.cc rest/path_template_test.cc rest/query_fields_test.cc rest/rest_api_test.cc
-  DEPS sluice_front sluice_front_testing)
-
-sluice_test(front_tasks_v2_test
-  SOURCES
-    tasks/service_v2_queues_test.cc tasks/service_v2_tasks_test.cc tasks/service_v2_calls_test.cc
-    tasks/fields_test.cc tasks/grpc_v2_test.cc tasks/service_batches_test.cc
-    tasks/service_v2beta3_test.cc
-    tasks/service_policy_test.cc tasks/locations_test.cc testing/field_walk.cc
-  DEPS sluice_front sluice_front_testing sluice_net_testing sluice_proto
-  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # Pub/Sub.
 sluice_library(sluice_front_pubsub
@@ -97,27 +60,32 @@ sluice_library(sluice_front_pubsub
     pubsub/stream_requests.cc pubsub/streaming_pull.cc pubsub/subscriber.cc pubsub/unless_missing.cc
   DEPS sluice_front sluice_pubsub_codecs sluice_proto_pubsub_messages sluice_engine)
 
-sluice_test_library(sluice_front_pubsub_testing
-  SOURCES pubsub/testing/message_engine.cc
+# Fake engines, and messages with random or all fields.
+sluice_test_library(sluice_front_testing
+  SOURCES
+    json/random_message.cc pubsub/testing/message_engine.cc tasks/testing/machine_engine.cc testing/field_walk.cc
   DEPS sluice_front_pubsub sluice_core_testing)
+sluice_test_code(sluice_front_testing)
+if(SLUICE_TESTS)
+  target_compile_definitions(sluice_front_testing PRIVATE SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+endif()
+
+sluice_test(front_test
+  SOURCES
+    errors_test.cc cluster/proof_test.cc cluster/roster_test.cc cluster/router_test.cc json/message_json_test.cc
+    rest/firebase_rest_test.cc rest/gzip_test.cc rest/path_template_test.cc rest/query_fields_test.cc
+    rest/rest_api_test.cc tasks/field_mask_test.cc tasks/fields_test.cc tasks/filter_test.cc tasks/grpc_v2_test.cc
+    tasks/http_rules_test.cc tasks/locations_test.cc tasks/page_token_test.cc tasks/queue_codec_test.cc
+    tasks/service_batches_test.cc tasks/service_policy_test.cc tasks/service_v2_calls_test.cc
+    tasks/service_v2_queues_test.cc tasks/service_v2_tasks_test.cc tasks/service_v2beta3_test.cc
+    tasks/target_codec_test.cc tasks/task_codec_test.cc
+  DEPS sluice_front_cluster sluice_front_testing sluice_net_testing sluice_proto)
 
 sluice_test(front_pubsub_test
   SOURCES
-    access/call_access_test.cc pubsub/fields_walk_test.cc pubsub/publisher_test.cc pubsub/pull_stream_test.cc
-    pubsub/schema_service_test.cc pubsub/subscriber_test.cc testing/field_walk.cc
-  DEPS sluice_front_pubsub sluice_front_pubsub_testing
-  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-
-# Over connections, with the whole engine.
-sluice_test(front_pubsub_grpc_test
-  SOURCES pubsub/grpc_test.cc pubsub/streaming_pull_test.cc
-  DEPS sluice_front_pubsub sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)
-
-sluice_test(front_pubsub_codec_test
-  SOURCES
-    pubsub/ack_id_sealer_test.cc pubsub/message_codec_test.cc pubsub/stream_outbox_test.cc
-    pubsub/stream_requests_test.cc pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc
+    access/call_access_test.cc pubsub/ack_id_sealer_test.cc pubsub/fields_walk_test.cc pubsub/grpc_test.cc
+    pubsub/message_codec_test.cc pubsub/publisher_test.cc pubsub/pull_stream_test.cc pubsub/schema_service_test.cc
+    pubsub/stream_outbox_test.cc pubsub/stream_requests_test.cc pubsub/streaming_pull_test.cc
+    pubsub/subscriber_test.cc pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc
     pubsub/unless_missing_test.cc
-  DEPS sluice_front_pubsub)
-
-sluice_test_code(sluice_front_testing sluice_front_json_testing sluice_front_pubsub_testing)
+  DEPS sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)

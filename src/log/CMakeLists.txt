@@ -20,13 +20,13 @@ sluice_test(log_test
   TIMEOUT 300)
 
 # With sanitizers, these two run only a part of their cases.
-sluice_test(log_damage_test IN_EACH_BUILD
+sluice_test(log_damage_test OPTIMISED
   SOURCES log_damage_test.cc
   DEPS sluice_log sluice_env_sim
   LABELS model
   TIMEOUT 900)
 
-sluice_test(log_model_test IN_EACH_BUILD
+sluice_test(log_model_test OPTIMISED
   SOURCES log_model_test.cc
   DEPS sluice_log sluice_env_sim
   LABELS model

@@ -54,33 +54,20 @@ sluice_test_library(sluice_net_testing
     testing/test_server.cc
   DEPS sluice_net OpenSSL::SSL)
 
-sluice_test(net_http_test
-  SOURCES
-    http1_limits_test.cc http1_parser_test.cc http1_session_test.cc http2_request_test.cc
-    http_header_rules_test.cc
-  DEPS sluice_net sluice_net_testing)
-
 sluice_test(net_test
   SOURCES
     certificate_name_test.cc connection_test.cc event_loop_test.cc grpc_call_test.cc grpc_framing_test.cc
-    grpc_reading_test.cc grpc_wire_test.cc output_test.cc read_gate_test.cc server_end_test.cc
-    socket_address_test.cc timer_heap_test.cc tls_server_context_test.cc tls_stream_test.cc
-    token_table_test.cc
-  DEPS sluice_net sluice_net_testing)
-
-sluice_test(net_http_client_test
-  SOURCES
+    grpc_reading_test.cc grpc_wire_test.cc http1_limits_test.cc http1_parser_test.cc http1_session_test.cc
+    http2_request_test.cc http_header_rules_test.cc output_test.cc read_gate_test.cc server_end_test.cc
+    socket_address_test.cc timer_heap_test.cc tls_server_context_test.cc tls_stream_test.cc token_table_test.cc
+    client/clock_difference_test.cc client/grpc_channel_faults_test.cc client/grpc_channel_test.cc
+    client/grpc_channel_tls_test.cc client/grpc_client_wire_test.cc client/host_connector_test.cc
     client/http_client_test.cc client/http_client_tls_test.cc client/http_kept_connections_test.cc
-  DEPS sluice_net_http_client sluice_net_testing)
-
-sluice_test(net_client_test
-  SOURCES
-    client/clock_difference_test.cc client/grpc_channel_faults_test.cc client/grpc_channel_test.cc client/grpc_channel_tls_test.cc
-    client/grpc_client_wire_test.cc client/host_connector_test.cc client/proxy_test.cc
-  DEPS sluice_net_client sluice_net_testing)
+    client/proxy_test.cc
+  DEPS sluice_net sluice_net_testing sluice_net_http_client sluice_net_client)
 
 # Measures the process, so it is one of its own, and sanitizers change what it measures.
-sluice_test(net_memory_test IN_EACH_BUILD
+sluice_test(net_memory_test OPTIMISED
   SOURCES server_memory_test.cc
   DEPS sluice_net sluice_net_testing ZLIB::ZLIB)
 

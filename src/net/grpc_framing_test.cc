@@ -8,7 +8,7 @@
 #include <vector>
 #include "net/testing/framed.h"
 
-namespace sluice::net {
+namespace sluice::net::grpc_framing_test {
 namespace {
 
 using testing::Framed;
@@ -76,4 +76,4 @@ TEST(GrpcMessageReader, ReadsTheMarkOfCompressionAndNoOther) {
 }
 
 }  // namespace
-}  // namespace sluice::net
+}  // namespace sluice::net::grpc_framing_test

@@ -12,7 +12,7 @@
 
 // What clients of HTTP/1.1 may send, how long they may take, and what they may cost.
 
-namespace sluice::net {
+namespace sluice::net::http1_limits_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -258,4 +258,4 @@ TEST_F(ShortOfMemoryTest, BodyThatWaitsInVainGets503) {
 }
 
 }  // namespace
-}  // namespace sluice::net
+}  // namespace sluice::net::http1_limits_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace sluice::net {
+namespace sluice::net::http1_parser_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -151,4 +151,4 @@ TEST(Http1Parser, TrailersCountAsHeader) {
 }
 
 }  // namespace
-}  // namespace sluice::net
+}  // namespace sluice::net::http1_parser_test

@@ -18,7 +18,7 @@
 
 // Requests and responses over real sockets. Limits and deadlines: http1_limits_test.cc.
 
-namespace sluice::net {
+namespace sluice::net::http1_session_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -328,4 +328,4 @@ TEST(Http1SessionCancel, OpenRequestGets503) {
 }
 
 }  // namespace
-}  // namespace sluice::net
+}  // namespace sluice::net::http1_session_test

@@ -13,7 +13,7 @@
 #include "net/testing/raw_client.h"
 #include "net/testing/test_server.h"
 
-namespace sluice::net {
+namespace sluice::net::http2_request_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -222,4 +222,4 @@ TEST_F(Http2RequestTest, CallsFromWebPagesNeedTheHandlersConsent) {
 }
 
 }  // namespace
-}  // namespace sluice::net
+}  // namespace sluice::net::http2_request_test

@@ -11,12 +11,12 @@
 
 #include "sluice/consumer/json.h"
 
-namespace sluice::consumer {
+namespace sluice::consumer::codec_test {
 namespace {
 
 namespace pubsub = google::pubsub::v1;
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 using namespace std::string_literals;
 
 struct Place {
@@ -176,4 +176,4 @@ TEST(Codec, ProtobufIsBinaryUnlessTheSchemaSaysJson) {
 }
 
 }  // namespace
-}  // namespace sluice::consumer
+}  // namespace sluice::consumer::codec_test

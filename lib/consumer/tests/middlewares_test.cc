@@ -9,10 +9,10 @@
 namespace sluice::consumer {
 namespace {
 
-using testing::HasSubstr;
-using testing::MatchesRegex;
-using testing::Not;
-using testing::SizeIs;
+using ::testing::HasSubstr;
+using ::testing::MatchesRegex;
+using ::testing::Not;
+using ::testing::SizeIs;
 
 Message ReceivedWithId(const std::string& id, std::map<std::string, std::string> headers = {},
                        int attempt = 0,
@@ -57,7 +57,7 @@ TEST(Throttle, LetsABurstPassAndThenKeepsTheRate) {
   EXPECT_EQ(wait(), absl::Milliseconds(100));
 }
 
-class DeduplicateTest : public testing::Test {
+class DeduplicateTest : public ::testing::Test {
  protected:
   /// What a consumer does with a message whose handler returns `outcome`. Returns whether the
   /// handler ran.
@@ -132,7 +132,7 @@ TEST_F(DeduplicateTest, RemembersALimitedNumber) {
 
 constexpr const char* kParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
 
-class TraceTest : public testing::Test {
+class TraceTest : public ::testing::Test {
  protected:
   Span Handle(Message message) {
     middleware_->Before(message);
@@ -171,7 +171,7 @@ TEST_F(TraceTest, MessagesThatAreNotSampledStaySo) {
   std::string parent = kParent;
   parent.back() = '0';
   EXPECT_FALSE(Handle(ReceivedWithId("1", {{"traceparent", parent}})).is_sampled);
-  EXPECT_THAT(header_, testing::EndsWith("-00"));
+  EXPECT_THAT(header_, ::testing::EndsWith("-00"));
 }
 
 TEST_F(TraceTest, InvalidHeadersBeginANewTrace) {

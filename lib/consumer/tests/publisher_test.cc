@@ -15,12 +15,12 @@
 namespace sluice::consumer {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
-using testing::Pair;
-using testing::SizeIs;
-using testing::UnorderedElementsAre;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Pair;
+using ::testing::SizeIs;
+using ::testing::UnorderedElementsAre;
 using Id = StatusOr<std::string>;
 
 std::vector<std::string> TextsOf(const pubsub::PublishRequest& request) {
@@ -29,7 +29,7 @@ std::vector<std::string> TextsOf(const pubsub::PublishRequest& request) {
   return texts;
 }
 
-class PublisherTest : public testing::Test {
+class PublisherTest : public ::testing::Test {
  protected:
   /// Keeps the result of a message.
   std::shared_ptr<std::optional<Id>> Publish(Publisher& publisher, const std::string& text,

@@ -29,7 +29,7 @@ std::shared_ptr<Broker> BrokerAt(const std::string& address) {
   return PubSub({.project = "p", .service = {.host_port = address}});
 }
 
-class PubSubTest : public testing::Test {
+class PubSubTest : public ::testing::Test {
  protected:
   std::shared_ptr<Broker> Start() {
     server.Start();
@@ -102,7 +102,7 @@ TEST_F(PubSubTest, APublishIsSentOnce) {
   EXPECT_TRUE(absl::IsUnavailable(Publish(*broker).status()));
   const StatusOr<pubsub::PublishResponse> published = Publish(*broker);
   ASSERT_TRUE(published.ok()) << published.status();
-  EXPECT_THAT(published->message_ids(), testing::ElementsAre("17"));
+  EXPECT_THAT(published->message_ids(), ::testing::ElementsAre("17"));
 }
 
 TEST_F(PubSubTest, TheLastCallbackMayDestroyTheBroker) {

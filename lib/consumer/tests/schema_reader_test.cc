@@ -14,7 +14,7 @@
 namespace sluice::consumer {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 using namespace std::string_literals;
 
 struct Note {
@@ -27,7 +27,7 @@ constexpr const char* kNote = R"({"type":"record","name":"Note","fields":[
   {"name":"text","type":"string"},{"name":"size","type":["null","long"]}]})";
 const std::string kData = "\x04hi\x02\x06"s;  // "hi", 3
 
-class SchemaReaderTest : public testing::Test {
+class SchemaReaderTest : public ::testing::Test {
  protected:
   static Message Received(std::string data, const std::string& schema = "projects/p/schemas/notes",
                           const std::string& revision = "r1") {

@@ -22,7 +22,7 @@ TEST(SystemTimers, FunctionsRunInTheOrderOfTheirTimes) {
   timers.At(env::After(begin, absl::Milliseconds(10)), [&] { ran.push_back(1); });
   timers.At(env::After(begin, absl::Milliseconds(10)), [&] { ran.push_back(2); });
   EXPECT_GE(last.get_future().get(), env::After(begin, absl::Milliseconds(30)));
-  EXPECT_THAT(ran, testing::ElementsAre(1, 2, 3));
+  EXPECT_THAT(ran, ::testing::ElementsAre(1, 2, 3));
 }
 
 TEST(SystemTimers, FunctionsThatAreLeftDoNotRun) {

@@ -9,9 +9,9 @@
 namespace sluice::consumer {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 using Mode = ConsumerOptions::Resources;
 
 constexpr const char* kDeclaredSubscription = "projects/p/subscriptions/worker";
@@ -19,7 +19,7 @@ constexpr const char* kOther = "projects/p/subscriptions/other";
 constexpr const char* kDeclaredTopic = "projects/p/topics/orders";
 constexpr const char* kDead = "projects/p/topics/dead";
 
-class TopologyTest : public testing::Test {
+class TopologyTest : public ::testing::Test {
  protected:
   StatusOr<std::vector<DeadLetterPolicy>> Prepare(const std::vector<SubscriptionPlan>& plans,
                                                   Mode mode = Mode::kWrite) {
@@ -145,7 +145,7 @@ TEST_F(TopologyTest, ASubscriptionCanBeMountedTwiceWithTheSameDeclaration) {
   AddAll();
   const auto policies = Prepare({declared, declared, plain});
   ASSERT_TRUE(policies.ok()) << policies.status();
-  EXPECT_THAT(*policies, testing::Each(DeadLetterPolicy{.topic = kDead, .max_attempts = 5}));
+  EXPECT_THAT(*policies, ::testing::Each(DeadLetterPolicy{.topic = kDead, .max_attempts = 5}));
   EXPECT_EQ(broker.updates.size(), 1);
 }
 

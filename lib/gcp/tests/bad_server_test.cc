@@ -19,7 +19,7 @@
 #include "net/testing/test_server.h"
 #include "sluice/gcp/unary_client.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::bad_server_test {
 namespace {
 
 using net::testing::RawConnection;
@@ -139,4 +139,4 @@ TEST(BadServer, ACertificateThatDoesNotFitIsNamed) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::bad_server_test

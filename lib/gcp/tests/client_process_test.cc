@@ -14,7 +14,7 @@
 #include "credentials_fixture.h"
 #include "net/testing/raw_server.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::client_process_test {
 namespace {
 
 using nlohmann::json;
@@ -160,4 +160,4 @@ TEST_F(StaticClientTest, AProxyThatRefusesIsNamed) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::client_process_test

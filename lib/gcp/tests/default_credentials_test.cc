@@ -9,7 +9,7 @@
 
 #include "credentials_fixture.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::default_credentials_test {
 namespace {
 
 using nlohmann::json;
@@ -152,4 +152,4 @@ TEST_F(DefaultCredentialsTest, AKeyFileHasOneMessageForAllErrors) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::default_credentials_test

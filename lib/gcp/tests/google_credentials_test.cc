@@ -16,7 +16,7 @@
 #include "net/testing/socket_client.h"
 #include "net/testing/test_server.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::google_credentials_test {
 namespace {
 
 using net::testing::ChannelClient;
@@ -118,4 +118,4 @@ TEST_F(GoogleCredentialsTest, BadAnswersOfATokenEndpointAreNamed) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::google_credentials_test

@@ -8,7 +8,7 @@
 #include "base/rs256.h"
 #include "credentials_fixture.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::id_token_test {
 namespace {
 
 using net::testing::HttpAnswer;
@@ -113,4 +113,4 @@ TEST_F(IdTokenTest, OnlyValidTokensAreUsed) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::id_token_test

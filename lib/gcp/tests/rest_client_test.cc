@@ -16,7 +16,7 @@
 #include "net/testing/test_issuer.h"
 #include "net/testing/test_server.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::rest_client_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -129,4 +129,4 @@ TEST(RestClientWithoutTls, ServerThatIsGoneIsUnavailable) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::rest_client_test

@@ -19,7 +19,7 @@ using absl::StatusCode;
 using net::testing::TestCall;
 
 constexpr std::uint32_t kStreamsMax = 100;
-constexpr std::size_t kAckRequestBytesMax = 524'288;
+constexpr std::size_t kServiceAckBytesMax = 524'288;
 constexpr std::size_t kAckIdChars = 250;
 constexpr int kMessagesPerResponse = 100;
 
@@ -151,9 +151,9 @@ net::GrpcStatus StrictService::Check(std::string_view request) {
     const std::lock_guard lock(mutex_);
     seen_.largest_request_bytes = std::max(seen_.largest_request_bytes, request.size());
   }
-  if (request.size() <= kAckRequestBytesMax) return {};
+  if (request.size() <= kServiceAckBytesMax) return {};
   return Refuse(
-      fmt::format("Request payload size exceeds the limit: {} bytes.", kAckRequestBytesMax));
+      fmt::format("Request payload size exceeds the limit: {} bytes.", kServiceAckBytesMax));
 }
 
 net::GrpcStatus StrictService::Refuse(std::string reason) {

@@ -17,7 +17,7 @@
 #include "sluice/gcp/subscriber.h"
 #include "sluice/gcp/unary_client.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::strict_service_test {
 namespace {
 
 using ::testing::IsEmpty;
@@ -99,4 +99,4 @@ TEST(StrictService, CallsTakeAsManyConnectionsAsTheyNeed) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::strict_service_test

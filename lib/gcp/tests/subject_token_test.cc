@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "credentials_fixture.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::subject_token_test {
 namespace {
 
 using net::testing::HttpAnswer;
@@ -176,4 +176,4 @@ TEST_F(SubjectTokenTest, KeysOfAwsAreOnlyAskedForWhereAwsHasThem) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::subject_token_test

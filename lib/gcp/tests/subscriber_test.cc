@@ -17,7 +17,7 @@
 #include <set>
 #include <thread>
 
-namespace sluice::gcp {
+namespace sluice::gcp::subscriber_test {
 namespace {
 
 namespace pubsub = google::pubsub::v1;
@@ -272,4 +272,4 @@ TEST_F(SubscriberTest, CloseIsBoundedAndCountsUnansweredAcknowledgements) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::subscriber_test

@@ -11,7 +11,7 @@
 #include "base/rs256.h"
 #include "credentials_fixture.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::token_provider_test {
 namespace {
 
 using net::testing::HttpAnswer;
@@ -199,4 +199,4 @@ TEST_F(TokenProviderTest, AnswersWithoutAUsableTokenAreErrors) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::token_provider_test

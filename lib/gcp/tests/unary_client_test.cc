@@ -17,7 +17,7 @@
 #include "net/testing/loopback.h"
 #include "sluice/gcp/queue_reader.h"
 
-namespace sluice::gcp {
+namespace sluice::gcp::unary_client_test {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
@@ -286,4 +286,4 @@ TEST_F(UnaryClientTest, TheRetentionOfAQueueIsReadThroughV2beta3) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::gcp::unary_client_test

@@ -6,7 +6,7 @@
 #include "testing/fails_with.h"
 #include "testing/text_body.h"
 
-namespace sluice::sink {
+namespace sluice::sink::app_engine_target_test {
 namespace {
 
 using cloudtasks::AppEngineHttpRequest;
@@ -209,4 +209,4 @@ TEST_F(AppEngineTargetTest, OpeningOpensTheBodySerializer) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::app_engine_target_test

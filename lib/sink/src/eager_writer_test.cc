@@ -7,7 +7,7 @@
 
 #include "testing/writer_harness.h"
 
-namespace sluice::sink {
+namespace sluice::sink::eager_writer_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -377,4 +377,4 @@ TEST_F(EagerWriterTest, NoOtherNamesAreRegistered) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::eager_writer_test

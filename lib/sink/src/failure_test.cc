@@ -8,7 +8,7 @@
 
 #include "sluice/sink/failed_task_handler.h"
 
-namespace sluice::sink {
+namespace sluice::sink::failure_test {
 namespace {
 
 using Code = absl::StatusCode;
@@ -175,4 +175,4 @@ TEST(DeadLetterHandler, ForwardsEverythingAndFailuresToo) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::failure_test

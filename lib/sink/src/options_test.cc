@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace sluice::sink {
+namespace sluice::sink::options_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -187,4 +187,4 @@ TEST(OptionEnums, SpellingsParseBackAndOthersAreRefused) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::options_test

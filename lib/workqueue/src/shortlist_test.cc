@@ -6,7 +6,7 @@
 
 #include "transitions.h"
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::shortlist_test {
 namespace {
 
 using testing::ElementsAre;
@@ -94,4 +94,4 @@ TEST(Shortlist, DelayedKeysComeWhenTheirTimeHasCome) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::shortlist_test

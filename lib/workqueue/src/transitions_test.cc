@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::transitions_test {
 namespace {
 
 const Time kNow = absl::FromUnixSeconds(1'800'000'000);
@@ -115,4 +115,4 @@ TEST(Transitions, BackoffOfPriorityKeysHasALimit) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::transitions_test

@@ -11,7 +11,7 @@
 
 // The reasons why messages are not delivered, and Peek.
 
-namespace sluice::core {
+namespace sluice::core::explain_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -273,4 +273,4 @@ TEST_F(Explain, PeekLoadsMessagesFromDisk) {
 }
 
 }  // namespace
-}  // namespace sluice::core
+}  // namespace sluice::core::explain_test

@@ -106,7 +106,7 @@ TEST(MessageFilter, RejectsInvalidTextWithThePosition) {
       {R"(attributes.a = "\uD800")", "byte 16: this escape is no Unicode character"},
       {R"(attributes.a = "\U00110000")", "byte 16: this escape is no Unicode character"}};
   for (const auto& [text, why] : refused) {
-    EXPECT_THAT(ErrorOf(text), testing::HasSubstr(why)) << text;
+    EXPECT_THAT(ErrorOf(text), ::testing::HasSubstr(why)) << text;
   }
 }
 

@@ -12,7 +12,7 @@
 // Ordering keys over several receivers, exactly-once delivery, and dead letters. The rules of one
 // subscription are tested in subscription_machine_test.cc.
 
-namespace sluice::core {
+namespace sluice::core::machine_delivery_test {
 namespace {
 
 using testing::DataOf;
@@ -133,9 +133,9 @@ TEST(AtLeastOnce, EndsLeasesAtARestart) {
 
 // --- Dead letters ---
 
-class DeadLetters : public ::testing::Test {
+class DeadLetterTopic : public ::testing::Test {
  protected:
-  DeadLetters() {
+  DeadLetterTopic() {
     harness_.MakeTopic("top");
     harness_.MakeTopic("dead");
     harness_.MakeSubscription("letters", "dead");
@@ -165,7 +165,7 @@ class DeadLetters : public ::testing::Test {
   MessageMachineHarness harness_;
 };
 
-TEST_F(DeadLetters, AreForwardedByTheLastAllowedFailure) {
+TEST_F(DeadLetterTopic, AreForwardedByTheLastAllowedFailure) {
   Subscribe();
   harness_.Publish("top", {{"a", "key", {{"own", "kept"}}}});
   harness_.Skip(absl::Milliseconds(1500));
@@ -189,7 +189,7 @@ TEST_F(DeadLetters, AreForwardedByTheLastAllowedFailure) {
           Pair("CloudPubSubDeadLetterSourceTopicPublishTime", "2023-11-14T22:13:20.000+00:00")));
 }
 
-TEST_F(DeadLetters, CountExpiredLeases) {
+TEST_F(DeadLetterTopic, CountExpiredLeases) {
   Subscribe();
   harness_.PublishData("top", {"a"});
   for (int i = 0; i < 5; ++i) {
@@ -199,7 +199,7 @@ TEST_F(DeadLetters, CountExpiredLeases) {
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("a"));
 }
 
-TEST_F(DeadLetters, DoNotWaitForTheirRetryPolicy) {
+TEST_F(DeadLetterTopic, DoNotWaitForTheirRetryPolicy) {
   Subscribe({.retry = MessageRetryPolicy{absl::Seconds(10), absl::Seconds(10)}});
   harness_.PublishData("top", {"a"});
   for (int i = 0; i < 5; ++i) {
@@ -211,7 +211,7 @@ TEST_F(DeadLetters, DoNotWaitForTheirRetryPolicy) {
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("a"));
 }
 
-TEST_F(DeadLetters, KeepTheirAttemptsAcrossARestart) {
+TEST_F(DeadLetterTopic, KeepTheirAttemptsAcrossARestart) {
   Subscribe();
   harness_.PublishData("top", {"a"});
   EXPECT_THAT(NackTimes("sub", 3), ElementsAre(1, 2, 3));
@@ -223,7 +223,7 @@ TEST_F(DeadLetters, KeepTheirAttemptsAcrossARestart) {
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("a"));
 }
 
-TEST_F(DeadLetters, WaitForAPayloadThatIsOnDisk) {
+TEST_F(DeadLetterTopic, WaitForAPayloadThatIsOnDisk) {
   Subscribe();
   harness_.PublishData("top", {"a"});
   EXPECT_THAT(NackTimes("sub", 4), SizeIs(4));
@@ -238,7 +238,7 @@ TEST_F(DeadLetters, WaitForAPayloadThatIsOnDisk) {
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
 }
 
-TEST_F(DeadLetters, AreDeliveredAgainWhenTheirTopicIsDeleted) {
+TEST_F(DeadLetterTopic, AreDeliveredAgainWhenTheirTopicIsDeleted) {
   Subscribe();
   ASSERT_TRUE(harness_.machine().DeleteTopic(TestTopic("dead")).ok());
   harness_.PublishData("top", {"a"});
@@ -246,7 +246,7 @@ TEST_F(DeadLetters, AreDeliveredAgainWhenTheirTopicIsDeleted) {
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 0u);
 }
 
-TEST_F(DeadLetters, MayBeSentToTheirOwnTopic) {
+TEST_F(DeadLetterTopic, MayBeSentToTheirOwnTopic) {
   Subscribe({}, "top");
   harness_.PublishData("top", {"a"});
   EXPECT_THAT(NackTimes("sub", 5), ElementsAre(1, 2, 3, 4, 5));
@@ -257,7 +257,7 @@ TEST_F(DeadLetters, MayBeSentToTheirOwnTopic) {
   EXPECT_EQ(harness_.Stats("sub").backlog, 1u);
 }
 
-TEST_F(DeadLetters, NameOnlyTheirLastOriginWhenForwardedTwice) {
+TEST_F(DeadLetterTopic, NameOnlyTheirLastOriginWhenForwardedTwice) {
   Subscribe();
   harness_.MakeTopic("deeper");
   harness_.MakeSubscription("deepest", "deeper");
@@ -280,7 +280,7 @@ TEST_F(DeadLetters, NameOnlyTheirLastOriginWhenForwardedTwice) {
   EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceDeliveryCount"), "6");
 }
 
-TEST_F(DeadLetters, AreNeverFilteredMessages) {
+TEST_F(DeadLetterTopic, AreNeverFilteredMessages) {
   Subscribe({.filter = "attributes:match"});
   harness_.Publish("top", {{"a"}, {"b", "", {{"match", "1"}}}});
   EXPECT_THAT(NackTimes("sub", 5), SizeIs(5));
@@ -289,4 +289,4 @@ TEST_F(DeadLetters, AreNeverFilteredMessages) {
 }
 
 }  // namespace
-}  // namespace sluice::core
+}  // namespace sluice::core::machine_delivery_test

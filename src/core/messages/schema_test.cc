@@ -11,11 +11,11 @@
 
 // The rules of revisions, without the service.
 
-namespace sluice::core {
+namespace sluice::core::schema_test {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 const Time kCreated = absl::FromUnixSeconds(2'000'000'000);
 
@@ -131,4 +131,4 @@ TEST(Schema, ReturnsTheRevisionsOfARange) {
 }
 
 }  // namespace
-}  // namespace sluice::core
+}  // namespace sluice::core::schema_test

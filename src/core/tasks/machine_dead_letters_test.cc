@@ -9,7 +9,7 @@
 
 // Dead letters: how tasks get there; listing, redrive, eviction, expiry.
 
-namespace sluice::core {
+namespace sluice::core::machine_dead_letters_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -249,4 +249,4 @@ TEST(DeadLettersOff, NeitherLettersNorPastAttemptsAreStored) {
 }
 
 }  // namespace
-}  // namespace sluice::core
+}  // namespace sluice::core::machine_dead_letters_test

@@ -9,7 +9,7 @@
 
 // Each reason why a task has not been sent.
 
-namespace sluice::core {
+namespace sluice::core::machine_explain_test {
 namespace {
 
 using testing::MachineHarness;
@@ -97,4 +97,4 @@ TEST(MachineExplain, ATaskThatIsAboutToBeSentWaitsForNothing) {
 }
 
 }  // namespace
-}  // namespace sluice::core
+}  // namespace sluice::core::machine_explain_test

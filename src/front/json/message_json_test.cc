@@ -23,7 +23,7 @@
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
 
-namespace sluice::front {
+namespace sluice::front::message_json_test {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
@@ -292,4 +292,4 @@ TEST_F(MessageJson, CommonResponsesAreNotLeftToProtobuf) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::message_json_test

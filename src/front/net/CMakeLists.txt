@@ -14,16 +14,8 @@ sluice_library(sluice_front_net_services
   SOURCES grpc_health.cc grpc_reflection.cc
   DEPS sluice_net sluice_base sluice_proto_messages sluice_proto_reflection_messages)
 
-sluice_test(front_net_services_test
-  SOURCES grpc_health_test.cc grpc_reflection_test.cc
-  DEPS sluice_front_net_services sluice_net_testing)
-
 sluice_test(front_net_test
-  SOURCES authority_test.cc connection_peek_test.cc listener_test.cc memory_limit_test.cc
-          request_fields_test.cc web_access_test.cc
-  DEPS sluice_front_net sluice_net_testing)
-
-# With the clients of gRPC C++.
-sluice_test(front_net_server_test
-  SOURCES server_test.cc
-  DEPS sluice_front_net sluice_net_testing gRPC::grpc++)
+  SOURCES
+    authority_test.cc connection_peek_test.cc grpc_health_test.cc grpc_reflection_test.cc listener_test.cc
+    memory_limit_test.cc request_fields_test.cc server_test.cc web_access_test.cc
+  DEPS sluice_front_net_services sluice_net_testing sluice_front_net gRPC::grpc++)

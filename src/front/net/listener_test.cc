@@ -18,7 +18,7 @@
 // Tests the listener with a sink that only collects connections. The tests wait for the counter
 // `wakeups` to know that the listener has processed an event.
 
-namespace sluice::front::net {
+namespace sluice::front::net::listener_test {
 namespace {
 
 using sluice::net::testing::TestSocket;
@@ -286,4 +286,4 @@ TEST_F(ListenerTest, PartialBytesDoNotSpinTheThread) {
 }
 
 }  // namespace
-}  // namespace sluice::front::net
+}  // namespace sluice::front::net::listener_test

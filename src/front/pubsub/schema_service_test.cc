@@ -8,7 +8,7 @@
 
 // The methods of SchemaService, and the access policies of all resources.
 
-namespace sluice::front::testing {
+namespace sluice::front::testing::schema_service_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -281,4 +281,4 @@ TEST_F(PolicyTest, RequiresItsResource) {
 }
 
 }  // namespace
-}  // namespace sluice::front::testing
+}  // namespace sluice::front::testing::schema_service_test

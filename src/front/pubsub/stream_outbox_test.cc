@@ -6,7 +6,7 @@
 
 #include "front/pubsub/testing/delivered.h"
 
-namespace sluice::front {
+namespace sluice::front::stream_outbox_test {
 namespace {
 
 using testing::Delivered;
@@ -103,4 +103,4 @@ TEST_F(StreamOutboxTest, ReportsFailuresThatMayBeRepeated) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::stream_outbox_test

@@ -11,7 +11,7 @@
 
 #include "front/pubsub/unless_missing.h"
 
-namespace sluice::front {
+namespace sluice::front::stream_requests_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -124,4 +124,4 @@ TEST(StreamRequests, AcknowledgementsBeforeAnInvalidDeadlineTakeEffect) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::stream_requests_test

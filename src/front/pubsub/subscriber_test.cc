@@ -12,7 +12,7 @@
 
 // The methods of Subscriber.
 
-namespace sluice::front::testing {
+namespace sluice::front::testing::subscriber_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -520,4 +520,4 @@ TEST_F(SubscriberTest, StoresSnapshots) {
 }
 
 }  // namespace
-}  // namespace sluice::front::testing
+}  // namespace sluice::front::testing::subscriber_test

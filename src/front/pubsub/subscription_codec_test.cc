@@ -10,7 +10,7 @@
 
 // Defaults and limits of all fields, and updates with a field mask.
 
-namespace sluice::front {
+namespace sluice::front::subscription_codec_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -404,4 +404,4 @@ TEST_F(SnapshotUpdate, RefusesOtherUpdates) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::subscription_codec_test

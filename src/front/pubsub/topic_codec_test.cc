@@ -10,7 +10,7 @@
 
 // Limits of all fields, and updates with a field mask.
 
-namespace sluice::front {
+namespace sluice::front::topic_codec_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -210,4 +210,4 @@ TEST_F(TopicUpdate, KeepsADeletedSchema) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::topic_codec_test

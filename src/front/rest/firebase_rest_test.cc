@@ -14,7 +14,7 @@
 
 // The requests are those of firebase-admin 13 for Node.js and 7 for Python.
 
-namespace sluice::front {
+namespace sluice::front::firebase_rest_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -116,4 +116,4 @@ TEST_F(FirebaseTest, AnInvalidTaskCreatesNoQueue) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::firebase_rest_test

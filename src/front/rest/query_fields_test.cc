@@ -6,7 +6,7 @@
 
 #include "google/cloud/tasks/v2/cloudtasks.pb.h"
 
-namespace sluice::front {
+namespace sluice::front::query_fields_test {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
@@ -64,4 +64,4 @@ TEST(QueryFields, InvalidValuesAreRefusedByName) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::query_fields_test

@@ -11,7 +11,7 @@
 #include "front/tasks/testing/service_fixture.h"
 #include "front/testing/field_walk.h"
 
-namespace sluice::front::testing {
+namespace sluice::front::testing::fields_test {
 namespace {
 
 using google::protobuf::Message;
@@ -151,4 +151,4 @@ TYPED_TEST(Fields, UnknownFieldsOfNewerClientsAreIgnored) {
 }
 
 }  // namespace
-}  // namespace sluice::front::testing
+}  // namespace sluice::front::testing::fields_test

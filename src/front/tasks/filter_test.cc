@@ -10,7 +10,7 @@
 #include "google/cloud/tasks/v2/queue.pb.h"
 #include "google/protobuf/text_format.h"
 
-namespace sluice::front {
+namespace sluice::front::filter_test {
 namespace {
 
 using google::cloud::tasks::v2::Queue;
@@ -228,4 +228,4 @@ TEST(Filter, RandomTextNeverCrashes) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::filter_test

@@ -9,7 +9,7 @@
 
 #include "google/protobuf/text_format.h"
 
-namespace sluice::front {
+namespace sluice::front::queue_codec_test {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
@@ -197,4 +197,4 @@ TEST(QueueCodec, RetrySettingsOfATaskCannotBeNegative) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::queue_codec_test

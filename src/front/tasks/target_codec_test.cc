@@ -11,7 +11,7 @@
 
 // Targets of both API versions are decoded and encoded without loss.
 
-namespace sluice::front {
+namespace sluice::front::target_codec_test {
 namespace {
 
 const LocationName kLocation{"p", "l"};
@@ -270,4 +270,4 @@ TYPED_TEST(TargetCodec, AppEngineHeadersAreCompletedOnce) {
 TYPED_TEST(TargetCodec, ATaskWithoutATargetIsRefused) { this->ExpectRefused("", "http_request"); }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::target_codec_test

@@ -10,7 +10,7 @@
 #include "core/tasks/queue_config.h"
 #include "google/protobuf/text_format.h"
 
-namespace sluice::front {
+namespace sluice::front::task_codec_test {
 namespace {
 
 namespace v2 = google::cloud::tasks::v2;
@@ -311,4 +311,4 @@ TEST(TaskCodec, TheStepsOfANewTaskEncodeWhatEncodeTaskDoes) {
 }
 
 }  // namespace
-}  // namespace sluice::front
+}  // namespace sluice::front::task_codec_test

@@ -7,8 +7,3 @@ sluice_library(sluice_sink_client
   DEPS sluice_gcp sluice_proto_pubsub_messages sluice_sink sluice_sink_staged)
 target_include_directories(sluice_sink_client PRIVATE "${PROJECT_SOURCE_DIR}/lib/sink/src")
 sluice_package_libraries(sluice_sink_client)
-
-sluice_test(sink_client_test
-  SOURCES client_test.cc pubsub_dead_letter_queue_test.cc
-  DEPS sluice_sink_client sluice_proto_pubsub
-  INCLUDES "${PROJECT_SOURCE_DIR}/lib/sink/src")

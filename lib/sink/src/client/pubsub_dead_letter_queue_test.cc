@@ -19,7 +19,7 @@
 #include "sluice/sink/serializer.h"
 #include "testing/fails_with.h"
 
-namespace sluice::sink {
+namespace sluice::sink::pubsub_dead_letter_queue_test {
 namespace {
 
 namespace pubsub = google::pubsub::v1;
@@ -415,4 +415,4 @@ TEST_F(PubSubDeadLetterQueueTest, CloseIsBoundedAndCountsAbandonedPublishes) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::pubsub_dead_letter_queue_test

@@ -6,10 +6,3 @@ sluice_library(sluice_sink_staged
   DEPS sluice_sink sluice_env sluice_proto_messages)
 target_include_directories(sluice_sink_staged PRIVATE "${PROJECT_SOURCE_DIR}/lib/sink/src")
 sluice_package_libraries(sluice_sink_staged)
-
-sluice_test(sink_staged_test
-  SOURCES
-    call_results_test.cc committable_collector_test.cc envelope_codec_test.cc
-    retention_test.cc staged_committer_test.cc staged_writer_test.cc
-  DEPS sluice_sink_staged
-  INCLUDES "${PROJECT_SOURCE_DIR}/lib/sink/src")

@@ -10,7 +10,7 @@
 #include "google/cloud/tasks/v2/task.pb.h"
 #include "sluice/sink/staged/task_check.h"
 
-namespace sluice::sink {
+namespace sluice::sink::envelope_codec_test {
 namespace {
 
 namespace pb = google::cloud::tasks::v2;
@@ -286,4 +286,4 @@ TEST(DeadlineTest, TheEarlierDeadlineOfEnvelopeAndOptionsApplies) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::envelope_codec_test

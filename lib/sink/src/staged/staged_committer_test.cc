@@ -8,7 +8,7 @@
 #include "sluice/sink/staged/envelope_codec.h"
 #include "staged/testing.h"
 
-namespace sluice::sink {
+namespace sluice::sink::staged_committer_test {
 namespace {
 
 using absl::StatusCode;
@@ -20,7 +20,7 @@ using testing::Fails;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using testing::Ok;
-using testing::Request;
+using testing::RecordingRequest;
 
 constexpr std::string_view kAge = "currentCommitOldestTaskAgeMillis";
 constexpr std::string_view kBudget = "currentCommitReplayBudgetMillis";
@@ -51,12 +51,12 @@ class StagedCommitterTest : public ::testing::Test {
     committer_ = MakeStagedCommitter(
         std::move(config), std::make_unique<testing::FakeCreator>(calls_), Services(world_));
   }
-  Request& Add(char id, std::int64_t origin, std::int64_t deadline) {
+  RecordingRequest& Add(char id, std::int64_t origin, std::int64_t deadline) {
     return requests_.emplace_back(AnEnvelope(id, origin, deadline));
   }
   Status Commit() {
     std::vector<CommitRequest*> pointers;
-    for (Request& request : requests_) pointers.push_back(&request);
+    for (RecordingRequest& request : requests_) pointers.push_back(&request);
     return committer_->Commit(pointers);
   }
   std::string Refusal() {
@@ -72,7 +72,7 @@ class StagedCommitterTest : public ::testing::Test {
 
   testing::World world_{1500};
   testing::Calls calls_;
-  std::deque<Request> requests_;
+  std::deque<RecordingRequest> requests_;
   std::unique_ptr<SinkCommitter> committer_;
 };
 
@@ -105,7 +105,7 @@ TEST_F(StagedCommitterTest, CreatesLeaveTogether) {
 
 TEST_F(StagedCommitterTest, ACallWithoutAResponseIsRetriedUnchanged) {
   Open();
-  Request& request = Add('a', 1000, 100'000);
+  RecordingRequest& request = Add('a', 1000, 100'000);
   calls_.answers = {Fails(StatusCode::kDeadlineExceeded), Fails(StatusCode::kAlreadyExists)};
   ASSERT_TRUE(Commit().ok());
   ASSERT_EQ(calls_.size(), 2U);
@@ -126,7 +126,7 @@ TEST_F(StagedCommitterTest, ACallWithoutAResponseIsRetriedUnchanged) {
 
 TEST_F(StagedCommitterTest, CallsCancelledByTheServiceAreRetriedUnderTheSameName) {
   Open();
-  Request& request = Add('a', 1000, 100'000);
+  RecordingRequest& request = Add('a', 1000, 100'000);
   calls_.answers = {Fails(StatusCode::kInternal), Fails(StatusCode::kCancelled),
                     Fails(StatusCode::kAlreadyExists)};
   ASSERT_TRUE(Commit().ok());
@@ -150,7 +150,7 @@ TEST_F(StagedCommitterTest, RetryBudgetsAreIndependent) {
   Open(
       {},
       WriterOptions::Builder().set_recovery_max_attempts(3).set_not_found_recovery_max_attempts(2));
-  Request& request = Add('a', 1000, 100'000);
+  RecordingRequest& request = Add('a', 1000, 100'000);
   calls_.answers = {Fails(StatusCode::kUnavailable), Fails(StatusCode::kNotFound),
                     Fails(StatusCode::kResourceExhausted), Fails(StatusCode::kNotFound)};
   EXPECT_THAT(Refusal(), AllOf(HasSubstr("NOT_FOUND"), HasSubstr("transientFailures=2"),
@@ -252,7 +252,7 @@ TEST_F(StagedCommitterTest, EachExpiryPolicyIsAppliedAndCounted) {
   for (const auto& [policy, counter] : counters) {
     Open(Staged(policy));
     requests_.clear();
-    Request& request = Add('a', 100, 200);
+    RecordingRequest& request = Add('a', 100, 200);
     calls_.answers = {Ok()};
     const std::size_t before = calls_.size();
     EXPECT_EQ(Commit().ok(), policy != ExpiredEnvelopePolicy::kFail);
@@ -282,7 +282,7 @@ TEST_F(StagedCommitterTest, ExpiryPoliciesDoNotApplyToInvalidEnvelopes) {
     Open(Staged(policy));
     requests_.clear();
     Add('a', 100, 200);
-    Request& bad = Add('b', 100, 200);
+    RecordingRequest& bad = Add('b', 100, 200);
     bad.held.queue = *QueueDestination::Of("my-project", "asia-northeast1", "other");
     EXPECT_THAT(Refusal(), HasSubstr("original fixed destination"));
     EXPECT_EQ(requests_.front().signals, 0);
@@ -349,7 +349,7 @@ TEST_F(StagedCommitterTest, CloseFromAnotherThreadWakesARealMailbox) {
   std::unique_ptr<SinkCommitter> committer =
       MakeStagedCommitter({.queue = testing::Queue(), .writer = {}, .staged = {}},
                           std::make_unique<testing::FakeCreator>(calls_), host);
-  Request request(AnEnvelope('a', 1000, 100'000));
+  RecordingRequest request(AnEnvelope('a', 1000, 100'000));
   std::thread closer;
   calls_.on_create = [&] { closer = std::thread([&] { EXPECT_TRUE(committer->Close().ok()); }); };
   const Status status = committer->Commit({&request});
@@ -360,7 +360,7 @@ TEST_F(StagedCommitterTest, CloseFromAnotherThreadWakesARealMailbox) {
 
 TEST_F(StagedCommitterTest, ACallWithoutAnswerEndsAtItsOwnDeadline) {
   Open(*StagedOptions::Builder().set_request_timeout(milliseconds(200)).Build());
-  Request& request = Add('a', 1000, 100'000);
+  RecordingRequest& request = Add('a', 1000, 100'000);
   const env::MonotonicTime start = world_.mono.now;
   world_.on_idle = [&] {
     if (calls_.size() == 2) {
@@ -415,4 +415,4 @@ TEST_F(StagedCommitterTest, EachCommitHasNewRetryBudgets) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::staged_committer_test

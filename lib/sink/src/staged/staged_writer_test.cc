@@ -6,7 +6,7 @@
 #include "sluice/sink/staged/envelope_codec.h"
 #include "staged/testing.h"
 
-namespace sluice::sink {
+namespace sluice::sink::staged_writer_test {
 namespace {
 
 namespace pb = google::cloud::tasks::v2;
@@ -278,4 +278,4 @@ TEST_F(StagedWriterTest, AHandlerThatMayDropIsRefused) {
 }
 
 }  // namespace
-}  // namespace sluice::sink
+}  // namespace sluice::sink::staged_writer_test

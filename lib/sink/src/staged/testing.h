@@ -196,8 +196,8 @@ class FakeMapper : public RecordMapper {
   int serialized = 0;
 };
 
-struct Request : CommitRequest {
-  explicit Request(Envelope value) : held(std::move(value)) {}
+struct RecordingRequest : CommitRequest {
+  explicit RecordingRequest(Envelope value) : held(std::move(value)) {}
   [[nodiscard]] const Envelope& envelope() const override { return held; }
   void SignalAlreadyCommitted() override { ++signals; }
   Envelope held;

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::failure_events_test {
 namespace {
 
 using nlohmann::json;
@@ -92,4 +92,4 @@ TEST_F(FailureEventsTest, EventsBeyondTheLimitAreDiscarded) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::failure_events_test

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <limits>
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::outcome_wire_test {
 namespace {
 
 using absl::StatusCode;
@@ -128,4 +128,4 @@ TEST(OutcomeWire, ResponseThatCannotBeReadIsAFailure) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::outcome_wire_test

@@ -8,7 +8,7 @@
 #include <latch>
 #include <vector>
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::timed_threads_test {
 namespace {
 
 using std::chrono::hours;
@@ -61,4 +61,4 @@ TEST(TimedThreads, FunctionsOfOneTimeKeepTheirOrder) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::timed_threads_test

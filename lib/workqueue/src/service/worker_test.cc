@@ -13,7 +13,7 @@
 #include "net/testing/channel_client.h"
 #include "service/outcome_wire.h"
 
-namespace sluice::workqueue {
+namespace sluice::workqueue::worker_test {
 namespace {
 
 using absl::StatusCode;
@@ -188,4 +188,4 @@ TEST_F(WorkerTest, HealthChecksSayThatItServes) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::workqueue::worker_test
