@@ -64,10 +64,11 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
 
+# Also configures the preset that only `make soak` builds, so that a mistake in it shows at once.
 test: ## everything a change must pass: checks, tests, sanitizers
 	@tools/test-times clear
 	@$(MAKE) bootstrap
-	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan-core configure-tsan
+	@tools/test-times run "configuration" $(MAKE) -j 4 $(PRESETS:%=configure-%)
 	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS) \
 	  --target programs $$(grep -vxFf $(SANITIZED_TESTS) build/unit_tests.txt)
 	@tools/test-times run "tests, and beside them the builds with sanitizers" $(MAKE) -j 2 run-unsanitized build-sanitized

@@ -105,7 +105,11 @@ sluice_executable(sluice_sink_sim
   DEPS sluice_sink_staged sluice_sink sluice_env CLI11::CLI11)
 target_include_directories(sluice_sink_sim PRIVATE "${PROJECT_SOURCE_DIR}")
 
-add_test(NAME sink_simulation COMMAND sluice_sink_sim --seeds $<IF:$<BOOL:${SLUICE_SANITIZE}>,200,2000>)
+set(seeds_of_sink 2000)
+if(SLUICE_SANITIZE)
+  set(seeds_of_sink 200)
+endif()
+add_test(NAME sink_simulation COMMAND sluice_sink_sim --seeds ${seeds_of_sink})
 set_tests_properties(sink_simulation PROPERTIES TIMEOUT 300 LABELS "simulation")
 add_test(NAME sink_simulation_soak
   COMMAND sh -c "exec $<TARGET_FILE:sluice_sink_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")

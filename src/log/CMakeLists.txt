@@ -8,7 +8,7 @@ sluice_library(sluice_log
   DEPS sluice_base sluice_env)
 target_include_directories(sluice_log SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
 
-if(SLUICE_TESTS)
+if(SLUICE_TESTS AND NOT SLUICE_SANITIZE)
   sluice_executable(sluice_log_bench
     SOURCES log_bench.cc
     DEPS sluice_log)
