@@ -55,6 +55,14 @@ class Packages(unittest.TestCase):
         (found,) = self.dist.glob(pattern)
         return found
 
+    def test_each_package_has_the_version_of_the_server_and_a_checksum(self):
+        version = run(BINARY, "version").split()[1]
+        names = [self.package(pattern).name for pattern in ("*.whl", "*-image.tar", "*.deb")]
+        for name in names:
+            self.assertIn(version, name)
+        checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.dist, env={**os.environ, "LC_ALL": "C"})
+        self.assertCountEqual(checked.splitlines(), [f"{name}: OK" for name in names])
+
     def test_the_wheel_runs_a_server_for_tests(self):
         venv = pathlib.Path(self.folder.name, "venv")
         run(sys.executable, "-m", "venv", venv)
