@@ -53,9 +53,9 @@ if(SLUICE_TESTS AND NOT SLUICE_CORE_ONLY)
   sluice_link_static(gcp_create_task)
 
   set(more_tests
-    tests/client_process.cc tests/client_process_test.cc tests/credentials_test.cc tests/lease_table_test.cc
-    tests/request_headers_test.cc tests/stream_schedule_test.cc tests/subscriber_test.cc tests/unary_client_test.cc)
-  set(more_options
+    SOURCES
+      tests/client_process.cc tests/client_process_test.cc tests/credentials_test.cc tests/lease_table_test.cc
+      tests/request_headers_test.cc tests/stream_schedule_test.cc tests/subscriber_test.cc tests/unary_client_test.cc
     DEPS sluice_gcp_grpc sluice_proto sluice_proto_pubsub
     DEFINITIONS GCP_CREATE_TASK="$<TARGET_FILE:gcp_create_task>"
     PROGRAMS gcp_create_task)
@@ -65,7 +65,7 @@ sluice_test(gcp_test
     tests/aws_signature_test.cc tests/bad_server_test.cc tests/credentials_fixture.cc
     tests/default_credentials_test.cc tests/google_credentials_test.cc tests/id_token_test.cc
     tests/program_runner_test.cc tests/rest_client_test.cc tests/strict_service.cc tests/strict_service_test.cc
-    tests/subject_token_test.cc tests/token_cache_test.cc tests/token_provider_test.cc ${more_tests}
+    tests/subject_token_test.cc tests/token_cache_test.cc tests/token_provider_test.cc
   DEPS sluice_gcp sluice_gcp_rest sluice_net_testing
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
-  ${more_options})
+  ${more_tests})

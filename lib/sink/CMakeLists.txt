@@ -17,8 +17,9 @@ add_subdirectory(src/staged)
 add_subdirectory(src/client)
 
 if(TARGET sluice_sink_client)
-  set(more_tests src/client/client_test.cc src/client/pubsub_dead_letter_queue_test.cc)
-  set(more_deps sluice_sink_client sluice_proto_pubsub)
+  set(more_tests
+    SOURCES src/client/client_test.cc src/client/pubsub_dead_letter_queue_test.cc
+    DEPS sluice_sink_client sluice_proto_pubsub)
 endif()
 sluice_test(sink_test
   SOURCES
@@ -26,6 +27,7 @@ sluice_test(sink_test
     src/eager_writer_test.cc src/failure_test.cc src/http_target_test.cc src/mailbox_test.cc src/metrics_test.cc
     src/options_test.cc src/queue_destination_test.cc src/retry_schedule_test.cc src/task_id_test.cc
     src/staged/call_results_test.cc src/staged/committable_collector_test.cc src/staged/envelope_codec_test.cc
-    src/staged/retention_test.cc src/staged/staged_committer_test.cc src/staged/staged_writer_test.cc ${more_tests}
-  DEPS sluice_sink sluice_sink_staged ${more_deps}
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
+    src/staged/retention_test.cc src/staged/staged_committer_test.cc src/staged/staged_writer_test.cc
+  DEPS sluice_sink sluice_sink_staged
+  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
+  ${more_tests})

@@ -37,10 +37,11 @@ if(TARGET sluice_front_net)  # not in a build of parts
     sluice_proto_reflection_messages sluice_proto_workqueue_messages)
 
   set(more_tests
-    src/service/failure_events_test.cc src/service/key_gatherer_test.cc src/service/outcome_wire_test.cc
-    src/service/receiver_test.cc src/service/timed_threads_test.cc src/service/worker_client_test.cc
-    src/service/worker_test.cc)
-  set(more_deps sluice_workqueue_service sluice_net_testing)
+    SOURCES
+      src/service/failure_events_test.cc src/service/key_gatherer_test.cc src/service/outcome_wire_test.cc
+      src/service/receiver_test.cc src/service/timed_threads_test.cc src/service/worker_client_test.cc
+      src/service/worker_test.cc
+    DEPS sluice_workqueue_service sluice_net_testing)
 endif()
 sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
   SOURCES
@@ -48,6 +49,7 @@ sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
     src/folder_store_test.cc src/in_parallel_test.cc src/key_metadata_test.cc src/key_test.cc
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/queue_test.cc
     src/races_test.cc src/repeating_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
-    src/transitions_test.cc src/testing/strict_cloud.cc ${more_tests}
-  DEPS sluice_workqueue ${more_deps}
-  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src")
+    src/transitions_test.cc src/testing/strict_cloud.cc
+  DEPS sluice_workqueue
+  INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
+  ${more_tests})
