@@ -2,7 +2,7 @@ set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_base
   SOURCES
     codec.cc crc32c.cc http_headers.cc message_names.cc name_pattern.cc names.cc nearest.cc operation_name.cc
-    printable.cc status.cc text.cc text_encoding.cc time.cc trace_parent.cc
+    printable.cc server_address.cc status.cc text.cc text_encoding.cc time.cc trace_parent.cc
   DEPS absl::status absl::statusor absl::strings absl::time fmt::fmt)
 
 # Apart, since most of what uses base needs no OpenSSL.

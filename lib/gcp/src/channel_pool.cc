@@ -3,10 +3,28 @@
 
 #include <utility>
 
+#include "base/server_address.h"
 #include "net/client/grpc_channel.h"
 #include "service_connection.h"
 
 namespace sluice::gcp {
+namespace {
+
+/// Replaces a URL by its host and port. Other targets are left to the transport.
+StatusOr<ServiceAddress> WithoutScheme(ServiceAddress address) {
+  if (SchemeOf(address.target) == UrlScheme::kNone) return address;
+  SLUICE_ASSIGN_OR_RETURN(const ServerAddress server,
+                          ServerAddress::Parse("the address of a service", address.target));
+  const bool is_plaintext = address.credentials.kind == Credentials::Kind::kPlaintext;
+  if (is_plaintext != (server.scheme == UrlScheme::kHttp)) {
+    return InvalidArgument("the address {} contradicts its credentials, which {}", address.target,
+                           is_plaintext ? "are for plaintext" : "need TLS; use https://");
+  }
+  address.target = server.host_port();
+  return address;
+}
+
+}  // namespace
 
 struct ChannelPool::Slot {
   std::unique_ptr<net::GrpcChannel> channel;
@@ -27,15 +45,16 @@ StatusOr<std::unique_ptr<ChannelPool>> ChannelPool::Make(const ServiceAddress& a
   if (channels < 1) {
     return InvalidArgument("a channel pool needs at least 1 channel, not {}", channels);
   }
+  SLUICE_ASSIGN_OR_RETURN(ServiceAddress resolved, WithoutScheme(address));
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<ServiceConnection> service,
-                          ServiceConnection::Make(address));
+                          ServiceConnection::Make(resolved));
   std::vector<std::unique_ptr<Slot>> slots;
   for (int i = 0; i < channels; ++i) {
     slots.push_back(std::make_unique<Slot>());
     slots.back()->channel = service->MakeChannel();
   }
   return std::unique_ptr<ChannelPool>(
-      new ChannelPool(address, std::move(service), std::move(slots), choice));
+      new ChannelPool(std::move(resolved), std::move(service), std::move(slots), choice));
 }
 
 net::GrpcChannel& ChannelPool::transport(std::size_t index) const {

@@ -5,6 +5,7 @@
 
 #include "credentials/default_credentials.h"
 #include "credentials/identified_client.h"
+#include "net/client/grpc_request.h"
 #include "net/tls_client_context.h"
 
 namespace sluice::gcp {
@@ -41,6 +42,11 @@ StatusOr<std::unique_ptr<ServiceConnection>> ServiceConnection::Make(
       IdentifiedClient::Make(connection->thread_,
                              net::TlsClientContext::ConnectWith(tls, "http/1.1"), credentials, {}));
   options.credentials = connection->tokens_->identity();
+  // Otherwise each call would fail with INVALID_ARGUMENT, as if its request were at fault.
+  const net::GrpcRequestHeader billing("/", {{"x-goog-user-project", connection->quota_project()}});
+  if (!billing.status().ok()) {
+    return InvalidArgument("the quota project has a control character or surrounding whitespace");
+  }
   return connection;
 }
 

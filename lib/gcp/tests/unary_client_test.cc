@@ -272,6 +272,28 @@ TEST(UnaryClient, CanBeDestroyedImmediatelyAfterTheLastCall) {
   }
 }
 
+TEST_F(UnaryClientTest, TheAddressOfAServiceMayBeAUrl) {
+  const auto pool_at = [](const std::string& address, bool is_tls = false) {
+    ServiceOptions options;
+    options.host_port = address;
+    options.is_tls = is_tls;
+    return ChannelPool::Make(AddressOf(options, kCloudTasksTarget), 1);
+  };
+  const std::string url = fmt::format("http://127.0.0.1:{}/", port_);
+  EXPECT_EQ(ReadQueue(*pool_at(url).value(), kQueue, absl::Seconds(20)).status(), Status());
+  EXPECT_TRUE(absl::IsInvalidArgument(pool_at(url + "v2").status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(pool_at(url, /*is_tls=*/true).status()));
+
+  ServiceOptions options = ParseServiceAddress("--server", "https://sluice.example/").value();
+  EXPECT_EQ(options.host_port, "sluice.example:443");
+  EXPECT_TRUE(options.is_tls);
+  options.host_port = "https://europe-west1-pubsub.googleapis.com";
+  EXPECT_EQ(AddressOf(options, kPubSubTarget).credentials.kind,
+            Credentials::Kind::kApplicationDefault);
+  options.is_emulator = true;
+  EXPECT_EQ(AddressOf(options, kPubSubTarget).credentials.kind, Credentials::Kind::kTls);
+}
+
 TEST_F(UnaryClientTest, APoolWithoutChannelsIsRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(ChannelPool::Make({}, 0).status()));
 }

@@ -36,9 +36,9 @@ class ChannelPool {
   enum class Choice : unsigned char { kLeastLoaded, kRoundRobin };
 
   /// Does not connect: a channel connects with its first call. Errors: INVALID_ARGUMENT when
-  /// `channels` is below 1 or a key file is unusable; FAILED_PRECONDITION when there are no
-  /// application default credentials; NOT_FOUND for the file of trusted certificates; UNAVAILABLE
-  /// when the system has no more descriptors.
+  /// `channels` is below 1, or a URL, key file or quota project is unusable; FAILED_PRECONDITION
+  /// when there are no application default credentials; NOT_FOUND for the file of trusted
+  /// certificates; UNAVAILABLE when the system has no more descriptors.
   static StatusOr<std::unique_ptr<ChannelPool>> Make(const ServiceAddress& address, int channels,
                                                      Choice choice = Choice::kLeastLoaded);
   ~ChannelPool();

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "sluice/gcp/credentials.h"
+#include "sluice/status.h"
 
 namespace sluice::gcp {
 
@@ -18,14 +19,16 @@ inline constexpr std::string_view kPubSubTarget = "pubsub.googleapis.com:443";
 
 /// What a ChannelPool connects to.
 struct ServiceAddress {
-  std::string target;  // a gRPC target, "host:port"
+  std::string target;  // "host:port", or a URL whose scheme matches the credentials
   Credentials credentials;
 };
 
-/// User settings of a service, already validated.
+/// User settings of a service.
 struct ServiceOptions {
-  std::string host_port;     // empty: Google's service
-  bool is_emulator = false;  // plaintext without credentials, whatever the host
+  /// `HOST:PORT`, `http://HOST:PORT`, or `https://HOST:PORT`, which implies `is_tls`. Empty:
+  /// Google's service.
+  std::string host_port;
+  bool is_emulator = false;  // no credentials, whatever the host; TLS only with https://
   bool is_tls = false;
   std::string tls_root_file;
   std::string key_file;  // service account key; empty: application default credentials
@@ -34,8 +37,15 @@ struct ServiceOptions {
 };
 using ServicePlace = ServiceOptions;  // its name in earlier releases
 
+/// Parses `HOST:PORT`, `http://HOST[:PORT]` or `https://HOST[:PORT]` into `host_port` and `is_tls`.
+/// A trailing slash is allowed, a path is not. Errors: INVALID_ARGUMENT that names `setting`, the
+/// option or variable that the text came from.
+[[nodiscard]] StatusOr<ServiceOptions> ParseServiceAddress(std::string_view setting,
+                                                           std::string_view text);
+
 /// Hosts under googleapis.com, such as regional endpoints, get TLS and Google credentials. Other
 /// hosts get plaintext or TLS as `options` says, and credentials only with a key file.
+/// ChannelPool::Make reports a URL that is invalid or contradicts the other options.
 [[nodiscard]] ServiceAddress AddressOf(const ServiceOptions& options,
                                        std::string_view google_target);
 
