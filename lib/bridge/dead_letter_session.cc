@@ -56,7 +56,7 @@ const OptionTable<DeadLetterDraft>& DeadLetterTable() {
 StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(DeadLetterDraft* draft) {
   SLUICE_ASSIGN_OR_RETURN(const std::optional<sink::ServiceEndpoint> endpoint, draft->Endpoint());
   sink::PubSubDeadLetterSettings::Builder& builder = draft->builder;
-  if (endpoint && endpoint->is_tls) {
+  if (endpoint && endpoint->uses_tls()) {
     builder.tls_endpoint(endpoint->address.text(), endpoint->tls_root_file);
   } else if (endpoint) {
     builder.endpoint(endpoint->address.text());

@@ -67,6 +67,7 @@ const OptionTable<Draft>& Table() {
            ParseNumber<int>);
     writer("sink.recovery.queue-wake-time", &W::set_queue_wake_time, ParseNanoseconds);
     writer("sink.metrics.per-destination", &W::set_per_destination_metrics, ParseSwitch);
+    writer("sink.startup-guard", &W::set_startup_guard, ParseSwitch);
     const auto staged = [table](std::string_view key, auto setter, auto parse) {
       (*table)[key] = Set(&Draft::staged, setter, parse);
     };

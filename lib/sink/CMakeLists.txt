@@ -25,7 +25,8 @@ sluice_test(sink_test
   SOURCES
     src/app_engine_target_test.cc src/cloud_tasks_sink_test.cc src/eager_writer_failure_test.cc
     src/eager_writer_test.cc src/failure_test.cc src/http_target_test.cc src/mailbox_test.cc src/metrics_test.cc
-    src/options_test.cc src/queue_destination_test.cc src/retry_schedule_test.cc src/task_id_test.cc
+    src/options_test.cc src/queue_destination_test.cc src/retry_schedule_test.cc src/startup_guard_test.cc
+    src/task_id_test.cc
     src/staged/call_results_test.cc src/staged/committable_collector_test.cc src/staged/envelope_codec_test.cc
     src/staged/retention_test.cc src/staged/staged_committer_test.cc src/staged/staged_writer_test.cc
   DEPS sluice_sink sluice_sink_staged

@@ -132,6 +132,26 @@ TEST_F(BridgeProcessTest, ARefusedTaskReachesTheHostWithItsBytes) {
   EXPECT_EQ(writer.Receive().kind, Kind::kFlushed);
 }
 
+TEST_F(BridgeProcessTest, TheStartupGuardFailsAFlushInsteadOfReportingTheTask) {
+  BridgeProcess writer;
+  writer.Open(1, With({{"sink.startup-guard", "true"}}));
+  writer.Send(Kind::kWrite, Records({{kQueue, "", TaskTo("http://refuse/")}}));
+  writer.Send(Kind::kFlush);
+  EXPECT_EQ(writer.Receive().kind, Kind::kOpened);
+  EXPECT_EQ(writer.Receive().kind, Kind::kWritten);
+  EXPECT_THAT(writer.ReceiveError(), HasSubstr("the URL is bad"));
+  EXPECT_EQ(writer.Metric("heldTasks"), 1);
+}
+
+TEST_F(BridgeProcessTest, AnInvalidEndpointOrQueueFailsTheOpenRequest) {
+  BridgeProcess at_path;
+  at_path.Open(1, {{"endpoint", "http://127.0.0.1/v2:1"}});
+  EXPECT_THAT(at_path.ReceiveError(), HasSubstr("http://host:port"));
+  BridgeProcess misnamed;
+  misnamed.Open(1, With({{"queue", kQueue + "_1"}}));
+  EXPECT_THAT(misnamed.ReceiveError(), HasSubstr("q_1"));
+}
+
 TEST_F(BridgeProcessTest, ARecordThatIsNoUnnamedTaskIsReported) {
   Task named;
   named.set_name(kQueue + "/tasks/t");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/app_engine_target.h"
 
+#include "base/target_limits.h"
 #include "sluice/sink/target_rules.h"
 
 namespace sluice::sink {
@@ -41,6 +42,11 @@ AppEngineTarget& AppEngineTarget::WithMethod(cloudtasks::HttpMethod method) {
 
 AppEngineTarget& AppEngineTarget::WithRouting(const AppEngineRouting& routing) {
   Refuse(CheckRouting("routing", routing));
+  for (const std::string& part : {routing.service(), routing.version(), routing.instance()}) {
+    if (IsRoutingPart(part)) continue;
+    Refuse(InvalidArgument("the routing has \"{}\"; allowed are at most {} characters: {}", part,
+                           kRoutingPartBytesMax, kRoutingPartCharacters));
+  }
   request_.clear_app_engine_routing();
   if (HasSelector(routing)) *request_.mutable_app_engine_routing() = routing;
   return *this;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "close_error.h"
+#include "sluice/sink/sink_settings.h"
 
 namespace sluice::sink {
 namespace {
@@ -35,6 +36,9 @@ EagerWriter::EagerWriter(std::unique_ptr<RecordMapper> mapper,
   });
   host_.metrics->SetGauge(
       "parkedTasks", [gauges = gauges_] { return gauges->parked.load(std::memory_order_relaxed); });
+  if (!is_guarding_) return;
+  host_.metrics->SetGauge(
+      "heldTasks", [gauges = gauges_] { return gauges->held.load(std::memory_order_relaxed); });
 }
 
 EagerWriter::~EagerWriter() {
@@ -109,8 +113,14 @@ Status EagerWriter::Prepare(const AnyRecord& record, Entry& entry, bool& send) {
   return {};
 }
 
+bool EagerWriter::is_full() const {
+  const int unfinished = in_flight_ + parked();
+  return unfinished >= options_.max_in_flight_tasks() ||
+         (is_guarding_ && unfinished + held() >= kHeldTasksMax);
+}
+
 Status EagerWriter::AwaitCapacity() {
-  while (in_flight_ + parked() >= options_.max_in_flight_tasks()) {
+  while (is_full()) {
     SLUICE_RETURN_IF_ERROR(async_error_);
     WaitForProgress();
     SLUICE_RETURN_IF_ERROR(DispatchDue());
@@ -184,27 +194,49 @@ void EagerWriter::OnDone(const EntryRef& entry) {
   if (outcome) {
     OnFailure(entry, *outcome);
   } else {
-    Release(entry);
+    OnAccepted(entry);
   }
   PublishGauges();
+}
+
+void EagerWriter::OnAccepted(const EntryRef& entry) {
+  Release(entry);
+  if (!std::exchange(is_guarding_, false)) return;
+  for (const Held& task : std::exchange(held_, {})) OnRefused(task.entry, task.refusal);
+}
+
+void EagerWriter::OnRefused(const EntryRef& entry, const Failure& refusal) {
+  if (is_guarding_) {
+    held_.push_back({entry, refusal});
+    if (held() == kHeldTasksMax) Fail(GuardFailure());
+    return;
+  }
+  Fail(HandleFailedRecord(entry->request.queue(), entry->request.ParsedTask(),
+                          "CreateTask was answered with INVALID_ARGUMENT", refusal));
+  Release(entry);
+}
+
+Status EagerWriter::GuardFailure() const {
+  const Held& first = held_.front();
+  return FailedPrecondition(
+      "startup guard: the service refused {} task(s) and created none, so the configuration is "
+      "probably wrong; the first refusal, on {}: {}",
+      held(), first.entry->request.queue().path(), first.refusal.ToString());
 }
 
 /// The order of these checks is significant: each applies only if none of the earlier ones did.
 void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
   const std::optional<absl::StatusCode> code = failure.code();
   const std::optional<absl::StatusCode> transient = failure.transient();
-  const QueueDestination& queue = entry->request.queue();
-  const std::string& path = queue.path();
+  const std::string& path = entry->request.queue().path();
   if (code == absl::StatusCode::kAlreadyExists && entry->request.is_named()) {
     deduplicated_.Add();
-    Release(entry);
+    OnAccepted(entry);
     return;
   }
   error_classes_->Group(failure.class_name())->GetCounter("errors").Add();
   if (!transient && code == absl::StatusCode::kInvalidArgument) {
-    Fail(HandleFailedRecord(queue, entry->request.ParsedTask(),
-                            "CreateTask was answered with INVALID_ARGUMENT", failure));
-    Release(entry);
+    OnRefused(entry, failure);
     return;
   }
   if (!async_error_.ok()) {
@@ -232,8 +264,8 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
     Fail(failure
              .WrappedIn(fmt::format(
                  "creating a task on {} kept failing with NOT_FOUND after {} attempt(s); the queue "
-                 "may not exist, or is being activated again after a long idle time (see "
-                 "queue_wake_time)",
+                 "may not exist, or is being activated again after a long idle time (if so, "
+                 "raise the queue wake time)",
                  path, entry->not_found.failures))
              .ToStatus());
   } else {
@@ -279,14 +311,22 @@ Status EagerWriter::Poll() {
   return DispatchDue();
 }
 
-Status EagerWriter::Flush(bool end_of_input) {
-  static_cast<void>(end_of_input);  // same behaviour at barriers and at the end
+Status EagerWriter::Drain() {
   if (closed_) return FailedPrecondition("the writer is closed");
   while (true) {
     SLUICE_RETURN_IF_ERROR(async_error_);
     SLUICE_RETURN_IF_ERROR(DispatchDue());
-    if (in_flight_ == 0 && parked_.empty()) break;
+    if (in_flight_ == 0 && parked_.empty()) return {};
     WaitForProgress();
+  }
+}
+
+Status EagerWriter::Flush(bool end_of_input) {
+  static_cast<void>(end_of_input);  // same behaviour at barriers and at the end
+  SLUICE_RETURN_IF_ERROR(Drain());
+  if (!held_.empty()) {  // the checkpoint would cover records that are neither tasks nor handled
+    Fail(GuardFailure());
+    return async_error_;
   }
   // Records that the handler accepted may be lost, so later flushes must fail as well.
   Status flushed = handler_->Flush();
@@ -343,6 +383,7 @@ EagerWriter::QueueCounters& EagerWriter::CountersOf(const QueueDestination& queu
 void EagerWriter::PublishGauges() {
   gauges_->in_flight.store(in_flight_, std::memory_order_relaxed);
   gauges_->parked.store(parked(), std::memory_order_relaxed);
+  gauges_->held.store(held(), std::memory_order_relaxed);
 }
 
 StatusOr<std::unique_ptr<SinkWriter>> OpenEagerWriter(EagerWriterParts parts) {
@@ -351,6 +392,7 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenEagerWriter(EagerWriterParts parts) {
   const HandlerContext context{.subtask_index = parts.host.subtask_index,
                                .metrics = parts.host.metrics};
   SLUICE_RETURN_IF_ERROR(CheckHandler(parts.handler.get()));
+  SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
   if (const Status opened = parts.mapper->Open(context); !opened.ok()) {
     return Failure(opened).WrappedIn("the serialization schema could not be opened").ToStatus();
   }

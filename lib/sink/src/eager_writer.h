@@ -5,6 +5,10 @@
 // parked until their next attempt. Each create has two retry budgets, which are never reset.
 // Results arrive as callbacks in the mailbox, so that no locks are needed.
 //
+// While the startup guard is active, held tasks and unfinished creates together are limited to
+// `kHeldTasksMax`. Refusals arrive sooner than successes, which wait for a sync; without this limit
+// they could fail the job while valid tasks are in flight.
+//
 // Entries are reused and keep the memory of their messages: in a steady state the writer itself
 // does not allocate.
 //
@@ -35,6 +39,8 @@ class EagerWriter final : public SinkWriter {
   [[nodiscard]] Status Write(const AnyRecord& record) override;
   [[nodiscard]] Status Poll() override;
   [[nodiscard]] Status Flush(bool end_of_input) override;
+  [[nodiscard]] Status Drain() override;
+  [[nodiscard]] int held() const override { return static_cast<int>(held_.size()); }
   [[nodiscard]] StatusOr<std::vector<Envelope>> PrepareCommit() override;
   [[nodiscard]] Status Close() override;
 
@@ -63,9 +69,14 @@ class EagerWriter final : public SinkWriter {
       return a.due != b.due ? a.due > b.due : a.order > b.order;
     }
   };
+  struct Held {
+    EntryRef entry;
+    Failure refusal;
+  };
   struct Gauges {
     std::atomic<std::int64_t> in_flight{0};
     std::atomic<std::int64_t> parked{0};
+    std::atomic<std::int64_t> held{0};
   };
   struct QueueCounters {
     Counter* records_send;
@@ -74,6 +85,7 @@ class EagerWriter final : public SinkWriter {
 
   Status WriteOne(const AnyRecord& record);
   Status Prepare(const AnyRecord& record, Entry& entry, bool& send);
+  [[nodiscard]] bool is_full() const;
   Status AwaitCapacity();
   Status DispatchDue();
   Status Dispatch(const EntryRef& entry);
@@ -82,6 +94,10 @@ class EagerWriter final : public SinkWriter {
   void WaitForProgress();
   void OnDone(const EntryRef& entry);
   void OnFailure(const EntryRef& entry, const Failure& failure);
+  /// The task exists, which also proves the configuration.
+  void OnAccepted(const EntryRef& entry);
+  void OnRefused(const EntryRef& entry, const Failure& refusal);
+  [[nodiscard]] Status GuardFailure() const;
   Status HandleFailedRecord(const QueueDestination& queue,
                             const google::cloud::tasks::v2::Task* task, std::string message,
                             std::optional<Failure> cause);
@@ -105,6 +121,8 @@ class EagerWriter final : public SinkWriter {
   int in_flight_ = 0;
   std::vector<Parked> parked_;  // a heap
   std::uint64_t next_order_ = 0;
+  bool is_guarding_ = options_.startup_guard();  // until the first task exists
+  std::vector<Held> held_;
   Status async_error_;
   bool closed_ = false;
   bool is_corked_ = false;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/http_target.h"
 
+#include "base/target_limits.h"
+#include "base/text.h"
 #include "blank.h"
 #include "sluice/sink/target_rules.h"
 
@@ -13,6 +15,27 @@ Status HttpTarget::CheckUrl(std::string_view url) {
         url);
   }
   return {};
+}
+
+Status HttpTarget::CheckFixedUrl() const {
+  const std::string_view url = request_.url();
+  if (!HasHost(url)) return InvalidArgument("the URL \"{}\" of an HTTP target has no host", url);
+  if (HasControlCharacter(url) || !IsUtf8(url)) {
+    return InvalidArgument("the URL of an HTTP target has a control character or is not UTF-8");
+  }
+  if (const std::size_t length = EncodedLength(url); length > kUrlLengthMax) {
+    return InvalidArgument(
+        "the URL of an HTTP target has {} characters when encoded; allowed are {}", length,
+        kUrlLengthMax);
+  }
+  return {};
+}
+
+Status HttpTarget::CheckTokenScheme() const {
+  const bool has_token = request_.has_oidc_token() || request_.has_oauth_token();
+  if (!has_token || !request_.url().starts_with("http://")) return {};
+  return FailedPrecondition(
+      "Google's Cloud Tasks refuses an OIDC or OAuth token for an http:// URL; use https://");
 }
 
 HttpTarget HttpTarget::To(std::string_view url) {

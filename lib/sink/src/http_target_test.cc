@@ -126,6 +126,20 @@ TEST(Endpoint, PartsAreAsWritten) {
   }
 }
 
+TEST(Endpoint, MayBeAUrlWithoutAPath) {
+  for (const auto& [text, same] :
+       {std::pair("http://h:1", "h:1"), std::pair("HTTP://h:1/", "h:1"), std::pair("h:1/", "h:1"),
+        std::pair("http://h", "h:80"), std::pair("https://[::1]/", "https://[::1]:443")}) {
+    EXPECT_EQ(Endpoint::Parse("s", text).value(), Endpoint::Parse("s", same).value()) << text;
+  }
+  EXPECT_EQ(Endpoint::Parse("s", "http://h:1")->host(), "h");
+  for (const char* bad :
+       {"grpc://h:1", "dns:///h:1", "http://", "http://h:", "http://h:0", "http://h:1/v2",
+        "http://h:1?a", "http://user@h:1", "http:/h:1", "::1:80", "${HOST}:1"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(Endpoint::Parse("s", bad).status())) << bad;
+  }
+}
+
 TEST(Endpoint, MalformedValuesGetOneMessage) {
   for (const std::string text :
        {"localhost8086", "localhost", "localhost:", ":8086", ":", "localhost:port", "8086", "",

@@ -59,11 +59,11 @@ std::string WriterOptions::ToString() const {
       "recovery_max_backoff={}ms, recovery_max_attempts={}, "
       "not_found_recovery_initial_backoff={}ms, "
       "not_found_recovery_max_backoff={}ms, not_found_recovery_max_attempts={}, "
-      "queue_wake_time={}ms, per_destination_metrics={}",
+      "queue_wake_time={}ms, per_destination_metrics={}, startup_guard={}",
       max_in_flight_tasks_, channel_pool_size_ ? std::to_string(*channel_pool_size_) : "default",
       recovery_initial_.count(), recovery_max_.count(), recovery_attempts_,
       not_found_initial_.count(), not_found_max_.count(), not_found_attempts_,
-      queue_wake_time_.count(), per_destination_metrics_);
+      queue_wake_time_.count(), per_destination_metrics_, startup_guard_);
 }
 
 void WriterOptions::Builder::Positive(std::string_view name, std::int64_t value) {
@@ -140,6 +140,11 @@ WriterOptions::Builder& WriterOptions::Builder::set_queue_wake_time(TimeSpan val
 
 WriterOptions::Builder& WriterOptions::Builder::set_per_destination_metrics(bool value) {
   options_.per_destination_metrics_ = value;
+  return *this;
+}
+
+WriterOptions::Builder& WriterOptions::Builder::set_startup_guard(bool value) {
+  options_.startup_guard_ = value;
   return *this;
 }
 

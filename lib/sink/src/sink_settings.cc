@@ -2,6 +2,7 @@
 #include "sluice/sink/sink_settings.h"
 
 #include "base/google_host.h"
+#include "base/names.h"
 #include "blank.h"
 #include "sluice/time.h"
 
@@ -17,6 +18,10 @@ Status CheckKeyFilePath(std::string_view path) {
   return {};
 }
 
+Status CheckFixedQueue(const QueueDestination* queue) {
+  return queue == nullptr ? Status() : QueueName::Parse(queue->path()).status();
+}
+
 Status CheckPlace(const std::optional<Endpoint>& emulator_endpoint,
                   const std::optional<ServiceEndpoint>& endpoint,
                   const std::optional<std::string>& service_account_key_file) {
@@ -28,8 +33,14 @@ Status CheckPlace(const std::optional<Endpoint>& emulator_endpoint,
   if (emulator_endpoint && endpoint) {
     return FailedPrecondition("endpoint and emulator_endpoint exclude each other");
   }
-  if (!endpoint || !service_account_key_file) return {};
-  if (!endpoint->is_tls) {
+  if (!endpoint) return {};
+  if (endpoint->address.is_http() && (endpoint->is_tls || IsGoogleHost(endpoint->address.host()))) {
+    return FailedPrecondition("the endpoint {} is plaintext, but {}; use https://",
+                              endpoint->address.text(),
+                              endpoint->is_tls ? "TLS was requested" : "Google requires TLS");
+  }
+  if (!service_account_key_file) return {};
+  if (!endpoint->uses_tls()) {
     return FailedPrecondition(
         "service_account_key_file and a plaintext endpoint exclude each other: credentials need "
         "TLS");
@@ -52,10 +63,13 @@ Status CheckClientSettings(const SinkSettings& settings) {
                     settings.service_account_key_file);
 }
 
+bool UsesGoogle(const SinkSettings& settings) {
+  return !settings.emulator_endpoint &&
+         (!settings.endpoint || IsGoogleHost(settings.endpoint->address.host()));
+}
+
 Status CheckDeadlines(const SinkSettings& settings) {
-  const bool is_google = !settings.emulator_endpoint &&
-                         (!settings.endpoint || IsGoogleHost(settings.endpoint->address.host()));
-  if (!is_google || !settings.staged_options ||
+  if (!UsesGoogle(settings) || !settings.staged_options ||
       settings.staged_options->request_timeout() <= kGoogleTimeoutMax) {
     return {};
   }
@@ -75,6 +89,11 @@ Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue) {
     return FailedPrecondition("the delivery_guarantee exactly-once needs a fixed queue");
   }
   if (!is_staged) return {};
+  if (settings.writer_options.startup_guard()) {
+    return FailedPrecondition(
+        "startup_guard needs the delivery_guarantee at-least-once: with exactly-once every refused "
+        "task fails the job");
+  }
   const std::unique_ptr<FailedTaskHandler> handler = settings.make_handler();
   SLUICE_RETURN_IF_ERROR(CheckHandler(handler.get()));
   if (!handler->fails_job()) {

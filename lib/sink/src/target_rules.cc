@@ -50,6 +50,16 @@ bool TakesHttpBody(pb::HttpMethod method) {
 
 bool TakesAppEngineBody(pb::HttpMethod method) { return method == pb::POST || method == pb::PUT; }
 
+bool HasHost(std::string_view url) {
+  constexpr std::string_view kSeparator = "://";
+  const std::size_t separator = url.find(kSeparator);
+  if (separator == std::string_view::npos) return false;
+  std::string_view host = url.substr(separator + kSeparator.size());
+  host = host.substr(0, host.find_first_of("/?#"));
+  host.remove_prefix(host.rfind('@') + 1);  // npos + 1 is 0: keeps everything
+  return !host.empty() && host.front() != ':';
+}
+
 Status CheckRelativeUri(std::string_view uri) {
   const auto characters = static_cast<std::size_t>(std::ranges::count_if(
       uri, [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));  // UTF-8

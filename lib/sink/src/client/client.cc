@@ -164,8 +164,9 @@ gcp::ServiceAddress AddressOf(const SinkSettings& settings) {
 
 SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock, Warn warn) {
   const bool has_retention = !settings.emulator_endpoint;
-  const auto pool = std::make_shared<LazyPool>(std::move(settings));
   SinkClient client;
+  client.is_google = UsesGoogle(settings);
+  const auto pool = std::make_shared<LazyPool>(std::move(settings));
   client.make_creator = [pool, &clock,
                          warn = std::move(warn)]() -> StatusOr<std::unique_ptr<TaskCreator>> {
     SLUICE_ASSIGN_OR_RETURN(SharedPool open, pool->Open());

@@ -17,6 +17,7 @@
 #include "env/posix/steady_clock.h"
 #include "env/posix/system_random.h"
 #include "sluice/gcp/credentials.h"
+#include "sluice/sink/app_engine_target.h"
 #include "sluice/sink/cloud_tasks_sink.h"
 #include "sluice/sink/http_target.h"
 #include "sluice/sink/staged/committable_collector.h"
@@ -277,6 +278,50 @@ TEST_F(ClientTest, SettingsThatExcludeEachOtherOpenNothing) {
   settings.emulator_endpoint = *Endpoint::Parse("emulator_endpoint", address);
   settings.writer_options = *WriterOptions::Builder().set_channel_pool_size(2).Build();
   EXPECT_TRUE(FailsWith(MakeClient(settings, steady).make_creator().status(), "channel_pool_size"));
+}
+
+TEST_F(ClientTest, AnEndpointMayBeAUrl) {
+  const std::string url = "http://" + address + "/";
+  EXPECT_EQ(WriteAll(*Sink::Builder(builder).endpoint(url).Build(), {"a"}), Status());
+  EXPECT_EQ(WriteAll(*Sink::Builder(builder).emulator_endpoint(url).Build(), {"b"}), Status());
+
+  const auto tls = AddressOf(Sink::Builder(builder).endpoint("https://h").Build()->settings());
+  EXPECT_EQ(tls.target, "h:443");
+  EXPECT_EQ(tls.credentials.kind, Kind::kTls);
+  EXPECT_TRUE(
+      Sink::Builder(builder).endpoint("https://h").service_account_key_file("k").Build().ok());
+  EXPECT_TRUE(FailsWith(Sink::Builder(builder).tls_endpoint(url).Build().status(), "plaintext"));
+  EXPECT_TRUE(FailsWith(builder.endpoint("http://cloudtasks.googleapis.com").Build().status(),
+                        "Google requires TLS"));
+}
+
+TEST_F(ClientTest, FixedSettingsThatFailEveryTaskAreRefusedBeforeTheFirstRecord) {
+  builder.failed_task_handler([] { return LogAndDrop(); });
+  for (const char* name :
+       {"projects/p/locations/l/queues/my_queue", "projects/${PROJECT}/locations/l/queues/q",
+        "projects/p/locations/europe west1/queues/q"}) {
+    const auto sink = Sink::Builder(builder).queue(*QueueDestination::Parse(name)).Build();
+    EXPECT_TRUE(absl::IsInvalidArgument(sink.status())) << name;
+  }
+  // Opens the writer by the rules of Google's service or of Sluice, always with the test's server.
+  SinkClient client =
+      MakeClient(Sink::Builder(builder).endpoint(address).Build()->settings(), steady);
+  const auto open = [&](const std::string& url) {
+    builder.serializer(
+        HttpTarget::To(url).WithBody(std::make_shared<TextBody>()).WithOidcToken("a@b"));
+    return builder.Build()->OpenWriter(Host(), client).status();
+  };
+  EXPECT_TRUE(FailsWith(open("https:///path"), "no host"));
+  EXPECT_TRUE(FailsWith(open("https://h/\n"), "control character"));
+  EXPECT_TRUE(FailsWith(open("https://h/" + std::string(2083, 'a')), "2083"));
+  EXPECT_EQ(open("http://h/"), Status());
+  client.is_google = MakeClient(SinkSettings(), steady).is_google;
+  EXPECT_TRUE(FailsWith(open("http://h/"), "use https://"));
+  EXPECT_EQ(open("https://h/"), Status());
+
+  cloudtasks::AppEngineRouting routing;
+  routing.set_service("my service");
+  EXPECT_TRUE(FailsWith(AppEngineTarget::To("/").WithRouting(routing).status(), "my service"));
 }
 
 TEST_F(ClientTest, EachSettingReachesItsPlace) {

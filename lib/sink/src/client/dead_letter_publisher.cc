@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/message_names.h"
 #include "client/client_address.h"
 #include "sluice/gcp/transient.h"
 #include "sluice/sink/failure.h"
@@ -27,6 +28,7 @@ Status DeadLetterPublisher::Open(const HandlerContext& context) {
       settings_.emulator_endpoint(), settings_.endpoint(), settings_.service_account_key_file());
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::ChannelPool> pool,
                           gcp::ChannelPool::Make(gcp::AddressOf(place, gcp::kPubSubTarget), 1));
+  SLUICE_RETURN_IF_ERROR(TopicName::Parse(settings_.topic()).status());
   client_ = std::make_unique<gcp::UnaryClient>(std::move(pool));
   subtask_ = std::to_string(context.subtask_index);
   MetricGroup& metrics = *context.metrics;

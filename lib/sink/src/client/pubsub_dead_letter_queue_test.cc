@@ -92,7 +92,7 @@ class PubSubDeadLetterQueueTest : public ::testing::Test {
     server.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
     server.RegisterService(&publisher);
     server_ = server.BuildAndStart();
-    builder.topic("p", "dead").emulator_endpoint("127.0.0.1:" + std::to_string(port));
+    builder.topic("p", "dead").emulator_endpoint("http://127.0.0.1:" + std::to_string(port));
     task.mutable_http_request()->set_url("http://h/");
     task.mutable_http_request()->set_body("b");
   }
@@ -229,6 +229,12 @@ TEST(PubSubDeadLetterQueue, AMissingKeyFileIsSeenWhenTheQueueOpens) {
       *Builder().topic("p", "t").service_account_key_file("/nonexistent/mine.json").Build());
   const Status status = letters->Open({.subtask_index = 0, .metrics = &metrics});
   EXPECT_EQ(Message(status), gcp::kKeyFileMessage);
+}
+
+TEST_F(PubSubDeadLetterQueueTest, AnInvalidTopicIsRefusedWhenTheQueueOpens) {
+  MetricRegistry registry;
+  letters = MakePubSubDeadLetterQueue(*builder.topic("p", "dead letters").Build());
+  EXPECT_TRUE(FailsWith(letters->Open({.subtask_index = 0, .metrics = &registry}), "dead letters"));
 }
 
 TEST_F(PubSubDeadLetterQueueTest, OnlyCloseIsAllowedBeforeOpen) {

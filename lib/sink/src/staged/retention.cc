@@ -9,8 +9,8 @@ std::string_view HintFor(absl::StatusCode code) {
     return "; it needs the permission cloudtasks.queues.get";
   }
   if (code == absl::StatusCode::kNotFound) {
-    return "; the queue may not exist, or is being activated again after a long idle time (see "
-           "queue_wake_time)";
+    return "; the queue may not exist, or is being activated again after a long idle time (if so, "
+           "raise the queue wake time)";
   }
   return "";
 }

@@ -6,6 +6,7 @@
 
 #include "close_error.h"
 #include "not_found_budget.h"
+#include "sluice/sink/sink_settings.h"
 #include "staged/commit_run.h"
 
 namespace sluice::sink {
@@ -98,6 +99,7 @@ StatusOr<std::unique_ptr<SinkCommitter>> OpenStagedCommitter(
     const TaskCreatorFactory& make_creator, const HostServices& host) {
   SLUICE_RETURN_IF_ERROR(CheckHost(host));
   if (!make_creator) return InvalidArgument("SinkClient.make_creator must not be empty");
+  SLUICE_RETURN_IF_ERROR(CheckFixedQueue(&config.queue));
   if (config.staged.verify_queue_retention() && make_reader != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<QueueRetentionReader> reader, make_reader());
     const Status verified = VerifyPatiently(config, *reader, host);

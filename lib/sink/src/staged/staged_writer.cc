@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "google/cloud/tasks/v2/task.pb.h"
+#include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
 #include "sluice/sink/target_rules.h"
@@ -203,6 +204,7 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts) 
         "exactly-once delivery takes the failed-task handler failJob only: another one may drop "
         "records");
   }
+  SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
   SLUICE_RETURN_IF_ERROR(parts.mapper->Open(
       {.subtask_index = parts.host.subtask_index, .metrics = parts.host.metrics}));
   std::unique_ptr<SinkWriter> writer =

@@ -30,6 +30,8 @@ struct SinkClient {
   TaskCreatorFactory make_creator;
   /// Null for an emulator, which does not report how long it keeps task names.
   RetentionReaderFactory make_reader;
+  /// The service is Google's, so that its stricter rules are checked when a writer is opened.
+  bool is_google = false;
 };
 
 /// All opened objects share one channel pool. `clock` must outlive them. `warn` is called on any

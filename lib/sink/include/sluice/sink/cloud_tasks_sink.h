@@ -53,9 +53,10 @@ class CloudTasksSink {
   }
 
   /// With at-least-once the writer creates tasks through `client` (usually MakeClient(settings())).
-  /// With exactly-once it stages them for a committer and does not use the client.
+  /// With exactly-once it stages them for a committer and makes no calls.
   [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenWriter(const HostServices& host,
                                                                  const SinkClient& client) const {
+    if (client.is_google) SLUICE_RETURN_IF_ERROR(serializer_->CheckForGoogle());
     if (settings_.guarantee == DeliveryGuarantee::kExactlyOnce) {
       return OpenStagedWriter({.mapper = NewMapper(),
                                .handler = settings_.make_handler(),
@@ -192,7 +193,8 @@ class CloudTasksSink<T>::Builder {
     if (parsed.ok()) sink_.settings_.emulator_endpoint = *parsed;
     return *this;
   }
-  /// Uses plaintext. The last call of `endpoint` and `tls_endpoint` takes effect.
+  /// `host:port` or a URL; plaintext unless that begins with https://. The last call of `endpoint`
+  /// and `tls_endpoint` takes effect.
   Builder& endpoint(std::string_view host_port) {
     return SetEndpoint("endpoint", host_port,
                        {.address = {}, .is_tls = false, .tls_root_file = ""});
@@ -209,6 +211,7 @@ class CloudTasksSink<T>::Builder {
     if (sink_.resolver_ == nullptr) {
       return FailedPrecondition("a queue or a destination_resolver must be set");
     }
+    SLUICE_RETURN_IF_ERROR(CheckFixedQueue(sink_.resolver_->fixed_queue()));
     SLUICE_RETURN_IF_ERROR(
         CheckSettings(sink_.settings_, sink_.resolver_->fixed_queue() != nullptr));
     return sink_;

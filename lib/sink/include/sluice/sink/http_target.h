@@ -62,6 +62,10 @@ class HttpTarget {
   /// POST, PUT and PATCH.
   [[nodiscard]] bool has_body() const;
   [[nodiscard]] static Status CheckUrl(std::string_view url);
+  /// The service's rules for the URL, if all records share it.
+  [[nodiscard]] Status CheckFixedUrl() const;
+  /// Google's service sends tokens only to https:// URLs.
+  [[nodiscard]] Status CheckTokenScheme() const;
 
  private:
   Status status_;
@@ -113,7 +117,12 @@ class HttpTarget::Schema final : public TaskSerializer<T> {
 
   [[nodiscard]] Status Open(const HandlerContext& context) override {
     SLUICE_RETURN_IF_ERROR(status());
+    if (!url_) SLUICE_RETURN_IF_ERROR(target_.CheckFixedUrl());
     return body_->Open(context);
+  }
+
+  [[nodiscard]] Status CheckForGoogle() const override {
+    return url_ ? Status() : target_.CheckTokenScheme();
   }
 
   [[nodiscard]] StatusOr<bool> Serialize(const T& record, cloudtasks::Task& task) override {

@@ -28,6 +28,9 @@ enum class ExpiredEnvelopePolicy { kFail, kAssumeCommitted, kCreateAnyway, kDrop
 [[nodiscard]] StatusOr<DeliveryGuarantee> ParseDeliveryGuarantee(std::string_view text);
 [[nodiscard]] StatusOr<ExpiredEnvelopePolicy> ParseExpiredEnvelopePolicy(std::string_view text);
 
+/// The number of refused tasks at which the startup guard fails the job.
+inline constexpr int kHeldTasksMax = 100;
+
 /// Concurrency and retries; used with both delivery guarantees.
 class WriterOptions {
  public:
@@ -52,6 +55,11 @@ class WriterOptions {
   /// number of attempts counts, so that a missing queue is reported soon.
   [[nodiscard]] Milliseconds queue_wake_time() const { return queue_wake_time_; }
   [[nodiscard]] bool per_destination_metrics() const { return per_destination_metrics_; }
+  /// The service answers INVALID_ARGUMENT both to an invalid task and to a wrong setting, such as
+  /// an unknown location. With this guard a writer holds refused tasks until one of its tasks has
+  /// been created, and only then passes them to the failed-task handler. A flush while it holds any
+  /// fails the job, and so do `kHeldTasksMax` of them. At-least-once only; off by default.
+  [[nodiscard]] bool startup_guard() const { return startup_guard_; }
 
   [[nodiscard]] RetrySchedule transient_schedule() const {
     return {recovery_initial_, recovery_max_, recovery_attempts_};
@@ -74,6 +82,7 @@ class WriterOptions {
   int not_found_attempts_ = 3;
   Milliseconds queue_wake_time_{0};
   bool per_destination_metrics_ = false;
+  bool startup_guard_ = false;
 };
 
 /// Sets WriterOptions. Unset options keep their defaults.
@@ -90,6 +99,7 @@ class WriterOptions::Builder {
   /// Zero or more.
   Builder& set_queue_wake_time(TimeSpan value);
   Builder& set_per_destination_metrics(bool value);
+  Builder& set_startup_guard(bool value);
   /// Errors: INVALID_ARGUMENT for the first invalid value, or for an initial backoff above the
   /// maximum.
   [[nodiscard]] StatusOr<WriterOptions> Build() const;

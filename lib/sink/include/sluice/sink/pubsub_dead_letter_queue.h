@@ -21,8 +21,8 @@
 // In the library sluice_sink_client.
 // Threading: settings are values; the queue follows DeadLetterQueue.
 // Failure: `Build` returns INVALID_ARGUMENT for an invalid value and FAILED_PRECONDITION for
-// settings that exclude each other. The key file is read when the queue is opened. A failed publish
-// keeps its status code; a timeout is DEADLINE_EXCEEDED.
+// settings that exclude each other. Opening the queue reads the key file and checks the name of the
+// topic. A failed publish keeps its status code; a timeout is DEADLINE_EXCEEDED.
 
 #include <chrono>
 #include <functional>
@@ -58,7 +58,7 @@ class PubSubDeadLetterSettings {
   [[nodiscard]] const std::optional<std::string>& service_account_key_file() const {
     return key_file_;
   }
-  /// An emulator, called in plaintext without credentials. If neither this nor `endpoint` is set,
+  /// An emulator, called without credentials. If neither this nor `endpoint` is set,
   /// the service is Google's.
   [[nodiscard]] const std::optional<Endpoint>& emulator_endpoint() const { return emulator_; }
   [[nodiscard]] const std::optional<ServiceEndpoint>& endpoint() const { return endpoint_; }
@@ -85,7 +85,8 @@ class PubSubDeadLetterSettings::Builder {
   Builder& topic(std::string_view project, std::string_view topic);
   Builder& service_account_key_file(std::string path);
   Builder& emulator_endpoint(std::string_view host_port);
-  /// Uses plaintext. The last call of `endpoint` and `tls_endpoint` takes effect.
+  /// `host:port` or a URL; plaintext unless that begins with https://. The last call of `endpoint`
+  /// and `tls_endpoint` takes effect.
   Builder& endpoint(std::string_view host_port);
   /// Trusts the certificates in `root_file` (PEM), by default the system's.
   Builder& tls_endpoint(std::string_view host_port, std::string root_file = "");

@@ -33,6 +33,9 @@ class TaskSerializer {
     static_cast<void>(context);
     return {};
   }
+  /// Called before `Open` if the service is Google's. Returns an error for fixed settings that only
+  /// Google refuses.
+  [[nodiscard]] virtual Status CheckForGoogle() const { return {}; }
   /// Fills `task`, which is empty. The name must stay unset: the sink assigns names. Returns false
   /// to skip the record without an error.
   [[nodiscard]] virtual StatusOr<bool> Serialize(const T& record, cloudtasks::Task& task) = 0;

@@ -25,6 +25,7 @@ struct ServiceEndpoint {
   Endpoint address;
   bool is_tls = false;
   std::string tls_root_file;  // trusted certificates, PEM; empty: the system's
+  [[nodiscard]] bool uses_tls() const { return is_tls || address.is_https(); }
   friend bool operator==(const ServiceEndpoint&, const ServiceEndpoint&) = default;
 };
 
@@ -38,7 +39,7 @@ struct SinkSettings {
   DeliveryGuarantee guarantee = DeliveryGuarantee::kAtLeastOnce;
   HandlerFactory make_handler = FailJob;
   std::optional<std::string> service_account_key_file;  // unset: application default
-  std::optional<Endpoint> emulator_endpoint;            // one plaintext channel, no credentials
+  std::optional<Endpoint> emulator_endpoint;            // one channel, no credentials
   std::optional<ServiceEndpoint> endpoint;              // unset, and no emulator: Google's
 };
 
@@ -47,11 +48,16 @@ struct SinkSettings {
                                 const std::optional<ServiceEndpoint>& endpoint,
                                 const std::optional<std::string>& service_account_key_file);
 [[nodiscard]] Status CheckClientSettings(const SinkSettings& settings);
+/// Whether the tasks go to Google's service, which has rules that Sluice does not have.
+[[nodiscard]] bool UsesGoogle(const SinkSettings& settings);
 /// Checks that `request_timeout` is at most 30 s, the limit of Google's service, if that is used.
 /// MakeClient calls this, and `CheckSettings` does not, since a host may have a client of its own.
 [[nodiscard]] Status CheckDeadlines(const SinkSettings& settings);
 [[nodiscard]] Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue);
 [[nodiscard]] Status CheckKeyFilePath(std::string_view path);
+/// Checks the name of a fixed queue by the rules of the service, which would refuse every task for
+/// it. Null, which stands for a resolver, is valid. Errors: INVALID_ARGUMENT.
+[[nodiscard]] Status CheckFixedQueue(const QueueDestination* queue);
 
 /// A queue as a data set of lineage tools.
 struct LineageDataset {

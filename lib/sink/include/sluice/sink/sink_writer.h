@@ -29,6 +29,11 @@ class SinkWriter {
   /// there are no records to write.
   [[nodiscard]] virtual Status Poll() { return {}; }
   [[nodiscard]] virtual Status Flush(bool end_of_input) = 0;
+  /// Waits until no create is in flight or waiting for a retry. A host that can postpone a
+  /// checkpoint calls this first, and skips `Flush` and the checkpoint while tasks are `held`.
+  [[nodiscard]] virtual Status Drain() { return {}; }
+  /// The number of refused tasks that the startup guard holds (WriterOptions::startup_guard).
+  [[nodiscard]] virtual int held() const { return 0; }
   /// Returns the tasks staged since the last call. Always empty with at-least-once delivery, where
   /// `Flush` has already created them.
   [[nodiscard]] virtual StatusOr<std::vector<Envelope>> PrepareCommit() = 0;

@@ -30,6 +30,9 @@ inline constexpr std::size_t kRelativeUriCharactersMax = 2083;
 /// INVALID_ARGUMENT with the name of the header, never its value.
 [[nodiscard]] Status CheckTaskText(const google::cloud::tasks::v2::Task& task);
 
+/// Whether the absolute URL `url` has a host after its scheme.
+[[nodiscard]] bool HasHost(std::string_view url);
+
 /// Checks that `uri` is a valid path with an optional query, without scheme, authority or fragment.
 /// Empty is the root. Non-ASCII letters are allowed. Errors: INVALID_ARGUMENT with the violated
 /// rule and the URI.
