@@ -22,6 +22,19 @@ namespace {
 constexpr std::size_t kHeadBytes = 4096;
 constexpr std::size_t kTailBytes = 256;
 
+/// As `find_first_of(kLineBreaks, from)`, at the speed of memchr. The window keeps the search for
+/// one character short in a text that has only the other.
+std::size_t FindLineBreak(std::string_view text, std::size_t from) {
+  constexpr std::size_t kWindowBytes = 1024;
+  for (; from < text.size(); from += kWindowBytes) {
+    const std::string_view window = text.substr(from, kWindowBytes);
+    const std::size_t line_feed = window.find('\n');
+    const std::size_t first = std::min(line_feed, window.substr(0, line_feed).find('\r'));
+    if (first != std::string_view::npos) return from + first;
+  }
+  return std::string_view::npos;
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> names) {
@@ -156,19 +169,24 @@ bool FileSource::Take(Record* record) {
 /// All at once, since a few compressed kilobytes may hold millions.
 void FileSource::SkipEmptyLines() {
   if (is_overlong_) return;  // the next line break ends that record
-  const std::size_t end = std::min(buffer_.find_first_not_of('\n', begin_), buffer_.size());
-  const std::size_t lines = end - begin_;
-  if (lines == 0) return;
+  std::size_t end = begin_;
+  std::size_t lines = 0;
+  for (; end < buffer_.size() && (buffer_[end] == '\n' || buffer_[end] == '\r'); ++end) {
+    // The CR may be from an earlier read or run: the text before the position stays in the buffer.
+    const bool completes_crlf = buffer_[end] == '\n' && end > 0 && buffer_[end - 1] == '\r';
+    if (!completes_crlf) ++lines;
+  }
+  if (end == begin_) return;
   blank_lines_ += lines;
   position_.line += lines;
-  position_.offset += lines;
+  position_.offset += end - begin_;
   next_offset_ = position_.offset;
   begin_ = scanned_ = end;
 }
 
 bool FileSource::TakeLine(Record* record) {
   SkipEmptyLines();
-  std::size_t end = buffer_.find('\n', scanned_);
+  std::size_t end = FindLineBreak(buffer_, scanned_);
   const bool has_break = end != std::string::npos;
   if (!has_break) {
     end = buffer_.size();
@@ -179,9 +197,9 @@ bool FileSource::TakeLine(Record* record) {
     }
     if (end == begin_ && !is_overlong_) return false;
   }
-  Emit(record, end, has_break ? 1 : 0);
+  const bool is_crlf = std::string_view(buffer_).substr(end).starts_with("\r\n");
+  Emit(record, end, (has_break ? 1U : 0U) + (is_crlf ? 1U : 0U));
   next_offset_ = position_.offset;
-  if (record->text.ends_with('\r')) record->text.pop_back();
   if (record->begin.offset == 0 && record->text.starts_with(kUtf8ByteOrderMark)) {
     record->text.erase(0, kUtf8ByteOrderMark.size());
   }

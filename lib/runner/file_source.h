@@ -9,7 +9,8 @@
 // decoded (text_input.h) is read from the beginning, and the bytes before the offset are skipped. A
 // digest of the text before the position detects a file that has replaced the one that was read.
 //
-// Records are not parsed here. Blank lines are counted and skipped.
+// Records are not parsed here. A line ends with LF, CR or CR LF. Blank lines are counted and
+// skipped.
 //
 // Threading and failure: see RecordSource.
 

@@ -47,6 +47,34 @@ TEST_F(FileSourceTest, LinesComeInTheOrderOfTheSources) {
   EXPECT_EQ(source->blank_lines(), 2);
 }
 
+TEST_F(FileSourceTest, LinesMayEndWithLfCrOrBoth) {
+  const std::string large = "{\"a\":\"" + std::string(5000, 'x') + "\"}";
+  for (const std::string end : {"\n", "\r", "\r\n"}) {
+    auto source = *FileSource::Make(
+        {File("a", large + end + " \t " + end + end + "not JSON" + end + "{}" + end)});
+    Record record;
+    for (const auto& [text, place] : {std::pair(large.c_str(), "/a:1"),
+                                      std::pair("not JSON", "/a:4"), std::pair("{}", "/a:5")}) {
+      ASSERT_EQ(*source->Next(absl::Seconds(5), &record), RecordSource::Outcome::kRecord);
+      EXPECT_EQ(record.text, text);
+      EXPECT_THAT(record.place, testing::EndsWith(place));
+    }
+    EXPECT_THAT(Rest(*source), testing::IsEmpty());
+    EXPECT_EQ(source->blank_lines(), 2);
+  }
+}
+
+TEST_F(FileSourceTest, APositionBetweenCrAndLfAddsNoLine) {
+  auto source = *FileSource::Make({File("a", "1\r")});
+  EXPECT_THAT(Rest(*source), testing::ElementsAre("1"));
+  auto later = *FileSource::Make({File("a", "1\r\n2\r\n")});
+  ASSERT_TRUE(later->Seek(source->position()).ok());
+  Record record;
+  ASSERT_EQ(*later->Next(absl::Seconds(5), &record), RecordSource::Outcome::kRecord);
+  EXPECT_THAT(record.place, testing::EndsWith("/a:2"));
+  EXPECT_EQ(later->blank_lines(), 0);
+}
+
 TEST_F(FileSourceTest, RunsOfEmptyLinesAreCountedAcrossReads) {
   constexpr std::size_t kLines = 3'000'000;
   const std::string empty(kLines, '\n');

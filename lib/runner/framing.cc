@@ -29,7 +29,7 @@ Framing FramingOf(std::string_view head, bool is_whole) {
     return head[first] == '{' || head[first] == ']' ? Framing::kValues : Framing::kLines;
   }
   if (head.front() != '{') return Framing::kLines;
-  const std::size_t line_end = head.find('\n');
+  const std::size_t line_end = head.find_first_of(kLineBreaks);
   if (line_end == std::string_view::npos && !is_whole) return Framing::kUnknown;
   const std::string_view line = head.substr(0, line_end);
   const std::size_t end = ValueScanner().FindEnd(line, 0);

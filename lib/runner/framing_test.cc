@@ -38,13 +38,14 @@ std::vector<std::string> Values(std::string_view text, std::size_t piece_bytes) 
 }
 
 TEST(Framing, DetectsValuesOnlyWhereLinesAreImpossible) {
-  for (const char* lines : {"{\"a\":1}\n{\"a\":2}\n", "{\"a\":1}", "id,name\n", "{\"a\":1,\n",
-                            "1\n", "{\"a\":\"}{\"}\n", "{\"a\":1} x\n", "", "\n \n", "{'a':1}\n",
-                            "[INFO] it's \"open\n{\"a\":1}\n", "[1,2]\n"}) {
+  for (const char* lines :
+       {"{\"a\":1}\n{\"a\":2}\n", "{\"a\":1}", "id,name\n", "{\"a\":1,\n", "1\n",
+        "{\"a\":\"}{\"}\n", "{\"a\":1} x\n", "", "\n \n", "{'a':1}\n",
+        "[INFO] it's \"open\n{\"a\":1}\n", "[1,2]\n", "{\"a\":1}\r{\"a\":2}\r"}) {
     EXPECT_EQ(FramingOf(lines, true), Framing::kLines) << lines;
   }
   for (const char* values : {"[", "\n [{", "\xef\xbb\xbf[]", "\x1e{\"a\":1}\n", "{\n  \"a\": 1\n}",
-                             "{\r\n", "{\"a\":1}{\"a\":2}\n", "{\"a\":1}\r{\"a\":2}\r",
+                             "{\r\n", "{\"a\":1}{\"a\":2}\n", "{\r  \"a\": 1\r}",
                              "{\"a\":1},\n{\"a\":2},\n", "{\"a\":1}, {\"a\":2}"}) {
     EXPECT_EQ(FramingOf(values, true), Framing::kValues) << values;
   }
