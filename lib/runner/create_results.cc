@@ -40,6 +40,7 @@ class RecordingCreator : public sink::TaskCreator {
 
  private:
   [[nodiscard]] sink::CreateDone Recording(std::string task, sink::CreateDone done) const {
+    results_->OnCreateStarted();
     return [results = results_, task = std::move(task),
             done = std::move(done)](sink::CreateOutcome outcome) mutable {
       results->Add(task, outcome);
@@ -93,9 +94,15 @@ void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outc
   if (code == absl::StatusCode::kAlreadyExists || code == absl::StatusCode::kCancelled) return;
   const bool is_final = !outcome->transient() && code != absl::StatusCode::kNotFound;
   const std::lock_guard lock(mutex_);
+  if (is_final && code == absl::StatusCode::kInvalidArgument) ++refused_;
   if (is_last_final_ && !is_final) return;
   is_last_final_ = is_final;
   last_refusal_ = fmt::format("{}{}{}", task, task.empty() ? "" : ": ", outcome->ToString());
+}
+
+bool CreateResults::AreAllRefused(std::size_t creates) const {
+  const std::lock_guard lock(mutex_);
+  return started_ == creates && refused_ == creates;
 }
 
 std::string CreateResults::last_refusal() const {

@@ -7,6 +7,8 @@
 //
 // Threading: any thread.
 
+#include <atomic>
+#include <cstddef>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -26,7 +28,11 @@ class CreateResults {
  public:
   explicit CreateResults(sink::Counter* created) : created_(created) {}
 
+  void OnCreateStarted() { started_.fetch_add(1, std::memory_order_relaxed); }
   void Add(const std::string& task, const sink::CreateOutcome& outcome);
+  /// Whether exactly `creates` were started, and the service refused each with INVALID_ARGUMENT.
+  [[nodiscard]] bool AreAllRefused(std::size_t creates) const;
+
   /// The error of the last failed call, with the name of the task if it has one; empty if no call
   /// failed. Permanent errors take precedence over those that are retried.
   [[nodiscard]] std::string last_refusal() const;
@@ -35,7 +41,9 @@ class CreateResults {
 
  private:
   sink::Counter* const created_;
+  std::atomic<std::size_t> started_{0};
   mutable std::mutex mutex_;
+  std::size_t refused_ = 0;     // guarded
   std::string last_refusal_;    // guarded
   bool is_last_final_ = false;  // guarded
 };

@@ -60,6 +60,13 @@ Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped) {
       records);
 }
 
+Status CheckNotAllDeadLetters(std::uint64_t records, std::uint64_t dead_letters,
+                              std::string_view destination) {
+  if (records == 0 || dead_letters < records) return {};
+  return FailedPrecondition("all {} records became dead letters, and none became a task; see {}",
+                            records, destination);
+}
+
 std::unique_ptr<sink::DeadLetterQueue> LogAndForward(std::unique_ptr<sink::DeadLetterQueue> letters,
                                                      OriginOf origin, Warn warn) {
   return std::make_unique<LoggingDeadLetterQueue>(std::move(letters), std::move(origin),

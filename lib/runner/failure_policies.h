@@ -32,6 +32,9 @@ std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn)
 /// Checks a run that reached the end of its input. Errors: FAILED_PRECONDITION if all records were
 /// dropped.
 Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped);
+/// The same for dead letters; `destination` is their file or topic.
+Status CheckNotAllDeadLetters(std::uint64_t records, std::uint64_t dead_letters,
+                              std::string_view destination);
 
 /// Logs each record as DropRecords does and passes it to `letters`, whose messages do not contain
 /// the cause.

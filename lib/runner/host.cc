@@ -25,8 +25,23 @@ Host::~Host() {
 
 Status Host::Run() {
   Status ended = RunToEnd();
-  if (!ended.ok()) SaveFinishedCommit();
+  if (ended.ok()) return ended;
+  SaveFinishedCommit();
+  // A restored batch is never `committing_`: an earlier run may have created some of its tasks.
+  if (committing_ && parts_.sink->has_refused_batch()) return WithdrawRefusedBatch(ended);
   return ended;
+}
+
+/// None of its tasks exists. If it stayed in the checkpoint, a run with corrected options would
+/// send the same bytes again.
+Status Host::WithdrawRefusedBatch(const Status& refusal) {
+  const Status saved = SaveWithoutBatch(position_before_commit_);
+  return Status(
+      refusal.code(),
+      fmt::format("{}; no task was created, {}", Message(refusal),
+                  saved.ok()
+                      ? std::string("and the next run reads the same records again")
+                      : fmt::format("but the batch stays in the checkpoint: {}", Message(saved))));
 }
 
 /// If the running commit has succeeded, saves a checkpoint without its batch. A much later start
@@ -68,12 +83,14 @@ Status Host::Restore() {
   SLUICE_ASSIGN_OR_RETURN(const std::optional<struct Checkpoint> latest,
                           parts_.checkpoints->Latest());
   if (!latest) return {};
+  next_id_ = latest->id + 1;
+  // Nothing was read yet, so the run may have another queue, such as the corrected one.
+  if (latest->state.empty() && latest->source == SourcePosition()) return {};
   if (latest->job != parts_.job) {
     return FailedPrecondition(
         "the checkpoint directory belongs to another run ({}), not to this one ({})", latest->job,
         parts_.job);
   }
-  next_id_ = latest->id + 1;
   if (!latest->state.empty()) {
     SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<Batch> batch, parts_.sink->Decode(latest->state));
     SLUICE_RETURN_IF_ERROR(parts_.sink->Commit(*batch));
@@ -150,6 +167,11 @@ Status Host::MaybeCheckpoint(bool is_idle) {
 
 Status Host::Checkpoint(bool is_end_of_input) {
   if (written_) SLUICE_RETURN_IF_ERROR(FinishCommit());
+  SLUICE_ASSIGN_OR_RETURN(const bool has_held, parts_.sink->DrainAndCheckHeld());
+  if (has_held && !is_end_of_input && !parts_.source->is_full()) {
+    interval_began_ = parts_.now();
+    return {};
+  }
   SLUICE_RETURN_IF_ERROR(parts_.sink->Flush(is_end_of_input));
   for (const SourcePosition& begin : parts_.sink->TakeRefused()) parts_.source->Return(begin);
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<Batch> batch, parts_.sink->TakeBatch());
@@ -202,6 +224,7 @@ Status Host::CommitWritten() {
   SLUICE_RETURN_IF_ERROR(parts_.checkpoints->Publish());
   OnPublished();
   has_uncommitted_batch_ = true;
+  position_before_commit_ = saved_position_.value_or(SourcePosition());
   saved_position_ = written_->position;
   committing_ = std::exchange(written_, std::nullopt);
   commit_ =

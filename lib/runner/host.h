@@ -26,6 +26,11 @@
 // already have become tasks; of a file these are read again. A source that fails after its first
 // record ends the run in the same way.
 //
+// While the startup guard holds refused records, checkpoints and acknowledgements are postponed.
+// The run fails if it ends in this state, or if the source cannot deliver more. With exactly-once
+// delivery a batch is in a checkpoint before the service sees it; if the service refuses all of the
+// first one, that checkpoint is replaced by the position before the batch.
+//
 // Threading: Run on one thread; Stop and stats from any. Commits run on a thread of the host.
 // Failure: the first error ends the run. The next start completes an interrupted commit.
 
@@ -92,6 +97,7 @@ class Host {
  private:
   Status RunToEnd();
   void SaveFinishedCommit();
+  Status WithdrawRefusedBatch(const Status& refusal);
   Status Restore();
   Status ReadAll();
   Status Finish();
@@ -120,9 +126,10 @@ class Host {
   bool can_finish_ = false;             // after a failed read: sink and source are still usable
   bool is_first_batch_ = true;
   std::optional<SourcePosition> saved_position_;
-  std::string state_memory_;        // buffer of the last encoded batch, for reuse
-  std::optional<Part> written_;     // its checkpoint is written but not published
-  std::optional<Part> committing_;  // the batch of `commit_`
+  SourcePosition position_before_commit_;  // where the records of `committing_` begin
+  std::string state_memory_;               // buffer of the last encoded batch, for reuse
+  std::optional<Part> written_;            // its checkpoint is written but not published
+  std::optional<Part> committing_;         // the batch of `commit_`
   std::future<Status> commit_;
 };
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/server_address.h"
 #include "base/text_encoding.h"
 #include "runner/option_rules.h"
 #include "runner/option_table.h"
@@ -86,6 +87,9 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
   for (const auto& [key, value] : given) {
     const Status status = SetOption(key, value, &options);
     if (!status.ok()) return InvalidArgument("option {}: {}", key, Message(status));
+  }
+  for (ServicePlace* const place : {&options.tasks_at, &options.messages_at}) {
+    if (SchemeOf(place->endpoint) == UrlScheme::kHttps) place->is_tls = true;
   }
   SLUICE_RETURN_IF_ERROR(CheckRules(given, options));
   // Without an endpoint of its own, Pub/Sub is at the address of the queue.

@@ -44,6 +44,26 @@ TEST(Options, ParsesTheOptionsThatScriptsUse) {
   EXPECT_EQ(options->mapping.body_format, "record");
 }
 
+TEST(Options, TheSchemeOfAnEndpointSelectsTls) {
+  EXPECT_EQ(Refusal({{"endpoint", "https://h"}, {"tls-root-file", "r"}}), "");
+  EXPECT_THAT(Refusal({{"endpoint", "http://h:1"}, {"tls", "true"}}), HasSubstr("--tls is set"));
+  EXPECT_THAT(Refusal({{"endpoint", "https://h:1"}, {"tls", "false"}}), HasSubstr("tls is false"));
+  EXPECT_THAT(Refusal({{"endpoint", "http://cloudtasks.googleapis.com:443"}}),
+              HasSubstr("Google requires TLS"));
+  EXPECT_THAT(Refusal({{"emulator-endpoint", "grpc://h:1"}}), HasSubstr("http://host:port"));
+}
+
+TEST(Options, GoogleTakesNoTokenForAnHttpUrl) {
+  const GivenOptions::value_type token("http.oidc.service-account-email", "a@b");
+  EXPECT_THAT(Refusal({token}), HasSubstr("http.url must begin with https://"));
+  EXPECT_EQ(Refusal({token, {"endpoint", "h:1"}}), "");
+}
+
+TEST(Options, TheStartupGuardIsRefusedWhereItHasNoEffect) {
+  EXPECT_THAT(Refusal({{"sink.startup-guard", "false"}}), HasSubstr("another on-failure"));
+  EXPECT_EQ(Refusal({{"sink.startup-guard", "false"}, {"on-failure", "drop"}}), "");
+}
+
 TEST(Options, AFileHasTheSameKeysFlatOrNested) {
   const auto given = ReadOptionsFile(
       "from: [a, b]\nhttp.url: http://x/\nhttp:\n  headers:\n    X-A: 1\nsink:\n  staged:\n    "
@@ -99,6 +119,7 @@ TEST(Options, RecursiveAliasesAreRefused) {
 TEST(Options, ParsesDurationsAndSizes) {
   EXPECT_EQ(*ParseDuration("1s"), absl::Seconds(1));
   EXPECT_EQ(*ParseDuration("5 min"), absl::Minutes(5));
+  EXPECT_EQ(*ParseDuration("2d"), absl::Hours(48));
   EXPECT_EQ(*ParseDuration("250ms"), absl::Milliseconds(250));
   for (const char* bad : {"", "5", "-1s", "1 parsec", "s"})
     EXPECT_FALSE(ParseDuration(bad).ok()) << bad;

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/google_host.h"
 #include "base/names.h"
 #include "runner/blank.h"
 #include "runner/option_table.h"
@@ -117,7 +118,19 @@ class Checker {
       return InvalidArgument("{}tls needs {}", prefix, endpoint);
     }
     if (place.endpoint.empty()) return {};
-    return sink::Endpoint::Parse(endpoint, place.endpoint).status();
+    SLUICE_ASSIGN_OR_RETURN(const sink::Endpoint address,
+                            sink::Endpoint::Parse(endpoint, place.endpoint));
+    if (address.is_http() && (place.is_tls || IsGoogleHost(address.host()))) {
+      return InvalidArgument("{} {} is plaintext, but {}; use https://", endpoint, place.endpoint,
+                             place.is_tls ? fmt::format("--{}tls is set", prefix)
+                                          : std::string("Google requires TLS"));
+    }
+    const GivenOptions::value_type tls_off(fmt::format("{}tls", prefix), "false");
+    if (address.is_https() && std::ranges::find(given_, tls_off) != given_.end()) {
+      return InvalidArgument("{} {} uses TLS, but {} is false", endpoint, place.endpoint,
+                             tls_off.first);
+    }
+    return {};
   }
 
   [[nodiscard]] bool UsesMessages() const {
@@ -222,6 +235,12 @@ class Checker {
       return InvalidArgument("on-failure {} does not go with exactly-once, which takes fail only",
                              options_.failure_policy);
     }
+    if (!options_.sink.has_startup_guard && !is_staged && options_.failure_policy == "fail") {
+      return InvalidArgument(
+          "sink.startup-guard false needs exactly-once or another on-failure: with fail, the first "
+          "refused "
+          "record ends the run");
+    }
     if ((options_.failure_policy == "dead-letter-file") != !options_.dead_letter_file.empty()) {
       return InvalidArgument("dead-letter-file and on-failure dead-letter-file need each other");
     }
@@ -245,7 +264,16 @@ bool HasPubsubEndpoint(const GivenOptions& given) {
 
 Status CheckRules(const GivenOptions& given, const RunnerOptions& options) {
   SLUICE_RETURN_IF_ERROR(Checker(given, options).Check());
-  return ToSinkSettings(options).status();
+  SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
+  const MappingOptions& mapping = options.mapping;
+  const bool has_token = !mapping.oidc_email.empty() || !mapping.oauth_email.empty();
+  if (has_token && mapping.url.starts_with("http://") && sink::UsesGoogle(settings)) {
+    return InvalidArgument(
+        "http.url must begin with https://: Google's Cloud Tasks refuses an OIDC or OAuth token "
+        "for "
+        "an http:// URL");
+  }
+  return {};
 }
 
 }  // namespace sluice::runner

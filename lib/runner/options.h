@@ -48,6 +48,7 @@ struct SinkOptions {
   std::optional<int> not_found_max_attempts;
   std::optional<Duration> queue_wake_time;
   std::optional<bool> per_destination_metrics;
+  bool has_startup_guard = true;
   std::optional<Duration> name_retention, clock_skew_allowance, request_timeout;
   std::optional<int> max_staged_tasks;
   std::optional<std::int64_t> max_staged_bytes;
@@ -57,8 +58,8 @@ struct SinkOptions {
 
 /// Address and credentials of a service. All empty: Google's service with default credentials.
 struct ServicePlace {
-  std::string endpoint;  // host:port
-  bool is_tls = false;
+  std::string endpoint;  // host:port, or a URL
+  bool is_tls = false;   // also set by https://
   std::string tls_root_file;
   std::string key_file;
 };
@@ -79,7 +80,7 @@ struct RunnerOptions {
   std::string subscription;  // projects/P/subscriptions/S when that is the source
   std::string queue;
   ServicePlace tasks_at;
-  std::string emulator_endpoint;  // host:port, of tasks
+  std::string emulator_endpoint;  // of tasks
   ServicePlace messages_at;       // of the subscription and the dead-letter topic
   Duration ack_deadline = absl::Seconds(60);
   std::int64_t messages_max = 10'000;  // outstanding

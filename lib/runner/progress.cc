@@ -38,6 +38,7 @@ std::string ProgressText(const ProgressStats& stats) {
   add(stats.expired_assumed, "owed too long and taken as created");
   add(stats.expired_created, "owed too long and sent all the same");
   add(stats.failed, "that failed for good");
+  add(stats.held, "refused and held");
   add(stats.known, "tasks known by name");
   std::string text =
       fmt::format("{} records, {}{} tasks created, {} records/s, {} failed attempts", stats.records,
@@ -94,6 +95,7 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
     shown.records_per_second = static_cast<double>(shown.records - since.records) / seconds;
   }
   shown.failed = sample("writer.numRecordsSendErrors");
+  shown.held = sample("writer.heldTasks");
   shown.known = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
   shown.tasks = sample(kTasksCreated);
   for (const auto& [name, value] : metrics_->SampleAll()) {

@@ -32,6 +32,7 @@ struct ProgressStats {
   std::int64_t expired_assumed = 0;
   std::int64_t expired_created = 0;
   std::int64_t failed = 0;  // records that `on-failure` applied to
+  std::int64_t held = 0;    // refused records that the startup guard holds
   std::int64_t known = 0;   // tasks that already existed under their names
   std::int64_t tasks = 0;   // created by the service
   std::int64_t retries = 0;

@@ -47,16 +47,43 @@ Status CheckUrl(std::string_view url) {
     return InvalidArgument(
         "http.url does not give an absolute URL that begins http:// or https://");
   }
-  std::string_view host = rest.substr(0, rest.find_first_of("/?#"));
-  host.remove_prefix(host.rfind('@') + 1);  // npos + 1 is 0: keeps everything
-  if (host.empty() || host.front() == ':') {
-    return InvalidArgument("http.url gives a URL that names no host");
-  }
+  if (!sink::HasHost(url)) return InvalidArgument("http.url gives a URL that names no host");
   const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == 127; };
   if (std::ranges::any_of(url, is_odd) || HasControlCharacter(url)) {
     return InvalidArgument("http.url gives a URL with a space or a control character");
   }
   return CheckUrlText("http.url", url);
+}
+
+/// Checks the literal text of a URL template, which would make every record fail.
+Status CheckUrlTemplate(const TemplateText& url, bool is_app_engine) {
+  const std::string sample = url.Sample("00");  // valid anywhere, also after a percent sign
+  const std::string_view prefix = url.prefix();
+  if (!is_app_engine) {
+    const bool is_scheme_open =
+        !url.is_fixed() && (std::string_view("http://").starts_with(prefix) ||
+                            std::string_view("https://").starts_with(prefix));
+    return CheckUrl(is_scheme_open ? "http://h/" + sample : sample);
+  }
+  constexpr std::string_view kKey = "app-engine.relative-uri";
+  const Status status =
+      sink::CheckRelativeUri(!url.is_fixed() && prefix.empty() ? "/" + sample : sample);
+  if (!status.ok()) return InvalidArgument("option {}: {}", kKey, Message(status));
+  return CheckUrlText(kKey, sample);
+}
+
+Status CheckHeaderValue(std::string_view name, std::string_view value) {
+  if (!IsValidHeaderValue(value)) {
+    return InvalidArgument("the value of the header {} has control characters", name);
+  }
+  if (!IsUtf8(value)) return InvalidArgument("the value of the header {} is not UTF-8", name);
+  return {};
+}
+
+Status CheckHeaderBytes(std::size_t bytes) {
+  if (bytes < kHeaderBytesMax) return {};
+  return InvalidArgument("the headers have {} bytes, names and values; they must stay below {}",
+                         bytes, kHeaderBytesMax);
 }
 
 /// The range of a protobuf Timestamp. Milliseconds given as seconds, and "infinite-future", are
@@ -170,34 +197,29 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   const std::string family = own.is_app_engine ? "app-engine" : "http";
   const std::string url_key = own.is_app_engine ? "app-engine.relative-uri" : "http.url";
   SLUICE_ASSIGN_OR_RETURN(mapper.url_, ParseTemplate(url_key, own.url, Encoding::kUrl));
-  if (mapper.url_.is_fixed()) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string url, mapper.url_.Fill({}));
-    if (!own.is_app_engine) SLUICE_RETURN_IF_ERROR(CheckUrl(url));
-    if (own.is_app_engine) {
-      const Status status = sink::CheckRelativeUri(url);
-      if (!status.ok()) return InvalidArgument("option {}: {}", url_key, Message(status));
-      SLUICE_RETURN_IF_ERROR(CheckUrlText(url_key, url));
-    }
-  }
+  SLUICE_RETURN_IF_ERROR(CheckUrlTemplate(mapper.url_, own.is_app_engine));
   if (own.body_format == "form-urlencoded" && mapper.HasBody()) {
     SLUICE_RETURN_IF_ERROR(AddFormType(&own));
   }
+  std::size_t header_bytes = 0;
   for (const auto& [name, value] : own.headers) {
     const std::string key = fmt::format("{}.headers.{}", family, name);
     if (own.is_app_engine && sink::IsReservedAppEngineHeader(name)) {
       return InvalidArgument("option {}: the service sets this header itself", key);
     }
     SLUICE_ASSIGN_OR_RETURN(TemplateText text, ParseTemplate(key, value, Encoding::kRaw));
+    const std::string literal = text.Sample("");
+    SLUICE_RETURN_IF_ERROR(CheckHeaderValue(name, literal));
+    header_bytes += name.size() + literal.size();
     mapper.headers_.push_back({.name = name, .value = std::move(text)});
   }
-  if (std::ranges::all_of(mapper.headers_,
-                          [](const Header& header) { return header.value.is_fixed(); })) {
-    google::protobuf::Map<std::string, std::string> headers;
-    SLUICE_RETURN_IF_ERROR(mapper.FillHeaders({}, &headers));
-  }
+  SLUICE_RETURN_IF_ERROR(CheckHeaderBytes(header_bytes));
   if (!own.schedule_time.empty()) {
     SLUICE_ASSIGN_OR_RETURN(mapper.schedule_time_,
                             ParseTemplate("schedule-time", own.schedule_time, Encoding::kRaw));
+    if (mapper.schedule_time_->is_fixed()) {
+      SLUICE_RETURN_IF_ERROR(ParseScheduleTime(mapper.schedule_time_->Sample("")).status());
+    }
   }
   if (!own.task_id.empty()) {
     SLUICE_ASSIGN_OR_RETURN(mapper.task_id_, ParseTemplate("task-id", own.task_id, Encoding::kRaw));
@@ -238,17 +260,11 @@ Status RecordMapper::FillHeaders(const ParsedRecord& record, Headers* out) const
   std::size_t bytes = 0;
   for (const Header& header : headers_) {
     SLUICE_ASSIGN_OR_RETURN(const std::string value, header.value.Fill(record.fields));
-    if (!IsValidHeaderValue(value)) {
-      return InvalidArgument("the value of the header {} has control characters", header.name);
-    }
-    if (!IsUtf8(value))
-      return InvalidArgument("the value of the header {} is not UTF-8", header.name);
+    SLUICE_RETURN_IF_ERROR(CheckHeaderValue(header.name, value));
     bytes += header.name.size() + value.size();
     (*out)[header.name] = value;
   }
-  if (bytes < kHeaderBytesMax) return {};
-  return InvalidArgument("the headers have {} bytes, names and values; they must stay below {}",
-                         bytes, kHeaderBytesMax);
+  return CheckHeaderBytes(bytes);
 }
 
 Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {

@@ -166,6 +166,24 @@ TEST(RecordMapper, ARelativeUriIsEmptyOrBeginsWithASlash) {
               HasSubstr("app-engine.relative-uri: the relative URI \"tasks/1\""));
 }
 
+TEST(RecordMapper, LiteralTextThatFailsEveryRecordIsAnErrorOfTheOptions) {
+  for (const char* url : {"shop.example/${id}", "http:///${id}", "http://h/a b/${id}", "${to}/ "}) {
+    EXPECT_FALSE(RecordMapper::Make(To(url)).ok()) << url;
+  }
+  for (const char* url : {"${to}", "http${s}://h/", "https://${host}:${port}/%${code}"}) {
+    EXPECT_EQ(RecordMapper::Make(To(url)).status(), Status()) << url;
+  }
+  MappingOptions relative = To("run/${id}");
+  relative.is_app_engine = true;
+  EXPECT_FALSE(RecordMapper::Make(relative).ok());
+  MappingOptions header = To("http://h/");
+  header.headers = {{"X-Id", "${id}"}, {"X-Token", "secret\n"}};
+  EXPECT_THAT(std::string(Message(RecordMapper::Make(header).status())), HasSubstr("X-Token"));
+  MappingOptions time = To("http://h/");
+  time.schedule_time = "tomorrow";
+  EXPECT_THAT(std::string(Message(RecordMapper::Make(time).status())), HasSubstr("schedule-time"));
+}
+
 TEST(RecordMapper, AppEngineTargetsHaveRoutingOnlyWhenNamed) {
   MappingOptions options = To("/run/${id}");
   options.is_app_engine = true;

@@ -89,6 +89,8 @@ class RecordSource {
   /// they are tasks or need not become tasks.
   virtual void Settle(const SourcePosition& /*position*/) {}
   [[nodiscard]] virtual Unsettled unsettled() const { return Unsettled::kNone; }
+  /// Whether further records may not arrive until some are settled.
+  [[nodiscard]] virtual bool is_full() const { return false; }
 
   /// No more records will be read.
   virtual void Stop() {}

@@ -59,6 +59,9 @@ class SinkPort {
   [[nodiscard]] virtual bool has_refused_record() const = 0;
   /// Processes completed creates and due retries without blocking.
   virtual Status Poll() = 0;
+  /// Waits for the creates in flight. Returns whether the startup guard holds refused records; no
+  /// checkpoint may cover them, and `Flush` fails.
+  virtual StatusOr<bool> DrainAndCheckHeld() { return false; }
   /// On return all written records are created as tasks or staged in the batch.
   virtual Status Flush(bool is_end_of_input) = 0;
   /// Not OK after the service refused the task of an earlier record, which ends the run. The tasks
@@ -71,6 +74,9 @@ class SinkPort {
   virtual StatusOr<std::unique_ptr<Batch>> Decode(std::string_view bytes) = 0;
   /// Creates the tasks of a batch, whose checkpoint must be durable.
   virtual Status Commit(const Batch& batch) = 0;
+  /// After a failed `Commit`: whether the startup guard applies, because this was the first batch
+  /// of the run and the service refused each of its tasks on the first attempt.
+  [[nodiscard]] virtual bool has_refused_batch() const { return false; }
   virtual Status Close() = 0;
 
   [[nodiscard]] virtual BatchFill fill() const = 0;

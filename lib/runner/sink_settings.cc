@@ -45,7 +45,8 @@ StatusOr<Options> ByKeys(StatusOr<Options> built) {
   return ByKeys(built.status());
 }
 
-StatusOr<sink::WriterOptions> ToWriterOptions(const SinkOptions& given) {
+StatusOr<sink::WriterOptions> ToWriterOptions(const RunnerOptions& options) {
+  const SinkOptions& given = options.sink;
   using WriterBuilder = sink::WriterOptions::Builder;
   WriterBuilder builder;
   SetIfGiven(builder, &WriterBuilder::set_max_in_flight_tasks, given.max_in_flight);
@@ -61,6 +62,8 @@ StatusOr<sink::WriterOptions> ToWriterOptions(const SinkOptions& given) {
              given.not_found_max_attempts);
   SetIfGiven(builder, &WriterBuilder::set_queue_wake_time, given.queue_wake_time);
   SetIfGiven(builder, &WriterBuilder::set_per_destination_metrics, given.per_destination_metrics);
+  // With `fail`, which exactly-once implies, the writer's handler loses no record.
+  builder.set_startup_guard(given.has_startup_guard && options.failure_policy != "fail");
   return ByKeys(builder.Build());
 }
 
@@ -92,7 +95,7 @@ StatusOr<Duration> CheckpointInterval(const RunnerOptions& options) {
 
 StatusOr<sink::SinkSettings> ToSinkSettings(const RunnerOptions& options) {
   sink::SinkSettings settings;
-  SLUICE_ASSIGN_OR_RETURN(settings.writer_options, ToWriterOptions(options.sink));
+  SLUICE_ASSIGN_OR_RETURN(settings.writer_options, ToWriterOptions(options));
   SLUICE_ASSIGN_OR_RETURN(const sink::StagedOptions staged, ToStagedOptions(options.sink));
   if (options.sink.is_exactly_once) {
     settings.guarantee = sink::DeliveryGuarantee::kExactlyOnce;

@@ -2,6 +2,7 @@
 #include "runner/subscription_source.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sluice::runner {
 namespace {
@@ -115,6 +116,12 @@ RecordSource::Unsettled SubscriptionSource::unsettled() const {
                  open_bytes_ * 2 >= options_.subscriber.bytes_max
              ? Unsettled::kMany
              : Unsettled::kSome;
+}
+
+bool SubscriptionSource::is_full() const {
+  // The service counts bytes in its own way, and stops before a message that does not fit.
+  return std::cmp_greater_equal(open_.size(), options_.subscriber.messages_max) ||
+         open_bytes_ * 2 >= options_.subscriber.bytes_max;
 }
 
 void SubscriptionSource::Acknowledge(std::uint64_t lease, MessageKey key) {

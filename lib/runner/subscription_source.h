@@ -47,6 +47,7 @@ class SubscriptionSource final : public RecordSource {
   [[nodiscard]] std::uint64_t repeated() const override { return repeated_; }
   void Settle(const SourcePosition& position) override;
   [[nodiscard]] Unsettled unsettled() const override;
+  [[nodiscard]] bool is_full() const override;
   void Stop() override;
   Status Close() override;
 

@@ -172,8 +172,10 @@ class StagedTasks : public Batch {
 
 class TaskSink : public SinkPort {
  public:
-  explicit TaskSink(sink::MetricRegistry* metrics)
-      : writing_(metrics->Group("writer")),
+  TaskSink(sink::MetricRegistry* metrics, bool has_startup_guard, Warn warn)
+      : has_startup_guard_(has_startup_guard),
+        warn_(std::move(warn)),
+        writing_(metrics->Group("writer")),
         committing_(metrics->Group("committer")),
         results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {}
 
@@ -184,6 +186,7 @@ class TaskSink : public SinkPort {
     current_ = &item;
     const Status status = writer_->Write({.value = &address, .context = {}});
     current_ = nullptr;
+    if (!status.ok() && writer_->held() > 0) return ExplainHeld(status);
     if (!status.ok()) {
       // If failed records do not end the run, the handler itself has failed, which may affect more
       // than this record.
@@ -210,9 +213,23 @@ class TaskSink : public SinkPort {
     return refusals_ == nullptr ? std::vector<SourcePosition>() : refusals_->Take();
   }
 
-  Status Poll() override { return writer_->Poll(); }
+  Status Poll() override {
+    SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Poll()));
+    if (writer_->held() > 0 && !std::exchange(has_reported_held_, true)) {
+      warn_(fmt::format("holding refused records until a task is created: {}",
+                        results_->last_refusal()));
+    }
+    return {};
+  }
 
-  Status Flush(bool is_end_of_input) override { return writer_->Flush(is_end_of_input); }
+  StatusOr<bool> DrainAndCheckHeld() override {
+    SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Drain()));
+    return writer_->held() > 0;
+  }
+
+  Status Flush(bool is_end_of_input) override {
+    return ExplainHeld(writer_->Flush(is_end_of_input));
+  }
 
   StatusOr<std::unique_ptr<Batch>> TakeBatch() override {
     SLUICE_ASSIGN_OR_RETURN(std::vector<sink::Envelope> envelopes, writer_->PrepareCommit());
@@ -232,9 +249,13 @@ class TaskSink : public SinkPort {
   }
 
   Status Commit(const Batch& batch) override {
-    return results_->Explain(
-        sink::CommitBatch(static_cast<const StagedTasks&>(batch).envelopes(), *committer_));
+    const auto& envelopes = static_cast<const StagedTasks&>(batch).envelopes();
+    const Status committed = sink::CommitBatch(envelopes, *committer_);
+    has_refused_batch_ = has_startup_guard_ && results_->AreAllRefused(envelopes.size());
+    return results_->Explain(committed);
   }
+
+  [[nodiscard]] bool has_refused_batch() const override { return has_refused_batch_; }
 
   Status Close() override {
     Status status = writer_->Close();
@@ -287,6 +308,16 @@ class TaskSink : public SinkPort {
   }
 
  private:
+  /// Adds to an error what becomes of the records that the startup guard holds.
+  [[nodiscard]] Status ExplainHeld(const Status& status) const {
+    if (status.ok() || writer_->held() == 0) return status;
+    return Status(
+        status.code(),
+        fmt::format("{}; the refused records were not acknowledged or checkpointed. If "
+                    "they are invalid, --sink.startup-guard false passes them to on-failure",
+                    Message(status)));
+  }
+
   StatusOr<std::unique_ptr<sink::FailedTaskHandler>> Handler(const RunnerOptions& options,
                                                              const Warn& warn) {
     const OriginOf origin = [this](const sink::FailedTask& failed) {
@@ -314,6 +345,8 @@ class TaskSink : public SinkPort {
     return refusals;
   }
 
+  const bool has_startup_guard_;
+  const Warn warn_;
   env::PosixFileSystem files_;
   Services writing_;
   Services committing_;
@@ -329,6 +362,8 @@ class TaskSink : public SinkPort {
   bool wants_fields_ = true;
   bool fails_job_ = true;  // when a record cannot become a task
   bool has_refused_record_ = false;
+  bool has_refused_batch_ = false;  // set by Commit, read after it
+  bool has_reported_held_ = false;
   BatchFill fill_;
   std::unique_ptr<sink::SinkCommitter> committer_;
   std::unique_ptr<sink::SinkWriter> writer_;
@@ -343,7 +378,7 @@ StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
                           sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(runner::RecordMapper mapper, RecordMapper::Make(MappingOf(options)));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
-  auto sink = std::make_unique<TaskSink>(metrics);
+  auto sink = std::make_unique<TaskSink>(metrics, options.sink.has_startup_guard, warn);
   auto mapping = std::make_unique<Mapping>(std::move(queue), std::move(mapper));
   SLUICE_RETURN_IF_ERROR(
       options.sink.is_exactly_once

@@ -119,6 +119,16 @@ StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record) const {
   return out;
 }
 
+std::string TemplateText::Sample(std::string_view stand_in) const {
+  std::string out;
+  for (const Part& part : parts_) out.append(part.text).append(part.name.empty() ? "" : stand_in);
+  return out;
+}
+
+std::string_view TemplateText::prefix() const {
+  return parts_.empty() ? std::string_view() : parts_.front().text;
+}
+
 bool TemplateText::is_fixed() const {
   return std::all_of(parts_.begin(), parts_.end(), [](const Part& p) { return p.name.empty(); });
 }

@@ -39,6 +39,11 @@ class TemplateText {
   /// Inserts the fields of `record`. Errors: INVALID_ARGUMENT with the name of a missing field.
   [[nodiscard]] StatusOr<std::string> Fill(const nlohmann::json& record) const;
 
+  /// The text with `stand_in` for each placeholder, to check the parts that all records share.
+  [[nodiscard]] std::string Sample(std::string_view stand_in) const;
+  /// The text before the first placeholder.
+  [[nodiscard]] std::string_view prefix() const;
+
   /// Whether the template has no placeholders.
   [[nodiscard]] bool is_fixed() const;
 

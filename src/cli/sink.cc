@@ -167,6 +167,15 @@ ExitCode CodeOfCheckpoint(const Status& status) {
                                                                    : ExitCode::kFailure;
 }
 
+/// For a run that reached the end of its input.
+Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t records,
+                         std::uint64_t failed) {
+  if (options.failure_policy == "drop") return runner::CheckNotAllDropped(records, failed);
+  return runner::CheckNotAllDeadLetters(
+      records, failed,
+      options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
+}
+
 ExitCode RunWith(const runner::RunnerOptions& options) {
   env::PosixFileSystem files;
   const env::SteadyClock clock;
@@ -228,9 +237,9 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
     status = host.Run();
   }
   progress.Show(host.stats(), clock.Now(), true);
-  if (status.ok() && options.failure_policy == "drop" && g_stop_wanted == 0) {
-    const std::int64_t dropped = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
-    status = runner::CheckNotAllDropped(host.stats().records, static_cast<std::uint64_t>(dropped));
+  if (status.ok() && g_stop_wanted == 0) {
+    const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
+    status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
   }
   return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOf(status), status);
 }

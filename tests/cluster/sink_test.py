@@ -102,6 +102,16 @@ class KafkaSinkTest(sink.SinkTestCase):
         self.assertEqual(run.wait(60), 0)
         self.assert_each_once(lines)
 
+    def test_a_wrong_option_loses_no_record(self):
+        lines = sink.records(6)
+        self.spread(lines)
+        too_late = ("--schedule-time", "250000000000")
+        self.run_to_end(*too_late, code=1)
+        self.guarantee = "at-least-once"
+        self.assertIn("created none", self.run_to_end(*too_late, "--on-failure", "drop", code=1))
+        self.run_to_end()
+        self.assert_each_once(lines)
+
     def test_keys_headers_and_tombstones_over_tls_and_sasl(self):
         self.address, self.guarantee = self.brokers.secure_address, "at-least-once"
         self.brokers.allow(self.topic, "READ")

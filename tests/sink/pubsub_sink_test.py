@@ -19,6 +19,7 @@ import sink  # noqa: E402
 from server import Server, scratch, wait_until  # noqa: E402
 
 SOON = 30
+TOO_LATE = "250000000000"  # a schedule time that only the service refuses
 
 
 class SinkFixture(pubsub.PubsubTest):
@@ -180,14 +181,15 @@ class PubsubSinkTest(SinkFixture):
         self.assertEqual(code, 1, output)
         self.new_pair()
         code, output = sink.run_sink(self.BINARY, *call)
-        self.assertEqual(code, 0, output)
+        self.assertEqual(code, 1, output)
+        self.assertIn("all 1500 records became dead letters", output)
         self.assertEqual({letter.message.data for letter in self.pull_until(1500)},
                          {b"broken %d" % i for i in range(1500)})
 
     def test_a_line_that_is_too_long_says_in_its_letter_that_it_is_cut(self):
         self.new_pair()
         source = pathlib.Path(self.folder, "in")
-        source.write_text("x" * (5 << 20))
+        source.write_text("x" * (5 << 20) + "\n{}\n")
         code, output = sink.run_sink(
             self.BINARY, "--from", str(source), "--endpoint", self.server.address, "--queue", self.queue, "--http.url",
             "http://127.0.0.1:9/", "--on-failure", "dead-letter-topic", "--dead-letter-topic", self.topic)
@@ -272,6 +274,39 @@ class PubsubSinkTest(SinkFixture):
             self.assertIn("INVALID_ARGUMENT", output)
             self.wait_backlog(1) if life else None
         self.wait_tasks({text: 1 for text in texts})
+
+    def start_holding(self, *more):
+        """Starts a run that drops invalid records, and waits until it holds a refused one."""
+        process = self.start_sink("--on-failure", "drop", "--endpoint", f"http://{self.server.address}", *more)
+        self.assertIn("holding refused records", process.stdout.readline())
+        return process
+
+    def test_a_wrong_option_loses_no_message(self):
+        self.new_pair()
+        texts = sink.records(3)
+        self.publish(*texts)
+        wrong = ("--schedule-time", TOO_LATE)
+        self.assertIn("created none", self.stop_sink(self.start_holding(*wrong), code=1))
+        # These end by themselves: one can receive no further message, one has staged them.
+        for more, mode in ((("--on-failure", "drop", "--pubsub.max-outstanding-messages", "2"), "at-least-once"),
+                           ((), "exactly-once")):
+            process = self.start_sink(*wrong, *more, mode=mode)
+            output, _ = process.communicate(timeout=SOON)
+            self.assertEqual(process.returncode, 1, output)
+        self.assertEqual(self.backlog(), 3)
+        process = self.start_sink(mode="exactly-once")
+        self.wait_tasks({text: 1 for text in texts})
+        self.stop_sink(process)
+
+    def test_a_held_message_is_dropped_after_the_first_task(self):
+        self.new_pair()
+        self.publish(f'{{"at":{TOO_LATE}}}')
+        process = self.start_holding("--schedule-time", "${at}")
+        self.assertEqual(self.backlog(), 1)
+        self.publish('{"at":0}')
+        self.wait_backlog(0)
+        self.assertIn("a record was dropped", self.stop_sink(process))
+        self.wait_tasks({'{"at":0}': 1})
 
     def test_a_stop_at_once_leaves_nothing_leased(self):
         self.new_pair()

@@ -108,6 +108,30 @@ class RecoveryTest(sink.SinkTestCase):
         self.assertRegex(output, f"last refusal: {self.queue}/tasks/[0-9a-f]{{32}}: INVALID_ARGUMENT not this one")
         self.assertIn("0 tasks created", output)
 
+    def test_a_refused_batch_stays_in_the_checkpoint_if_some_of_its_tasks_may_exist(self):
+        lines = sink.write_records(self.input, 5)
+        # One task is created. In the next run, which cannot know that, all five are refused.
+        for refusals in (4, 5):
+            sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail",
+                           code="INVALID_ARGUMENT", count=refusals)
+            code, output = self.run_sink(mode="exactly-once")
+            self.assertEqual(code, 1, output)
+        code, output = self.run_sink(mode="exactly-once")
+        self.assertEqual(code, 0, output)
+        self.assert_each_once(lines)
+
+    def test_a_directory_without_progress_accepts_the_corrected_queue(self):
+        lines = sink.write_records(self.input, 5)
+        sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail",
+                       code="INVALID_ARGUMENT", count=5)
+        code, output = self.run_sink(mode="exactly-once")
+        self.assertEqual(code, 1, output)
+        self.assertIn("the next run reads the same records again", output)
+        self.queue = sink.paused_queue(self.api, "corrected")
+        code, output = self.run_sink(mode="exactly-once")
+        self.assertEqual(code, 0, output)
+        self.assert_each_once(lines)
+
     def test_a_server_that_is_away_is_told_as_such(self):
         sink.write_records(self.input, 1)
         code, output = sink.run_sink(

@@ -25,6 +25,8 @@ from certificates import Authority  # noqa: E402
 from server import Server, Target, scratch, wait_until  # noqa: E402
 from tokens import claims_of  # noqa: E402
 
+TOO_LATE = "250000000000"  # a schedule time that only the service refuses
+
 
 def catches(pid, number):
     """Whether the process has a handler for that signal."""
@@ -152,6 +154,43 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual(sum(sink.bodies(self.api, self.queue).values()), 2 * len(lines) - 5)
         self.assertEqual(len(re.findall(r"orders\.ndjson:\d+: a record was dropped", output)), 2, output)
         self.assertIn("20 records, 2 that failed for good, 18 tasks created", output)
+
+    def test_an_endpoint_may_be_a_url(self):
+        lines = sink.write_records(self.input, 3)
+        for mode in ("at-least-once", "exactly-once"):
+            self.queue = sink.paused_queue(self.api, f"url-{mode}")
+            code, output = self.run_sink("--endpoint", f"http://{self.server.address}/", mode=mode)
+            self.assertEqual(code, 0, output)
+            self.assert_each_once(lines)
+            shutil.rmtree(f"{self.folder}/checkpoints")
+
+    def test_a_wrong_option_loses_no_record(self):
+        letters = pathlib.Path(self.folder, "dead")
+        policies = {"at-least-once": ("--on-failure", "dead-letter-file", "--dead-letter-file", str(letters)),
+                    "exactly-once": ("--sink.staged.max-tasks", "1000")}
+        for mode, count, source in (("at-least-once", 3, "-"), ("at-least-once", 150, None),
+                                    ("exactly-once", 150, None)):
+            self.queue = sink.paused_queue(self.api, f"wrong-{mode}-{count}")
+            lines = sink.write_records(self.input, count)
+            call = {"mode": mode, "source": source, "stdin_text": pathlib.Path(self.input).read_text()}
+            code, output = self.run_sink(*policies[mode], "--schedule-time", TOO_LATE, **call)
+            self.assertEqual(code, 1, output)
+            self.assertIn("schedule_time", output)
+            if mode == "at-least-once":
+                self.assertIn(f"refused {min(count, 100)} task(s) and created none", output)
+            self.assertEqual(letters.read_text(), "")
+            code, output = self.run_sink(*policies[mode], **call)
+            self.assertEqual(code, 0, output)
+            self.assert_each_once(lines)
+            shutil.rmtree(f"{self.folder}/checkpoints")
+
+    def test_the_startup_guard_can_be_disabled(self):
+        pathlib.Path(self.input).write_text(f'{{"at":{TOO_LATE}}}\n' * 100 + '{"at":0}\n')
+        for guard, expected in (("true", 1), ("false", 0)):
+            code, output = self.run_sink("--on-failure", "drop", "--schedule-time", "${at}",
+                                         "--sink.startup-guard", guard)
+            self.assertEqual(code, expected, output)
+        self.assert_each_once(['{"at":0}'])
 
     def test_a_directory_has_one_run_at_a_time(self):
         lines = sink.write_records(self.input, 1)
@@ -345,6 +384,14 @@ class SinkTest(sink.SinkTestCase):
         pathlib.Path(self.input).write_text('broken\n{"a":1}\n')
         self.assertEqual(self.run_sink("--on-failure", "drop")[0], 0)
 
+    def test_a_run_that_made_only_dead_letters_has_failed(self):
+        pathlib.Path(self.input).write_text("id,name\no1,Anna\n")
+        letters = pathlib.Path(self.folder, "dead")
+        code, output = self.run_sink("--on-failure", "dead-letter-file", "--dead-letter-file", str(letters))
+        self.assertEqual(code, 1, output)
+        self.assertIn(f"all 2 records became dead letters, and none became a task; see {letters}", output)
+        self.assertEqual(len(letters.read_text().splitlines()), 2)
+
     def test_a_bad_record_goes_to_the_dead_letter_file(self):
         pathlib.Path(self.input).write_text('{"a":1}\nbroken\n{"a":2}\n')
         letters = pathlib.Path(self.folder, "dead")
@@ -423,6 +470,13 @@ class TlsTest(unittest.TestCase):
                 "--checkpoint-dir", f"{self.folder}/{mode}", "--sink.delivery-guarantee", mode)
             self.assertEqual(code, 0, output)
             self.assertEqual(sink.bodies(self.api, queue), {line: 1 for line in self.lines})
+
+    def test_https_implies_tls(self):
+        queue = sink.paused_queue(self.api, "https")
+        code, output = self.run_sink(queue, "--endpoint", f"https://{self.server.address}",
+                                     "--tls-root-file", str(self.authority.certificate))
+        self.assertEqual(code, 0, output)
+        self.assertEqual(sink.bodies(self.api, queue), {line: 1 for line in self.lines})
 
     def test_a_certificate_of_another_authority_is_not_trusted(self):
         queue = sink.paused_queue(self.api, "strangers")
