@@ -16,8 +16,8 @@ import org.apache.flink.metrics.MetricGroup;
  */
 @Internal
 public final class DeliveryMetrics implements TaskDelivery.Listener {
-  private static final Set<String> GAUGES = Set.of("inFlightTasks", "parkedTasks", "stagedTasks",
-      "stagedBytes", "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis",
+  private static final Set<String> GAUGES = Set.of("inFlightTasks", "parkedTasks", "heldTasks",
+      "stagedTasks", "stagedBytes", "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis",
       "currentCommitOldestTaskAgeMillis", "currentCommitReplayBudgetMillis", "inFlightDeadLetters",
       "deadLetterFlushMillis", "longestDeadLetterFlushMillis");
 

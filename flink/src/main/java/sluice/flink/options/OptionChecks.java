@@ -70,18 +70,9 @@ public final class OptionChecks {
     return value;
   }
 
-  /** The grammar is host:port, split at the last colon. Nothing is trimmed. */
+  /** Returns the text of a valid {@link ServerAddress}. */
   public static String endpoint(String name, String value) {
-    notNull(name, value);
-    int colon = value.lastIndexOf(':');
-    boolean isValid = colon > 0
-        && value.chars().noneMatch(c -> Character.isWhitespace(c) || Character.isSpaceChar(c))
-        && value.substring(colon + 1).matches("0*[0-9]{1,5}");
-    if (isValid) {
-      int port = Integer.parseInt(value.substring(colon + 1).replaceFirst("^0+(?=.)", ""));
-      isValid = port >= 1 && port <= 65535;
-    }
-    Preconditions.checkArgument(isValid, "%s must have the form host:port, not '%s'", name, value);
+    ServerAddress.parse(name, value);
     return value;
   }
 }

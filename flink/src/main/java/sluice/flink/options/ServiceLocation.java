@@ -36,26 +36,36 @@ public final class ServiceLocation implements Serializable {
         emulatorEndpoint, endpoint, tlsRootFile);
   }
 
-  public ServiceLocation withEmulator(String hostPort) {
-    return new ServiceLocation(
-        keyFile, OptionChecks.endpoint("emulatorEndpoint", hostPort), endpoint, tlsRootFile);
+  public ServiceLocation withEmulator(String text) {
+    ServerAddress address = ServerAddress.parse("emulatorEndpoint", text);
+    String emulator = (address.isHttps() ? "https://" : "") + address.hostPort();
+    return new ServiceLocation(keyFile, emulator, endpoint, tlsRootFile);
   }
 
-  public ServiceLocation withEndpoint(String hostPort) {
+  /** Plaintext, unless the address begins with {@code https://}. */
+  public ServiceLocation withEndpoint(String text) {
+    ServerAddress address = ServerAddress.parse("endpoint", text);
+    Preconditions.checkArgument(!address.isHttp() || !address.isGoogle(),
+        "the endpoint %s is plaintext, but Google requires TLS; use https://", text);
     return new ServiceLocation(
-        keyFile, emulatorEndpoint, OptionChecks.endpoint("endpoint", hostPort), null);
+        keyFile, emulatorEndpoint, address.hostPort(), address.isHttps() ? "" : null);
   }
 
   /** Trusts the certificates that the machine trusts. */
-  public ServiceLocation withTlsEndpoint(String hostPort) {
-    return new ServiceLocation(
-        keyFile, emulatorEndpoint, OptionChecks.endpoint("tlsEndpoint", hostPort), "");
+  public ServiceLocation withTlsEndpoint(String text) {
+    return new ServiceLocation(keyFile, emulatorEndpoint, tlsHostPort(text), "");
   }
 
-  public ServiceLocation withTlsEndpoint(String hostPort, String rootFile) {
-    return new ServiceLocation(keyFile, emulatorEndpoint,
-        OptionChecks.endpoint("tlsEndpoint", hostPort),
+  public ServiceLocation withTlsEndpoint(String text, String rootFile) {
+    return new ServiceLocation(keyFile, emulatorEndpoint, tlsHostPort(text),
         OptionChecks.notBlank("tlsRootFile", rootFile));
+  }
+
+  private static String tlsHostPort(String text) {
+    ServerAddress address = ServerAddress.parse("tlsEndpoint", text);
+    Preconditions.checkArgument(!address.isHttp(),
+        "the endpoint %s is plaintext, but TLS was requested; use https://", text);
+    return address.hostPort();
   }
 
   public boolean isGoogle() {

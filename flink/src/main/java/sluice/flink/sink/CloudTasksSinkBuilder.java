@@ -75,15 +75,15 @@ public final class CloudTasksSinkBuilder<T> {
     return this;
   }
 
-  /** An emulator as {@code host:port}: one plaintext connection, no credentials. */
+  /** An emulator as {@code host:port} or a URL: one connection, no credentials. */
   public CloudTasksSinkBuilder<T> emulatorEndpoint(String hostPort) {
     config.service = config.service.withEmulator(hostPort);
     return this;
   }
 
   /**
-   * A Sluice server as {@code host:port}, in plaintext. The last call of this and the next methods
-   * takes effect.
+   * A Sluice server as {@code host:port} or a URL; plaintext unless that begins with {@code
+   * https://}. The last call of this and the next methods takes effect.
    */
   public CloudTasksSinkBuilder<T> endpoint(String hostPort) {
     config.service = config.service.withEndpoint(hostPort);
@@ -118,6 +118,9 @@ public final class CloudTasksSinkBuilder<T> {
     Preconditions.checkState(config.serializer != null, "a serializer must be set");
     Preconditions.checkState(
         config.destinationResolver != null, "a queue or a destinationResolver must be set");
+    if (config.fixedQueue() != null) {
+      config.fixedQueue().checkName();
+    }
     config.service.check();
     Preconditions.checkState(
         !config.service.isEmulator() || config.writerOptions.getChannelPoolSize() == null,
@@ -133,6 +136,9 @@ public final class CloudTasksSinkBuilder<T> {
     Preconditions.checkState(config.failedTaskHandler == FailureHandler.failJob(),
         "EXACTLY_ONCE takes the failedTaskHandler failJob only: another one may drop"
             + " records");
+    Preconditions.checkState(!config.writerOptions.isStartupGuard(),
+        "startupGuard needs the deliveryGuarantee AT_LEAST_ONCE: with EXACTLY_ONCE every refused"
+            + " task fails the job");
     checkTimeout();
     return new CloudTasksStagedCreateTaskSink<>(config.clone());
   }

@@ -7,8 +7,10 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.util.Preconditions;
+import sluice.flink.options.DeliveryOptions;
 import sluice.flink.options.OptionChecks;
 
 /**
@@ -141,7 +143,10 @@ public final class CloudTasksStagedOptions implements Serializable {
 
   @Override
   public String toString() {
-    return "CloudTasksStagedOptions" + toDeliveryOptions();
+    return "CloudTasksStagedOptions"
+        + DeliveryOptions.describe(toDeliveryOptions(),
+            Set.of("sink.staged.name-retention", "sink.staged.clock-skew-allowance",
+                "sink.staged.request-timeout"));
   }
 
   /** Each setter refuses invalid values at once; unset options keep their defaults. */

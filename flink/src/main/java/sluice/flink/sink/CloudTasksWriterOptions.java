@@ -5,8 +5,10 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.util.Preconditions;
+import sluice.flink.options.DeliveryOptions;
 import sluice.flink.options.OptionChecks;
 
 /**
@@ -74,6 +76,10 @@ public final class CloudTasksWriterOptions implements Serializable {
     return Boolean.parseBoolean(values.get(Builder.PER_DESTINATION));
   }
 
+  public boolean isStartupGuard() {
+    return values.containsKey(Builder.STARTUP_GUARD);
+  }
+
   private Duration duration(String key) {
     return Duration.ofNanos(Long.parseLong(values.get(key)));
   }
@@ -95,7 +101,10 @@ public final class CloudTasksWriterOptions implements Serializable {
 
   @Override
   public String toString() {
-    return "CloudTasksWriterOptions" + values;
+    return "CloudTasksWriterOptions"
+        + DeliveryOptions.describe(values,
+            Set.of(Builder.INITIAL, Builder.MAX, Builder.NOT_FOUND_INITIAL, Builder.NOT_FOUND_MAX,
+                Builder.WAKE_TIME));
   }
 
   /** Each setter refuses invalid values at once; unset options keep their defaults. */
@@ -111,6 +120,7 @@ public final class CloudTasksWriterOptions implements Serializable {
     private static final String NOT_FOUND_ATTEMPTS = "sink.recovery.not-found.max-attempts";
     private static final String WAKE_TIME = "sink.recovery.queue-wake-time";
     private static final String PER_DESTINATION = "sink.metrics.per-destination";
+    private static final String STARTUP_GUARD = "sink.startup-guard";
 
     private final Map<String, String> values = new LinkedHashMap<>();
 
@@ -178,6 +188,17 @@ public final class CloudTasksWriterOptions implements Serializable {
     /** Adds counters for each queue. Default: false. */
     public Builder perDestinationMetrics(boolean value) {
       return set(PER_DESTINATION, value);
+    }
+
+    /**
+     * Holds the tasks that the service refuses until the subtask has created one, and only then
+     * passes them to the failure handler. The job fails when 100 are held, or when a checkpoint or
+     * the end of the input is reached while any are. At least once only. Default: false.
+     */
+    public Builder startupGuard(boolean value) {
+      // Omitted when it is off: an installed helper of an earlier release does not know the key.
+      values.remove(STARTUP_GUARD);
+      return value ? set(STARTUP_GUARD, true) : this;
     }
 
     public CloudTasksWriterOptions build() {

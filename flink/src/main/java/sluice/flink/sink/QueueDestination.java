@@ -3,6 +3,7 @@ package sluice.flink.sink;
 
 import java.io.Serializable;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.util.Preconditions;
 import sluice.flink.options.OptionChecks;
@@ -14,6 +15,10 @@ import sluice.flink.options.OptionChecks;
 @PublicEvolving
 public final class QueueDestination implements Serializable {
   private static final long serialVersionUID = 1L;
+
+  private static final Pattern PROJECT = Pattern.compile("[A-Za-z0-9:.-]{1,128}");
+  private static final Pattern LOCATION = Pattern.compile("[A-Za-z0-9-]{1,63}");
+  private static final Pattern QUEUE = Pattern.compile("[A-Za-z0-9-]{1,100}");
 
   private final String project;
   private final String location;
@@ -39,6 +44,21 @@ public final class QueueDestination implements Serializable {
             && parts[2].equals("locations") && parts[4].equals("queues"),
         "'%s' is no name of a queue", path);
     return of(parts[1], parts[3], parts[5]);
+  }
+
+  /**
+   * Applies the service's rules to the name of a fixed queue. The name of a resolved queue depends
+   * on the record, so the service's refusal is a failure of that record.
+   */
+  void checkName() {
+    checkId("project", project, PROJECT, "128 letters, digits, hyphens, colons and dots");
+    checkId("location", location, LOCATION, "63 letters, digits and hyphens");
+    checkId("queue", queue, QUEUE, "100 letters, digits and hyphens");
+  }
+
+  private static void checkId(String name, String value, Pattern pattern, String allowed) {
+    Preconditions.checkState(pattern.matcher(value).matches(),
+        "%s must consist of at most %s, not '%s'", name, allowed, value);
   }
 
   public String getProject() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.api.connector.sink2.SinkWriter;
 import sluice.flink.delivery.EncodedTasks;
+import sluice.flink.sink.serializer.FixedTarget;
 
 /**
  * Turns records into encoded tasks by the functions of the user. Its exceptions fail the job,
@@ -33,6 +34,9 @@ final class RecordMapper<T> {
   void open(SerializationSchema.InitializationContext context)
       throws IOException, InterruptedException {
     try {
+      if (config.serializer instanceof FixedTarget) {
+        ((FixedTarget) config.serializer).checkFixedParts(config.service.isGoogle());
+      }
       config.serializer.open(context);
     } catch (InterruptedException e) {
       throw e;

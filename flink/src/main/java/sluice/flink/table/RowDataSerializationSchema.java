@@ -24,9 +24,12 @@ import org.apache.flink.table.data.utils.ProjectedRowData;
 import org.apache.flink.util.Preconditions;
 import sluice.flink.sink.serializer.AppEngineTargetChecks;
 import sluice.flink.sink.serializer.CloudTasksSerializationSchema;
+import sluice.flink.sink.serializer.FixedTarget;
+import sluice.flink.sink.serializer.HttpTargetChecks;
 
 /** Turns a row into a task: its physical columns are the body, its metadata the rest. */
-final class RowDataSerializationSchema implements CloudTasksSerializationSchema<RowData> {
+final class RowDataSerializationSchema
+    implements CloudTasksSerializationSchema<RowData>, FixedTarget {
   private static final long serialVersionUID = 1L;
   private static final int SCHEDULE_TIME_PRECISION = 6;
 
@@ -45,6 +48,14 @@ final class RowDataSerializationSchema implements CloudTasksSerializationSchema<
     this.contentType = contentType;
     this.columns = columns;
     this.positions = positions;
+  }
+
+  @Override
+  public void checkFixedParts(boolean isGoogle) {
+    if (!target.isAppEngine && !positions.containsKey(WritableMetadata.URL)) {
+      HttpTargetChecks.url(
+          target.address, target.oidcToken != null || target.oauthToken != null, isGoogle);
+    }
   }
 
   @Override

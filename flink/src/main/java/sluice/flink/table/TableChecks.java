@@ -4,6 +4,7 @@ package sluice.flink.table;
 import java.util.Map;
 import org.apache.flink.configuration.ConfigOption;
 import org.apache.flink.table.api.ValidationException;
+import sluice.flink.options.ServerAddress;
 import sluice.flink.table.CloudTasksConnectorOptions.TargetType;
 
 /**
@@ -29,10 +30,15 @@ final class TableChecks {
         "'%s' and '%s.NAME' cannot be combined: use one of both", key, key);
   }
 
-  void checkService(boolean isTls) {
+  void checkService(boolean hasTlsOption) {
     ConfigOption<String> emulator = CloudTasksConnectorOptions.EMULATOR_ENDPOINT;
     ConfigOption<String> keyFile = CloudTasksConnectorOptions.SERVICE_ACCOUNT_KEY_FILE;
     ConfigOption<String> endpoint = CloudTasksConnectorOptions.ENDPOINT;
+    boolean isHttps = has(endpoint) && ServerAddress.isHttps(given.get(endpoint.key()));
+    check(!isHttps || hasTlsOption || !has(CloudTasksConnectorOptions.TLS),
+        "'%s' begins with https://, but '%s' is 'false'", endpoint.key(),
+        CloudTasksConnectorOptions.TLS.key());
+    boolean isTls = hasTlsOption || isHttps;
     checkNotBoth(keyFile, emulator, "an emulator gets no credentials");
     checkNotBoth(CloudTasksConnectorOptions.CHANNELS, emulator, "an emulator gets one channel");
     checkNotBoth(endpoint, emulator, "both say where the service is");

@@ -13,6 +13,7 @@ import org.apache.flink.configuration.ReadableConfig;
 import org.apache.flink.table.api.ValidationException;
 import org.apache.flink.util.Preconditions;
 import sluice.flink.sink.serializer.AppEngineTargetChecks;
+import sluice.flink.sink.serializer.HttpTargetChecks;
 
 /** What the options of a table say about its requests. Rows may replace most of it. */
 final class TableTarget implements Serializable {
@@ -60,6 +61,7 @@ final class TableTarget implements Serializable {
     service = options.getOptional(CloudTasksConnectorOptions.APP_ENGINE_SERVICE).orElse("");
     version = options.getOptional(CloudTasksConnectorOptions.APP_ENGINE_VERSION).orElse("");
     instance = options.getOptional(CloudTasksConnectorOptions.APP_ENGINE_INSTANCE).orElse("");
+    AppEngineTargetChecks.fixedRouting(service, version, instance);
   }
 
   static TableTarget of(ReadableConfig options) {
@@ -99,6 +101,7 @@ final class TableTarget implements Serializable {
       if (isAppEngine) {
         headers.keySet().forEach(AppEngineTargetChecks::header);
       }
+      headers.forEach(HttpTargetChecks::header);
       return headers;
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("in '" + option.key() + "', " + e.getMessage(), e);

@@ -2,13 +2,16 @@
 package sluice.flink.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.cloud.tasks.v2.Task;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
+import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.util.ExceptionUtils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import sluice.flink.failure.FailedElement;
 import sluice.flink.failure.FailureHandler;
 import sluice.flink.sink.CloudTasksSink;
+import sluice.flink.sink.CloudTasksWriterOptions;
 import sluice.flink.sink.QueueDestination;
 import sluice.flink.sink.serializer.CloudTasksSerializationSchema;
 
@@ -52,5 +56,35 @@ class FailedTaskTest {
     assertEquals(LONG_URL, REFUSED.get(0).getHttpRequest().getUrl());
     assertEquals("bad", REFUSED.get(0).getHttpRequest().getBody().toStringUtf8());
     assertTrue(CAUSES.get(0).contains("INVALID_ARGUMENT"), CAUSES.get(0));
+  }
+
+  /** Drops refused tasks, behind the startup guard. The service refuses the record "bad". */
+  private static JobGraph guardedJob(
+      SluiceServer server, QueueDestination queue, String... orders) {
+    StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
+    env.setParallelism(1);
+    env.fromData(orders).sinkTo(
+        CloudTasksSink.<String>builder()
+            .queue(queue)
+            .endpoint("http://" + server.address())
+            .failedTaskHandler(FailureHandler.logAndDrop())
+            .writerOptions(CloudTasksWriterOptions.builder().startupGuard(true).build())
+            .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
+                            .withBody(new SimpleStringSchema())
+                            .withUrl(order -> order.equals("bad") ? LONG_URL : "http://h/"))
+            .build());
+    return env.getStreamGraph().getJobGraph();
+  }
+
+  @Test
+  void theStartupGuardFailsAJobThatCreatesNoTask(JobCluster cluster, SluiceServer server)
+      throws Exception {
+    QueueDestination queue = server.pausedQueue();
+    Exception failure =
+        assertThrows(Exception.class, () -> cluster.run(guardedJob(server, queue, "bad", "bad")));
+    assertTrue(ExceptionUtils.findThrowableWithMessage(failure, "refused 2 task(s)").isPresent(),
+        ExceptionUtils.stringifyException(failure));
+    cluster.run(guardedJob(server, queue, "bad", "good"));
+    assertEquals(List.of("good"), server.bodies(queue));
   }
 }

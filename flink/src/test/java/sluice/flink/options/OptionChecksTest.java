@@ -40,6 +40,19 @@ class OptionChecksTest {
   }
 
   @Test
+  void anEndpointMayBeAUrlWithoutAPath() {
+    for (String[] urlAndHostPort : new String[][] {{"http://h:1", "h:1"}, {"HTTP://h:1/", "h:1"},
+             {"h:1/", "h:1"}, {"http://h", "h:80"}, {"https://[::1]/", "[::1]:443"}}) {
+      assertEquals(urlAndHostPort[1], ServerAddress.parse("e", urlAndHostPort[0]).hostPort());
+    }
+    for (String bad : new String[] {"grpc://h:1", "dns:///h:1", "http://",
+             "http://h:", "http://h:0", "http://h:1/v2", "http://h:1?a", "http://user@h:1",
+             "http:/h:1", "::1:80", "${HOST}:1"}) {
+      assertRefused(() -> OptionChecks.endpoint("e", bad), "host:port", "'" + bad + "'");
+    }
+  }
+
+  @Test
   void aComponentHasNoSlashAndNothingAroundIt() {
     for (String good : new String[] {"my-project", "a\u0000b"}) {
       assertEquals(good, OptionChecks.component("project", good));

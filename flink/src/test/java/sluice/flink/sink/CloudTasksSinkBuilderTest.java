@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.cloud.tasks.v2.Task;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import sluice.flink.failure.FailedElement;
 import sluice.flink.failure.FailureHandler;
 import sluice.flink.lineage.PhysicalResourceFacet;
+import sluice.flink.sink.serializer.CloudTasksSerializationSchema;
 
 class CloudTasksSinkBuilderTest {
   private static final QueueDestination QUEUE = QueueDestination.of("p", "l", "q");
@@ -56,6 +58,67 @@ class CloudTasksSinkBuilderTest {
     assertEquals(CloudTasksWriterOptions.defaults(), config.writerOptions);
     assertSame(FailureHandler.failJob(), config.failedTaskHandler);
     assertEquals("at-least-once", config.toDeliveryOptions().get("sink.delivery-guarantee"));
+  }
+
+  private static Map<String, String> optionsOf(CloudTasksSinkBuilder<Long> builder) {
+    return SinkSettings.deliveryOptions(builder.build());
+  }
+
+  @Test
+  void theSchemeOfAnEndpointSelectsTls() {
+    Map<String, String> plain = optionsOf(builder().endpoint("http://h:1/"));
+    assertEquals("h:1", plain.get("endpoint"));
+    assertEquals("false", plain.get("tls"));
+    assertEquals(
+        optionsOf(builder().tlsEndpoint("h:443")), optionsOf(builder().endpoint("https://h")));
+    assertEquals(
+        "h:1", optionsOf(builder().emulatorEndpoint("http://h:1")).get("emulator-endpoint"));
+    assertThrows(IllegalArgumentException.class, () -> builder().tlsEndpoint("http://h:1"));
+    assertThrows(IllegalArgumentException.class,
+        () -> builder().endpoint("http://cloudtasks.googleapis.com:443"));
+  }
+
+  @Test
+  void aFixedQueueMustHaveAValidName() {
+    assertRefused(builder().queue(QueueDestination.of("p", "l", "my_queue")), "queue", "my_queue");
+    assertRefused(builder().queue(QueueDestination.of("${PROJECT}", "l", "q")), "project");
+    assertRefused(builder().queue(QueueDestination.of("p", "europe west1", "q")), "location");
+    builder().queue(QueueDestination.of("example.com:p", "europe-west1", "Q-1")).build();
+  }
+
+  @Test
+  void theStartupGuardIsOptInAndForAtLeastOnce() {
+    CloudTasksWriterOptions guarded = CloudTasksWriterOptions.builder().startupGuard(true).build();
+    assertEquals(null, optionsOf(builder()).get("sink.startup-guard"));
+    assertEquals("true", optionsOf(builder().writerOptions(guarded)).get("sink.startup-guard"));
+    assertRefused(exactlyOnce().writerOptions(guarded), "startupGuard", "AT_LEAST_ONCE");
+  }
+
+  @Test
+  void aFixedTargetThatTheServiceRefusesFailsWhenTheWriterIsOpened() {
+    Map<String, String> causes =
+        Map.of("http:///path", "no host", "https://h/\n", "control character",
+            "https://h/"
+                + "a".repeat(2083),
+            "2083", "http://h/", "use https://");
+    causes.forEach((url, cause) -> {
+      CloudTasksSinkConfig<Long> config = new CloudTasksSinkConfig<>();
+      config.serializer = CloudTasksSerializationSchema.httpTarget(url)
+                              .<Long>withBody(n -> new byte[0])
+                              .withOidcToken("a@b");
+      Exception failure =
+          assertThrows(IOException.class, () -> new RecordMapper<>(config).open(null));
+      assertTrue(failure.getCause().getMessage().contains(cause), failure.getCause()::toString);
+    });
+  }
+
+  @Test
+  void optionsPrintDurationsWithAUnit() {
+    String writer =
+        CloudTasksWriterOptions.builder().queueWakeTime(Duration.ofDays(2)).build().toString();
+    assertTrue(writer.contains("sink.recovery.queue-wake-time=2 d"), writer);
+    String staged = CloudTasksStagedOptions.builder().build().toString();
+    assertTrue(staged.contains("sink.staged.request-timeout=20 s"), staged);
   }
 
   @Test

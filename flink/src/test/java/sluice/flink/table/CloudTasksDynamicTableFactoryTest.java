@@ -213,6 +213,23 @@ class CloudTasksDynamicTableFactoryTest {
   }
 
   @Test
+  void anEndpointMayBeAUrl() {
+    Map<String, String> options = SinkSettings.deliveryOptions(
+        new CreatedTable("endpoint", "https://h:1", "tls-root-file", "/ca").build());
+    assertEquals("h:1", options.get("endpoint"));
+    assertEquals("true", options.get("tls"));
+    assertRefused("'endpoint'...plaintext", "endpoint", "http://h:1", "tls", "true");
+    assertRefused("'endpoint'...'tls' is 'false'", "endpoint", "https://h:1", "tls", "false");
+  }
+
+  @Test
+  void refusesFixedValuesThatTheServiceRefusesForEveryRow() {
+    assertRefused("queue...'my_queue'", "queue", "my_queue");
+    assertRefused("'http.headers'...'X A'", "http.headers.X A", "1");
+    assertRefused("routing...'a b'", appEngine("app-engine.service", "a b"));
+  }
+
+  @Test
   void refusesInvalidValuesByTheirKeys() {
     assertRefused("sink.colour", "sink.colour", "red");
     for (String bad : new String[] {"localhost", ""}) {

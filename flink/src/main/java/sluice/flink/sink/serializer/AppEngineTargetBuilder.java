@@ -55,6 +55,8 @@ public final class AppEngineTargetBuilder<T> {
   /** The service, version or instance. The last call of this and the next method counts. */
   public AppEngineTargetBuilder<T> withRouting(AppEngineRouting routing) {
     Preconditions.checkNotNull(routing, "routing must not be null");
+    AppEngineTargetChecks.fixedRouting(
+        routing.getService(), routing.getVersion(), routing.getInstance());
     settings.routing = AppEngineTargetChecks.routing("routing", routing);
     settings.routingFunction = null;
     return this;

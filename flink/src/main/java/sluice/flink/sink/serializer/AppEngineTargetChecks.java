@@ -5,6 +5,7 @@ import com.google.cloud.tasks.v2.AppEngineRouting;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.apache.flink.annotation.Internal;
 import org.apache.flink.util.Preconditions;
 
@@ -12,6 +13,8 @@ import org.apache.flink.util.Preconditions;
 @Internal
 public final class AppEngineTargetChecks {
   private static final int URI_LENGTH_MAX = 2083;
+  private static final int ROUTING_PART_LENGTH_MAX = 256;
+  private static final Pattern ROUTING_PART = Pattern.compile("(?:[\\w-]+(?:\\.[\\w-]+)*)?");
 
   private AppEngineTargetChecks() {}
 
@@ -41,6 +44,17 @@ public final class AppEngineTargetChecks {
     boolean isReserved = lower.equals("host") || lower.equals("content-length")
         || lower.startsWith("x-google-") || lower.startsWith("x-appengine-");
     Preconditions.checkArgument(!isReserved, "the header '%s' cannot be overridden", name);
+  }
+
+  /** The service, version and instance that all records share. Empty is the default. */
+  public static void fixedRouting(String... parts) {
+    for (String part : parts) {
+      Preconditions.checkArgument(
+          part.length() <= ROUTING_PART_LENGTH_MAX && ROUTING_PART.matcher(part).matches(),
+          "the routing has '%s'; allowed are at most %s letters, digits, hyphens, underscores, and"
+              + " dots between them",
+          part, ROUTING_PART_LENGTH_MAX);
+    }
   }
 
   /** Returns null if no part is set. */

@@ -8,13 +8,15 @@ import com.google.cloud.tasks.v2.OidcToken;
 import com.google.cloud.tasks.v2.Task;
 import java.io.IOException;
 import java.util.Map;
+import org.apache.flink.annotation.Internal;
 import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.util.Preconditions;
 
 /** Tasks with HTTP requests. Immutable: each method returns a new schema. */
 @PublicEvolving
-public final class HttpTargetSerializationSchema<T> implements CloudTasksSerializationSchema<T> {
+public final class HttpTargetSerializationSchema<T>
+    implements CloudTasksSerializationSchema<T>, FixedTarget {
   private static final long serialVersionUID = 1L;
 
   private final HttpRequest request; // what all records have in common
@@ -99,6 +101,15 @@ public final class HttpTargetSerializationSchema<T> implements CloudTasksSeriali
         email != null && !email.isBlank(), "serviceAccountEmail must not be blank");
     Preconditions.checkState(
         isOnlyOne, "a request has an OIDC token or an OAuth token: they are a oneof");
+  }
+
+  @Internal
+  @Override
+  public void checkFixedParts(boolean isGoogle) {
+    if (url == null) {
+      HttpTargetChecks.url(
+          request.getUrl(), request.hasOidcToken() || request.hasOauthToken(), isGoogle);
+    }
   }
 
   @Override
