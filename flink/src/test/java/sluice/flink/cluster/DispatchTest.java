@@ -9,6 +9,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Base64;
 import java.util.List;
@@ -42,7 +43,7 @@ class DispatchTest {
   private final HttpServer target;
 
   DispatchTest() throws IOException {
-    target = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    target = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     target.createContext("/", this::receive);
     target.start();
   }
