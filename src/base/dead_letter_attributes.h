@@ -20,13 +20,18 @@ namespace sluice {
 
 /// Begins the names of all of them.
 inline constexpr std::string_view kDeadLetterAttributePrefix = "CloudPubSubDeadLetterSource";
+/// The id and the project of the subscription.
+inline constexpr std::string_view kDeadLetterSubscriptionAttribute =
+    "CloudPubSubDeadLetterSourceSubscription";
+inline constexpr std::string_view kDeadLetterProjectAttribute =
+    "CloudPubSubDeadLetterSourceSubscriptionProject";
 
 /// Names and values.
 [[nodiscard]] inline std::array<std::pair<std::string_view, std::string>, 4> DeadLetterAttributes(
     const SubscriptionName& source, Time publish_time, std::int32_t attempts) {
   return {{{"CloudPubSubDeadLetterSourceDeliveryCount", fmt::format("{}", attempts)},
-           {"CloudPubSubDeadLetterSourceSubscription", source.id},
-           {"CloudPubSubDeadLetterSourceSubscriptionProject", source.project},
+           {kDeadLetterSubscriptionAttribute, source.id},
+           {kDeadLetterProjectAttribute, source.project},
            // RFC 3339 with milliseconds and an offset.
            {"CloudPubSubDeadLetterSourceTopicPublishTime",
             absl::FormatTime("%Y-%m-%d%ET%H:%M:%E3S%Ez", publish_time, absl::UTCTimeZone())}}};

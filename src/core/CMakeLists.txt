@@ -5,6 +5,7 @@ sluice_library(sluice_core
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
+    messages/dead_letter_counts.cc
     messages/dead_letters.cc
     messages/delivery.cc
     messages/delivery_journal.cc

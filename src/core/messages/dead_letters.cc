@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/messages/dead_letters.h"
-
+// Copies a message that has reached the limit of attempts to the dead letter topic.
 #include "base/dead_letter_attributes.h"
+#include "core/messages/dead_letter_counts.h"
+#include "core/messages/state.h"
 #include "core/messages/topic_messages.h"
 
 namespace sluice::core {
@@ -46,16 +47,6 @@ DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::in
   recent_dead_letters.emplace_back(sequence, copy);
   if (recent_dead_letters.size() > kRecentDeadLettersMax) recent_dead_letters.pop_front();
   return DeadLetterResult::kForwarded;
-}
-
-void ReportUnreadDeadLetters(MessageState& s, SubscriptionState& subscription) {
-  const auto& policy = subscription.resource.config.dead_letters;
-  const auto topic = policy ? s.topics.find(policy->topic) : s.topics.end();
-  const bool is_unread = topic != s.topics.end() && topic->second->readers.empty();
-  if (is_unread && !subscription.is_unread_reported) {
-    s.effects.unread_dead_letters.push_back({subscription.resource.name, policy->topic});
-  }
-  subscription.is_unread_reported = is_unread;
 }
 
 }  // namespace sluice::core

@@ -46,7 +46,7 @@ SubscriptionStats StatsOf(const MessageState& s, const SubscriptionState& sub) {
   stats.redelivered = counts.redelivered;
   stats.acknowledged = counts.acknowledged;
   stats.failed = counts.failed;
-  stats.dead_lettered = counts.dead_lettered;
+  stats.dead_lettered = counts.dead_lettered + sub.dead_lettered_by_clients;
   stats.dead_lettered_unread = sub.dead_lettered_unread;
   return stats;
 }

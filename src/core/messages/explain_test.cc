@@ -158,6 +158,23 @@ TEST_F(Explain, DeadLetterIsReportedWithItsNewSequence) {
   EXPECT_THAT(harness_.effects().unread_dead_letters, IsEmpty());
 }
 
+TEST_F(Explain, DeadLettersThatAConsumerPublishesAreCounted) {
+  harness_.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+  const auto letter_of = [](const std::string& subscription) {
+    return testing::TestMessage{"a",
+                                "",
+                                {{"CloudPubSubDeadLetterSourceSubscription", subscription},
+                                 {"CloudPubSubDeadLetterSourceSubscriptionProject", "p"}}};
+  };
+  harness_.Publish("dead", {letter_of("sub"), letter_of("other"), {"plain"}});
+  harness_.Publish("top", {letter_of("sub")});  // a redrive
+  EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
+  harness_.MakeSubscription("letters", "dead");
+  harness_.Publish("dead", {letter_of("sub")});
+  EXPECT_EQ(harness_.Stats("sub").dead_lettered, 2u);
+  EXPECT_EQ(harness_.Stats("sub").dead_lettered_unread, 1u);
+}
+
 TEST_F(Explain, UnreadDeadLettersAreReportedOnceAndCounted) {
   harness_.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
   auto& reported = harness_.effects().unread_dead_letters;

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/messages/dead_letters.h"
+#include "core/messages/dead_letter_counts.h"
 #include "core/messages/machine.h"
 #include "core/messages/state.h"
 #include "core/messages/topic_commands.h"

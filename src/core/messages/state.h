@@ -137,6 +137,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 
   /// Messages recently forwarded to the dead letter topic, with their sequences there.
   std::deque<std::pair<MessageSequence, MessageSequence>> recent_dead_letters;
+  std::uint64_t dead_lettered_by_clients = 0;  // published there by a consumer
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/messages/dead_letters.h"
+#include "core/messages/dead_letter_counts.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/missing.h"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/messages/dead_letter_counts.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 
@@ -83,6 +84,7 @@ StatusOr<std::variant<Published, SchemaCheckNeeded>> MessageMachine::Publish(
     return needs;
   }
   const std::size_t count = messages->count();
+  CountPublishedDeadLetters(s, name, *messages);
   return Published{AppendMessages(s, *topic, std::move(messages)), count};
 }
 
