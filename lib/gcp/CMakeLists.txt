@@ -25,7 +25,8 @@ target_include_directories(sluice_gcp_rest PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/
 # Channels to a service of Google's kind, its credentials and calls, and the Pub/Sub subscriber.
 sluice_library(sluice_gcp
   SOURCES
-    src/ack_response.cc src/channel_pool.cc src/lease_store.cc src/lease_table.cc src/pull_stream.cc
+    src/ack_response.cc src/channel_pool.cc src/lease_expiry.cc src/lease_keys.cc src/lease_store.cc
+    src/lease_table.cc src/pull_stream.cc src/subscriber_state.cc
     src/queue_reader.cc src/request_headers.cc src/service_address.cc src/service_connection.cc src/subscriber.cc
     src/transient.cc src/unary_client.cc src/wire.cc
   DEPS
@@ -65,7 +66,7 @@ sluice_test(gcp_test
     tests/aws_signature_test.cc tests/bad_server_test.cc tests/credentials_fixture.cc
     tests/default_credentials_test.cc tests/google_credentials_test.cc tests/id_token_test.cc
     tests/program_runner_test.cc tests/rest_client_test.cc tests/strict_service.cc tests/strict_service_test.cc
-    tests/subject_token_test.cc tests/token_cache_test.cc tests/token_provider_test.cc
+    tests/subject_token_test.cc tests/subscriber_state_test.cc tests/token_cache_test.cc tests/token_provider_test.cc
   DEPS sluice_gcp sluice_gcp_rest sluice_net_testing
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
   ${more_tests})

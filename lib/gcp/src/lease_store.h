@@ -37,7 +37,14 @@ struct MessageIdentity {
 
 struct Lease {
   using When = env::MonotonicTime;
-  enum class State : unsigned char { kHeld, kAcknowledged, kReturned, kDelayed };
+  enum class State : unsigned char {
+    kHeld,
+    kAcknowledged,
+    kReturned,
+    kDelayed,
+    kReleasing,  // has suspended its ordering key, and is returned when no stream is open
+    kBehind,     // waits behind the message that has suspended its ordering key
+  };
 
   /// What is new for each message.
   struct Progress {
@@ -48,16 +55,18 @@ struct Lease {
     When return_at;            // kDelayed
     std::uint32_t stream = 0;  // which brought it
     State state = State::kHeld;
-    bool has_key = false;       // an ordering key
-    bool is_held = true;        // counts as held; delayed messages do not
-    bool is_lost = false;       // the service reported that it has expired
-    bool has_deadline = false;  // kDelayed: the service has accepted the long deadline
-    bool is_under_way = false;  // kDelayed: a request for that is in flight
+    bool is_held = true;         // counts as held; delayed messages and those behind do not
+    bool is_lost = false;        // the service has refused an extension
+    bool is_expired = false;     // lost, past `ends_at`, or behind such a message of its key
+    bool is_suspending = false;  // has suspended its ordering key
+    bool has_deadline = false;   // kDelayed: the service has accepted the long deadline
+    bool is_under_way = false;   // kDelayed: a request for that is in flight
   };
 
   std::uint64_t id = 0;  // 0: not used
   Progress progress;
   std::string ack_id;
+  std::string key;  // the ordering key
   absl::AnyInvocable<void(Status)> settled;
 
   std::string message_id;

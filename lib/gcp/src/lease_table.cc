@@ -19,6 +19,8 @@ constexpr Duration kDelayMargin = absl::Seconds(5);
 // Deadlines are multiples of it, so that many messages share a request.
 constexpr Duration kDelayStep = absl::Seconds(10);
 
+constexpr Duration kReturnRetry = absl::Milliseconds(500);
+
 // So many requests acknowledge messages without ordering keys at the same time...
 constexpr int kAckRequestsMax = 10;
 // ...if so many messages wait for each that follows the first.
@@ -33,40 +35,68 @@ Duration Between(env::MonotonicTime from, env::MonotonicTime to) {
 }  // namespace
 
 std::optional<LeaseTable::Id> LeaseTable::Add(const MessageIdentity& message, std::string* ack_id,
-                                              std::int64_t bytes, When now, bool has_key) {
+                                              std::int64_t bytes, When now, std::string_view key) {
   EndDelays(now);
-  extend_at_ = std::min(extend_at_, After(now, kConfirmAfter));
+  FindExpired(now);
   auto [lease, is_new] = leases_.Add(message);
-  if (!is_new && lease->progress.state != State::kDelayed && IsHeldTooLong(*lease, now) &&
-      Between(now, lease->progress.ends_at) <= options_.lease / 2) {
-    // Expired: hand out the redelivery although the old one is still held. The lease began when the
-    // service sent the message, so a slow delivery makes `ends_at` late.
-    leases_.ForgetMessage(lease);
-    std::tie(lease, is_new) = leases_.Add(message);
-  }
+  if (!is_new && confirms_receipt() && lease->ack_id == *ack_id) return std::nullopt;  // a copy
+  if (!is_new && Supersede(lease, now)) std::tie(lease, is_new) = leases_.Add(message);
   lease->ack_id.swap(*ack_id);
   if (!is_new) {
     Renew(lease, now);
     return std::nullopt;
   }
+  lease->key = key;
   lease->progress.bytes = bytes;
   lease->progress.received_at = now;
-  lease->progress.ends_at = After(now, options_.lease);
-  lease->progress.confirm_at = After(now, kConfirmAfter);
-  lease->progress.stream = stream_;
-  lease->progress.has_key = has_key;
+  BeginLease(lease, now);
+  const auto suspended = key.empty() ? suspended_.end() : suspended_.find(lease->key);
+  if (suspended == suspended_.end()) return lease->id;
+  suspended->second.has_newer = true;
+  PutBehind(lease, &suspended->second);
+  return std::nullopt;
+}
+
+void LeaseTable::BeginLease(Lease* lease, When now) {
+  Lease::Progress& progress = lease->progress;
+  progress.stream = stream_;
+  progress.ends_at = After(now, options_.lease);
+  progress.confirm_at = confirms_receipt() ? now : After(now, kConfirmAfter);
+  extend_at_ = std::min(extend_at_, progress.confirm_at);
+  if (options_.tracks_expiry) expire_at_ = std::min(expire_at_, progress.ends_at);
   Count(*lease, 1);
-  return lease->id;
+}
+
+bool LeaseTable::Supersede(Lease* lease, When now) {
+  Lease::Progress& progress = lease->progress;
+  if (progress.state == State::kDelayed || progress.state == State::kBehind) return false;
+  if (progress.state == State::kReleasing) {
+    // The service has done what the return would ask for. The old id is still sent, for the sake of
+    // its callback.
+    if (suspended_.at(lease->key).has_newer) return false;
+    for (Lease* const each : ResumeKey(*lease)) Remove(each);
+    progress.is_suspending = false;
+    QueueReturn(lease);
+    return true;
+  }
+  // With exactly-once delivery, a redelivery proves that the earlier lease has ended.
+  if (progress.state == State::kHeld && (progress.is_expired || confirms_receipt())) {
+    return ForgetExpired(lease);
+  }
+  // The lease began when the service sent the message, so a slow delivery makes `ends_at` late.
+  if (!IsHeldTooLong(*lease, now) || Between(now, progress.ends_at) > options_.lease / 2) {
+    return false;
+  }
+  if (options_.tracks_expiry) MarkExpired(lease);
+  leases_.ForgetMessage(lease);
+  return true;
 }
 
 /// After a redelivery of a message that is still here.
 void LeaseTable::Renew(Lease* lease, When now) {
   Lease::Progress& progress = lease->progress;
   Count(*lease, -1);
-  progress.stream = stream_;
-  Count(*lease, 1);
-  progress.ends_at = After(now, options_.lease);
-  progress.confirm_at = After(now, kConfirmAfter);
+  BeginLease(lease, now);
   progress.is_lost = false;
   progress.has_deadline = false;
   if (progress.state == State::kDelayed) to_delay_.insert(lease->id);
@@ -82,7 +112,7 @@ bool LeaseTable::Acknowledge(Id id, Settled& settled) {
   if (lease == nullptr) return false;
   lease->progress.state = State::kAcknowledged;
   lease->settled = std::move(settled);
-  QueueOf(lease->progress.has_key).waiting.push_back(id);
+  QueueOf(!lease->key.empty()).waiting.push_back(id);
   return true;
 }
 
@@ -91,7 +121,9 @@ Status LeaseTable::Return(Id id, Duration delay, Settled& settled, When now) {
   if (lease == nullptr) {
     return FailedPrecondition("the message was already acknowledged or returned");
   }
-  const std::size_t delayed = leases_.size() - static_cast<std::size_t>(held_.messages);
+  // Nothing keeps an expired message from being redelivered, so its key has no reason to wait.
+  if (lease->progress.is_suspending && lease->progress.is_expired) delay = absl::ZeroDuration();
+  const std::size_t delayed = leases_.size() - static_cast<std::size_t>(held_.messages) - behind_;
   if (delay > absl::ZeroDuration() && delayed >= options_.delayed_max) {
     ReturnNow(lease);
     return ResourceExhausted("{} messages are delayed: this one is returned without a delay",
@@ -100,23 +132,39 @@ Status LeaseTable::Return(Id id, Duration delay, Settled& settled, When now) {
   lease->settled = std::move(settled);
   if (delay <= absl::ZeroDuration()) {
     ReturnNow(lease);
-    return absl::OkStatus();
+  } else {
+    Delay(lease, After(now, delay));
   }
+  return absl::OkStatus();
+}
+
+void LeaseTable::SetAside(Lease* lease, State state) {
   Count(*lease, -1);
   lease->progress.is_held = false;
+  lease->progress.state = state;
   Count(*lease, 1);
-  lease->progress.state = State::kDelayed;
-  lease->progress.return_at = After(now, delay);
-  delays_.emplace(lease->progress.return_at, id);
-  to_delay_.insert(id);
-  return absl::OkStatus();
+}
+
+void LeaseTable::Delay(Lease* lease, When return_at) {
+  SetAside(lease, State::kDelayed);
+  lease->progress.return_at = return_at;
+  delays_.emplace(return_at, lease->id);
+  to_delay_.insert(lease->id);
 }
 
 void LeaseTable::ReturnNow(Lease* lease) {
   if (lease->progress.state == State::kDelayed) {
     delays_.erase({lease->progress.return_at, lease->id});  // unless EndDelays did
   }
+  if (!lease->progress.is_suspending) return QueueReturn(lease);
+  lease->progress.state = State::kReleasing;
+  to_release_.push_back(lease->id);
+}
+
+void LeaseTable::QueueReturn(Lease* lease) {
+  Count(*lease, -1);
   lease->progress.state = State::kReturned;
+  Count(*lease, 1);
   leases_.ForgetMessage(lease);  // it may be redelivered immediately
   to_return_.push_back(lease->id);
 }
@@ -134,18 +182,30 @@ void LeaseTable::ReturnAll() {
   is_ending_ = true;
   leases_.ForEach([this](Lease* lease) {
     if (lease->progress.state == State::kHeld) ReturnNow(lease);
-    if (lease->progress.state == State::kDelayed && lease->progress.has_deadline) Remove(lease);
+    if (lease->progress.state != State::kDelayed) return;
+    if (lease->progress.is_suspending) DelayBehind(lease);
+    if (lease->progress.has_deadline) Remove(lease);
   });
+  ReleaseKeys();
   std::ranges::sort(to_return_);  // in the order of their delivery
+}
+
+void LeaseTable::DelayBehind(Lease* first) {
+  // If they expired first, the service would count an attempt.
+  const When return_at = After(first->progress.return_at, 2 * kDelayStep);
+  for (Lease* const each : ResumeKey(*first)) Delay(each, return_at);
+  first->progress.is_suspending = false;
 }
 
 void LeaseTable::BeginStream() {
   ++stream_;
+  on_stream_ = 0;
   delayed_on_stream_ = {};
 }
 
 std::optional<LeaseTable::Call> LeaseTable::NextCall(When now) {
   EndDelays(now);
+  FindExpired(now);  // first: without exactly-once delivery, extending an expired lease succeeds
   if (now >= retry_at_) RepeatAcknowledgements();
   for (const bool has_keys : {true, false}) {
     AckQueue& queue = QueueOf(has_keys);
@@ -155,9 +215,7 @@ std::optional<LeaseTable::Call> LeaseTable::NextCall(When now) {
     call.has_keys = has_keys;
     return call;
   }
-  if (!IsUnderWay(Kind::kReturn) && !to_return_.empty()) {
-    return Take(Kind::kReturn, &to_return_, now);
-  }
+  if (AreReturnsReady() && now >= return_at_) return Take(Kind::kReturn, &to_return_, now);
   if (!IsUnderWay(Kind::kExtend) && now >= extend_at_) {
     if (std::optional<Call> call = Extend(now)) return call;
   }
@@ -175,18 +233,23 @@ bool LeaseTable::IsReady(const AckQueue& queue) const {
          queue.waiting.size() >= kManyAcks;
 }
 
+bool LeaseTable::AreReturnsReady() const {
+  return !to_return_.empty() && !IsUnderWay(Kind::kReturn) && !are_returns_deferred_;
+}
+
 void LeaseTable::RepeatAcknowledgements() {
   for (auto at = retries_.rbegin(); at != retries_.rend(); ++at) {
     const Id id = *at;
-    QueueOf(leases_.Find(id)->progress.has_key).waiting.push_front(id);
+    QueueOf(!leases_.Find(id)->key.empty()).waiting.push_front(id);
   }
   retries_.clear();
 }
 
 LeaseTable::When LeaseTable::next_time() const {
-  if (!IsUnderWay(Kind::kReturn) && !to_return_.empty()) return When::min();
-  When next = When::max();
-  if (!IsUnderWay(Kind::kExtend)) next = extend_at_;
+  if (has_expiry_) return When::min();
+  When next = expire_at_;
+  if (AreReturnsReady()) next = std::min(next, return_at_);
+  if (!IsUnderWay(Kind::kExtend)) next = std::min(next, extend_at_);
   if (!retries_.empty()) next = std::min(next, retry_at_);
   if (IsReady(with_keys_) || IsReady(without_keys_)) next = std::min(next, acknowledge_at_);
   if (!IsUnderWay(Kind::kDelay) && !IsUnderWay(Kind::kExtend) && !to_delay_.empty()) {
@@ -202,7 +265,7 @@ LeaseTable::Call LeaseTable::MakeCall(Kind kind, When now) const {
   return {.kind = kind,
           .has_keys = false,
           .leases = {},
-          .ack_ids = AckIds(field, options_.request_bytes, expects_failed_ids_),
+          .ack_ids = AckIds(field, options_.request_bytes, properties_.is_exactly_once),
           .deadline = kind == Kind::kExtend ? options_.lease : absl::ZeroDuration(),
           .sent_at = now};
 }
@@ -256,9 +319,9 @@ std::optional<LeaseTable::Call> LeaseTable::Extend(When now) {
       if (progress.has_deadline && is_short && is_ending) to_delay_.insert(lease->id);
       return;
     }
-    if (progress.state == State::kReturned || progress.is_lost || IsHeldTooLong(*lease, now)) {
-      return;
-    }
+    if (progress.state == State::kReturned || progress.is_lost) return;
+    // Messages behind a delayed one are held for as long as its delay lasts.
+    if (progress.state != State::kBehind && IsHeldTooLong(*lease, now)) return;
     const bool is_ending = Between(now, progress.ends_at) <= options_.lease / 2;
     const bool is_to_confirm = progress.state == State::kHeld && progress.confirm_at <= now;
     if (is_ending || is_to_confirm) {
@@ -296,9 +359,7 @@ void LeaseTable::OnResponse(const Call& call, const Status& status, When now,
         OnAcknowledged(result, answer, now, callbacks);
         break;
       case Kind::kReturn:
-        // After a failed return the lease expires by itself.
-        Settle(lease, answer.StatusOf(result.result), callbacks);
-        Remove(lease);
+        OnReturned(result, answer, now, callbacks);
         break;
       case Kind::kExtend:
         OnExtended(result, call, now);
@@ -309,6 +370,7 @@ void LeaseTable::OnResponse(const Call& call, const Status& status, When now,
     }
   }
   if (call.kind == Kind::kAcknowledge) PlanRetries(answer, now);
+  if (return_at_ > now) std::ranges::sort(to_return_);  // retries go before later messages
 }
 
 void LeaseTable::OnAcknowledged(const LeaseResult& result, const AckResponse& answer, When now,
@@ -319,6 +381,7 @@ void LeaseTable::OnAcknowledged(const LeaseResult& result, const AckResponse& an
     retries_.push_back(lease->id);
     return;
   }
+  if (result.result != AckResult::kDone && options_.tracks_expiry) MarkExpired(lease);
   Settle(lease, answer.StatusOf(result.result), callbacks);
   Remove(lease);
 }
@@ -334,6 +397,21 @@ void LeaseTable::PlanRetries(const AckResponse& answer, When now) {
   }
 }
 
+// After a failed return the lease expires by itself. That would let the messages behind a
+// suspending one expire first, so its return is retried.
+void LeaseTable::OnReturned(const LeaseResult& result, const AckResponse& answer, When now,
+                            PendingCallbacks* callbacks) {
+  Lease* const lease = result.lease;
+  if (lease->progress.is_suspending && result.result == AckResult::kLater &&
+      now < lease->progress.ends_at) {
+    to_return_.push_back(lease->id);
+    return_at_ = After(now, kReturnRetry);
+    return;
+  }
+  Settle(lease, answer.StatusOf(result.result), callbacks);
+  Remove(lease);
+}
+
 void LeaseTable::OnExtended(const LeaseResult& result, const Call& call, When now) {
   Lease::Progress& progress = result.lease->progress;
   if (result.has_newer_id) return;
@@ -341,7 +419,11 @@ void LeaseTable::OnExtended(const LeaseResult& result, const Call& call, When no
     progress.ends_at = After(call.sent_at, call.deadline);
     progress.confirm_at = When::max();
   }
-  if (result.result == AckResult::kNever) progress.is_lost = true;
+  if (result.result == AckResult::kNever) {
+    progress.is_lost = true;
+    // A settlement may have overtaken the extension; its own response tells how it has ended.
+    if (options_.tracks_expiry && progress.state == State::kHeld) MarkExpired(result.lease);
+  }
   if (result.result != AckResult::kLater) return;
   // Also delays other extensions that are due, since the service is not responding.
   const When retry_at = After(now, options_.lease / 16);
@@ -360,6 +442,10 @@ void LeaseTable::OnDelayed(const LeaseResult& result, const Call& call, const Ac
   } else if (!result.has_newer_id) {  // with a newer id, another request is due
     Settle(lease, answer.StatusOf(result.result), callbacks);
     progress.has_deadline = result.result == AckResult::kDone;
+    if (!progress.has_deadline && progress.is_suspending) {
+      progress.is_expired = true;
+      return ReturnNow(lease);
+    }
     progress.ends_at = After(call.sent_at, call.deadline);
     if (!progress.has_deadline || (is_ending_ && progress.return_at > now)) return Remove(lease);
   }
@@ -372,6 +458,8 @@ void LeaseTable::Settle(Lease* lease, const Status& status, PendingCallbacks* ca
 
 void LeaseTable::Count(const Lease& lease, int sign) {
   const Lease::Progress& progress = lease.progress;
+  if (progress.state == State::kBehind) behind_ += static_cast<std::size_t>(sign);
+  if (progress.stream == stream_) on_stream_ += sign;
   if (!progress.is_held && progress.stream != stream_) return;
   Load& load = progress.is_held ? held_ : delayed_on_stream_;
   load.messages += sign;
@@ -379,6 +467,11 @@ void LeaseTable::Count(const Lease& lease, int sign) {
 }
 
 void LeaseTable::Remove(Lease* lease) {
+  if (lease->progress.is_suspending && lease->progress.state == State::kReturned) {
+    --releasing_;
+  } else if (lease->progress.is_suspending) {
+    for (Lease* const each : ResumeKey(*lease)) Remove(each);
+  }
   Count(*lease, -1);
   if (!delays_.empty()) delays_.erase({lease->progress.return_at, lease->id});
   leases_.Remove(lease);
@@ -395,6 +488,11 @@ void LeaseTable::FailPending(const Status& why, PendingCallbacks* callbacks) {
   delays_.clear();
   held_ = {};
   delayed_on_stream_ = {};
+  on_stream_ = 0;
+  suspended_.clear();
+  to_release_.clear();
+  behind_ = 0;
+  releasing_ = 0;
 }
 
 }  // namespace sluice::gcp

@@ -16,6 +16,11 @@
 // A message that is returned with a delay is kept from redelivery by a long deadline, and returned
 // when its delay is over. If the process dies meanwhile, the deadline returns it, up to 15 s late.
 //
+// A message that must not be overtaken suspends its ordering key before it is returned. The later
+// messages of the key stay leased. A nack makes the service withdraw and redeliver them, but copies
+// that it had sent before may still be on the stream, and look like redeliveries. So the nack waits
+// until no stream is open (ReleaseKeys), and the next stream waits for the nack.
+//
 // Threading: requires the lock of the caller. Times are arguments and must not decrease.
 
 #include <cstdint>
@@ -23,9 +28,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "ack_ids.h"
 #include "ack_response.h"
@@ -33,6 +40,7 @@
 #include "net/client/backoff.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/random.h"
+#include "sluice/gcp/delivery.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -56,16 +64,17 @@ class LeaseTable {
     Duration held_max = absl::Hours(1);
     std::size_t request_bytes = 0;  // of a request without ids
     std::size_t delayed_max = 10'000;
+    /// Notices expired leases, and has those of exactly-once delivery confirmed on receipt.
+    bool tracks_expiry = false;
   };
   LeaseTable(const Options& options, env::Random* random) : options_(options), random_(random) {}
 
-  /// The service names the ids that fail: smaller requests keep its responses readable.
-  void ExpectFailedIds(bool is_expected) { expects_failed_ids_ = is_expected; }
+  void SetProperties(const SubscriptionProperties& properties) { properties_ = properties; }
 
-  /// Returns nothing if the message is already held, or its delay is not over.
-  /// Exchanges the memory of `ack_id` for some that is no longer needed.
+  /// Returns nothing if the message is already held, its delay is not over, or its key is
+  /// suspended. Exchanges the memory of `ack_id` for some that is no longer needed.
   std::optional<Id> Add(const MessageIdentity& message, std::string* ack_id, std::int64_t bytes,
-                        When now, bool has_key = false);
+                        When now, std::string_view key = {});
   /// Returns false and leaves `settled` unchanged if the message was already acknowledged or
   /// returned.
   [[nodiscard]] bool Acknowledge(Id id, Settled& settled);
@@ -74,8 +83,36 @@ class LeaseTable {
   /// are `delayed_max` delayed messages, and it is returned without a delay.
   Status Return(Id id, Duration delay, Settled& settled, When now);
   /// For the end: returns all messages that are neither acknowledged nor returned, and forgets
-  /// delayed ones as soon as the service has their deadline.
+  /// delayed ones as soon as the service has their deadline. Requires: no stream is open.
   void ReturnAll();
+  /// While this is set, no message is returned to the service.
+  void DeferReturns(bool is_deferred) { are_returns_deferred_ = is_deferred; }
+
+  // --- Expiry (lease_expiry.cc) ---
+
+  /// Whether the message can be settled, and its lease is not known to have expired.
+  [[nodiscard]] bool Holds(Id id, When now);
+  /// Whether new leases must be confirmed before their messages are handled.
+  [[nodiscard]] bool confirms_receipt() const {
+    return options_.tracks_expiry && properties_.is_exactly_once;
+  }
+  /// Whether the message is held, and its first extension has neither succeeded nor failed.
+  [[nodiscard]] bool IsUnconfirmed(Id id);
+  /// Whether leases have expired since the last call.
+  [[nodiscard]] bool TakeExpiry() { return std::exchange(has_expiry_, false); }
+
+  // --- Ordering keys (lease_keys.cc) ---
+
+  /// See Subscriber::SuspendKey. No effect unless the message is held and has a key.
+  void SuspendKey(Id id, LaterMessages later);
+  /// Whether messages wait for ReleaseKeys.
+  [[nodiscard]] bool has_keys_to_release() const { return !to_release_.empty(); }
+  /// Returns the messages that have suspended their keys and whose delay is over. Requires: no
+  /// stream is open, and none is opened while `is_releasing`.
+  void ReleaseKeys();
+  [[nodiscard]] bool is_releasing() const { return releasing_ > 0; }
+
+  // --- Requests ---
 
   enum class Kind : unsigned char { kAcknowledge, kReturn, kExtend, kDelay };
   struct Call {
@@ -101,8 +138,12 @@ class LeaseTable {
   };
   /// What is held, without delayed messages.
   [[nodiscard]] const Load& held() const { return held_; }
-  /// Delayed messages that came since the last BeginStream.
+  /// Of the messages that came since the last BeginStream: the delayed ones with those behind them,
+  /// and the number of all.
   [[nodiscard]] const Load& delayed_on_stream() const { return delayed_on_stream_; }
+  [[nodiscard]] std::int64_t on_stream() const { return on_stream_; }
+  /// Messages of suspended keys.
+  [[nodiscard]] std::size_t behind() const { return behind_; }
   void BeginStream();
   [[nodiscard]] bool is_empty() const { return leases_.size() == 0; }
 
@@ -112,13 +153,44 @@ class LeaseTable {
   [[nodiscard]] Lease* FindHeld(Id id);
   [[nodiscard]] bool IsUnderWay(Kind kind) const { return under_way_[static_cast<int>(kind)]; }
   [[nodiscard]] bool IsHeldTooLong(const Lease& lease, When now) const;
+  /// Ends the lease if a redelivery of its message is to be handed out. Returns whether it did.
+  bool Supersede(Lease* lease, When now);
   void Renew(Lease* lease, When now);
+  /// Starts the first period of a delivery.
+  void BeginLease(Lease* lease, When now);
+  /// The message no longer counts as held.
+  void SetAside(Lease* lease, State state);
+  void Delay(Lease* lease, When return_at);
+  /// Returns the message; one that has suspended its key waits for ReleaseKeys.
   void ReturnNow(Lease* lease);
+  void QueueReturn(Lease* lease);
   /// Returns the messages whose delay is over.
   void EndDelays(When now);
   /// Adds `sign` times the lease to the load that it belongs to.
   void Count(const Lease& lease, int sign);
   void Remove(Lease* lease);
+
+  void FindExpired(When now);
+  /// Also the later messages of its ordering key, which the service withdraws.
+  void MarkExpired(Lease* lease);
+  /// After a redelivery: removes the lease and the later ones of its key, if all have expired.
+  /// Returns whether it did.
+  bool ForgetExpired(Lease* lease);
+
+  struct SuspendedKey {
+    std::vector<Id> behind;  // in the order of their delivery
+    LaterMessages later = LaterMessages::kWithdrawn;
+    /// Some of `behind` came after the key was suspended or the first lease had expired. They may
+    /// outlast that lease.
+    bool has_newer = false;
+  };
+  /// The held messages that follow this one in its ordering key, in their order.
+  [[nodiscard]] std::vector<Lease*> HeldAfter(const Lease& lease);
+  void PutBehind(Lease* lease, SuspendedKey* key);
+  /// Ends the suspension that the lease has begun. Returns the messages behind it.
+  std::vector<Lease*> ResumeKey(const Lease& first);
+  /// Keeps the messages behind a delayed one from expiring before it, once this table is gone.
+  void DelayBehind(Lease* first);
 
   /// Acknowledgements that are due.
   struct AckQueue {
@@ -128,6 +200,7 @@ class LeaseTable {
   AckQueue& QueueOf(bool has_keys) { return has_keys ? with_keys_ : without_keys_; }
   /// Whether the next request may leave, if it is time.
   [[nodiscard]] bool IsReady(const AckQueue& queue) const;
+  [[nodiscard]] bool AreReturnsReady() const;
   void RepeatAcknowledgements();
 
   [[nodiscard]] Call MakeCall(Kind kind, When now) const;
@@ -144,6 +217,8 @@ class LeaseTable {
   void OnAcknowledged(const LeaseResult& result, const AckResponse& answer, When now,
                       PendingCallbacks* callbacks);
   void PlanRetries(const AckResponse& answer, When now);
+  void OnReturned(const LeaseResult& result, const AckResponse& answer, When now,
+                  PendingCallbacks* callbacks);
   void OnExtended(const LeaseResult& result, const Call& call, When now);
   void OnDelayed(const LeaseResult& result, const Call& call, const AckResponse& answer, When now,
                  PendingCallbacks* callbacks);
@@ -151,12 +226,21 @@ class LeaseTable {
 
   const Options options_;
   env::Random* const random_;
-  bool expects_failed_ids_ = false;
+  SubscriptionProperties properties_;
   bool is_ending_ = false;
   LeaseStore leases_;
   Load held_;
   Load delayed_on_stream_;
+  std::int64_t on_stream_ = 0;
   std::uint32_t stream_ = 0;
+
+  When expire_at_ = When::max();  // no lease expires before
+  bool has_expiry_ = false;
+
+  absl::flat_hash_map<std::string, SuspendedKey> suspended_;
+  std::size_t behind_ = 0;      // leases in the state kBehind
+  std::vector<Id> to_release_;  // may contain leases that are no longer kReleasing
+  std::size_t releasing_ = 0;   // returns of suspending messages without a response
 
   bool under_way_[4] = {false, false, false, false};  // by Kind
   AckQueue without_keys_;
@@ -166,6 +250,8 @@ class LeaseTable {
   When retry_at_;
   net::Backoff backoff_{net::BackoffOptions{}};  // after consecutive failures of entire requests
   std::deque<Id> to_return_;
+  When return_at_;  // earliest time of the next request
+  bool are_returns_deferred_ = false;
   When extend_at_;                        // when to check the leases for extension
   std::set<Id> to_delay_;                 // may contain leases that are no longer delayed
   When delay_at_;                         // earliest time of the next request

@@ -15,8 +15,8 @@ namespace {
 namespace pubsub = google::pubsub::v1;
 
 constexpr Method kStreamingPull{"/google.pubsub.v1.Subscriber/StreamingPull", "subscription"};
-// How long to wait for the service to end a stream that is being replaced.
-constexpr Duration kReplaceLimit = absl::Seconds(2);
+// How long to wait for the service to end a stream after our half-close.
+constexpr Duration kHalfCloseLimit = absl::Seconds(2);
 
 }  // namespace
 
@@ -34,39 +34,42 @@ PullStream::PullStream(ChannelPool* pool, const SubscriberSettings* settings, Ow
     : pool_(pool),
       settings_(settings),
       owner_(owner),
-      client_id_(fmt::format("{:016x}{:016x}", random_.Bits(), random_.Bits())),
       schedule_(clock_.Now(), settings->heartbeat) {}
 
-PullStream::When PullStream::Run() {
+PullStream::When PullStream::Run(std::optional<std::int64_t> messages_max) {
   const When now = clock_.Now();
-  if (is_stopping_) return When::max();
   if (call_ == nullptr) {
+    if (is_stopping_ || !messages_max) return When::max();
     if (now < schedule_.open_at()) return schedule_.open_at();
-    Open();
+    Open(*messages_max);
   }
-  if (now >= replace_until_ && !is_paused_) {
-    replace_until_ = When::max();
+  if (now >= cancel_at_) {
+    cancel_at_ = When::max();
     Cancel();
   }
+  if (is_half_closed_) return cancel_at_;
   if (now >= schedule_.heartbeat_at()) {
     call_->Send(net::ToGrpcPayload(pubsub::StreamingPullRequest()));
     schedule_.OnRequest(now);
   }
-  // While it is paused, its end cannot be read.
-  return is_paused_ ? schedule_.heartbeat_at() : std::min(replace_until_, schedule_.heartbeat_at());
+  return schedule_.heartbeat_at();
 }
 
-void PullStream::Open() {
+void PullStream::Open(std::int64_t messages_max) {
+  // Under the same id, a service may carry over the outstanding messages and the ordering keys of
+  // the earlier stream. The first would undo a new limit. The second would deliver more messages of
+  // a suspended key, or the successors of a message that was lost with its connection.
+  if (client_id_.empty() || settings_->flow) {
+    client_id_ = fmt::format("{:016x}{:016x}", random_.Bits(), random_.Bits());
+  }
   pubsub::StreamingPullRequest first;
   first.set_subscription(settings_->subscription);
   first.set_client_id(client_id_);
   first.set_stream_ack_deadline_seconds(ToSeconds(settings_->lease));
-  first.set_max_outstanding_messages(settings_->messages_max);
+  first.set_max_outstanding_messages(messages_max);
   first.set_max_outstanding_bytes(settings_->bytes_max);
   is_paused_ = false;
-  is_replaced_ = false;
-  replace_until_ = When::max();
-  ++opened_;
+  is_half_closed_ = false;
   schedule_.OnOpen(clock_.Now());
   call_ = pool_->transport(0).Open(
       {HeaderOf(kStreamingPull, settings_->subscription, pool_->quota_project()),
@@ -79,16 +82,16 @@ void PullStream::Resume() {
   if (call_ != nullptr && std::exchange(is_paused_, false)) call_->Resume();
 }
 
-void PullStream::Replace() {
-  if (call_ == nullptr || is_paused_ || is_stopping_ || std::exchange(is_replaced_, true)) return;
-  replace_until_ = env::After(clock_.Now(), kReplaceLimit);
-  call_->HalfClose();
+void PullStream::Stop() {
+  is_stopping_ = true;
+  Close();
 }
 
-void PullStream::Stop() {
-  if (std::exchange(is_stopping_, true) || call_ == nullptr) return;
-  if (!is_replaced_) call_->HalfClose();
-  Resume();
+void PullStream::Close() {
+  if (call_ == nullptr || std::exchange(is_half_closed_, true)) return;
+  cancel_at_ = env::After(clock_.Now(), kHalfCloseLimit);
+  call_->HalfClose();
+  Resume();  // to read its end
 }
 
 void PullStream::Cancel() {
@@ -101,7 +104,7 @@ void PullStream::OnMessage(std::string_view bytes) {
     return Cancel();  // it is opened again
   }
   schedule_.OnResponse();
-  if (owner_->OnResponse(&response_) || is_stopping_) return;
+  if (owner_->OnResponse(&response_) || is_half_closed_) return;
   is_paused_ = true;
   call_->Pause();
 }
@@ -109,14 +112,14 @@ void PullStream::OnMessage(std::string_view bytes) {
 void PullStream::OnEnd(const Status& end) {
   const std::shared_ptr<net::GrpcClientCall> ended = std::move(call_);
   call_ = nullptr;
-  replace_until_ = When::max();
+  cancel_at_ = When::max();
   if (!is_stopping_ && !end.ok() && !IsTransient(end.code())) {
     schedule_.Stop();
     owner_->OnEnd(Status(end.code(), fmt::format("{}: {}", settings_->subscription, Message(end))));
     return;
   }
   const bool is_to_warn = schedule_.OnEnd(clock_.Now(), random_);
-  if (is_replaced_) {
+  if (is_half_closed_) {
     schedule_.OpenNow(clock_.Now());
   } else if (is_to_warn && !is_stopping_ && settings_->warn) {
     settings_->warn(fmt::format("{} cannot be read for now, trying again: {}",

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -42,24 +43,24 @@ class PullStream {
 
   PullStream(ChannelPool* pool, const SubscriberSettings* settings, Owner* owner);
 
-  /// Opens the stream or sends a heartbeat if that is due. Returns when to call it again.
-  When Run();
+  /// Opens the stream or sends a heartbeat if that is due. `messages_max`: the limit of a new
+  /// stream; unset if none may be opened now. Returns when to call it again.
+  When Run(std::optional<std::int64_t> messages_max);
   void Resume();
-  /// Ends the stream and opens another. Leases are not affected.
-  void Replace();
-  /// Ends the stream, after what the service has already sent; no other follows.
+  /// Ends the stream, after what the service has already sent. The next one needs no backoff.
+  /// Leases are not affected.
+  void Close();
+  /// Closes the stream; no other follows.
   void Stop();
   /// Ends the stream at once.
   void Cancel();
 
   [[nodiscard]] bool is_open() const { return call_ != nullptr; }
-  /// Streams that were opened.
-  [[nodiscard]] int opened() const { return opened_; }
 
  private:
   class Handler;
 
-  void Open();
+  void Open(std::int64_t messages_max);
   void OnMessage(std::string_view bytes);
   void OnEnd(const Status& end);
 
@@ -68,14 +69,13 @@ class PullStream {
   Owner* const owner_;
   const env::SteadyClock clock_;
   env::SystemRandom random_;
-  const std::string client_id_;
+  std::string client_id_;
 
   std::shared_ptr<net::GrpcClientCall> call_;  // null between two streams
   StreamSchedule schedule_;
-  When replace_until_ = When::max();  // when to cancel a stream that is being replaced
-  int opened_ = 0;
+  When cancel_at_ = When::max();  // of a stream that is half-closed
   bool is_paused_ = false;
-  bool is_replaced_ = false;
+  bool is_half_closed_ = false;
   bool is_stopping_ = false;
   Response response_;  // keeps its memory from one message to the next
 };

@@ -10,10 +10,10 @@
 
 #include "env/posix/steady_clock.h"
 #include "env/posix/system_random.h"
-#include "inbox.h"
 #include "lease_table.h"
 #include "pull_stream.h"
 #include "sluice/gcp/unary_client.h"
+#include "subscriber_state.h"
 
 namespace sluice::gcp {
 namespace {
@@ -25,22 +25,6 @@ constexpr Method kAcknowledge{"/google.pubsub.v1.Subscriber/Acknowledge", "subsc
 constexpr Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAckDeadline",
                                     "subscription"};
 constexpr Duration kCallTimeout = absl::Seconds(20);
-// How long to wait for the service to end a stream after our half-close.
-constexpr Duration kDrainLimit = absl::Seconds(2);
-
-/// The size of the larger of the two requests with ids, without the ids.
-std::size_t RequestBytes(const SubscriberSettings& settings) {
-  pubsub::ModifyAckDeadlineRequest request;
-  request.set_subscription(settings.subscription);
-  request.set_ack_deadline_seconds(ToSeconds(kAckDeadlineMax));
-  return request.ByteSizeLong();
-}
-
-MessageIdentity IdentityFor(const pubsub::PubsubMessage& message) {
-  return {.id = message.message_id(),
-          .publish_seconds = message.publish_time().seconds(),
-          .publish_nanos = message.publish_time().nanos()};
-}
 
 }  // namespace
 
@@ -49,8 +33,8 @@ std::string IdentityOf(const pubsub::PubsubMessage& message) {
                      message.publish_time().nanos());
 }
 
-// The pool's loop runs the stream and sends the requests of the lease table, in Work. Other threads
-// change the table and let Work run, unless it will anyway.
+// The pool's loop runs the stream and sends the requests of the state, in Work. Other threads
+// change the state and let Work run, unless it will anyway.
 class Subscriber::Impl final : private PullStream::Owner,
                                private net::LoopTask,
                                private net::Timer {
@@ -60,11 +44,7 @@ class Subscriber::Impl final : private PullStream::Owner,
         pool_(std::move(pool)),
         client_(pool_),
         stream_(pool_.get(), &settings_, this),
-        table_({.lease = settings_.lease,
-                .held_max = settings_.held_max,
-                .request_bytes = RequestBytes(settings_),
-                .delayed_max = settings_.delayed_max},
-               &random_) {
+        state_(&settings_, &random_) {
     const std::lock_guard lock(mutex_);
     WakeBy(Deadline::min());
   }
@@ -72,21 +52,21 @@ class Subscriber::Impl final : private PullStream::Owner,
   StatusOr<std::optional<Delivery>> Next(Duration timeout) {
     std::unique_lock lock(mutex_);
     arrived_.wait_until(lock, env::After(clock_.Now(), timeout),
-                        [this] { return !inbox_.empty() || !status_.ok(); });
-    if (!inbox_.empty()) return inbox_.TakeOne();
+                        [this] { return !state_.inbox().empty() || !status_.ok(); });
+    if (!state_.inbox().empty()) return state_.inbox().TakeOne();
     if (!status_.ok()) return status_;
     return std::optional<Delivery>();
   }
 
   std::vector<Delivery> Take(std::size_t count_max) {
     const std::lock_guard lock(mutex_);
-    return inbox_.Take(count_max);
+    return state_.inbox().Take(count_max);
   }
 
   void Acknowledge(std::uint64_t lease, Settled settled) {
     {
       const std::lock_guard lock(mutex_);
-      if (table_.Acknowledge(lease, settled)) return WakeBy(table_.next_time());
+      if (state_.leases().Acknowledge(lease, settled)) return WakeBy(state_.leases().next_time());
     }
     if (settled) {
       settled(FailedPrecondition("the message was already acknowledged or returned"));
@@ -95,20 +75,35 @@ class Subscriber::Impl final : private PullStream::Owner,
 
   void Return(std::uint64_t lease, Duration delay, Settled settled) {
     Status status;
-    {
-      const std::lock_guard lock(mutex_);
-      status = table_.Return(lease, delay, settled, clock_.Now());
-      WakeBy(table_.next_time());
-    }
+    Change([&] { status = state_.leases().Return(lease, delay, settled, clock_.Now()); });
     if (!status.ok() && settled) settled(std::move(status));
   }
 
-  // Half-closes the stream and reads it to its end, so that messages already sent by the service
-  // can be returned.
+  bool Holds(std::uint64_t lease) {
+    const std::lock_guard lock(mutex_);
+    // If this finds an expired lease, the timer of Work is due as well.
+    return state_.leases().Holds(lease, clock_.Now());
+  }
+
+  void SuspendKey(std::uint64_t lease, LaterMessages later) {
+    SLUICE_CHECK(settings_.flow.has_value(), "SuspendKey requires SubscriberSettings::flow");
+    Change([&] { state_.leases().SuspendKey(lease, later); });
+  }
+
+  void SetFlow(const FlowLimit& flow) {
+    SLUICE_CHECK(settings_.flow.has_value(), "SetFlow requires SubscriberSettings::flow");
+    Change([&] { state_.SetFlow(flow); });
+  }
+
+  void Drain() {
+    const std::lock_guard lock(mutex_);
+    state_.Drain();
+    WakeBy(Deadline::min());
+  }
+
   void Stop() {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(is_stopping_, true)) return;
-    for (const Delivery& delivery : inbox_.Take(inbox_.size())) ReturnUnseen(delivery.lease);
+    state_.Stop(clock_.Now());
     WakeBy(Deadline::min());
   }
 
@@ -118,16 +113,17 @@ class Subscriber::Impl final : private PullStream::Owner,
     {
       std::unique_lock lock(mutex_);
       if (is_closed_) return 0;
-      const auto has_ended = [this] { return has_ended_; };
-      changed_.wait_until(lock, env::After(clock_.Now(), std::min(limit, kDrainLimit)), has_ended);
+      const auto has_ended = [this] { return !state_.has_stream(); };
+      changed_.wait_until(lock, env::After(clock_.Now(), limit), has_ended);
       is_cancelled_ = true;
       WakeBy(Deadline::min());
       changed_.wait(lock, has_ended);
-      table_.ReturnAll();
+      state_.leases().ReturnAll();
       WakeBy(Deadline::min());
       changed_.wait_until(lock, env::After(clock_.Now(), limit),
-                          [this] { return table_.is_empty(); });
-      table_.FailPending(Unavailable("the subscriber was closed before the response"), &callbacks);
+                          [this] { return state_.leases().is_empty(); });
+      state_.leases().FailPending(Unavailable("the subscriber was closed before the response"),
+                                  &callbacks);
       is_closed_ = true;
     }
     client_.Close(absl::ZeroDuration());
@@ -136,40 +132,35 @@ class Subscriber::Impl final : private PullStream::Owner,
     return callbacks.size();
   }
 
+  bool is_drained() const {
+    const std::lock_guard lock(mutex_);
+    return state_.is_drained();
+  }
   Status status() const {
     const std::lock_guard lock(mutex_);
     return status_;
   }
   std::optional<SubscriptionProperties> properties() const {
     const std::lock_guard lock(mutex_);
-    return properties_;
+    return state_.properties();
   }
 
  private:
-  // --- Any thread, with the lock ---
+  // --- Any thread ---
 
-  /// Lets Work run at this time or earlier.
+  /// Lets Work run at this time or earlier. Requires the lock.
   void WakeBy(Deadline when) {
     if (when >= wake_at_ || is_closed_) return;
     wake_at_ = Deadline::min();
     pool_->loop().Post(this);
   }
 
-  void ReturnUnseen(std::uint64_t lease) {
-    Settled none;
-    IgnoreError(table_.Return(lease, absl::ZeroDuration(), none, clock_.Now()),
-                "a message that nobody has seen is held");
-  }
-
-  /// The service applies the limits to each stream, but messages of a broken stream are still held.
-  [[nodiscard]] bool HasRoom() const {
-    return is_stopping_ || (table_.held().messages < settings_.messages_max &&
-                            table_.held().bytes < settings_.bytes_max);
-  }
-  [[nodiscard]] bool IsStreamCrowded() const {
-    const LeaseTable::Load& delayed = table_.delayed_on_stream();
-    return delayed.messages > 0 && (delayed.messages * 2 >= settings_.messages_max ||
-                                    delayed.bytes * 2 >= settings_.bytes_max);
+  /// Changes the state in a way that may call for another stream.
+  template <typename F>
+  void Change(const F& change) {
+    const std::lock_guard lock(mutex_);
+    change();
+    WakeBy(state_.has_stream() ? state_.next_time() : Deadline::min());
   }
 
   // --- The loop's thread ---
@@ -179,24 +170,36 @@ class Subscriber::Impl final : private PullStream::Owner,
 
   void Work() {
     std::vector<LeaseTable::Call> calls;
+    SubscriberState::Events events;
     {
       const std::lock_guard lock(mutex_);
       const Deadline now = clock_.Now();
-      while (std::optional<LeaseTable::Call> call = table_.NextCall(now)) {
-        calls.push_back(*std::move(call));
-      }
-      if (is_stopping_) stream_.Stop();
+      calls = state_.Advance(now);
+      if (state_.is_draining()) stream_.Stop();
+      if (state_.is_stream_closing()) stream_.Close();
       if (is_cancelled_) stream_.Cancel();
-      if (HasRoom()) stream_.Resume();
-      if (IsStreamCrowded()) stream_.Replace();
-      const int opened = stream_.opened();
-      const Deadline next = std::min(stream_.Run(), table_.next_time());
-      if (stream_.opened() > opened) table_.BeginStream();
-      if (is_stopping_ && !stream_.is_open()) has_ended_ = true;
+      if (state_.HasRoom()) stream_.Resume();
+      const std::optional<std::int64_t> limit = state_.NextStreamLimit();
+      const Deadline stream_time = stream_.Run(limit);
+      if (limit && stream_.is_open()) state_.OnStreamOpen(*limit, now);
+      events = TakeEvents();
       changed_.notify_all();
-      SetTimer(next, now);
+      SetTimer(std::min(stream_time, state_.next_time()), now);
     }
     for (LeaseTable::Call& call : calls) Send(std::move(call));
+    Report(events);
+  }
+
+  /// Requires the lock.
+  SubscriberState::Events TakeEvents() {
+    const SubscriberState::Events events = state_.TakeEvents();
+    if (events.has_changed) arrived_.notify_all();
+    return events;
+  }
+
+  void Report(const SubscriberState::Events& events) const {
+    if (events.has_expiry && settings_.on_expiry) settings_.on_expiry();
+    if (events.has_changed && settings_.on_change) settings_.on_change();
   }
 
   void SetTimer(Deadline next, Deadline now) {
@@ -206,58 +209,22 @@ class Subscriber::Impl final : private PullStream::Owner,
   }
 
   bool OnResponse(pubsub::StreamingPullResponse* response) override {
-    bool has_changed = false;
+    SubscriberState::Events events;
     bool has_room = false;
-    {
-      const std::lock_guard lock(mutex_);
-      has_changed = TakeProperties(*response);
-      has_changed = TakeMessages(response) || has_changed;
-      has_room = HasRoom();
-      WakeBy(table_.next_time());
-    }
-    if (has_changed && settings_.on_change) settings_.on_change();
+    Change([&] {
+      state_.OnStreamResponse(response, clock_.Now());
+      events = TakeEvents();
+      has_room = state_.HasRoom();
+    });
+    Report(events);
     return has_room;
-  }
-
-  bool TakeProperties(const pubsub::StreamingPullResponse& response) {
-    if (!response.has_subscription_properties()) return false;
-    const auto& given = response.subscription_properties();
-    const SubscriptionProperties properties{
-        .is_exactly_once = given.exactly_once_delivery_enabled(),
-        .is_ordered = given.message_ordering_enabled()};
-    if (properties_ == properties) return false;
-    properties_ = properties;
-    table_.ExpectFailedIds(properties.is_exactly_once);
-    return true;
-  }
-
-  bool TakeMessages(pubsub::StreamingPullResponse* response) {
-    const std::size_t before = inbox_.size();
-    const Deadline now = clock_.Now();
-    inbox_.Reserve(static_cast<std::size_t>(response->received_messages_size()));
-    for (pubsub::ReceivedMessage& received : *response->mutable_received_messages()) {
-      const std::optional<LeaseTable::Id> lease =
-          table_.Add(IdentityFor(received.message()), received.mutable_ack_id(),
-                     static_cast<std::int64_t>(received.message().ByteSizeLong()), now,
-                     !received.message().ordering_key().empty());
-      if (!lease) continue;
-      if (is_stopping_) {
-        ReturnUnseen(*lease);
-        continue;
-      }
-      inbox_.Add({.lease = *lease,
-                  .message = std::move(*received.mutable_message()),
-                  .attempt = received.delivery_attempt()});
-    }
-    if (inbox_.size() == before) return false;
-    arrived_.notify_all();
-    return true;
   }
 
   void OnEnd(const Status& error) override {
     {
       const std::lock_guard lock(mutex_);
       if (!error.ok()) status_ = error;
+      state_.OnStreamEnd();
       arrived_.notify_all();
       WakeBy(Deadline::min());
     }
@@ -288,7 +255,7 @@ class Subscriber::Impl final : private PullStream::Owner,
     LeaseTable::PendingCallbacks callbacks;
     {
       const std::lock_guard lock(mutex_);
-      table_.OnResponse(call, status, clock_.Now(), &callbacks);
+      state_.leases().OnResponse(call, status, clock_.Now(), &callbacks);
     }
     for (auto& [settled, outcome] : callbacks) settled(std::move(outcome));
     Work();
@@ -317,14 +284,10 @@ class Subscriber::Impl final : private PullStream::Owner,
   mutable std::mutex mutex_;         // guards the rest
   std::condition_variable arrived_;  // for Next: a message or an error
   std::condition_variable changed_;  // for Close
-  LeaseTable table_;
-  Inbox inbox_;
-  std::optional<SubscriptionProperties> properties_;
+  SubscriberState state_;
   Status status_;
   Deadline wake_at_ = Deadline::max();  // when Work runs; in the past: it is about to
-  bool is_stopping_ = false;
-  bool is_cancelled_ = false;  // the stream ends at once
-  bool has_ended_ = false;     // there is no stream, and none follows
+  bool is_cancelled_ = false;           // the stream ends at once
   bool is_closed_ = false;
 };
 
@@ -342,6 +305,13 @@ void Subscriber::Acknowledge(std::uint64_t lease, Settled settled) {
 void Subscriber::Return(std::uint64_t lease, Duration delay, Settled settled) {
   impl_->Return(lease, delay, std::move(settled));
 }
+bool Subscriber::Holds(std::uint64_t lease) { return impl_->Holds(lease); }
+void Subscriber::SuspendKey(std::uint64_t lease, LaterMessages later) {
+  impl_->SuspendKey(lease, later);
+}
+void Subscriber::SetFlow(const FlowLimit& flow) { impl_->SetFlow(flow); }
+void Subscriber::Drain() { impl_->Drain(); }
+bool Subscriber::is_drained() const { return impl_->is_drained(); }
 void Subscriber::Stop() { impl_->Stop(); }
 std::size_t Subscriber::Close(Duration limit) { return impl_->Close(limit); }
 Status Subscriber::status() const { return impl_->status(); }

@@ -109,7 +109,7 @@ TEST_F(LeaseTableTest, MessagesWithOrderingKeysAreAcknowledgedInTheirOrder) {
     for (int i = 0; i < count; ++i) {
       const std::string name = std::to_string(++names);
       std::string ack_id = name;
-      Acknowledge(table.Add({.id = name}, &ack_id, 10, now, /*has_key=*/true).value());
+      Acknowledge(table.Add({.id = name}, &ack_id, 10, now, "key").value());
     }
   };
   acknowledge(1);
@@ -226,7 +226,7 @@ TEST_F(LeaseTableTest, RequestsStayWithinTheLimitsOfTheService) {
 }
 
 TEST_F(LeaseTableTest, AResponseThatNamesEachFailureStaysReadable) {
-  table.ExpectFailedIds(true);
+  table.SetProperties({.is_exactly_once = true});
   for (int i = 0; i < 500; ++i) {
     const std::string name = fmt::format("{:0210}", i);
     Acknowledge(Add(name));

@@ -23,6 +23,26 @@ struct SubscriptionProperties {
   friend bool operator==(const SubscriptionProperties&, const SubscriptionProperties&) = default;
 };
 
+/// How many messages a subscriber wants to hold at present.
+struct FlowLimit {
+  /// The limit of its streams. A change replaces the stream.
+  std::int64_t messages = 1;
+  /// With fewer messages than this, workers are idle.
+  std::int64_t messages_min = 1;
+  /// Held messages that count towards neither number, since they wait for their ordering key.
+  std::int64_t blocked = 0;
+  /// Whether the messages of earlier streams count towards the limit of a new one. Otherwise up to
+  /// twice the limit is held for a while, and fewer streams are needed.
+  bool is_strict = true;
+  friend bool operator==(const FlowLimit&, const FlowLimit&) = default;
+};
+
+/// What happens to the later messages of a suspended ordering key when its first one is returned.
+enum class LaterMessages : std::uint8_t {
+  kWithdrawn,  // nothing is sent: the service redelivers them after the first
+  kReturned,   // they are returned, too: the service might not redeliver the first
+};
+
 /// Identifies a message of a topic, also across topics that had the same name one after another.
 [[nodiscard]] std::string IdentityOf(const google::pubsub::v1::PubsubMessage& message);
 

@@ -22,7 +22,7 @@
 // those that wait for `Next` and those whose acknowledgement is not yet confirmed. At the limit
 // nothing more is read from the stream. A message that is returned with a delay is not held: only
 // its acknowledgement id is kept. Services count it towards the limits of its stream, so the stream
-// is replaced when such messages take up half of them.
+// is replaced when such messages take up half of them. `SetFlow` lowers the limit of messages.
 //
 // Threading: any thread. Callbacks run on the pool's thread, in the call that they belong to, or in
 // `Close`; they must not block, and may call anything except `Close`. None runs after `Close`.
@@ -74,6 +74,21 @@ class Subscriber {
   /// but not before these.
   void Return(std::uint64_t lease, Duration delay, Settled settled);
 
+  /// Whether the message is neither settled nor behind a suspended one, and its lease has not
+  /// expired. Expiry is noticed only with SubscriberSettings::on_expiry.
+  [[nodiscard]] bool Holds(std::uint64_t lease);
+  /// Call before returning a message whose ordering key must keep its order. The later messages of
+  /// the key, whether they have been handed out or are still to arrive, can no longer be settled.
+  /// They stay leased until this one is returned, and do not count towards the limits. Requires
+  /// SubscriberSettings::flow.
+  void SuspendKey(std::uint64_t lease, LaterMessages later);
+  /// Changes the limit. Requires SubscriberSettings::flow.
+  void SetFlow(const FlowLimit& flow);
+
+  /// Closes the stream. Messages that the service has already sent are still handed out.
+  void Drain();
+  /// Whether the last message after `Drain` has been handed out. `on_change` announces it.
+  [[nodiscard]] bool is_drained() const;
   /// Stops receiving and returns the messages that `Next` has not handed out. The others can still
   /// be acknowledged.
   void Stop();

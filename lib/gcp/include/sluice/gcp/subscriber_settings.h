@@ -6,9 +6,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "sluice/gcp/delivery.h"
 #include "sluice/time.h"
 
 namespace sluice::gcp {
@@ -32,6 +34,12 @@ struct SubscriberSettings {
   std::function<void(std::string_view)> warn;
   /// Called when `Take` may have messages, and when `status` or `properties` has changed.
   std::function<void()> on_change;
+  /// The first limit below `messages_max`; see Subscriber::SetFlow. Unset: there is none.
+  std::optional<FlowLimit> flow = std::nullopt;
+  /// Called when leases have expired; `Holds` tells which. If it is set, a redelivery of such a
+  /// message is handed out again, and with exactly-once delivery a message is handed out only after
+  /// the service has confirmed its lease.
+  std::function<void()> on_expiry = {};
 };
 
 }  // namespace sluice::gcp
