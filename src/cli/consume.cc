@@ -25,7 +25,8 @@ namespace {
 using MessageOutcome = consumer::Outcome;
 
 constexpr std::size_t kWorkersMax = 10'000;
-constexpr Duration kBackoffMax = absl::Minutes(10);
+/// For a killed command to disappear.
+constexpr Duration kKillMargin = absl::Seconds(5);
 /// Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN).
 constexpr std::size_t kVariableBytesMax = (std::size_t{128} << 10) - 1;
 
@@ -42,11 +43,6 @@ bool IsVariableName(std::string_view name) {
   });
 }
 
-Duration BackoffOf(Duration first, std::optional<int> attempt) {
-  for (int i = 1; i < attempt.value_or(1) && first < kBackoffMax; ++i) first *= 2;
-  return std::min(first, kBackoffMax);
-}
-
 /// The service at `--server`, whose port may be missing in a URL.
 StatusOr<gcp::ServiceOptions> ServiceAt(const std::string& server) {
   SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server));
@@ -60,17 +56,16 @@ StatusOr<gcp::ServiceOptions> ServiceAt(const std::string& server) {
   return service;
 }
 
-/// Runs until a signal or an error. Programs are asked to end when the consumer stops.
+/// Runs until a signal or an error.
 Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& subscription,
-                   const Program& program, const MessageDelays& delays,
-                   consumer::HandlerSettings settings) {
+                   const Program& program, Duration later, consumer::HandlerSettings settings) {
   EndSignals signals;
   const net::UniqueFd ended(::eventfd(0, EFD_CLOEXEC));
   std::stop_source running;
   consumer::ConsumerOptions options;
-  // Programs need at most the grace; then their answers must reach the service.
-  options.drain = program.grace + absl::Seconds(5);
-  options.before_stop = [&] {
+  options.drain = program.grace;
+  options.overtime = program.grace + kKillMargin;
+  options.after_drain = [&] {
     running.request_stop();
     return absl::OkStatus();
   };
@@ -83,7 +78,7 @@ Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& 
   consumer.Handle(
       subscription,
       [&](const consumer::Message& message) {
-        return RunForMessage(program, delays, message, running.get_token());
+        return RunForMessage(program, later, message, running.get_token());
       },
       std::move(settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
@@ -120,32 +115,24 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
   return variables;
 }
 
-MessageOutcome RunForMessage(const Program& program, const MessageDelays& delays,
+MessageOutcome RunForMessage(const Program& program, Duration later,
                              const consumer::Message& message, const std::stop_token& stop) {
   ProgramEnd end = RunProgram(program, {.variables = VariablesOf(message),
                                         .input = message.data(),
                                         .stop = stop,
                                         .lost = message.stop()});
-  const std::string attempt =
-      message.attempt() ? fmt::format("attempt {}: ", *message.attempt()) : "";
-  const Duration backoff = BackoffOf(delays.backoff, message.attempt());
   switch (end.answer) {
     case ProgramEnd::Answer::kDone:
       return consumer::Ack();
-    case ProgramEnd::Answer::kLater:
-      return consumer::RetryAfter(delays.later, std::move(end.reason));
+    case ProgramEnd::Answer::kLater:  // without any delay, it would count as a failure
+      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(end.reason));
     case ProgramEnd::Answer::kDeadLetter:
-      PrintError("message {}: {}{}; it is a dead letter", message.id(), attempt, end.reason);
-      return {.kind = MessageOutcome::Kind::kDeadLetter,
-              .delay = backoff,
-              .reason = std::move(end.reason)};
+      return consumer::DeadLetter(std::move(end.reason));
     case ProgramEnd::Answer::kFailed:
       break;
   }
-  PrintError("message {}: {}{}; it is delivered again", message.id(), attempt, end.reason);
-  // That it was ended is no reason for others to wait.
-  if (stop.stop_requested()) return consumer::Retry(std::move(end.reason));
-  return consumer::RetryAfter(backoff, std::move(end.reason));
+  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + end.reason
+                                               : std::move(end.reason));
 }
 
 void ConsumeCommand::AddTo(CLI::App* app) {
@@ -169,21 +156,39 @@ void ConsumeCommand::AddTo(CLI::App* app) {
   command_->add_option(
       "--topic", topic_,
       "Create the subscription on this topic, and the topics, if they are missing");
+  command_
+      ->add_option("--max-messages", messages_max_,
+                   "Most messages to hold at a time; default: 1000, or --workers if that is more")
+      ->check(CLI::PositiveNumber);
+  AddSpanFlag(command_, "--lease", &lease_,
+              "Time until the messages of a crashed consumer are redelivered, 10s to 10m");
+  AddSpanFlag(command_, "--max-lease", &lease_max_,
+              "Longest time to hold a message; at least --timeout and --later");
   AddSpanFlag(command_, "--later", &later_, "Wait after exit code 75");
-  AddSpanFlag(command_, "--backoff", &backoff_, "Wait after the first failure");
-  AddSpanFlag(command_, "--grace", &grace_, "Time between SIGTERM and SIGKILL for a command");
+  AddSpanFlag(command_, "--backoff", &backoff_,
+              "Delay after the first failure; doubles with each one");
+  AddSpanFlag(command_, "--grace", &grace_,
+              "At a stop, time for commands to finish before SIGTERM, and again before SIGKILL");
   command_
       ->add_option("--timeout", timeout_,
-                   "A command that runs longer is ended, and its message delivered again")
+                   "A command that runs longer is stopped, and its message retried")
       ->type_name("DURATION");
 }
 
-StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings() const {
+StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) const {
   consumer::HandlerSettings settings{.workers = workers_, .max_attempts = attempts_max_};
   if (!dead_letter_.empty()) settings.dead_letter = names_.Topic(dead_letter_);
   if (!topic_.empty()) settings.topic = names_.Topic(topic_);
+  settings.messages_max =
+      messages_max_.value_or(std::max(settings.messages_max, static_cast<std::int64_t>(workers_)));
+  settings.log_failures = true;
+  SLUICE_ASSIGN_OR_RETURN(settings.backoff, ParseSpan("backoff", backoff_));
+  SLUICE_ASSIGN_OR_RETURN(settings.lease, ParseSpan("lease", lease_));
+  SLUICE_ASSIGN_OR_RETURN(settings.lease_max, ParseSpan("max-lease", lease_max_));
+  settings.lease_max = std::max(settings.lease_max, later);
   if (!timeout_.empty()) {
     SLUICE_ASSIGN_OR_RETURN(settings.timeout, ParseSpan("timeout", timeout_));
+    settings.lease_max = std::max(settings.lease_max, settings.timeout + settings.lease);
   }
   return settings;
 }
@@ -192,14 +197,12 @@ ExitCode ConsumeCommand::Run() const {
   const auto run = [this]() -> Status {
     SLUICE_RETURN_IF_ERROR(CheckProgram(words_.front()));
     Program program{.words = words_};
-    MessageDelays delays;
     SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
-    SLUICE_ASSIGN_OR_RETURN(delays.later, ParseSpan("later", later_));
-    SLUICE_ASSIGN_OR_RETURN(delays.backoff, ParseSpan("backoff", backoff_));
-    SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings());
+    SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
+    SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
     SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, ServiceAt(server_));
     return RunConsumer(consumer::PubSub({.service = std::move(service)}),
-                       names_.Subscription(subscription_), program, delays, std::move(settings));
+                       names_.Subscription(subscription_), program, later, std::move(settings));
   };
   const Status status = run();
   return status.ok() ? ExitCode::kOk : Fail(status);

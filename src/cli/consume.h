@@ -4,11 +4,14 @@
 // `sluice consume`: each message of a subscription is given to a new process of a command
 // (program.h), with the data on its standard input.
 //
-// At SIGTERM, SIGINT and SIGHUP the commands get SIGTERM, and have the grace to end. A second
-// signal kills them.
+// After SIGTERM, SIGINT or SIGHUP, it has the grace period to handle the messages that it holds.
+// Commands that still run then get SIGTERM, and SIGKILL after another grace period. A second signal
+// kills them at once.
 
 #include <CLI/CLI.hpp>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,14 +24,8 @@
 
 namespace sluice::cli {
 
-/// What becomes of messages whose command did not end with 0.
-struct MessageDelays {
-  Duration later = absl::Seconds(30);
-  /// After a failure; doubled with each attempt that the subscription counts.
-  Duration backoff = absl::Seconds(1);
-};
-/// Runs the program for a message. `stop`: see ProgramRun.
-consumer::Outcome RunForMessage(const Program& program, const MessageDelays& delays,
+/// Runs the program for a message. `later`: the delay after exit code 75. `stop`: see ProgramRun.
+consumer::Outcome RunForMessage(const Program& program, Duration later,
                                 const consumer::Message& message, const std::stop_token& stop);
 
 /// The variables in which a command finds what a message has besides its data.
@@ -42,7 +39,7 @@ class ConsumeCommand {
   ExitCode Run() const;
 
  private:
-  StatusOr<consumer::HandlerSettings> Settings() const;
+  StatusOr<consumer::HandlerSettings> Settings(Duration later) const;
 
   CLI::App* command_ = nullptr;
   ShortNames names_;
@@ -53,6 +50,9 @@ class ConsumeCommand {
   int attempts_max_ = 0;
   std::string dead_letter_;
   std::string topic_;
+  std::optional<std::int64_t> messages_max_;
+  std::string lease_ = "1m";
+  std::string lease_max_ = "1h";
   std::string later_ = "30s";
   std::string backoff_ = "1s";
   std::string grace_ = "10s";

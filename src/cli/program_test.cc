@@ -76,25 +76,20 @@ consumer::Message Received(const std::string& data, int attempt,
 }
 
 TEST(Consume, TheOutcomeIsThatOfTheProgram) {
-  const MessageDelays delays{.later = absl::Seconds(5), .backoff = absl::Seconds(1)};
-  const auto outcome = [&](const char* commands, int attempt) {
-    return RunForMessage(Shell(commands), delays, Received("x", attempt), {});
+  const auto outcome = [](const char* commands, const std::stop_token& stop = {}) {
+    return RunForMessage(Shell(commands), absl::Seconds(5), Received("x", 3), stop);
   };
-  EXPECT_EQ(outcome("[ $(cat) = x ]", 0).kind, Outcome::Kind::kAck);
-  EXPECT_EQ(outcome("exit 65", 0).kind, Outcome::Kind::kDeadLetter);
-  EXPECT_EQ(outcome("exit 65", 2).delay, absl::Seconds(2));  // without a dead letter topic
-  EXPECT_EQ(outcome("exit 75", 3).kind, Outcome::Kind::kRetry);
-  EXPECT_EQ(outcome("exit 75", 3).delay, absl::Seconds(5));
-  EXPECT_EQ(outcome("exit 1", 0).kind, Outcome::Kind::kRetry);
-  EXPECT_EQ(outcome("exit 1", 0).delay, absl::Seconds(1));
-  EXPECT_EQ(outcome("exit 1", 3).delay, absl::Seconds(4));
-  EXPECT_EQ(outcome("exit 1", 100).delay, absl::Minutes(10));
+  EXPECT_EQ(outcome("[ $(cat) = x ]").kind, Outcome::Kind::kAck);
+  EXPECT_EQ(outcome("exit 65").kind, Outcome::Kind::kDeadLetter);
+  EXPECT_EQ(outcome("exit 75").kind, Outcome::Kind::kRetry);
+  EXPECT_EQ(outcome("exit 75").delay, absl::Seconds(5));
+  EXPECT_EQ(outcome("exit 1").kind, Outcome::Kind::kRetry);
+  EXPECT_EQ(outcome("exit 1").delay, absl::ZeroDuration());  // the consumer's backoff applies
   std::stop_source stop;
   stop.request_stop();
-  const Outcome ended =
-      RunForMessage(Shell("sleep 60"), delays, Received("x", 3), stop.get_token());
+  const Outcome ended = outcome("sleep 60", stop.get_token());
   EXPECT_EQ(ended.kind, Outcome::Kind::kRetry);
-  EXPECT_EQ(ended.delay, absl::ZeroDuration());
+  EXPECT_THAT(ended.reason, testing::HasSubstr("--grace"));
 }
 
 TEST(Consume, VariablesHaveWhatTheMessageHasBesidesItsData) {

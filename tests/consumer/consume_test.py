@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests `sluice consume` with a real server: exit codes, input, variables, signals, bad usage.
+"""Tests `sluice consume` with a real server: exit codes, input, signals, restarts, order, leases, bad usage.
 
 Run: consume_test.py --server BINARY [unittest arguments]
 """
 
+import collections
+import json
 import os
 import pathlib
 import signal
@@ -11,11 +13,13 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from server import Server, wait_until  # noqa: E402
 
 SLUICE = None
+WAIT_FOR = 'wait_for() { until [ -e "$1" ]; do sleep 0.02; done; }; wait_for'
 FAST = ("--backoff", "10ms", "--later", "10ms")
 
 
@@ -25,7 +29,7 @@ class ConsumeTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="sluice-consume-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = pathlib.Path(folder.name)
-        cls.server = Server(SLUICE, cls.folder / "data").start()
+        cls.server = Server(SLUICE, cls.folder / "data", "--enable-fault-injection").start()
         cls.addClassCleanup(cls.server.stop)
 
     def setUp(self):
@@ -44,13 +48,27 @@ class ConsumeTest(unittest.TestCase):
         self.sluice("topics", "create", self.name)
         self.sluice("subscriptions", "create", self.name, "--topic", self.name, *arguments)
 
+    def subscribe_with_dead_letters(self, *arguments):
+        dead = f"{self.name}-dead"
+        self.sluice("topics", "create", dead)
+        self.sluice("subscriptions", "create", dead, "--topic", dead)
+        self.subscribe("--dead-letter-topic", dead, "--max-delivery-attempts", "5", *arguments)
+
+    def metric(self, name):
+        """The server's value for the test's subscription."""
+        with urllib.request.urlopen(f"http://{self.server.address}/metrics", timeout=30) as response:
+            series = f'sluice_subscription_{name}{{subscription="projects/local/subscriptions/{self.name}"}} '
+            [line] = [line for line in response.read().decode().splitlines() if line.startswith(series)]
+        return int(line.removeprefix(series))
+
+    def wait_for_metric(self, name, value):
+        wait_until(lambda: self.metric(name) == value, 60, lambda: f"{name} is {self.metric(name)}, not {value}")
+
     def consume(self, body, *arguments):
         """Starts a consumer that runs `body`, whose output becomes lines of a file."""
-        script = self.folder / f"{self.name}.sh"
-        script.write_text(f"#!/bin/sh\nexec >>{self.lines}\n{body}\n")
-        script.chmod(0o755)
+        script = f"cd {self.folder}; exec >>{self.lines}\n{body}\n"
         process = subprocess.Popen([SLUICE, "consume", self.name, "--server", self.server.address, *arguments, "--",
-                                    str(script)], stderr=subprocess.PIPE, text=True)
+                                    "sh", "-c", script], stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.stderr.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -86,33 +104,135 @@ class ConsumeTest(unittest.TestCase):
             'data=$(cat); echo "$data $SLUICE_ATTEMPT"; [ "$SLUICE_ATTEMPT" = 1 ] && exit $data; exit 0',
             "--topic", self.name, "--max-attempts", "5", "--dead-letter", "dead", "--workers", "3", *FAST)
         wait_until(lambda: self.name in self.sluice("subscriptions", "list"), 30, lambda: "no subscription")
-        self.sluice("subscriptions", "create", "dead-letters", "--topic", "dead")
         self.sluice("publish", self.name, "0", "75", "65", "3")
         lines = self.wait_for_lines(6)
         errors = self.stop(process)
         self.assertEqual(sorted(lines), ["0 1", "3 1", "3 2", "65 1", "75 1", "75 2"])
-        self.assertIn("attempt 1: exit code 3; it is delivered again", errors)
-        self.assertIn("attempt 1: exit code 65; it is a dead letter", errors)
+        self.assertIn("attempt 1: exit code 3; retrying in 10ms", errors)
+        self.assertIn("attempt 1: exit code 65; moved to projects/local/topics/dead", errors)
         self.assertNotIn("exit code 75", errors)
-        self.assertIn("dead-letter-reason=exit code 65", self.sluice("pull", "dead-letters", "--ack"))
+        self.assertIn("dead-letter-reason=exit code 65", self.sluice("pull", "dead-sub", "--ack"))
+        self.assertEqual(self.metric("dead_lettered_total"), 1)
         self.assertEqual(self.sluice("pull", self.name), "")
+
+    def test_command_finishes_undisturbed_within_the_grace(self):
+        self.subscribe()
+        self.sluice("publish", self.name, "x")
+        process = self.consume(f'trap "echo SIGTERM" TERM; echo begun; {WAIT_FOR} {self.name}.go; echo finished',
+                               "--grace", "1m")
+        self.wait_for_lines(1)
+        process.terminate()
+        self.wait_for_metric("streams", 0)
+        (self.folder / f"{self.name}.go").touch()
+        self.assertEqual(process.wait(30), 0)
+        self.assertEqual(self.read(), ["begun", "finished"])
+        self.assertEqual(self.metric("backlog_messages"), 0)
 
     def test_command_may_finish_after_sigterm(self):
         self.subscribe()
         self.sluice("publish", self.name, "x")
-        process = self.consume('trap "echo ended; exit 0" TERM; echo begun; sleep 60 & wait')
+        process = self.consume('trap "echo ended; exit 0" TERM; echo begun; sleep 60 & wait', "--grace", "2s")
         self.wait_for_lines(1)
         self.stop(process)
         self.assertEqual(self.read(), ["begun", "ended"])
         self.assertEqual(self.sluice("pull", self.name), "")
 
-    def test_message_of_a_command_that_is_ended_comes_back(self):
+    def test_command_that_ignores_sigterm_is_killed_and_its_message_comes_back(self):
         self.subscribe()
         self.sluice("publish", self.name, "x")
-        process = self.consume("echo begun; exec sleep 60", "--timeout", "200ms")
-        self.wait_for_lines(2)  # after the timeout, again
-        self.stop(process)
-        wait_until(lambda: "x" in self.sluice("pull", self.name), 30, lambda: "the message is gone")
+        process = self.consume('trap "" TERM; echo begun; sleep 60', "--grace", "100ms", "--backoff", "10m")
+        self.wait_for_lines(1)
+        self.assertIn("not finished within --grace: signal 9; retrying\n", self.stop(process))
+        self.assertIn("x", self.sluice("pull", self.name))
+
+    def test_timeouts_are_reported_and_back_off_exponentially(self):
+        self.subscribe()
+        self.sluice("publish", self.name, "x")
+        process = self.consume("exec sleep 60", "--timeout", "100ms", "--backoff", "50ms")
+        for delay in ("50ms", "100ms", "200ms"):
+            self.assertRegex(process.stderr.readline(), f": timed out after 100ms; retrying in {delay}$")
+
+    def test_dead_letter_without_a_topic_gets_one_line_and_backs_off(self):
+        self.subscribe()
+        self.sluice("publish", self.name, "x")
+        process = self.consume("exit 65", *FAST)
+        for delay in ("10ms", "20ms", "40ms"):
+            self.assertRegex(process.stderr.readline(),
+                             f": exit code 65, but the subscription has no dead letter topic; retrying in {delay}$")
+
+    def test_restarts_cost_waiting_messages_no_attempts(self):
+        self.subscribe_with_dead_letters()
+        self.sluice("publish", self.name, *map(str, range(50)))
+        for _ in range(10):
+            before = len(self.read())
+            process = self.consume('echo "$(cat) $SLUICE_ATTEMPT"; sleep 0.3', "--grace", "1m")
+            self.wait_for_lines(before + 1)
+            self.stop(process)
+        self.assertEqual(self.metric("dead_lettered_total"), 0)
+        process = self.consume('echo "$(cat) $SLUICE_ATTEMPT"')
+        self.assertCountEqual(self.wait_for_lines(50), [f"{number} 1" for number in range(50)])
+
+    def test_three_consumers_share_six_jobs_evenly(self):
+        self.subscribe()
+        self.sluice("publish", self.name, *"aaabbb")
+        for count in (1, 2, 3):
+            self.consume(f'data=$(cat); echo "$PPID $data"; {WAIT_FOR} {self.name}.$data')
+            self.wait_for_lines(count)
+        (self.folder / f"{self.name}.a").touch()
+        jobs = collections.Counter(line.split()[0] for line in self.wait_for_lines(6))
+        self.assertEqual(list(jobs.values()), [2, 2, 2])
+
+    def test_max_messages_limits_what_is_held(self):
+        self.subscribe()
+        self.sluice("publish", self.name, *"abcdef")
+        self.consume("echo begun; exec sleep 60", "--workers", "4", "--max-messages", "2")
+        self.wait_for_lines(2)
+        self.assertEqual(self.metric("delivered_total"), 2)
+
+    def test_retries_keep_the_order_and_attempts_of_their_key(self):
+        self.subscribe_with_dead_letters("--enable-message-ordering")
+        self.sluice("publish", self.name, "--ordering-key", "k", "m1", "m2", "m3")
+        self.consume('data=$(cat); echo "$data $SLUICE_ATTEMPT"; [ $data != m1 ]', "--workers", "4", *FAST)
+        self.assertEqual(self.wait_for_lines(7), ["m1 1", "m1 2", "m1 3", "m1 4", "m1 5", "m2 1", "m3 1"])
+        self.assertEqual(self.metric("dead_lettered_total"), 1)
+
+    def test_delayed_key_blocks_no_other(self):
+        self.subscribe("--enable-message-ordering")
+        self.sluice("publish", self.name, "--ordering-key", "a", *(f"a{number}" for number in range(20)))
+        self.sluice("publish", self.name, "--ordering-key", "b", "b0", "b1")
+        self.consume('data=$(cat); echo "$data"; [ $data != a0 ] || exit 75', "--later", "10m")
+        self.assertEqual(self.wait_for_lines(3), ["a0", "b0", "b1"])
+
+    def test_after_a_pause_beyond_the_lease_nothing_expired_runs(self):
+        self.subscribe("--enable-exactly-once-delivery", "--enable-message-ordering")
+        self.sluice("publish", self.name, "--ordering-key", "k", "m1", "m2")
+        first = self.consume('trap "echo stopped; exit 0" TERM; echo "first $(cat)"; sleep 60 & wait',
+                             "--workers", "2", "--lease", "10s", "--grace", "1m")
+        self.wait_for_lines(1)
+        first.send_signal(signal.SIGSTOP)
+        second = self.consume('echo "second $(cat)"')
+        self.wait_for_metric("backlog_messages", 0)
+        self.stop(second)
+        first.send_signal(signal.SIGCONT)
+        self.wait_for_lines(4)
+        self.assertIn("its lease has expired", self.stop(first))
+        self.assertEqual(self.read(), ["first m1", "second m1", "second m2", "stopped"])
+
+    def test_without_permission_to_read_the_policy_nothing_is_dropped(self):
+        self.subscribe_with_dead_letters()
+        fault = {"method": "GetSubscription", "when": "before_commit", "action": "fail", "code": "PERMISSION_DENIED"}
+        faults = f"http://{self.server.address}/admin/v1/faults"
+        urllib.request.urlopen(urllib.request.Request(faults, json.dumps(fault).encode(),
+                                                      {"Content-Type": "application/json"}), timeout=30).close()
+        self.addCleanup(lambda: urllib.request.urlopen(urllib.request.Request(faults, method="DELETE")).close())
+        declared = ("--dead-letter", f"{self.name}-dead", "--max-attempts", "5")
+        for count, arguments in enumerate([(), declared], 1):
+            self.sluice("publish", self.name, "x")
+            process = self.consume("exit 65", *arguments, *FAST)
+            self.wait_for_metric("dead_lettered_total", count)
+            errors = self.stop(process)
+            self.assertIn("pubsub.subscriptions.get", errors)
+            self.assertNotIn("has no dead letter topic", errors)
 
     def test_wrong_usage(self):
         def errors(*arguments, code):
@@ -124,6 +244,8 @@ class ConsumeTest(unittest.TestCase):
         self.assertIn("no such program", errors("worker", "--", "no-such-program", code=2))
         errors("worker", code=2)
         errors("worker", "--grace", "soon", "--", "true", code=2)
+        errors("worker", "--max-messages", "0", "--", "true", code=2)
+        self.assertIn("outside 10s to 10m", errors("worker", "--lease", "1s", "--", "true", code=2))
         errors("worker", "--max-attempts", "3", "--dead-letter", "dead", "--", "true", code=2)
         errors("worker", "--max-attempts", "5", "--", "true", code=2)
         self.assertIn("missing", errors("missing", "--", "true", code=1))

@@ -17,6 +17,7 @@
 #include "schema_reader.h"
 #include "stats.h"
 #include "stop_signals.h"
+#include "thread_pool.h"
 #include "topology.h"
 
 namespace sluice::consumer {
@@ -41,6 +42,7 @@ class Consumer::Impl {
  public:
   Impl(std::shared_ptr<Broker> broker, ConsumerOptions options) : options_(std::move(options)) {
     context_.broker = std::move(broker);
+    context_.drain = options_.drain;
     context_.log =
         [limit = std::make_shared<LogLimit>(options_.log ? options_.log : LogToStandardError)](
             std::string_view line) { (*limit)(line); };
@@ -199,14 +201,22 @@ class Consumer::Impl {
 
   // `runners_` does not change any more.
   Status Drain() {
+    if (StopWithin(options_.drain, &Runner::Drain)) return absl::OkStatus();
     for (const std::shared_ptr<Runner>& runner : runners_) runner->Stop();
-    const env::SteadyClock clock;
-    if (context_.open_ends.Wait(env::After(clock.Now(), options_.drain))) return absl::OkStatus();
-    for (const std::shared_ptr<Runner>& runner : runners_) runner->Abandon();
-    if (context_.open_ends.Wait(env::After(clock.Now(), kAbandonLimit))) return absl::OkStatus();
+    RunHook(options_.after_drain);
+    if (HasStoppedWithin(options_.overtime)) return absl::OkStatus();
+    if (StopWithin(kAbandonLimit, &Runner::Abandon)) return absl::OkStatus();
     return DeadlineExceeded(
         "handlers are still running after {}; their messages are delivered again",
-        absl::FormatDuration(options_.drain));
+        absl::FormatDuration(options_.drain + options_.overtime));
+  }
+
+  bool StopWithin(Duration limit, void (Runner::*step)()) {
+    for (const std::shared_ptr<Runner>& runner : runners_) ((*runner).*step)();
+    return HasStoppedWithin(limit);
+  }
+  bool HasStoppedWithin(Duration limit) {
+    return context_.open_ends.Wait(env::After(env::SteadyClock().Now(), limit));
   }
 
   void RunHook(const std::function<Status()>& hook) {

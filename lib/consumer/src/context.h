@@ -12,11 +12,11 @@
 #include <mutex>
 #include <string_view>
 
+#include "executor.h"
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/codec.h"
 #include "sluice/consumer/publisher.h"
 #include "sluice/env/monotonic_clock.h"
-#include "thread_pool.h"
 
 namespace sluice::consumer {
 
@@ -30,6 +30,10 @@ class OpenEnds {
   void Remove() {
     const std::lock_guard lock(mutex_);
     if (--count_ == 0) none_.notify_all();
+  }
+  [[nodiscard]] bool empty() {
+    const std::lock_guard lock(mutex_);
+    return count_ == 0;
   }
   /// False if there are still some at `limit`.
   bool Wait(env::MonotonicTime limit) {
@@ -49,9 +53,10 @@ class OpenEnds {
 struct Context {
   std::shared_ptr<Broker> broker;
   std::unique_ptr<SchemaReader> schemas;
-  std::unique_ptr<ThreadPool> pool;
+  std::unique_ptr<Executor> pool;
   std::unique_ptr<Publisher> publisher;  // of replies and dead letters
   OpenEnds open_ends;
+  Duration drain;  // ConsumerOptions::drain
   std::function<void(std::string_view)> log;
   /// Stops the consumer with this error.
   std::function<void(Status)> fail;

@@ -8,9 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -23,6 +21,13 @@ namespace sluice::consumer {
 
 class Runner;
 
+/// Who keeps the messages of an ordering key in their order.
+enum class KeyOrder : std::uint8_t {
+  kNone,      // order does not matter
+  kService,   // after a nack, it redelivers the later messages of the key, too
+  kConsumer,  // the subscription is not ordered, but the settings ask for order
+};
+
 struct Job final : internal::Call {
   /// The handler has its results. It may still be running, if it is a function; or it returned
   /// before, if it is a coroutine.
@@ -31,7 +36,14 @@ struct Job final : internal::Call {
   Runner* runner = nullptr;
   std::shared_ptr<Receiver> receiver;
   absl::InlinedVector<std::uint64_t, 1> leases;  // one for each message
-  std::string lane;                              // the ordering key, if order matters
+  std::string lane;                              // the ordering key, if it has a lane
+  KeyOrder order = KeyOrder::kNone;
+  env::MonotonicTime created;
+  std::uint64_t expiries = 0;  // of the runner, when the leases were checked
+
+  // The runner's lock.
+  std::size_t place = 0;         // among its jobs
+  env::MonotonicTime resume_at;  // when the wait for middleware ends
 
   // The thread that has the job.
   std::size_t prepared = 0;                    // messages that went through all middleware
@@ -40,12 +52,16 @@ struct Job final : internal::Call {
   std::shared_ptr<Job> self;  // while the handler runs
 
   // Any thread.
-  std::optional<std::stop_source> stop;  // only with a timeout
-  std::optional<std::stop_callback<std::function<void()>>> abandon;
-  std::atomic<int> arrivals = 0;           // of the handler's return and its results
-  std::atomic<bool> is_settled = false;    // by the handler's results or by the timeout
-  std::atomic<std::size_t> unsettled = 1;  // settlements that were not sent yet, and the job itself
-  std::atomic<bool> has_returned = false;  // a message is delivered again, and so must later ones
+  std::stop_source stop;
+  std::atomic<bool> is_called = false;       // from then on, `messages` and `leases` do not change
+  std::atomic<bool> is_expired = false;      // a lease has expired while the handler ran
+  std::atomic<bool> is_interrupted = false;  // still running at the end of the drain time
+  std::atomic<int> arrivals = 0;             // of the handler's return and its results
+  std::atomic<bool> is_settled = false;      // by the handler's results, or before them
+  /// What the worker waits for: the handler, whoever settles the messages, and each publish.
+  std::atomic<std::size_t> pending = 2;
+  /// A message was returned, and the receiver cannot suspend its key.
+  std::atomic<bool> returns_lane = false;
 };
 
 }  // namespace sluice::consumer

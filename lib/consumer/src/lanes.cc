@@ -42,22 +42,13 @@ std::vector<gcp::Delivery> Lanes::RemoveLane(const std::string& key) {
 }
 
 std::vector<gcp::Delivery> Lanes::RemoveAll() {
-  std::vector<gcp::Delivery> removed;
-  const auto remove = [&removed](std::deque<gcp::Delivery>& from) {
-    removed.insert(removed.end(), std::make_move_iterator(from.begin()),
-                   std::make_move_iterator(from.end()));
-    from.clear();
-  };
   // A lane stays only while its first message is being handled.
-  for (const gcp::Delivery& each : ready_) {
-    const auto lane = lanes_.find(each.message.ordering_key());
-    if (lane == lanes_.end()) continue;
-    remove(lane->second);
-    lanes_.erase(lane);
-  }
-  remove(ready_);
-  for (auto& [key, lane] : lanes_) remove(lane);
+  for (const gcp::Delivery& each : ready_) lanes_.erase(each.message.ordering_key());
+  for (auto& [key, lane] : lanes_) lane.clear();
   behind_ = 0;
+  std::vector<gcp::Delivery> removed(std::make_move_iterator(ready_.begin()),
+                                     std::make_move_iterator(ready_.end()));
+  ready_.clear();
   return removed;
 }
 

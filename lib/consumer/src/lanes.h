@@ -30,11 +30,15 @@ class Lanes {
   void Free(const std::string& key);
   /// Removes the messages that wait in the lane.
   std::vector<gcp::Delivery> RemoveLane(const std::string& key);
+  /// Removes all messages. Returns those that `Next` could have returned.
   std::vector<gcp::Delivery> RemoveAll();
 
   /// The number of messages that `Next` could return now.
   [[nodiscard]] std::size_t ready() const { return ready_.size(); }
   [[nodiscard]] std::size_t size() const { return ready_.size() + behind_; }
+  /// The number of messages that wait for an earlier one of their key, and of keys with a lane.
+  [[nodiscard]] std::size_t behind() const { return behind_; }
+  [[nodiscard]] std::size_t keys() const { return lanes_.size(); }
 
  private:
   bool is_ordered_ = false;

@@ -107,7 +107,14 @@ StatusOr<pubsub::Schema> LocalBroker::CreateSchema(const pubsub::Schema& schema)
   return impl_->Ask([&](LocalService& service) { return service.CreateSchema(schema); });
 }
 
-void LocalBroker::Advance(Duration span) { impl_->timers.Advance(span); }
+void LocalBroker::Advance(Duration span) {
+  impl_->timers.Advance(span);
+  {
+    const std::lock_guard lock(impl_->context.mutex);
+    for (LocalReceiver* receiver : impl_->context.receivers) receiver->FindExpired();
+  }
+  impl_->context.callbacks.Drain();
+}
 
 Status LocalBroker::WaitUntilIdle(Duration limit) {
   return impl_->context.callbacks.WaitUntilIdle(limit);

@@ -13,6 +13,8 @@ bool IsDecided(const Job& job, std::size_t index) {
   return job.results[index].kind != internal::Result::Kind::kMissing;
 }
 
+}  // namespace
+
 void MoveDecidedToEnd(Job& job) {
   std::size_t open = 0;
   for (std::size_t i = 0; i < job.messages.size(); ++i) {
@@ -26,8 +28,6 @@ void MoveDecidedToEnd(Job& job) {
     ++open;
   }
 }
-
-}  // namespace
 
 Duration MiddlewareChain::Before(Job& job) const {
   if (layers_.empty()) return absl::ZeroDuration();
@@ -43,7 +43,6 @@ Duration MiddlewareChain::Before(Job& job) const {
       if (decision.wait > absl::ZeroDuration()) return decision.wait;
     }
   }
-  MoveDecidedToEnd(job);
   return absl::ZeroDuration();
 }
 

@@ -17,6 +17,9 @@
 
 namespace sluice::consumer {
 
+/// Moves the messages that have a result behind those that the handler gets.
+void MoveDecidedToEnd(Job& job);
+
 class MiddlewareChain {
  public:
   MiddlewareChain(const std::vector<std::shared_ptr<Middleware>>* layers,
@@ -24,9 +27,10 @@ class MiddlewareChain {
       : layers_(*layers), log_(*log) {}
 
   /// Returns how long the job must wait before the next call of this function; zero: the handler
-  /// may run. Messages that are decided have a result and are behind the others.
+  /// may run. Messages that are decided have a result.
   Duration Before(Job& job) const;
   void After(const Job& job, std::size_t index, Duration elapsed, Outcome& outcome) const;
+  [[nodiscard]] bool empty() const { return layers_.empty(); }
 
  private:
   const std::vector<std::shared_ptr<Middleware>>& layers_;

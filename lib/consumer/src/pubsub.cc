@@ -53,7 +53,9 @@ class PubSubReceiver final : public Receiver {
                                       .messages_max = options.messages_max,
                                       .bytes_max = options.bytes_max,
                                       .warn = std::move(options.warn),
-                                      .on_change = std::move(options.on_change)}) {}
+                                      .on_change = std::move(options.on_change),
+                                      .flow = options.flow,
+                                      .on_expiry = std::move(options.on_expiry)}) {}
 
   std::vector<Delivery> Take(std::size_t count_max) override { return subscriber_.Take(count_max); }
   [[nodiscard]] Status status() const override { return subscriber_.status(); }
@@ -68,6 +70,17 @@ class PubSubReceiver final : public Receiver {
   }
   void Stop() override { subscriber_.Stop(); }
   std::size_t Close(Duration limit) override { return subscriber_.Close(limit); }
+  void SetFlow(const FlowLimit& flow) override { subscriber_.SetFlow(flow); }
+  [[nodiscard]] bool Holds(std::uint64_t lease) override { return subscriber_.Holds(lease); }
+  [[nodiscard]] bool SuspendKey(std::uint64_t lease, LaterMessages later) override {
+    subscriber_.SuspendKey(lease, later);
+    return true;
+  }
+  [[nodiscard]] bool Drain() override {
+    subscriber_.Drain();
+    return true;
+  }
+  [[nodiscard]] bool is_drained() const override { return subscriber_.is_drained(); }
 
  private:
   gcp::Subscriber subscriber_;

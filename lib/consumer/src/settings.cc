@@ -55,6 +55,9 @@ Status CheckLimits(const HandlerSettings& settings) {
   if (settings.timeout <= absl::ZeroDuration()) {
     return InvalidArgument("timeout is {}, not above 0", Text(settings.timeout));
   }
+  if (settings.backoff < absl::ZeroDuration()) {
+    return InvalidArgument("backoff is {}, below 0", Text(settings.backoff));
+  }
   return absl::OkStatus();
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "settler.h"
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -9,6 +10,11 @@
 
 namespace sluice::consumer {
 namespace {
+
+// No dead letter policy allows fewer attempts.
+constexpr int kPolicyAttemptsMin = 5;
+// For a message that can never be handled, and that no service is going to remove.
+constexpr Duration kUndecodableBackoff = absl::Seconds(1);
 
 /// A reply is a part of the message's trace.
 void ContinueTrace(const Message& message, pubsub::PubsubMessage* reply) {
@@ -19,17 +25,45 @@ void ContinueTrace(const Message& message, pubsub::PubsubMessage* reply) {
   }
 }
 
+bool KeepsOrder(const Job& job, const Message& message) {
+  if (job.order == KeyOrder::kNone || message.ordering_key().empty()) return false;
+  // Without the service's help, the later messages must be returned, too. That must not use up
+  // their attempts.
+  return job.order == KeyOrder::kService || !message.attempt();
+}
+
 }  // namespace
 
 Settler::Settler(Context* context, const HandlerSettings* settings, std::string reply_topic,
-                 DeadLetterPolicy policy, HandlerStats* stats,
-                 std::function<void(std::shared_ptr<Job>)> released)
+                 DeadLetterPolicy policy, HandlerStats* stats, Owner* owner)
     : context_(*context),
       settings_(*settings),
       reply_topic_(std::move(reply_topic)),
       policy_(std::move(policy)),
       stats_(*stats),
-      released_(std::move(released)) {}
+      owner_(*owner),
+      backoff_(settings->lease_max) {}
+
+// --- The policy ---
+
+// Only subscriptions with a policy count attempts. It may have been added since the start.
+bool Settler::HasNoPolicy(const Message& message) const {
+  return policy_.is_known && policy_.topic.empty() && !message.attempt();
+}
+
+// A service that delivers beyond the limit does not apply it, as when it may not publish there.
+bool Settler::IsLastAttempt(const Message& message) const {
+  return policy_.is_known && message.attempt() == policy_.max_attempts;
+}
+
+// A service that moves a message to the dead letter topic need not redeliver those behind it.
+LaterMessages Settler::LaterMessagesFor(int attempt) const {
+  const bool is_limit_known = policy_.is_known && policy_.max_attempts > 0;
+  const bool may_be_last = attempt >= (is_limit_known ? policy_.max_attempts : kPolicyAttemptsMin);
+  return may_be_last ? LaterMessages::kReturned : LaterMessages::kWithdrawn;
+}
+
+// --- Outcomes ---
 
 Outcome Settler::OutcomeOf(const internal::Result& result, const Message& message) {
   using Kind = internal::Result::Kind;
@@ -48,64 +82,171 @@ Outcome Settler::OutcomeOf(const internal::Result& result, const Message& messag
     case Kind::kUndecodable:
       stats_.Count(HandlerStats::kUndecodable);
       if (settings_.on_undecodable) return with_reason(*settings_.on_undecodable);
-      return policy_.topic.empty() ? consumer::Drop(result.text) : DeadLetter(result.text);
+      return HasNoPolicy(message) ? consumer::Drop(result.text) : consumer::DeadLetter(result.text);
     case Kind::kException:
       stats_.Count(HandlerStats::kException);
       if (settings_.on_exception) return with_reason(*settings_.on_exception);
-      context_.fail(Aborted("the handler of {} threw for message {}: {}", message.subscription(),
-                            message.id(), result.text));
-      return Retry(result.text);
+      owner_.Fail(Aborted("the handler of {} threw for message {}: {}", message.subscription(),
+                          message.id(), result.text));
+      return consumer::Retry(result.text);
     case Kind::kMissing:
       break;
   }
   stats_.Count(HandlerStats::kError);
-  return Retry("the handler returned fewer outcomes than messages");
+  return consumer::Retry("the handler returned fewer outcomes than messages");
 }
 
 void Settler::Settle(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome) {
-  const Message& message = job->messages[index];
-  internal::Result& result = job->results[index];
   switch (outcome.kind) {
     case Outcome::Kind::kAck:
-      if (result.kind != internal::Result::Kind::kReply) {
-        return Acknowledge(*job, index, HandlerStats::kAcknowledged, std::move(outcome.then));
+      if (job->results[index].kind == internal::Result::Kind::kReply) {
+        return Reply(job, index, std::move(outcome.then));
       }
-      {
-        pubsub::PubsubMessage reply;
-        reply.set_data(std::move(result.text));
-        ContinueTrace(message, &reply);
-        return Forward(job, index, reply_topic_, std::move(reply), HandlerStats::kAcknowledged,
-                       HandlerStats::kReplyFailed, std::move(outcome.then));
-      }
-    case Outcome::Kind::kRetry:
-      return Return(*job, index, outcome.delay, std::move(outcome.then));
+      return Acknowledge(*job, index, HandlerStats::kAcknowledged, std::move(outcome.then));
+    case Outcome::Kind::kRetry: {
+      // A handler that names a delay is waiting for something, and has not failed.
+      const bool is_failure =
+          outcome.delay == absl::ZeroDuration() || IsLastAttempt(job->messages[index]);
+      return Retry(job, index, {std::move(outcome), is_failure && settings_.log_failures});
+    }
     case Outcome::Kind::kDrop:
-      return Drop(*job, index, std::move(outcome));
+      return Drop(job, index, std::move(outcome));
     case Outcome::Kind::kDeadLetter:
-      break;
+      return DeadLetter(job, index, std::move(outcome), settings_.log_failures);
   }
-  if (policy_.topic.empty()) {
-    stats_.Count(HandlerStats::kDeadLetterFailed);
-    context_.log(fmt::format(
-        "{} has no dead letter topic for message {}, which is delivered again; reason: {}",
-        message.subscription(), message.id(), outcome.reason));
-    return Return(*job, index, outcome.delay);
-  }
-  Forward(job, index, policy_.topic, DeadLetterCopy(message, outcome.reason),
-          HandlerStats::kDeadLettered, HandlerStats::kDeadLetterFailed, std::move(outcome.then));
 }
 
+void Settler::TimeOut(const std::shared_ptr<Job>& job, std::size_t index) {
+  const std::string reason = "timed out after " + absl::FormatDuration(settings_.timeout);
+  Retry(job, index, {.outcome = consumer::Retry(reason), .is_logged = true});
+}
+
+void Settler::Retry(const std::shared_ptr<Job>& job, std::size_t index, Failure failure) {
+  const Message& message = job->messages[index];
+  Outcome& outcome = failure.outcome;
+  // The service has the message back already, or the handler did not get to it.
+  if (job->is_expired || !job->is_called) {
+    return Return(*job, index, outcome.delay, std::move(outcome.then));
+  }
+  // After an acknowledgement, the later messages of the key keep their leases and their attempts.
+  const bool is_exhausted = policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts;
+  if (is_exhausted && failure.may_forward && KeepsOrder(*job, message)) {
+    if (outcome.reason.empty()) outcome.reason = "the last attempt has failed";
+    return DeadLetter(job, index, std::move(outcome), failure.is_logged);
+  }
+  Duration delay = outcome.delay;
+  if (IsLastAttempt(message)) {
+    delay = absl::ZeroDuration();
+  } else if (delay == absl::ZeroDuration() && !job->is_interrupted) {
+    delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
+  }
+  if (failure.is_logged) {
+    Log(message, outcome.reason,
+        IsLastAttempt(message)          ? "no attempts left, moving it to " + policy_.topic
+        : delay == absl::ZeroDuration() ? "retrying"
+                                        : "retrying in " + absl::FormatDuration(delay));
+  }
+  Return(*job, index, delay, std::move(outcome.then));
+}
+
+// After its last attempt, the message becomes a dead letter like any other that has failed.
+void Settler::Drop(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome) {
+  const Message& message = job->messages[index];
+  if (outcome.reason.empty()) outcome.reason = "no reason given";
+  if (policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts) {
+    return Retry(job, index, {.outcome = std::move(outcome), .is_logged = true});
+  }
+  context_.log(fmt::format("message {} of {} is dropped: {}", message.id(), message.subscription(),
+                           outcome.reason));
+  Acknowledge(*job, index, HandlerStats::kDropped, std::move(outcome.then));
+}
+
+template <typename F>
+void Settler::Publish(const std::shared_ptr<Job>& job, const std::string& topic,
+                      pubsub::PubsubMessage message, F published) {
+  job->pending.fetch_add(1);
+  context_.publisher->Send(topic, std::move(message))
+      .Then([this, job = job,
+             published = std::move(published)](const StatusOr<Publisher::MessageId>& sent) mutable {
+        published(job, sent.status());
+        Done(std::move(job));
+      });
+}
+
+void Settler::DeadLetter(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome,
+                         bool is_logged) {
+  const Message& message = job->messages[index];
+  const auto keep = [this, index](const std::shared_ptr<Job>& of, const Outcome& wanted,
+                                  std::string_view obstacle, Duration backoff_min) {
+    stats_.Count(HandlerStats::kDeadLetterFailed);
+    Retry(of, index,
+          {.outcome = RetryAfter(wanted.delay, fmt::format("{}, but {}", wanted.reason, obstacle)),
+           .is_logged = true,
+           .may_forward = false,
+           .backoff_min = backoff_min});
+  };
+  if (policy_.topic.empty()) {
+    const bool is_hopeless =
+        !message.attempt() && job->results[index].kind == internal::Result::Kind::kUndecodable;
+    return keep(job, outcome,
+                HasNoPolicy(message) ? "the subscription has no dead letter topic"
+                                     : "the dead letter topic is unknown",
+                is_hopeless ? kUndecodableBackoff : absl::ZeroDuration());
+  }
+  pubsub::PubsubMessage copy = DeadLetterCopy(message, outcome.reason);
+  Publish(job, policy_.topic, std::move(copy),
+          [this, index, keep, is_logged, outcome = std::move(outcome)](
+              const std::shared_ptr<Job>& of, const Status& status) mutable {
+            if (!status.ok()) {
+              return keep(of, outcome,
+                          fmt::format("publishing to {} failed: {}", policy_.topic,
+                                      sluice::Message(status)),
+                          absl::ZeroDuration());
+            }
+            if (is_logged) Log(of->messages[index], outcome.reason, "moved to " + policy_.topic);
+            Acknowledge(*of, index, HandlerStats::kDeadLettered, std::move(outcome.then));
+          });
+}
+
+void Settler::Reply(const std::shared_ptr<Job>& job, std::size_t index, Then then) {
+  pubsub::PubsubMessage reply;
+  reply.set_data(std::move(job->results[index].text));
+  ContinueTrace(job->messages[index], &reply);
+  Publish(job, reply_topic_, std::move(reply),
+          [this, index, then = std::move(then)](const std::shared_ptr<Job>& of,
+                                                const Status& status) mutable {
+            if (status.ok()) {
+              return Acknowledge(*of, index, HandlerStats::kAcknowledged, std::move(then));
+            }
+            stats_.Count(HandlerStats::kReplyFailed);
+            const std::string reason = fmt::format("publishing the reply to {} failed: {}",
+                                                   reply_topic_, sluice::Message(status));
+            Retry(of, index,
+                  {.outcome = consumer::Retry(reason), .is_logged = true, .may_forward = false});
+          });
+}
+
+// --- Settlements ---
+
 void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
-  job.has_returned = true;
+  const Message& message = job.messages[index];
   if (delay > settings_.lease_max) {
     stats_.Count(HandlerStats::kDelayRefused);
     context_.log(fmt::format(
         "message {} of {} is delivered again at once: its delay of {} is above lease_max, {}",
-        job.messages[index].id(), job.messages[index].subscription(), absl::FormatDuration(delay),
+        message.id(), message.subscription(), absl::FormatDuration(delay),
         absl::FormatDuration(settings_.lease_max)));
     delay = absl::ZeroDuration();
   }
-  stats_.Count(delay > absl::ZeroDuration() ? HandlerStats::kDelayed : HandlerStats::kReturned);
+  if (KeepsOrder(job, message)) {
+    const LaterMessages later = job.order == KeyOrder::kService
+                                    ? LaterMessagesFor(message.attempt().value_or(0))
+                                    : LaterMessages::kReturned;
+    if (!job.receiver->SuspendKey(job.leases[index], later)) job.returns_lane = true;
+  }
+  stats_.Count(IsLastAttempt(message)         ? HandlerStats::kDeadLettered
+               : delay > absl::ZeroDuration() ? HandlerStats::kDelayed
+                                              : HandlerStats::kReturned);
   job.receiver->Return(
       job.leases[index], delay,
       [this, settled = WhenSettled(std::move(then))](Status status) mutable {
@@ -113,19 +254,6 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
         stats_.Count(HandlerStats::kDelayRefused);  // the message was returned at once
         settled(absl::OkStatus());
       });
-}
-
-// A service that counts attempts moves the message to the dead letter topic after its last one.
-void Settler::Drop(Job& job, std::size_t index, Outcome outcome) {
-  const Message& message = job.messages[index];
-  context_.log(fmt::format("message {} of {} is dropped: {}", message.id(), message.subscription(),
-                           outcome.reason.empty() ? "no reason given" : outcome.reason));
-  if (policy_.max_attempts == 0 || message.attempt().value_or(0) < policy_.max_attempts) {
-    return Acknowledge(job, index, HandlerStats::kDropped, std::move(outcome.then));
-  }
-  stats_.Count(HandlerStats::kDeadLettered);
-  job.receiver->Return(job.leases[index], absl::ZeroDuration(),
-                       WhenSettled(std::move(outcome.then)));
 }
 
 void Settler::Acknowledge(Job& job, std::size_t index, HandlerStats::Settled kind, Then then) {
@@ -159,28 +287,16 @@ void Settler::RunLater(Then then) {
   });
 }
 
-void Settler::Forward(const std::shared_ptr<Job>& job, std::size_t index, const std::string& topic,
-                      pubsub::PubsubMessage message, HandlerStats::Settled kind,
-                      HandlerStats::Problem problem, Then then) {
-  job->unsettled.fetch_add(1);
-  context_.publisher->Send(topic, std::move(message))
-      .Then([this, job = job, index, topic, kind, problem,
-             then = std::move(then)](const StatusOr<Publisher::MessageId>& sent) mutable {
-        if (sent.ok()) {
-          Acknowledge(*job, index, kind, std::move(then));
-        } else {
-          stats_.Count(problem);
-          context_.log(fmt::format("message {} of {} is delivered again, since {} refused: {}",
-                                   job->messages[index].id(), job->messages[index].subscription(),
-                                   topic, sluice::Message(sent.status())));
-          Return(*job, index, absl::ZeroDuration());
-        }
-        Sent(std::move(job));
-      });
+void Settler::Done(std::shared_ptr<Job> job, std::size_t count) {
+  if (job->pending.fetch_sub(count) == count) owner_.Release(std::move(job));
 }
 
-void Settler::Sent(std::shared_ptr<Job> job) {
-  if (job->unsettled.fetch_sub(1) == 1) released_(std::move(job));
+void Settler::Log(const Message& message, std::string_view reason,
+                  std::string_view consequence) const {
+  const std::string attempt =
+      message.attempt() ? fmt::format(", attempt {}", *message.attempt()) : "";
+  context_.log(fmt::format("message {} of {}{}: {}; {}", message.id(), message.subscription(),
+                           attempt, reason.empty() ? "failed" : reason, consequence));
 }
 
 }  // namespace sluice::consumer

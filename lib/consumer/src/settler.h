@@ -5,13 +5,15 @@
 //
 // Threading: any thread. Ownership: outlives the receivers of its jobs.
 
+#include <cstddef>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
+#include <string_view>
 
 #include "context.h"
 #include "job.h"
+#include "retry_backoff.h"
 #include "sluice/consumer/outcome.h"
 #include "sluice/consumer/settings.h"
 #include "stats.h"
@@ -23,27 +25,60 @@ class Settler {
  public:
   using Then = std::function<void()>;  // Outcome::then
 
-  /// `released` runs when all settlements of a job were sent.
+  class Owner {
+   public:
+    /// Nothing of the job is pending any more.
+    virtual void Release(std::shared_ptr<Job> job) = 0;
+    /// No further handler may start, and the consumer stops with this error.
+    virtual void Fail(Status error) = 0;
+
+   protected:
+    ~Owner() = default;
+  };
+
   Settler(Context* context, const HandlerSettings* settings, std::string reply_topic,
-          DeadLetterPolicy policy, HandlerStats* stats,
-          std::function<void(std::shared_ptr<Job>)> released);
+          DeadLetterPolicy policy, HandlerStats* stats, Owner* owner);
 
   /// The outcome that the settings give to a result. Stops the consumer after an exception for
   /// which there is none.
   [[nodiscard]] Outcome OutcomeOf(const internal::Result& result, const Message& message);
   /// Settles one message. Its reply is published first.
   void Settle(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome);
+  /// Settles a message whose handler has exceeded its timeout, and may still be running.
+  void TimeOut(const std::shared_ptr<Job>& job, std::size_t index);
+  /// Returns a message without regard to backoff.
   void Return(Job& job, std::size_t index, Duration delay, Then then = {});
-  /// A settlement was sent, or the job has no more of them.
-  void Sent(std::shared_ptr<Job> job);
+  /// So many of the things in Job::pending have ended.
+  void Done(std::shared_ptr<Job> job, std::size_t count = 1);
+
+  /// What to ask of Receiver::SuspendKey before a message with this attempt is returned.
+  [[nodiscard]] LaterMessages LaterMessagesFor(int attempt) const;
 
  private:
+  /// An attempt that did not succeed.
+  struct Failure {
+    Outcome outcome;  // without a delay, the backoff applies
+    bool is_logged = false;
+    bool may_forward = true;  // to the dead letter topic, after the last attempt
+    Duration backoff_min = absl::ZeroDuration();
+  };
+
+  void Retry(const std::shared_ptr<Job>& job, std::size_t index, Failure failure);
+  void Drop(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome);
+  void DeadLetter(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome,
+                  bool is_logged);
+  void Reply(const std::shared_ptr<Job>& job, std::size_t index, Then then);
   void Acknowledge(Job& job, std::size_t index, HandlerStats::Settled kind, Then then);
-  void Drop(Job& job, std::size_t index, Outcome outcome);
-  /// Publishes, then acknowledges; if that fails, returns the message.
-  void Forward(const std::shared_ptr<Job>& job, std::size_t index, const std::string& topic,
-               pubsub::PubsubMessage message, HandlerStats::Settled kind,
-               HandlerStats::Problem problem, Then then);
+  /// Publishes the message, and calls `published` with the result.
+  template <typename F>
+  void Publish(const std::shared_ptr<Job>& job, const std::string& topic,
+               pubsub::PubsubMessage message, F published);
+
+  /// Whether the subscription is known to have no dead letter policy.
+  [[nodiscard]] bool HasNoPolicy(const Message& message) const;
+  /// Whether the service moves the message to the dead letter topic if it is returned.
+  [[nodiscard]] bool IsLastAttempt(const Message& message) const;
+  void Log(const Message& message, std::string_view reason, std::string_view consequence) const;
   [[nodiscard]] Receiver::Settled WhenSettled(Then then);
   void RunLater(Then then);
 
@@ -52,7 +87,8 @@ class Settler {
   const std::string reply_topic_;
   const DeadLetterPolicy policy_;
   HandlerStats& stats_;
-  const std::function<void(std::shared_ptr<Job>)> released_;
+  Owner& owner_;
+  RetryBackoff backoff_;
 };
 
 }  // namespace sluice::consumer

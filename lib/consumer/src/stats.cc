@@ -12,8 +12,8 @@ namespace {
 constexpr std::array<std::string_view, HandlerStats::kSettledKinds> kSettledNames = {
     "acknowledged", "returned", "delayed", "dropped", "dead_lettered"};
 constexpr std::array<std::string_view, HandlerStats::kProblems> kProblemNames = {
-    "exception",          "error",         "undecodable",      "timeout", "reply_failed",
-    "dead_letter_failed", "delay_refused", "settlement_failed"};
+    "exception",          "error",         "undecodable",       "timeout",      "reply_failed",
+    "dead_letter_failed", "delay_refused", "settlement_failed", "lease_expired"};
 
 void Head(std::string* out, std::string_view name, std::string_view type, std::string_view help) {
   fmt::format_to(std::back_inserter(*out), "# HELP {0} {2}\n# TYPE {0} {1}\n", name, type, help);

@@ -57,6 +57,7 @@ struct HandlerStats {
     kDeadLetterFailed,  // the message was returned
     kDelayRefused,      // longer than the lease, or too many: the message was returned at once
     kSettlementFailed,  // the service refused the settlement, or its lease had ended
+    kLeaseExpired,      // while the handler was running
     kProblems,
   };
   using Counter = std::atomic<std::uint64_t>;

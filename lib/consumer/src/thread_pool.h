@@ -13,22 +13,20 @@
 #include <thread>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
+#include "executor.h"
 #include "sluice/consumer/timers.h"
 
 namespace sluice::consumer {
 
-class ThreadPool {
+class ThreadPool final : public Executor {
  public:
-  using Function = absl::AnyInvocable<void()>;
-
   ThreadPool(std::size_t threads_max, Timers* timers)
       : threads_max_(threads_max), timers_(*timers) {}
   ThreadPool(const ThreadPool&) = delete;
   ThreadPool& operator=(const ThreadPool&) = delete;
-  ~ThreadPool();
+  ~ThreadPool() override;
 
-  void Post(Function function);
+  void Post(Function function) override;
   /// The pool that this thread belongs to; null elsewhere.
   static ThreadPool* Current();
 

@@ -5,10 +5,17 @@
 #include <optional>
 #include <utility>
 
+#include "base/message_names.h"
+
 namespace sluice::consumer {
 namespace {
 
 using Log = std::function<void(std::string_view)>;
+
+// Marks the dead letter topics that a consumer has created, so that the next start can finish what
+// an interrupted one has begun.
+constexpr const char* kCreatorLabel = "created-by";
+constexpr const char* kCreator = "sluice-consumer";
 
 Status WithPrefix(std::string_view prefix, const Status& status) {
   return {status.code(), fmt::format("{}: {}", prefix, sluice::Message(status))};
@@ -30,13 +37,15 @@ struct Target {
   SubscriptionPlan plan;
   /// Unset: it is missing, or this program may not read it.
   std::optional<pubsub::Subscription> found;
+  Status denial;  // why it may not be read; it is then assumed to be as declared
 
+  [[nodiscard]] bool IsMissing() const { return !found && denial.ok(); }
   [[nodiscard]] bool HasPolicy() const { return !plan.dead_letter.empty(); }
   [[nodiscard]] DeadLetterPolicy policy() const {
     return {.topic = plan.dead_letter, .max_attempts = plan.max_attempts};
   }
   [[nodiscard]] bool IsPolicyWritten() const {
-    return !HasPolicy() || (found && PolicyOf(*found) == policy());
+    return !HasPolicy() || !denial.ok() || (found && PolicyOf(*found) == policy());
   }
 };
 
@@ -48,6 +57,7 @@ struct NeededTopic {
   /// The subscription refers to it already, so it matters only if the topic is known to be missing.
   bool is_in_use = false;
   bool is_missing = false;
+  bool is_ours = false;  // a consumer has created it
 };
 
 class Resources {
@@ -60,6 +70,7 @@ class Resources {
   [[nodiscard]] Status Verify() const;
   Status Write();
   [[nodiscard]] DeadLetterPolicy EffectivePolicy(const std::string& subscription) const;
+  void ReportDenials() const;
 
  private:
   Status ReadSubscription(Target* target);
@@ -67,6 +78,7 @@ class Resources {
   /// Whether the subscription that was found is the declared one.
   [[nodiscard]] static Status CheckTopic(const Target& target);
   Status CreateTopics(bool are_dead_letter);
+  Status SubscribeToDeadLetters(const std::string& topic);
   Status Create(Target* target);
   Status WritePolicy(Target* target);
   void Report(const std::string& line) const {
@@ -115,13 +127,13 @@ Status Resources::Read() {
   for (auto& [name, target] : targets_) SLUICE_RETURN_IF_ERROR(ReadSubscription(&target));
   for (const auto& [name, target] : targets_) {
     const SubscriptionPlan& plan = target.plan;
-    if (!plan.topic.empty() && !target.found) {
+    if (target.IsMissing()) {
       topics_[plan.topic] = {.subscription = name, .may_create = true};
     }
   }
   for (const auto& [name, target] : targets_) {
     const SubscriptionPlan& plan = target.plan;
-    if (!target.HasPolicy()) continue;
+    if (!target.HasPolicy() || !target.denial.ok()) continue;
     const auto [topic, is_new] = topics_.try_emplace(plan.dead_letter);
     if (is_new) topic->second = {.subscription = name, .is_dead_letter = true, .is_in_use = true};
     topic->second.may_create = topic->second.may_create || !plan.topic.empty();
@@ -133,14 +145,16 @@ Status Resources::Read() {
 
 Status Resources::ReadSubscription(Target* target) {
   const SubscriptionPlan& plan = target->plan;
-  const bool is_declared = !plan.topic.empty() || target->HasPolicy();
   StatusOr<pubsub::Subscription> found = broker_->GetSubscription(plan.subscription);
   if (found.ok()) {
     target->found = *std::move(found);
     return CheckTopic(*target);
   }
   // Receiving needs no permission to read the subscription.
-  if (absl::IsPermissionDenied(found.status()) && !is_declared) return absl::OkStatus();
+  if (absl::IsPermissionDenied(found.status())) {
+    target->denial = found.status();
+    return absl::OkStatus();
+  }
   if (absl::IsNotFound(found.status()) && !plan.topic.empty()) return absl::OkStatus();
   return WithPrefix(plan.subscription, found.status());
 }
@@ -161,8 +175,13 @@ Status Resources::CheckTopic(const Target& target) {
 }
 
 Status Resources::ReadTopic(const std::string& name, NeededTopic* topic) {
-  const Status status = broker_->GetTopic(name).status();
-  if (status.ok()) return absl::OkStatus();
+  const StatusOr<pubsub::Topic> found = broker_->GetTopic(name);
+  if (found.ok()) {
+    const auto creator = found->labels().find(kCreatorLabel);
+    topic->is_ours = creator != found->labels().end() && creator->second == kCreator;
+    return absl::OkStatus();
+  }
+  const Status& status = found.status();
   topic->is_missing = absl::IsNotFound(status);
   if (topic->is_missing && topic->may_create) return absl::OkStatus();
   if (!topic->is_missing && topic->is_in_use) return absl::OkStatus();
@@ -180,7 +199,11 @@ Status Resources::Verify() const {
     if (topic.is_missing) add(fmt::format("{} is missing", name));
   }
   for (const auto& [name, target] : targets_) {
-    if (!target.found && !target.plan.topic.empty()) {
+    if (!target.denial.ok() && (target.HasPolicy() || !target.plan.topic.empty())) {
+      return WithPrefix(fmt::format("{} cannot be verified without pubsub.subscriptions.get", name),
+                        target.denial);
+    }
+    if (target.IsMissing()) {
       add(fmt::format("{} is missing", name));
     } else if (!target.IsPolicyWritten()) {
       add(fmt::format("the dead letter policy of {} is {}, not {}", name,
@@ -194,8 +217,13 @@ Status Resources::Verify() const {
 Status Resources::Write() {
   SLUICE_RETURN_IF_ERROR(CreateTopics(/*are_dead_letter=*/false));
   SLUICE_RETURN_IF_ERROR(CreateTopics(/*are_dead_letter=*/true));
+  // Before any policy refers to the topic: without a subscription, it would keep nothing.
+  for (const auto& [name, topic] : topics_) {
+    const bool is_new = topic.is_missing || (topic.is_ours && !topic.is_in_use);
+    if (topic.is_dead_letter && is_new) SLUICE_RETURN_IF_ERROR(SubscribeToDeadLetters(name));
+  }
   for (auto& [name, target] : targets_) {
-    if (!target.found && !target.plan.topic.empty()) SLUICE_RETURN_IF_ERROR(Create(&target));
+    if (target.IsMissing()) SLUICE_RETURN_IF_ERROR(Create(&target));
     if (!target.IsPolicyWritten()) SLUICE_RETURN_IF_ERROR(WritePolicy(&target));
   }
   return absl::OkStatus();
@@ -206,15 +234,33 @@ Status Resources::CreateTopics(bool are_dead_letter) {
     if (!topic.is_missing || topic.is_dead_letter != are_dead_letter) continue;
     pubsub::Topic created;
     created.set_name(name);
+    if (are_dead_letter) (*created.mutable_labels())[kCreatorLabel] = kCreator;
     const Status status = broker_->CreateTopic(created).status();
     if (absl::IsAlreadyExists(status)) continue;  // another consumer was faster
     if (!status.ok()) return WithPrefix(name, status);
-    Report(are_dead_letter ? fmt::format("created topic {}, which keeps no dead letters before it "
-                                         "has a subscription",
-                                         name)
-                           : fmt::format("created topic {}", name));
+    Report(fmt::format("created topic {}", name));
   }
   return absl::OkStatus();
+}
+
+Status Resources::SubscribeToDeadLetters(const std::string& topic) {
+  SLUICE_ASSIGN_OR_RETURN(const TopicName name, TopicName::Parse(topic));
+  pubsub::Subscription wanted;
+  wanted.set_name(fmt::format("projects/{}/subscriptions/{}-sub", name.project, name.id));
+  wanted.set_topic(topic);
+  wanted
+      .mutable_expiration_policy();  // never: by default, it would be deleted when nobody reads it
+  const Status status = broker_->CreateSubscription(wanted).status();
+  if (status.ok()) Report(fmt::format("created {}, which keeps the dead letters", wanted.name()));
+  if (!absl::IsAlreadyExists(status))
+    return status.ok() ? status : WithPrefix(wanted.name(), status);
+  const StatusOr<pubsub::Subscription> found = broker_->GetSubscription(wanted.name());
+  if (!found.ok()) return WithPrefix(wanted.name(), found.status());
+  if (found->topic() == topic) return absl::OkStatus();
+  return FailedPrecondition(
+      "{} cannot keep the dead letters of {}: it is a subscription of {}; choose another dead "
+      "letter topic",
+      wanted.name(), topic, found->topic());
 }
 
 Status Resources::Create(Target* target) {
@@ -259,7 +305,20 @@ Status Resources::WritePolicy(Target* target) {
 
 DeadLetterPolicy Resources::EffectivePolicy(const std::string& subscription) const {
   const Target& target = targets_.at(subscription);
-  return target.found ? PolicyOf(*target.found) : DeadLetterPolicy();
+  if (target.found) return PolicyOf(*target.found);
+  DeadLetterPolicy declared = target.policy();
+  declared.is_known = false;
+  return declared;
+}
+
+void Resources::ReportDenials() const {
+  for (const auto& [name, target] : targets_) {
+    if (target.denial.ok()) continue;
+    Report(fmt::format(
+        "{}: its dead letter policy cannot be read without pubsub.subscriptions.get; {}", name,
+        target.HasPolicy() ? "assuming that it is " + Describe(target.policy())
+                           : "dead letters are retried until the service moves them"));
+  }
 }
 
 }  // namespace
@@ -273,6 +332,7 @@ StatusOr<std::vector<DeadLetterPolicy>> PrepareResources(Broker& broker,
   SLUICE_RETURN_IF_ERROR(all.Read());
   SLUICE_RETURN_IF_ERROR(resources == ConsumerOptions::Resources::kVerify ? all.Verify()
                                                                           : all.Write());
+  all.ReportDenials();
   std::vector<DeadLetterPolicy> policies;
   policies.reserve(plans.size());
   for (const SubscriptionPlan& plan : plans) {

@@ -27,8 +27,11 @@ struct SubscriptionPlan {
 
 /// The dead letter policy in effect.
 struct DeadLetterPolicy {
-  std::string topic = {};  // empty: none, or it cannot be read
+  std::string topic = {};  // empty: none
   int max_attempts = 0;
+  /// False: the consumer may not read the subscription. The fields above are then as declared, and
+  /// the subscription may have a policy although they are empty.
+  bool is_known = true;
   friend bool operator==(const DeadLetterPolicy&, const DeadLetterPolicy&) = default;
 };
 

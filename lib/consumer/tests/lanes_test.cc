@@ -81,7 +81,7 @@ TEST(Lanes, RemoveAllKeepsOnlyTheLanesThatAreTaken) {
   EXPECT_THAT(TakeReady(lanes), ElementsAre("t1"));
   lanes.Add(Make("taken", "t2"));
   for (const char* data : {"r1", "r2"}) lanes.Add(Make("ready", data));
-  EXPECT_THAT(DataOfDeliveries(lanes.RemoveAll()), ElementsAre("r2", "r1", "t2"));
+  EXPECT_THAT(DataOfDeliveries(lanes.RemoveAll()), ElementsAre("r1"));
   EXPECT_EQ(lanes.size(), 0);
   lanes.Add(Make("ready", "r3"));
   lanes.Add(Make("taken", "t3"));

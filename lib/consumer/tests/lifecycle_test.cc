@@ -65,30 +65,53 @@ TEST_F(LifecycleTest, HooksRunInTheirOrderAndTheFirstErrorEndsTheStart) {
   EXPECT_TRUE(absl::IsNotFound(broker_->GetTopic("projects/local/topics/made").status()));
 }
 
-TEST_F(LifecycleTest, RunningHandlerEndsBeforeTheConsumerHasStopped) {
-  std::latch started(1);
+TEST_F(LifecycleTest, StopHandlesWhatIsHeldAndTakesNothingMore) {
   std::latch release(1);
-  consumer_->Handle("worker", [&](const std::string& data) {
-    started.count_down();
-    release.wait();
-    seen_.Add(data);
-  });
+  consumer_->Handle("worker",
+                    [&](const std::string& data) {
+                      if (data == "fast") return;
+                      release.wait();
+                      seen_.Add(data);
+                    },
+                    {.messages_max = 3});
+  for (int i = 0; i < 20; ++i) Publish("fast");
   ASSERT_TRUE(consumer_->Start().ok());
-  Publish("a");
-  started.wait();
-  Publish("b");  // waits for the worker, and returns
+  Settle();
+  for (const char* data : {"a", "b", "c"}) Publish(data);
+  while (broker_->Deliveries("worker").size() < 23) {
+  }
   consumer_->Stop();
   while (consumer_->state() != Consumer::State::kStopping) {
   }
   release.count_down();
   ASSERT_TRUE(consumer_->Wait().ok());
-  EXPECT_THAT(seen_.all(), ElementsAre("a"));
-
-  MakeConsumer({});
-  consumer_->Handle("worker", [this](const std::string& data) { seen_.Add(data); });
-  ASSERT_TRUE(consumer_->Start().ok());
+  Publish("d");
   Settle();
-  EXPECT_THAT(seen_.all(), ElementsAre("a", "b"));
+  EXPECT_THAT(seen_.all(), ElementsAre("a", "b", "c"));
+  ExpectMetric(Messages("returned"), 0);
+}
+
+TEST_F(LifecycleTest, InOvertimeAHandlerCanStillAcknowledge) {
+  std::latch started(1);
+  std::latch drained(1);
+  MakeConsumer({.drain = absl::Milliseconds(1),
+                .after_drain =
+                    [&] {
+                      drained.count_down();
+                      return absl::OkStatus();
+                    },
+                .overtime = absl::Hours(1)});
+  consumer_->Handle("worker", [&](const Message& message) {
+    started.count_down();
+    drained.wait();
+    EXPECT_FALSE(message.stop().stop_requested());
+  });
+  ASSERT_TRUE(consumer_->Start().ok());
+  Publish("a");
+  started.wait();
+  consumer_->Stop();
+  EXPECT_TRUE(consumer_->Wait().ok());
+  EXPECT_EQ(broker_->Deliveries("worker").back().state, LocalDelivery::State::kAcknowledged);
 }
 
 TEST_F(LifecycleTest, AfterTheDrainLimitHandlersAreAskedToStopAndTheirMessagesReturn) {

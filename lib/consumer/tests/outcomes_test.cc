@@ -51,7 +51,37 @@ TEST_F(OutcomesTest, RetriedMessageBecomesADeadLetterAfterItsAttempts) {
   Settle();
   EXPECT_THAT(seen_.all(), ElementsAre("a 1", "a 2", "a 3", "a 4", "a 5"));
   EXPECT_THAT(DataOf("dead"), ElementsAre("a"));
-  ExpectMetric(Messages("returned"), 5);
+  ExpectMetric(Messages("returned"), 4);
+  ExpectMetric(Messages("dead_lettered"), 1);
+}
+
+TEST_F(OutcomesTest, BackoffDoublesAlsoWhereTheSubscriptionCountsNoAttempts) {
+  StartWith(Retry("busy"), {.backoff = absl::Minutes(2), .log_failures = true});
+  Publish("a");
+  Settle();
+  for (const int minutes : {2, 4, 8, 10, 10}) {
+    EXPECT_EQ(broker_->Deliveries("worker").back().delay, absl::Minutes(minutes));
+    EXPECT_THAT(log_.all().back(), HasSubstr(fmt::format("busy; retrying in {}m", minutes)));
+    broker_->Advance(absl::Minutes(minutes) + absl::Seconds(1));
+    Settle();
+  }
+  EXPECT_THAT(seen_.all(), SizeIs(6));
+}
+
+TEST_F(OutcomesTest, UndecodableDataIsKeptIfAPolicyWasAddedAfterTheStart) {
+  consumer_->Handle("worker", [](const nlohmann::json& /*value*/) {});
+  ASSERT_TRUE(consumer_->Start().ok());
+  ASSERT_TRUE(broker_->Subscribe("letters", "dead").ok());
+  pubsub::UpdateSubscriptionRequest request;
+  request.mutable_update_mask()->add_paths("dead_letter_policy");
+  request.mutable_subscription()->set_name("projects/local/subscriptions/worker");
+  request.mutable_subscription()->mutable_dead_letter_policy()->set_dead_letter_topic(
+      "projects/local/topics/dead");
+  ASSERT_TRUE(broker_->UpdateSubscription(request).ok());
+  Publish("{broken");
+  Settle();
+  EXPECT_THAT(DataOf("dead"), ElementsAre("{broken"));
+  ExpectMetric(Messages("dropped"), 0);
 }
 
 TEST_F(OutcomesTest, DelayedMessageReturnsAfterItsDelayWhileOthersAreHandled) {

@@ -140,18 +140,99 @@ TEST_F(SchedulingTest, MessageOfABatchWithoutAnOutcomeIsRetried) {
   EXPECT_THAT(seen_.all(), ElementsAre("a", "b", "b"));
 }
 
-TEST_F(SchedulingTest, NoMoreMessagesAreHeldThanAllowed) {
+TEST_F(SchedulingTest, AtFirstOneMessageIsHeldForEachWorker) {
+  std::latch started(2);
   std::latch release(1);
-  consumer_->Handle("worker", [&](const std::string& /*data*/) { release.wait(); },
-                    {.messages_max = 10});
+  std::atomic<int> calls = 0;
+  consumer_->Handle("worker",
+                    [&](const std::string& /*data*/) {
+                      if (calls++ < 2) started.count_down();
+                      release.wait();
+                    },
+                    {.workers = 2});
   for (int i = 0; i < 30; ++i) Publish("x");
   ASSERT_TRUE(consumer_->Start().ok());
-  while (broker_->Deliveries("worker").size() < 10) {
-  }
-  EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(10));
+  started.wait();
+  EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(2));
   release.count_down();
   Settle();
   EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(30));
+}
+
+TEST_F(SchedulingTest, FastHandlersGetMessagesAheadUpToTheLimit) {
+  std::latch release(1);
+  consumer_->Handle("worker",
+                    [&](const std::string& data) {
+                      if (data == "slow") release.wait();
+                    },
+                    {.messages_max = 10});
+  for (int i = 0; i < 30; ++i) Publish("fast");
+  ASSERT_TRUE(consumer_->Start().ok());
+  Settle();
+  for (int i = 0; i < 30; ++i) Publish("slow");
+  while (broker_->Deliveries("worker").size() < 40) {
+  }
+  EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(40));
+  release.count_down();
+  Settle();
+  EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(60));
+}
+
+TEST_F(SchedulingTest, ARunOfOneKeyDoesNotKeepOtherWorkersIdle) {
+  MakeOrdered();
+  std::latch both(2);
+  consumer_->Handle("worker",
+                    [&](const std::string& data) {
+                      if (data[1] == '0') both.arrive_and_wait();
+                    },
+                    {.workers = 2});
+  for (const char* key : {"a", "b"}) {
+    for (int i = 0; i < 10; ++i) Publish(fmt::format("{}{}", key, i), key);
+  }
+  ASSERT_TRUE(consumer_->Start().ok());
+  Settle();
+  ExpectMetric(Messages("acknowledged"), 20);
+}
+
+TEST_F(SchedulingTest, DelayedRetryKeepsTheOrderOfItsKeyAndNoOtherWaits) {
+  MakeOrdered();
+  consumer_->Handle("worker",
+                    [&](const Message& message) {
+                      seen_.Add(fmt::format("{} {}", message.data(), *message.attempt()));
+                      return message.data() == "a1" ? RetryAfter(absl::Minutes(1)) : Ack();
+                    },
+                    {.workers = 8, .max_attempts = 5, .dead_letter = "dead", .topic = "orders"});
+  PublishInterleaved(3);
+  ASSERT_TRUE(consumer_->Start().ok());
+  Settle();
+  EXPECT_THAT(SeenOf('a'), ElementsAre("a1 1"));
+  EXPECT_THAT(SeenOf('b'), ElementsAre("b1 1", "b2 1", "b3 1"));
+  for (int i = 0; i < 4; ++i) {
+    broker_->Advance(absl::Seconds(61));
+    Settle();
+  }
+  EXPECT_THAT(SeenOf('a'), ElementsAre("a1 1", "a1 2", "a1 3", "a1 4", "a1 5", "a2 1", "a3 1"));
+  EXPECT_THAT(DataOf("dead"), ElementsAre("a1"));
+}
+
+TEST_F(SchedulingTest, HandlerIsAskedToStopWhenItsLeaseExpires) {
+  std::latch started(1);
+  std::atomic<int> calls = 0;
+  consumer_->Handle("worker", [&](const Message& message) {
+    if (calls++ > 0) return Ack();
+    std::latch stopped(1);
+    const std::stop_callback on_stop(message.stop(), [&] { stopped.count_down(); });
+    started.count_down();
+    stopped.wait();
+    return Retry();
+  });
+  ASSERT_TRUE(consumer_->Start().ok());
+  Publish("slow");
+  started.wait();
+  broker_->Advance(absl::Minutes(61));
+  Settle();
+  EXPECT_EQ(calls, 2);
+  ExpectMetric(Problems("lease_expired"), 1);
 }
 
 TEST_F(SchedulingTest, MessageOfAHandlerThatTakesTooLongIsReturned) {
@@ -166,12 +247,16 @@ TEST_F(SchedulingTest, MessageOfAHandlerThatTakesTooLongIsReturned) {
                       stopped.wait();
                       return Ack();  // too late
                     },
-                    {.timeout = absl::Seconds(30)});
+                    {.timeout = absl::Seconds(30), .backoff = absl::Minutes(1)});
   ASSERT_TRUE(consumer_->Start().ok());
   Publish("slow");
   while (calls == 0) {
   }
   broker_->Advance(absl::Seconds(31));
+  Settle();
+  EXPECT_THAT(seen_.all(), ElementsAre("slow"));
+  EXPECT_THAT(log_.all(), ElementsAre(::testing::EndsWith("timed out after 30s; retrying in 1m")));
+  broker_->Advance(absl::Minutes(1));
   Settle();
   EXPECT_THAT(seen_.all(), ElementsAre("slow", "slow"));
   ExpectMetric(Problems("timeout"), 1);

@@ -18,6 +18,7 @@ constexpr const char* kDeclaredSubscription = "projects/p/subscriptions/worker";
 constexpr const char* kOther = "projects/p/subscriptions/other";
 constexpr const char* kDeclaredTopic = "projects/p/topics/orders";
 constexpr const char* kDead = "projects/p/topics/dead";
+constexpr const char* kDeadLetters = "projects/p/subscriptions/dead-sub";
 
 class TopologyTest : public ::testing::Test {
  protected:
@@ -70,13 +71,36 @@ TEST_F(TopologyTest, CreatesWhatIsMissingWithThePolicy) {
   EXPECT_THAT(*policies, ElementsAre(DeadLetterPolicy{.topic = kDead, .max_attempts = 5}));
   EXPECT_THAT(Writes(), ElementsAre(std::string("CreateTopic ") + kDeclaredTopic,
                                     std::string("CreateTopic ") + kDead,
+                                    std::string("CreateSubscription ") + kDeadLetters,
                                     std::string("CreateSubscription ") + kDeclaredSubscription));
   const pubsub::Subscription& created = broker.subscriptions.at(kDeclaredSubscription);
   EXPECT_EQ(created.topic(), kDeclaredTopic);
   EXPECT_TRUE(created.enable_message_ordering());
   EXPECT_EQ(created.dead_letter_policy().dead_letter_topic(), kDead);
   EXPECT_EQ(created.dead_letter_policy().max_delivery_attempts(), 5);
-  EXPECT_EQ(log.size(), 3);
+  const pubsub::Subscription& letters = broker.subscriptions.at(kDeadLetters);
+  EXPECT_EQ(letters.topic(), kDead);
+  EXPECT_TRUE(letters.has_expiration_policy() && !letters.expiration_policy().has_ttl());
+  EXPECT_EQ(log.size(), 4);
+}
+
+TEST_F(TopologyTest, TheNextStartSubscribesToADeadLetterTopicThatAnInterruptedOneCreated) {
+  broker.failures[std::string("CreateSubscription ") + kDeadLetters] = Unavailable("killed");
+  EXPECT_FALSE(Prepare({complete}).ok());
+  EXPECT_FALSE(broker.subscriptions.contains(kDeclaredSubscription));
+  broker.failures.clear();
+  ASSERT_TRUE(Prepare({complete}).ok());
+  EXPECT_TRUE(broker.subscriptions.contains(kDeadLetters));
+  broker.subscriptions.erase(kDeadLetters);  // the operator has made another
+  ASSERT_TRUE(Prepare({complete}).ok());
+  EXPECT_FALSE(broker.subscriptions.contains(kDeadLetters));
+}
+
+TEST_F(TopologyTest, AForeignSubscriptionWithTheNameForDeadLettersIsRefused) {
+  broker.AddSubscription(kDeadLetters, kDeclaredTopic);
+  const Status status = Prepare({complete}).status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+  EXPECT_FALSE(broker.subscriptions.contains(kDeclaredSubscription));
 }
 
 TEST_F(TopologyTest, CreatesASubscriptionWithoutAPolicy) {
@@ -176,32 +200,33 @@ TEST_F(TopologyTest, ADeadLetterTopicThatFeedsItsSubscriptionIsRefused) {
   EXPECT_THAT(Writes(), IsEmpty());
 }
 
-TEST_F(TopologyTest, OnlyMissingResourcesAreCreated) {
-  for (const std::string& call : {std::string("GetTopic ") + kDeclaredTopic,
-                                  std::string("GetSubscription ") + kDeclaredSubscription}) {
-    broker.failures = {{call, Status(absl::StatusCode::kPermissionDenied, "not allowed")}};
-    const Status status = Prepare({complete}).status();
-    EXPECT_TRUE(absl::IsPermissionDenied(status)) << status;
-  }
+TEST_F(TopologyTest, ATopicThatCannotBeReadIsNotCreated) {
+  broker.failures[std::string("GetTopic ") + kDeclaredTopic] =
+      Status(absl::StatusCode::kPermissionDenied, "not allowed");
+  EXPECT_TRUE(absl::IsPermissionDenied(Prepare({complete}).status()));
   EXPECT_THAT(Writes(), IsEmpty());
 }
 
-TEST_F(TopologyTest, ASubscriptionThatCannotBeReadIsFineIfNothingIsDeclared) {
+TEST_F(TopologyTest, ThePolicyOfASubscriptionThatCannotBeReadIsUnknown) {
   AddAll();
   SetPolicy(5);
   broker.failures[std::string("GetSubscription ") + kDeclaredSubscription] =
       Status(absl::StatusCode::kPermissionDenied, "not allowed");
-  const auto policies = Prepare({plain});
-  ASSERT_TRUE(policies.ok()) << policies.status();
-  EXPECT_THAT(*policies, ElementsAre(DeadLetterPolicy()));
-  EXPECT_TRUE(absl::IsPermissionDenied(Prepare({declared}).status()));
+  EXPECT_THAT(Prepare({plain}).value(), ElementsAre(DeadLetterPolicy{.is_known = false}));
+  for (const SubscriptionPlan& plan : {declared, complete}) {
+    EXPECT_THAT(Prepare({plan}).value(), ElementsAre(DeadLetterPolicy{kDead, 5, false}));
+    EXPECT_TRUE(absl::IsPermissionDenied(Prepare({plan}, Mode::kVerify).status()));
+  }
+  EXPECT_THAT(log, ::testing::Each(HasSubstr("pubsub.subscriptions.get")));
+  EXPECT_EQ(log.size(), 3);
+  EXPECT_THAT(Writes(), IsEmpty());
 }
 
 TEST_F(TopologyTest, TwoConsumersCanCreateTheSameResourcesAtOnce) {
   // The other one creates each of them just before this one does, without the policy.
   broker.meanwhile = [this](const std::string& call) {
     if (call.starts_with("CreateTopic ")) broker.AddTopic(call.substr(call.find(' ') + 1));
-    if (call.starts_with("CreateSubscription "))
+    if (call == std::string("CreateSubscription ") + kDeclaredSubscription)
       broker.AddSubscription(kDeclaredSubscription, kDeclaredTopic);
   };
   const auto policies = Prepare({complete});

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "front/pubsub/message_codec.h"
@@ -12,14 +13,16 @@ namespace sluice::consumer {
 
 /// Outlives the receiver in the callbacks that were posted.
 struct LocalReceiver::Listener {
-  std::mutex mutex;  // guards on_change, also while it runs
+  std::mutex mutex;  // guards the functions, also while they run
   std::function<void()> on_change;
+  std::function<void()> on_expiry;
   std::atomic<bool> is_posted = false;
 };
 
 LocalReceiver::LocalReceiver(LocalContext& context, ReceiverOptions options)
     : context_(context), options_(std::move(options)), listener_(std::make_shared<Listener>()) {
   listener_->on_change = options_.on_change;
+  listener_->on_expiry = options_.on_expiry;
   const std::lock_guard lock(context_.mutex);
   context_.receivers.insert(this);
   StatusOr<SubscriptionName> name = SubscriptionName::Parse(options_.subscription);
@@ -37,6 +40,7 @@ LocalReceiver::~LocalReceiver() {
   }
   const std::lock_guard lock(listener_->mutex);
   listener_->on_change = nullptr;
+  listener_->on_expiry = nullptr;
 }
 
 void LocalReceiver::Notify() {
@@ -46,6 +50,21 @@ void LocalReceiver::Notify() {
     const std::lock_guard lock(listener->mutex);
     if (listener->on_change) listener->on_change();
   });
+}
+
+void LocalReceiver::FindExpired() {
+  if (!options_.on_expiry) return;
+  const std::int64_t before = expired_;
+  for (auto& [id, lease] : leases_) {
+    if (lease.ends_at <= context_.service.now() && !std::exchange(lease.is_expired, true))
+      ++expired_;
+  }
+  if (expired_ == before) return;
+  context_.callbacks.Post([listener = listener_] {
+    const std::lock_guard lock(listener->mutex);
+    if (listener->on_expiry) listener->on_expiry();
+  });
+  Continue();
 }
 
 void LocalReceiver::Post(Settled settled, Status status) {
@@ -64,12 +83,23 @@ void LocalReceiver::Continue() {
 
 void LocalReceiver::StartPull() {
   const auto held = static_cast<std::int64_t>(leases_.size());
-  const bool has_room = held < options_.messages_max && bytes_ < options_.bytes_max;
-  if (is_stopped_ || pull_ || !status_.ok() || !has_room) return;
-  const auto pull =
-      context_.service.Pull(name_, static_cast<std::size_t>(options_.messages_max - held), this);
+  std::int64_t room = options_.messages_max - held;
+  if (flow_) room = std::min(room, flow_->messages + flow_->blocked + expired_ - held);
+  if (is_stopped_ || pull_ || !status_.ok() || room <= 0 || bytes_ >= options_.bytes_max) return;
+  const auto pull = context_.service.Pull(name_, static_cast<std::size_t>(room), this);
   if (!pull.ok()) return OnEnd(pull.status());
   pull_ = *pull;
+}
+
+void LocalReceiver::CancelPull() {
+  if (pull_) context_.service.CancelPull(*std::exchange(pull_, std::nullopt));
+}
+
+void LocalReceiver::SetFlow(const FlowLimit& flow) {
+  const std::lock_guard lock(context_.mutex);
+  flow_ = flow;
+  CancelPull();
+  Continue();
 }
 
 void LocalReceiver::OnEnd(const Status& status) {
@@ -113,8 +143,10 @@ void LocalReceiver::Add(core::AckId id, const core::DeliveredMessage& message) {
   front::EncodeMessage(message, &delivery.message);
   const std::size_t bytes = delivery.message.ByteSizeLong();
   const Duration lease = std::max(options_.lease, options_.held_max);
-  leases_.emplace(delivery.lease,
-                  Lease{.id = id, .bytes = bytes, .ends_at = context_.service.now() + lease});
+  leases_.emplace(delivery.lease, Lease{.id = id,
+                                        .bytes = bytes,
+                                        .ends_at = context_.service.now() + lease,
+                                        .key = delivery.message.ordering_key()});
   by_sequence_[id.token.sequence] = delivery.lease;
   bytes_ += static_cast<std::int64_t>(bytes);
   arrived_.push_back(std::move(delivery));
@@ -155,7 +187,7 @@ LocalReceiver::Leases::iterator LocalReceiver::FindHeld(std::uint64_t lease) {
 
 void LocalReceiver::Finish(Leases::iterator lease, const StatusOr<core::AckReport>& report,
                            LocalDelivery::State state, Settled settled) {
-  const auto& [id, entry] = *lease;
+  const Lease& entry = lease->second;
   const bool is_done = report.ok() && report->outcomes.front() == core::AckOutcome::kDone;
   Status status = report.status();
   if (report.ok() && !is_done && report->properties.is_exactly_once) {
@@ -166,10 +198,40 @@ void LocalReceiver::Finish(Leases::iterator lease, const StatusOr<core::AckRepor
         is_done ? state : LocalDelivery::State::kExpired;
   }
   Post(std::move(settled), std::move(status));
+  Forget(lease);
+}
+
+void LocalReceiver::Forget(Leases::iterator lease) {
+  const auto& [id, entry] = *lease;
+  if (entry.is_expired) --expired_;
   const auto known = by_sequence_.find(entry.id.token.sequence);
   if (known != by_sequence_.end() && known->second == id) by_sequence_.erase(known);
   bytes_ -= static_cast<std::int64_t>(entry.bytes);
   leases_.erase(lease);
+}
+
+bool LocalReceiver::Holds(std::uint64_t lease) {
+  const std::lock_guard lock(context_.mutex);
+  const auto found = FindHeld(lease);
+  return found != leases_.end() && found->second.ends_at > context_.service.now();
+}
+
+bool LocalReceiver::SuspendKey(std::uint64_t lease, LaterMessages /*later*/) {
+  const std::lock_guard lock(context_.mutex);
+  const auto first = FindHeld(lease);
+  if (first == leases_.end() || first->second.key.empty()) return true;
+  // What arrived after the first lease had expired is a redelivery.
+  const Time last_end = first->second.ends_at + std::max(options_.lease, options_.held_max);
+  for (auto at = std::next(first); at != leases_.end();) {
+    const auto each = at++;
+    const Lease& later = each->second;
+    if (later.key != first->second.key || !later.record || later.ends_at >= last_end) continue;
+    if (unsent_.contains(each->first)) continue;
+    context_.deliveries[name_][*later.record].state = LocalDelivery::State::kReturned;
+    first->second.behind.push_back(later.id);
+    Forget(each);
+  }
+  return true;
 }
 
 void LocalReceiver::Acknowledge(std::uint64_t lease, Settled settled) {
@@ -217,9 +279,16 @@ void LocalReceiver::SendReturn(Leases::iterator lease, Duration delay, Settled s
     record.delay = delay;
     if (!record.message.ordering_key().empty()) ReturnArrived(record.message.ordering_key());
   }
+  core::MessageMachine& machine = context_.service.machine();
+  const Time now = context_.service.now();
   // A lease that ends is a return, too.
-  const auto report = context_.service.machine().ModifyDeadlines(
-      name_, {&lease->second.id, 1}, {&delay, 1}, context_.service.now());
+  const auto report = machine.ModifyDeadlines(name_, {&lease->second.id, 1}, {&delay, 1}, now);
+  if (const std::vector<core::AckId>& behind = lease->second.behind; !behind.empty()) {
+    // An ordered subscription keeps them behind the first message itself.
+    static_cast<void>(report.ok() && report->properties.is_ordered
+                          ? machine.Return(name_, behind, now)
+                          : machine.ModifyDeadlines(name_, behind, {&delay, 1}, now));
+  }
   Finish(lease, report, LocalDelivery::State::kReturned, std::move(settled));
 }
 
@@ -229,9 +298,7 @@ void LocalReceiver::ReturnArrived(const std::string& key) {
     if (each.message.ordering_key() != key) return false;
     const auto lease = leases_.find(each.lease);
     ids.push_back(lease->second.id);
-    by_sequence_.erase(lease->second.id.token.sequence);
-    bytes_ -= static_cast<std::int64_t>(lease->second.bytes);
-    leases_.erase(lease);
+    Forget(lease);
     return true;
   });
   static_cast<void>(context_.service.machine().Return(name_, ids, context_.service.now()));
@@ -239,11 +306,23 @@ void LocalReceiver::ReturnArrived(const std::string& key) {
 
 void LocalReceiver::StopReceiving() {
   is_stopped_ = true;
-  if (pull_) context_.service.CancelPull(*std::exchange(pull_, std::nullopt));
+  CancelPull();
   for (const Delivery& each : std::exchange(arrived_, {})) {
     SendReturn(leases_.find(each.lease), absl::ZeroDuration(), nullptr);
   }
   context_.service.Settle();
+}
+
+bool LocalReceiver::Drain() {
+  const std::lock_guard lock(context_.mutex);
+  is_stopped_ = true;
+  CancelPull();
+  return true;
+}
+
+bool LocalReceiver::is_drained() const {
+  const std::lock_guard lock(context_.mutex);
+  return is_stopped_ && arrived_.empty();
 }
 
 void LocalReceiver::Stop() {
@@ -268,6 +347,7 @@ std::size_t LocalReceiver::Close(Duration limit) {
     leases_.clear();
     by_sequence_.clear();
     bytes_ = 0;
+    expired_ = 0;
     context_.service.Settle();
   }
   if (limit > absl::ZeroDuration()) context_.callbacks.Drain(limit);

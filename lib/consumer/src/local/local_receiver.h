@@ -50,15 +50,25 @@ class LocalReceiver final : public Receiver, private Puller {
   void Return(std::uint64_t lease, Duration delay, Settled settled) override;
   void Stop() override;
   std::size_t Close(Duration limit) override;
+  void SetFlow(const FlowLimit& flow) override;
+  [[nodiscard]] bool Holds(std::uint64_t lease) override;
+  [[nodiscard]] bool SuspendKey(std::uint64_t lease, LaterMessages later) override;
+  [[nodiscard]] bool Drain() override;
+  [[nodiscard]] bool is_drained() const override;
 
   /// Calls on_change. Requires the lock of the context, as all below.
   void Notify();
+  /// Calls on_expiry if leases have expired since the last call.
+  void FindExpired();
 
  private:
   struct Lease {
     core::AckId id;
     std::size_t bytes = 0;
     Time ends_at;
+    std::string key = {};
+    bool is_expired = false;                           // and counted in expired_
+    std::vector<core::AckId> behind = {};              // after SuspendKey
     std::optional<std::size_t> record = std::nullopt;  // in LocalContext::deliveries, once taken
     Settled settled = nullptr;                         // of an acknowledgement in unsent_
   };
@@ -78,7 +88,9 @@ class LocalReceiver final : public Receiver, private Puller {
   /// Removes the lease, and reports what the service made of its settlement.
   void Finish(Leases::iterator lease, const StatusOr<core::AckReport>& report,
               LocalDelivery::State state, Settled settled);
+  void Forget(Leases::iterator lease);
   void Post(Settled settled, Status status);
+  void CancelPull();
   void StopReceiving();
   /// Receives more if there is room now.
   void Continue();
@@ -89,6 +101,7 @@ class LocalReceiver final : public Receiver, private Puller {
   SubscriptionName name_;
   Status status_;
   bool is_stopped_ = false;
+  std::optional<FlowLimit> flow_ = options_.flow;
   std::optional<core::ReceiverId> pull_;
   Leases leases_;
   std::map<core::MessageSequence, std::uint64_t> by_sequence_;
@@ -96,6 +109,7 @@ class LocalReceiver final : public Receiver, private Puller {
   std::set<std::uint64_t> unsent_;
   std::deque<Delivery> arrived_;  // not taken yet
   std::int64_t bytes_ = 0;        // of the messages in leases_
+  std::int64_t expired_ = 0;      // of these
   std::uint64_t next_lease_ = 1;
 };
 

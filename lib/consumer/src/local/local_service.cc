@@ -83,10 +83,14 @@ bool LocalService::AnswerEffects() {
     machine_.TimeFound(query, ledger_.FirstSince(query), now_);
   }
   for (const core::DeliverMessages& delivery : effects.deliveries) {
-    const auto pull = pulls_.extract(delivery.receiver);
-    if (pull) pull.mapped()->OnMessages(delivery.messages);
+    const auto pull = pulls_.find(delivery.receiver);
+    if (pull == pulls_.end()) continue;
+    Puller* const puller = pull->second;
+    if (!streams_.contains(delivery.receiver)) pulls_.erase(pull);
+    puller->OnMessages(delivery.messages);
   }
   for (const core::EndReceiver& end : effects.ends) {
+    streams_.erase(end.receiver);
     const auto pull = pulls_.extract(end.receiver);
     if (pull) pull.mapped()->OnEnd(end.status);
   }
@@ -223,7 +227,17 @@ StatusOr<core::ReceiverId> LocalService::Pull(const SubscriptionName& name,
   return pull;
 }
 
+StatusOr<core::StreamOpened> LocalService::OpenStream(const SubscriptionName& name,
+                                                      const core::StreamRequest& request,
+                                                      Puller* puller) {
+  SLUICE_ASSIGN_OR_RETURN(core::StreamOpened opened, machine_.OpenStream(name, request, now_));
+  pulls_[opened.stream] = puller;
+  streams_.insert(opened.stream);
+  return opened;
+}
+
 void LocalService::CancelPull(core::ReceiverId pull) {
+  streams_.erase(pull);
   pulls_.erase(pull);
   machine_.CloseStream(pull);
 }

@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,10 @@ class LocalService {
   /// Waits for messages, without a limit.
   StatusOr<core::ReceiverId> Pull(const SubscriptionName& name, std::size_t messages_max,
                                   Puller* puller);
+  /// As Pull, but `puller` gets messages until the stream is cancelled. Settle() must follow.
+  StatusOr<core::StreamOpened> OpenStream(const SubscriptionName& name,
+                                          const core::StreamRequest& request, Puller* puller);
+  /// Also for streams.
   void CancelPull(core::ReceiverId pull);
   /// For leases. Settle() must follow.
   core::MessageMachine& machine() { return machine_; }
@@ -84,6 +89,7 @@ class LocalService {
   core::MessageEffects effects_;
   core::MessageMachine machine_;
   std::map<core::ReceiverId, Puller*> pulls_;
+  std::set<core::ReceiverId> streams_;  // among the pulls
 };
 
 }  // namespace sluice::consumer

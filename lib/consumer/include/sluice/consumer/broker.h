@@ -34,6 +34,8 @@ namespace sluice::consumer {
 
 namespace pubsub = google::pubsub::v1;
 using gcp::Delivery;
+using gcp::FlowLimit;
+using gcp::LaterMessages;
 using gcp::SubscriptionProperties;
 
 struct ReceiverOptions {
@@ -48,6 +50,10 @@ struct ReceiverOptions {
   /// Called when Take may have a message, and when `status` or `properties` changes.
   std::function<void()> on_change;
   std::function<void(std::string_view)> warn;
+  /// The first limit below `messages_max`; see Receiver::SetFlow. Unset: there is none.
+  std::optional<FlowLimit> flow = std::nullopt;
+  /// Called when leases have expired; Receiver::Holds tells which.
+  std::function<void()> on_expiry = {};
 };
 
 /// Receives the messages of one subscription.
@@ -80,6 +86,25 @@ class Receiver {
   /// Stops, returns all messages that are not settled, and waits up to `limit` for pending
   /// settlements. Returns the number of those without an answer; they got UNAVAILABLE.
   virtual std::size_t Close(Duration limit) = 0;
+
+  // A receiver works without the following, but its waiting messages may then lose attempts. A
+  // consumer calls them with ReceiverOptions::flow and on_expiry set. None runs a callback itself.
+
+  /// Changes the number of messages to hold.
+  virtual void SetFlow(const FlowLimit& /*flow*/) {}
+  /// Whether the message can be settled, and its lease is not known to have expired.
+  [[nodiscard]] virtual bool Holds(std::uint64_t /*lease*/) { return true; }
+  /// Called before a message is returned that its ordering key must wait for. The later messages of
+  /// the key stay leased until then, but are no longer held, and no further ones arrive. False:
+  /// this is not supported, and the caller returns the later messages.
+  [[nodiscard]] virtual bool SuspendKey(std::uint64_t /*lease*/, LaterMessages /*later*/) {
+    return false;
+  }
+  /// Asks for no more messages. Those that are on their way still arrive. False: this is not
+  /// supported, and the caller calls Stop.
+  [[nodiscard]] virtual bool Drain() { return false; }
+  /// Whether the last message after Drain has been taken. `on_change` announces it.
+  [[nodiscard]] virtual bool is_drained() const { return true; }
 };
 
 class Broker {

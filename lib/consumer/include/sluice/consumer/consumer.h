@@ -13,8 +13,8 @@
 // handler.h lists the functions that can be handlers, settings.h what can be set for each.
 //
 // Delivery is at least once: a message is handled again if its process died, its handler failed, or
-// its acknowledgement was lost. With exactly-once delivery, a message whose acknowledgement was
-// confirmed is never handled again.
+// its acknowledgement was lost. With exactly-once delivery, no handler starts for a message whose
+// lease has expired or whose acknowledgement was confirmed.
 //
 // Threading: Handle before the start, by one thread; the rest by any thread, but not by handlers:
 // these may call only Stop, Pause, Resume, state and Metrics.
@@ -55,7 +55,8 @@ class Consumer {
   /// Checks all settings, then all resources, writes those that are missing, and opens the
   /// subscriptions. Called once. Errors: INVALID_ARGUMENT for settings; those of the service.
   Status Start();
-  /// Lets running handlers end, within the drain limit. Returns at once.
+  /// Takes no more messages, and handles those that are held within the drain time. Returns at
+  /// once.
   void Stop();
   /// Waits until the consumer has stopped. Errors: of a subscription, or of a handler that threw;
   /// DEADLINE_EXCEEDED if handlers were still running at the drain limit.
@@ -63,7 +64,8 @@ class Consumer {
   /// Starts, and stops on SIGINT and SIGTERM. Returns the exit code of the process.
   int Main();
 
-  /// Returns the messages that wait for a handler, and takes none until Resume. Errors: NOT_FOUND.
+  /// Returns the messages that wait for a handler, which costs each an attempt, and takes none
+  /// until Resume. Errors: NOT_FOUND.
   Status Pause(std::string_view subscription);
   Status Resume(std::string_view subscription);
 

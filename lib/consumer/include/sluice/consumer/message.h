@@ -43,7 +43,8 @@ class Message {
   [[nodiscard]] std::optional<std::string_view> Header(std::string_view name) const;
   [[nodiscard]] std::map<std::string, std::string> Headers() const;
 
-  /// The handler should end: its time is over, or the consumer stops and its drain limit is near.
+  /// The handler should end: it has timed out, the message's lease has expired, or the consumer is
+  /// stopping and its drain time is over.
   [[nodiscard]] const std::stop_token& stop() const { return stop_; }
 
   [[nodiscard]] const google::pubsub::v1::PubsubMessage& raw() const { return raw_; }

@@ -37,14 +37,15 @@ struct HandlerSettings {
   /// Creates the subscription on this topic, and the topics, if they are missing.
   std::string topic = {};
 
-  /// Limits of the messages that this process holds.
+  /// Upper limits of the messages that this process holds. It starts with one message or batch for
+  /// each worker, and prefetches more only for fast handlers.
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
   /// The messages of a process that died are delivered again after this time: 10 s to 10 min.
   Duration lease = absl::Seconds(60);
   /// A message that is held for longer is delivered again. Also the longest delay of RetryAfter.
   Duration lease_max = absl::Hours(1);
-  /// Time of a handler for one call. Then the messages are returned, and the handler is asked to
+  /// Time of a handler for one call. Then the messages have failed, and the handler is asked to
   /// stop; it keeps its worker until it returns.
   Duration timeout = absl::InfiniteDuration();
 
@@ -61,19 +62,26 @@ struct HandlerSettings {
   /// consumer stops with an error.
   std::optional<Outcome> on_exception = std::nullopt;
   /// What happens to data that cannot be decoded. Unset: the message moves to the dead letter
-  /// topic; without one, it is dropped.
+  /// topic. It is dropped only if the subscription is known to have none.
   std::optional<Outcome> on_undecodable = std::nullopt;
   /// What happens when the handler returns an error.
   Outcome on_error = Retry();
 
   std::vector<std::shared_ptr<Middleware>> middleware = {};
+
+  /// The delay after the first failure of a message: a timeout, a retry without a delay of its own,
+  /// or a reply or dead letter that cannot be published. It doubles with each further failure, up
+  /// to 10 minutes. Zero leaves this to the retry policy of the subscription.
+  Duration backoff = absl::ZeroDuration();
+  /// Whether each failure and dead letter is logged, with what becomes of the message.
+  bool log_failures = false;
 };
 
 struct ConsumerOptions {
   /// Whether missing topics, subscriptions and other policies are written, or refuse the start.
   enum class Resources : std::uint8_t { kWrite, kVerify };
   Resources resources = Resources::kWrite;
-  /// How long running handlers may go on when the consumer stops.
+  /// When the consumer stops, it has this long to handle the messages that it holds.
   Duration drain = absl::Seconds(30);
   /// Around all handlers.
   std::vector<std::shared_ptr<Middleware>> middleware = {};
@@ -87,6 +95,12 @@ struct ConsumerOptions {
 
   /// Receives errors and warnings, one line each. Unset: they go to standard error.
   std::function<void(std::string_view)> log = {};
+
+  /// If handlers are still running at the end of `drain`, no further one starts, `after_drain` is
+  /// called, and they have `overtime` to finish. Then their messages are returned, and they are
+  /// asked to stop.
+  std::function<Status()> after_drain = {};
+  Duration overtime = absl::ZeroDuration();
 };
 
 /// Errors: INVALID_ARGUMENT names the setting, its value and the limit.
