@@ -121,3 +121,7 @@ foreach(rule ignore-deadline rename-on-retry commit-before-durable forget-pendin
   set_tests_properties(sink_simulation_notices_${rule} PROPERTIES
     TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "tasks too many|records lost")
 endforeach()
+
+if(TARGET sluice_consumer_testing)
+  add_subdirectory(consumer)
+endif()

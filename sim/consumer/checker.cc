@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/consumer/checker.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace sluice::sim::consumers {
+namespace {
+
+constexpr std::size_t kFailuresMax = 5;
+
+}  // namespace
+
+Checker::Checker(World* world, Service* service)
+    : world_(*world),
+      scenario_(world->scenario),
+      service_(*service),
+      records_(scenario_.messages.size()),
+      is_dead_letter_(records_.size()) {}
+
+void Checker::Fail(std::string failure) {
+  world_.Trace("FAILURE: {}", failure);
+  if (failures_.size() < kFailuresMax) failures_.push_back(std::move(failure));
+}
+
+void Checker::OnDrainOver() { ++drains_over_; }
+
+// The exceptions are those of docs/reference/consumer.md.
+int Checker::ExcusedAttempts(std::size_t message) const {
+  int excused = fault_attempts_;
+  const consumer::HandlerSettings& settings = scenario_.settings;
+  const std::string& key = scenario_.messages[message].key;
+  const bool has_lane = scenario_.is_ordered && !key.empty();
+  // What is held may not fit into the drain time: handlers have become slower, the workers'
+  // messages have one key, a batch has begun incomplete, or a handler keeps its worker beyond its
+  // timeout.
+  if (scenario_.is_uneven || (scenario_.is_ordered && settings.workers > 1) || settings.batch > 0 ||
+      settings.timeout != absl::InfiniteDuration()) {
+    excused += drains_over_;
+  }
+  // The consumer could not move an earlier message of the key to the dead letter topic itself.
+  for (std::size_t i = 0; has_lane && i < message; ++i) {
+    const bool was_exhausted = records_[i].runs + fault_attempts_ + drains_over_ >= kAttemptsMax;
+    if (scenario_.messages[i].key != key || !was_exhausted) continue;
+    if (scenario_.is_restricted || drains_over_ > 0) ++excused;
+  }
+  return excused;
+}
+
+bool Checker::IsDeadLetter(std::size_t message) {
+  if (is_dead_letter_[message]) return true;
+  const auto published =
+      service_.Ask([](consumer::LocalService& local) { return local.Published(kDeadLetterTopic); });
+  for (const pubsub::PubsubMessage& each : published.value())
+    is_dead_letter_[NumberOf(each)] = true;
+  return is_dead_letter_[message];
+}
+
+int Checker::OnStart(int process, const consumer::Message& message,
+                     std::span<const consumer::Message> batch) {
+  const std::size_t number = NumberOf(message.raw());
+  Record& record = records_[number];
+  const int attempt = message.attempt().value_or(1);
+  world_.Trace("p{}: starts m{} of key \"{}\", attempt {}", process, number, message.ordering_key(),
+               attempt);
+  if (attempt - 1 > record.runs + ExcusedAttempts(number)) {
+    Fail(fmt::format("m{} has lost attempts: this is attempt {}, after {} runs", number, attempt,
+                     record.runs));
+  }
+  if (scenario_.is_ordered) CheckOrder(number, batch);
+  if (scenario_.is_exactly_once && record.is_confirmed) {
+    Fail(fmt::format("m{} runs after its acknowledgement was confirmed", number));
+  }
+  if (scenario_.is_exactly_once && !service_.IsLeasedTo(number, process)) {
+    Fail(fmt::format("m{} runs without a lease", number));
+  }
+  ++runs_;
+  return record.runs++;
+}
+
+void Checker::CheckOrder(std::size_t message, std::span<const consumer::Message> batch) {
+  const std::string& key = scenario_.messages[message].key;
+  for (std::size_t i = 0; !key.empty() && i < message; ++i) {
+    if (scenario_.messages[i].key != key || records_[i].successes > 0) continue;
+    const auto is_it = [i](const consumer::Message& each) { return NumberOf(each.raw()) == i; };
+    if (std::ranges::any_of(batch, is_it) || IsDeadLetter(i)) continue;
+    return Fail(fmt::format("m{} overtakes m{} of its key", message, i));
+  }
+}
+
+void Checker::OnSuccess(std::size_t message) {
+  // In a batch, a message may succeed beside an earlier one of its key that fails.
+  const bool may_repeat =
+      fault_attempts_ > 0 || (scenario_.is_ordered && scenario_.settings.batch > 0);
+  if (++records_[message].successes > 1 && !may_repeat) {
+    Fail(fmt::format("m{} is handled twice", message));
+  }
+}
+
+void Checker::OnConfirmed(std::size_t message) { records_[message].is_confirmed = true; }
+
+void Checker::CheckEnd() {
+  const core::SubscriptionStats stats = service_.Stats();
+  const std::multiset<std::size_t> dead = service_.PullAll(kDeadLetterSubscription);
+  dead_letters_ = dead.size();
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    const Record& record = records_[i];
+    if (!dead.contains(i)) {
+      if (record.successes == 0) Fail(fmt::format("m{} is lost", i));
+      continue;
+    }
+    const Script::Kind kind = scenario_.messages[i].kind;
+    const bool was_rejected = record.runs > 0 && (kind == Script::Kind::kDeadLetter ||
+                                                  kind == Script::Kind::kUndecodable);
+    if (!was_rejected && record.runs + ExcusedAttempts(i) < kAttemptsMax) {
+      Fail(fmt::format("m{} is a dead letter after {} runs", i, record.runs));
+    }
+    if (record.runs == 0 && fault_attempts_ == 0) {
+      Fail(fmt::format("m{} is a dead letter that never ran", i));
+    }
+  }
+  if (stats.dead_lettered != dead.size()) {
+    Fail(fmt::format("{} dead letters are counted, {} kept", stats.dead_lettered, dead.size()));
+  }
+}
+
+}  // namespace sluice::sim::consumers

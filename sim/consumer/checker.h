@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Judges a run by what a user sees: the calls of the handler, and the subscriptions at the end.
+//
+//   - Each message is handled, or can be read from the dead letter topic, where it is counted.
+//   - A message loses attempts only to its own runs, and to faults. So none becomes a dead letter
+//     unless its handler has failed.
+//   - No handler starts before the earlier messages of its key are done.
+//   - Without faults, no message is handled successfully twice.
+//   - With exactly-once delivery, no handler starts without a running lease, or after a confirmed
+//     acknowledgement.
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/consumer/service.h"
+#include "sim/consumer/world.h"
+#include "sluice/consumer/message.h"
+
+namespace sluice::sim::consumers {
+
+class Checker {
+ public:
+  Checker(World* world, Service* service);
+
+  /// Returns how often the message has been run before.
+  int OnStart(int process, const consumer::Message& message,
+              std::span<const consumer::Message> batch);
+  void OnSuccess(std::size_t message);
+  void OnConfirmed(std::size_t message);
+  /// A fault may cost every message so many attempts.
+  void OnFault(int attempts) { fault_attempts_ += attempts; }
+  /// The drain time of a consumer has run out.
+  void OnDrainOver();
+  void CheckEnd();
+  void Fail(std::string failure);
+
+  [[nodiscard]] const std::vector<std::string>& failures() const { return failures_; }
+  [[nodiscard]] std::uint64_t runs() const { return runs_; }
+  [[nodiscard]] std::uint64_t dead_letters() const { return dead_letters_; }
+
+ private:
+  struct Record {
+    int runs = 0;
+    int successes = 0;
+    bool is_confirmed = false;
+  };
+
+  /// The attempts that a message may have lost without a run.
+  [[nodiscard]] int ExcusedAttempts(std::size_t message) const;
+  [[nodiscard]] bool IsDeadLetter(std::size_t message);
+  void CheckOrder(std::size_t message, std::span<const consumer::Message> batch);
+
+  World& world_;
+  const Scenario& scenario_;
+  Service& service_;
+  std::vector<Record> records_;
+  std::vector<bool> is_dead_letter_;  // as far as it has been looked up
+  int fault_attempts_ = 0;
+  int drains_over_ = 0;
+  std::uint64_t runs_ = 0;
+  std::uint64_t dead_letters_ = 0;
+  std::vector<std::string> failures_;
+};
+
+}  // namespace sluice::sim::consumers

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What one seed of the consumer's simulation decides in advance: the subscription, the handlers and
+// the messages. Values only.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/random.h"
+#include "sluice/consumer/settings.h"
+#include "sluice/time.h"
+
+namespace sluice::sim::consumers {
+
+inline constexpr const char* kTopic = "projects/sim/topics/jobs";
+inline constexpr const char* kSubscription = "projects/sim/subscriptions/worker";
+inline constexpr const char* kDeadLetterTopic = "projects/sim/topics/dead";
+inline constexpr const char* kDeadLetterSubscription = "projects/sim/subscriptions/dead-sub";
+inline constexpr int kAttemptsMax = 5;
+
+/// Each undoes one safeguard of the consumer, to prove that the checker notices.
+enum class Sabotage : std::uint8_t {
+  kNone,
+  kHoard,                     // holds as many messages as the settings allow
+  kSkipDrain,                 // returns the waiting messages at a stop
+  kNoDeadLetterSubscription,  // creates the dead letter topic alone
+  kIgnoreKey,                 // does not suspend the key of a retried message
+  kIgnoreExpiry,              // takes every delivery for valid
+  kAssumeNoPolicy,            // takes a policy that it may not read for none
+};
+
+/// What the handler makes of a message.
+struct Script {
+  enum class Kind : std::uint8_t { kRetry, kDelay, kHang, kDeadLetter, kUndecodable };
+  Kind kind = Kind::kRetry;
+  int failures = 0;  // so many runs end as `kind` says; later ones succeed
+  Duration delay;    // of kDelay
+  Duration duration;
+  std::string key;
+  Duration published_after;  // the start
+};
+
+struct Scenario {
+  bool is_ordered = false;
+  bool is_exactly_once = false;
+  /// The consumers have only roles/pubsub.subscriber.
+  bool is_restricted = false;
+  /// The service keeps ordering keys with a process, whatever client id its streams have.
+  bool has_sticky_keys = false;
+  /// Fast and slow messages are mixed, so that no prefetch limit can be right.
+  bool is_uneven = false;
+  Duration latency_max;  // one way
+
+  int consumers = 1;
+  consumer::HandlerSettings settings;
+  Duration drain;
+  Duration overtime;
+  Duration duration_max;  // of a handler
+
+  int restarts = 0;
+  int faults = 0;   // crashes, pauses and network outages
+  Duration period;  // in which restarts and faults happen
+  std::vector<Script> messages;
+
+  [[nodiscard]] std::string ToString() const;
+};
+
+[[nodiscard]] Scenario MakeScenario(Random& random);
+
+}  // namespace sluice::sim::consumers

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/consumer/service.h"
+
+#include <google/rpc/error_details.pb.h>
+#include <google/rpc/status.pb.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "front/pubsub/message_codec.h"
+#include "wire.h"
+
+namespace sluice::sim::consumers {
+namespace {
+
+Status FailureOf(const google::rpc::ErrorInfo& failed_ids) {
+  if (failed_ids.metadata().empty()) return absl::OkStatus();
+  google::rpc::Status details;
+  details.add_details()->PackFrom(failed_ids);
+  Status status = InvalidArgument("some acknowledgement ids were invalid");
+  status.SetPayload(gcp::kDetailsPayload, absl::Cord(details.SerializeAsString()));
+  return status;
+}
+
+}  // namespace
+
+class Service::Stream final : public consumer::Puller {
+ public:
+  Stream(Service* service, int process, Duration lease, Sink sink)
+      : service_(*service), process_(process), lease_(lease), sink_(std::move(sink)) {}
+
+  void OnMessages(const core::PulledMessages& pulled) override {
+    pubsub::StreamingPullResponse response;
+    auto& properties = *response.mutable_subscription_properties();
+    properties.set_exactly_once_delivery_enabled(pulled.properties.is_exactly_once);
+    properties.set_message_ordering_enabled(pulled.properties.is_ordered);
+    for (const core::DeliveredMessage& each : pulled.messages) {
+      pubsub::ReceivedMessage& received = *response.add_received_messages();
+      front::EncodeMessage(each, received.mutable_message());
+      const std::size_t number = NumberOf(received.message());
+      const std::string id = fmt::format("m{}/{}", number, each.token.generation);
+      received.set_ack_id(id);
+      received.set_delivery_attempt(each.attempt);
+      service_.ack_ids_[id] = {{pulled.subscription, each.token}, number};
+      service_.leases_[number] = {process_, id, service_.world_.now() + lease_};
+      service_.world_.Trace("service: sends {} to p{}, attempt {}", id, process_, each.attempt);
+    }
+    sink_(std::move(response));
+  }
+  void OnEnd(const Status& /*status*/) override { SLUICE_CHECK(false, "the subscription stays"); }
+
+ private:
+  Service& service_;
+  const int process_;
+  const Duration lease_;
+  const Sink sink_;
+};
+
+Service::Service(World* world)
+    : world_(*world), local_(world->now()), name_(*SubscriptionName::Parse(kSubscription)) {}
+Service::~Service() = default;
+
+void Service::CatchUp() {
+  while (local_.now() < world_.now()) local_.MoveTo(std::min(local_.next_deadline(), world_.now()));
+}
+
+void Service::Proceed() {
+  local_.Settle();
+  if (has_ended_ || local_.next_deadline() >= wake_at_) return;
+  wake_at_ = local_.next_deadline();
+  world_.At(wake_at_, [this, due = wake_at_] {
+    if (wake_at_ != due) return;
+    wake_at_ = absl::InfiniteFuture();
+    CatchUp();
+    Proceed();
+  });
+}
+
+core::ReceiverId Service::OpenStream(int process, core::StreamRequest request, Sink sink) {
+  ++streams_opened_;
+  request.client_id = world_.scenario.has_sticky_keys ? fmt::format("p{}", process)
+                                                      : fmt::format("s{}", streams_opened_);
+  world_.Trace("service: p{} opens a stream for {} messages", process, request.outstanding_max);
+  auto stream = std::make_unique<Stream>(this, process, request.lease, std::move(sink));
+  return Ask([&](consumer::LocalService& local) {
+    const core::StreamOpened opened = local.OpenStream(name_, request, stream.get()).value();
+    stream->OnMessages({opened.subscription, opened.properties, {}});
+    streams_[opened.stream] = std::move(stream);
+    return opened.stream;
+  });
+}
+
+void Service::CloseStream(core::ReceiverId id) {
+  Ask([&](consumer::LocalService& local) {
+    local.CancelPull(id);
+    return streams_.erase(id);
+  });
+}
+
+Status Service::Settle(const gcp::LeaseTable::Call& call) {
+  const bool is_ack = call.kind == gcp::LeaseTable::Kind::kAcknowledge;
+  std::vector<core::AckId> ids;
+  std::string names;
+  for (std::size_t i = 0; i < call.ack_ids.size(); ++i) {
+    ids.push_back(ack_ids_.find(call.ack_ids[i])->second.first);
+    names += fmt::format(" {}", call.ack_ids[i]);
+  }
+  world_.Trace("service: {}{}", is_ack ? "ack" : absl::FormatDuration(call.deadline) + " for",
+               names);
+  return Ask([&](consumer::LocalService& local) {
+    core::MessageMachine& machine = local.machine();
+    const core::AckReport report =
+        (is_ack ? machine.Acknowledge(name_, ids, world_.now())
+                : machine.ModifyDeadlines(name_, ids, {&call.deadline, 1}, world_.now()))
+            .value();
+    google::rpc::ErrorInfo failed;
+    for (std::size_t i = 0; i < ids.size(); ++i) {
+      const std::string id(call.ack_ids[i]);
+      if (report.outcomes[i] == core::AckOutcome::kDone) {
+        Lease& lease = leases_.at(ack_ids_.at(id).second);
+        if (lease.ack_id == id) lease.until = world_.now() + call.deadline;
+      } else if (report.properties.is_exactly_once) {
+        (*failed.mutable_metadata())[id] = report.outcomes[i] == core::AckOutcome::kUnordered
+                                               ? "TRANSIENT_FAILURE_UNORDERED_ACK_ID"
+                                               : "PERMANENT_FAILURE_INVALID_ACK_ID";
+      }
+    }
+    return FailureOf(failed);
+  });
+}
+
+bool Service::IsLeasedTo(std::size_t message, int process) const {
+  const Lease& lease = leases_.at(message);
+  return lease.process == process && lease.until > world_.now();
+}
+
+core::SubscriptionStats Service::Stats() {
+  for (const core::SubscriptionStats& each :
+       Ask([](consumer::LocalService& local) { return local.machine().Stats(); })) {
+    if (each.name == name_) return each;
+  }
+  return {};
+}
+
+std::multiset<std::size_t> Service::PullAll(const std::string& subscription) {
+  struct Reader final : consumer::Puller {
+    void OnMessages(const core::PulledMessages& pulled) override {
+      for (const core::DeliveredMessage& each : pulled.messages) {
+        numbers.insert(std::stoul(std::string(each.view().data())));
+      }
+    }
+    void OnEnd(const Status& /*status*/) override {}
+    std::multiset<std::size_t> numbers;
+  } reader;
+  const auto opened = Ask([&](consumer::LocalService& local) {
+    return local.OpenStream(*SubscriptionName::Parse(subscription), {.lease = absl::Hours(1)},
+                            &reader);
+  });
+  if (opened.ok()) CloseStream(opened->stream);
+  return reader.numbers;
+}
+
+}  // namespace sluice::sim::consumers
