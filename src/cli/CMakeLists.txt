@@ -31,12 +31,14 @@ sluice_library(sluice_cli
     download.cc
     end_signals.cc
     explain.cc
+    group_watchdog.cc
     input_lines.cc
     membership.cc
     messages.cc
     part_options.cc
     process_stats.cc
     program.cc
+    program_check.cc
     queues.cc
     readiness.cc
     resources.cc

@@ -2,79 +2,92 @@
 #include "cli/program.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
-#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sysexits.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <chrono>
-#include <cstdlib>
-#include <cstring>
+#include <condition_variable>
 #include <iterator>
-#include <optional>
+#include <mutex>
 #include <string_view>
 #include <system_error>
+#include <thread>
 
+#include "cli/group_watchdog.h"
 #include "env/posix/program_arguments.h"
-#include "net/unique_fd.h"
+#include "env/posix/steady_clock.h"
 
 namespace sluice::cli {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 // Others may begin the lost work soon.
-constexpr auto kLostGrace = std::chrono::seconds(1);
+constexpr Duration kLostGrace = absl::Seconds(1);
 
 std::string ErrorText(int error) { return std::system_category().message(error); }
 
-/// A file in memory, so that a program may read its input slowly, in part or not at all.
-StatusOr<net::UniqueFd> FileOf(std::string_view input) {
-  net::UniqueFd file(::memfd_create("input", MFD_CLOEXEC));
-  if (file.get() < 0) return Unavailable("no file for its input: {}", ErrorText(errno));
+GroupWatchdog& WatchdogOfProcess() {
+  // If SIGCHLD is ignored, which a process inherits, the kernel discards exit statuses.
+  [[maybe_unused]] static const auto inherited = ::signal(SIGCHLD, SIG_DFL);
+  static GroupWatchdog watchdog;
+  return watchdog;
+}
+
+/// Makes `input` the standard input: a file in memory, so that a program may read it slowly, in
+/// part or not at all. Returns false with errno on failure.
+bool RedirectInput(std::string_view input) {
+  const int file = input.empty() ? ::open("/dev/null", O_RDONLY) : ::memfd_create("input", 0);
+  if (file < 0) return false;
   // The position stays at the beginning.
   for (std::size_t written = 0; written < input.size();) {
-    const ssize_t count = ::pwrite(file.get(), input.data() + written, input.size() - written,
-                                   static_cast<off_t>(written));
+    const ssize_t count =
+        ::pwrite(file, input.data() + written, input.size() - written, static_cast<off_t>(written));
     if (count < 0 && errno == EINTR) continue;
-    if (count <= 0) return Unavailable("its input cannot be stored: {}", ErrorText(errno));
+    if (count <= 0) return false;
     written += static_cast<std::size_t>(count);
   }
-  return file;
+  return file == STDIN_FILENO || (::dup2(file, STDIN_FILENO) >= 0 && ::close(file) == 0);
 }
+
+struct Launch {
+  pid_t parent;
+  GroupWatchdog* watchdog;
+  std::string_view input;
+  char* const* words;
+  char* const* environment;
+  volatile int input_error = 0;  // set by the child
+};
 
 /// In the new process, which shares the memory of this one until it executes the program: only
 /// system calls are allowed, and execvpe, which needs no other memory than the stack.
-[[noreturn]] void Execute(pid_t parent, int input, char* const* words, char* const* environment) {
+[[noreturn]] void Execute(Launch* launch) {
+  constexpr int kCannotExecute = 127;
   ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(EX_TEMPFAIL);  // it died before the line above
+  launch->watchdog->Add(::getpid());
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);                       // in case the watchdog dies, too
+  if (::getppid() != launch->parent) ::_exit(EX_TEMPFAIL);  // it died before the line above
   sigset_t none;
   ::sigemptyset(&none);
   ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
   ::signal(SIGPIPE, SIG_DFL);
-  if (input < 0) input = ::open("/dev/null", O_RDONLY);
-  if (input >= 0) ::dup2(input, STDIN_FILENO);
-  ::execvpe(words[0], words, environment);
-  constexpr int kCannotExecute = 127;
+  if (!RedirectInput(launch->input)) {
+    launch->input_error = errno;
+    ::_exit(kCannotExecute);
+  }
+  ::execvpe(launch->words[0], launch->words, launch->environment);
   ::_exit(kCannotExecute);
 }
 
 /// Starts the program in a group of its own. Returns -1 with errno if there is no new process.
-pid_t Start(int input, char* const* words, char* const* environment) {
-  const pid_t parent = ::getpid();
+pid_t Start(Launch* launch) {
   // A copy of the page tables would cost more than the start of a small program, and posix_spawn
   // cannot tie the program to this process.
   const pid_t child = ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
-  if (child == 0) Execute(parent, input, words, environment);
+  if (child == 0) Execute(launch);
   if (child > 0) ::setpgid(child, child);  // also here, so that it exists before it is signalled
   return child;
 }
@@ -95,53 +108,65 @@ ProgramEnd EndOf(int status) {
   }
 }
 
-/// Waits for the end of the group's first process, and ends the group when the run must stop.
-void WaitForEnd(pid_t group, int process, Duration grace, const ProgramRun& run) {
-  const net::UniqueFd wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  const auto signal_wake = [&wake] { ::eventfd_write(wake.get(), 1); };
-  const std::stop_callback on_stop(run.stop, signal_wake);
-  const std::stop_callback on_loss(run.lost, signal_wake);
-  std::optional<Clock::time_point> kill_at;
-  for (;;) {
-    if (run.stop.stop_requested() || run.lost.stop_requested()) {
-      const Clock::time_point now = Clock::now();
-      if (!kill_at) {
-        ::kill(-group, SIGTERM);
-        kill_at = now + absl::ToChronoNanoseconds(grace);
-      }
-      if (run.lost.stop_requested()) kill_at = std::min(*kill_at, now + kLostGrace);
-      if (now >= *kill_at) ::kill(-group, SIGKILL);
+/// Sends SIGTERM to a group once, and SIGKILL at the earliest deadline unless it is destroyed
+/// first. Its thread exists only in between.
+class GroupTerminator {
+ public:
+  explicit GroupTerminator(pid_t group) : group_(group) {}
+
+  void Terminate(Duration grace) {
+    const std::lock_guard lock(mutex_);
+    kill_at_ = std::min(kill_at_, env::After(clock_.Now(), grace));
+    if (timer_.joinable()) return changed_.notify_one();
+    ::kill(-group_, SIGTERM);
+    try {
+      timer_ = std::jthread([this](const std::stop_token& cancelled) { AwaitDeadline(cancelled); });
+    } catch (const std::system_error&) {
+      ::kill(-group_, SIGKILL);  // out of threads: too early is safer than never
     }
-    int wait_ms = -1;
-    if (kill_at) {
-      const auto left = std::chrono::ceil<std::chrono::milliseconds>(*kill_at - Clock::now());
-      wait_ms = static_cast<int>(std::max<std::int64_t>(left.count(), 1));
+  }
+
+ private:
+  void AwaitDeadline(const std::stop_token& cancelled) {
+    std::unique_lock lock(mutex_);
+    while (clock_.Now() < kill_at_) {
+      const env::MonotonicTime deadline = kill_at_;
+      changed_.wait_until(lock, cancelled, deadline, [&] { return kill_at_ < deadline; });
+      if (cancelled.stop_requested()) return;
     }
-    std::array<pollfd, 2> events = {pollfd{process, POLLIN, 0}, pollfd{wake.get(), POLLIN, 0}};
-    if (::poll(events.data(), events.size(), wait_ms) < 0 && errno != EINTR) return;
-    if ((events[0].revents & POLLIN) != 0) return;
-    eventfd_t ignored = 0;
-    ::eventfd_read(wake.get(), &ignored);
+    ::kill(-group_, SIGKILL);
+  }
+
+  const pid_t group_;
+  const env::SteadyClock clock_;
+  std::mutex mutex_;  // guards the rest
+  std::condition_variable_any changed_;
+  env::MonotonicTime kill_at_ = env::MonotonicTime::max();
+  std::jthread timer_;
+};
+
+/// Waits until the group's leader exits, but does not reap it, so that its id stays reserved.
+void WaitForEnd(pid_t group, Duration grace, const ProgramRun& run) {
+  GroupTerminator terminator(group);
+  const std::stop_callback on_stop(run.stop, [&] { terminator.Terminate(grace); });
+  const std::stop_callback on_loss(run.lost,
+                                   [&] { terminator.Terminate(std::min(grace, kLostGrace)); });
+  siginfo_t info{};
+  while (::waitid(P_PID, static_cast<id_t>(group), &info, WEXITED | WNOWAIT) < 0 &&
+         errno == EINTR) {
+  }
+}
+
+/// The first process of a container inherits the orphans of a killed group and must reap them.
+void ReapOrphans(pid_t group) {
+  int is_subreaper = 0;
+  ::prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper);
+  if (is_subreaper == 0 && ::getpid() != 1) return;
+  while (::waitpid(-group, nullptr, 0) > 0 || errno == EINTR) {
   }
 }
 
 }  // namespace
-
-Status CheckProgram(const std::string& program) {
-  if (program.find('/') != std::string::npos) {
-    if (::access(program.c_str(), X_OK) == 0) return absl::OkStatus();
-    return InvalidArgument("{}: {}", program, ErrorText(errno));
-  }
-  const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe): never set
-  std::string_view folders = path == nullptr ? "/bin:/usr/bin" : path;
-  while (!folders.empty()) {
-    const std::string_view folder = folders.substr(0, folders.find(':'));
-    folders.remove_prefix(std::min(folder.size() + 1, folders.size()));
-    const std::string file = fmt::format("{}/{}", folder.empty() ? "." : folder, program);
-    if (::access(file.c_str(), X_OK) == 0) return absl::OkStatus();
-  }
-  return InvalidArgument("{}: no such program", program);
-}
 
 ProgramEnd RunProgram(const Program& program, ProgramRun run) {
   using Answer = ProgramEnd::Answer;
@@ -150,22 +175,29 @@ ProgramEnd RunProgram(const Program& program, ProgramRun run) {
   const std::vector<char*> arguments = env::PointersTo(words);
   std::vector<std::string> variables = env::VariablesWith(std::move(run.variables));
   const std::vector<char*> environment = env::PointersTo(variables);
-  net::UniqueFd input;
-  if (!run.input.empty()) {
-    StatusOr<net::UniqueFd> file = FileOf(run.input);
-    if (!file.ok()) return {Answer::kFailed, std::string(Message(file.status()))};
-    input = *std::move(file);
+  GroupWatchdog& watchdog = WatchdogOfProcess();
+  if (const Status status = watchdog.EnsureRunning(); !status.ok()) {
+    return {Answer::kFailed, std::string(Message(status))};
   }
 
-  const pid_t child = Start(input.get(), arguments.data(), environment.data());
+  Launch launch{.parent = ::getpid(),
+                .watchdog = &watchdog,
+                .input = run.input,
+                .words = arguments.data(),
+                .environment = environment.data()};
+  const pid_t child = Start(&launch);
   if (child < 0) return {Answer::kFailed, "no new process: " + ErrorText(errno)};
 
-  const net::UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, child, 0)));
-  if (process.get() >= 0) WaitForEnd(child, process.get(), program.grace, run);
+  WaitForEnd(child, program.grace, run);
   // What the program left behind would go on beside the next run. The group exists until waitpid.
-  if (process.get() >= 0) ::kill(-child, SIGKILL);
+  ::kill(-child, SIGKILL);
+  watchdog.Remove(child);
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  ReapOrphans(child);
+  if (const int error = launch.input_error; error != 0) {
+    return {Answer::kFailed, "its input cannot be stored: " + ErrorText(error)};
   }
   return EndOf(status);
 }

@@ -372,6 +372,56 @@ TEST_F(SmokeTest, DamagedDataIsRefusedWithTheLossAndHowToProceed) {
   EXPECT_THAT(refused.output(), HasSubstr("--accept-log-loss"));
 }
 
+/// Runs a shell handler for the keys a and b. A child that outlives the runner prints "survived".
+class RunnerSmokeTest : public SmokeTest {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(Process({"work", "enqueue", "--store", Path("keys"), "a", "b"}).Wait(), 0);
+  }
+  std::vector<std::string> RunCommand(const std::string& workers, const std::string& script) const {
+    return {SLUICE_BINARY, "work", "run", "--store", Path("keys"), "--concurrency",
+            workers,       "--",   "sh",  "-c",      script};
+  }
+
+  static constexpr const char* kWithChild = "(sleep 20; echo survived) & echo started $0; wait";
+};
+
+TEST_F(RunnerSmokeTest, SigkillEndsTheProcessGroupsOfAllHandlers) {
+  for (const bool is_whole_group : {false, true}) {
+    std::filesystem::remove_all(Path("keys"));
+    SetUp();
+    Process runner(RunCommand("2", kWithChild), "/usr/bin/setsid");
+    ASSERT_TRUE(runner.ReadUntil("started a") && runner.ReadUntil("started b")) << runner.output();
+    ::kill(is_whole_group ? -runner.pid() : runner.pid(), SIGKILL);
+    EXPECT_FALSE(runner.ReadUntil("survived"));  // returns when no process has the pipe open
+  }
+}
+
+TEST_F(RunnerSmokeTest, AKilledWatchdogIsReplaced) {
+  const std::string script = fmt::format(R"sh(
+    if mkdir {} 2>/dev/null; then
+      watchdog=$(grep -h "(group-watchdog) . $PPID " /proc/[0-9]*/stat 2>/dev/null | cut -d' ' -f1)
+      kill -9 $watchdog && echo killed the watchdog || exit
+      until grep -q zombie /proc/$watchdog/status; do sleep 0.01; done
+    else {}; fi)sh",
+                                         Path("first"), kWithChild);
+  Process runner(RunCommand("1", script), "/usr/bin/env");
+  ASSERT_TRUE(runner.ReadUntil("started ")) << runner.output();
+  EXPECT_THAT(runner.output(), HasSubstr("killed the watchdog"));
+  runner.Signal(SIGKILL);
+  EXPECT_FALSE(runner.ReadUntil("survived"));
+}
+
+TEST_F(RunnerSmokeTest, FailuresAreSeenAlthoughTheParentIgnoresSigchld) {
+  std::vector<std::string> command = RunCommand("1", "echo run $0; exit 3");
+  command.insert(command.begin(), "--ignore-signal=CHLD");
+  Process runner(command, "/usr/bin/env");
+  ASSERT_TRUE(runner.ReadUntil("run a") && runner.ReadUntil("run b")) << runner.output();
+  runner.Signal(SIGTERM);
+  runner.Wait();
+  EXPECT_THAT(runner.output(), HasSubstr("exit code 3"));
+}
+
 TEST_F(SmokeTest, VersionIsPrinted) {
   Process run({"version"});
   EXPECT_EQ(run.Wait(), Code(ExitCode::kOk));

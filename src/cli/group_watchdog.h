@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Kills registered process groups when this process dies, even by SIGKILL. PR_SET_PDEATHSIG cannot
+// do that: it reaches a child, but not the child's children.
+//
+// One watchdog process serves all groups. It sleeps on a pipe whose write end closes with this
+// process, then kills the groups in a bitmap that both share, and exits. Registering a group takes
+// no system call.
+//
+// Threading: any thread. Ownership: the destructor kills the remaining groups and reaps the
+// watchdog. Failure: groups outlive this process if the watchdog is killed together with it.
+
+#include <sys/types.h>
+
+#include <atomic>
+#include <cstdint>
+#include <mutex>
+
+#include "net/unique_fd.h"
+#include "sluice/status.h"
+
+namespace sluice::cli {
+
+class GroupWatchdog {
+ public:
+  GroupWatchdog() = default;
+  ~GroupWatchdog();
+  GroupWatchdog(const GroupWatchdog&) = delete;
+  GroupWatchdog& operator=(const GroupWatchdog&) = delete;
+
+  /// Starts the watchdog unless it is running. A replacement takes over all registered groups.
+  /// Errors: UNAVAILABLE.
+  Status EnsureRunning();
+
+  /// Requires: EnsureRunning has succeeded. Async-signal-safe, so that a child can register its
+  /// group between vfork and exec.
+  void Add(pid_t group);
+  /// Call it before the group's leader is reaped; afterwards its id may be reused.
+  void Remove(pid_t group);
+
+ private:
+  std::mutex mutex_;                              // guards starting the watchdog
+  std::atomic<std::uint64_t>* groups_ = nullptr;  // one bit per process id; never unmapped
+  pid_t watchdog_ = -1;
+  net::UniqueFd lifeline_;
+};
+
+}  // namespace sluice::cli
