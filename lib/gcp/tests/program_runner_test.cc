@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "credentials/program_runner.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <filesystem>
+#include <fstream>
 #include <optional>
 #include <string>
 #include <vector>
@@ -52,6 +56,19 @@ TEST(ProgramRunner, APathWithoutAProgramIsAnError) {
   runner.Run({.words = {"/missing/program"}, .variables = {}, .limit = absl::Seconds(1)},
              [&](const auto& output) { status = output.status(); });
   EXPECT_EQ(status, Unavailable("the program /missing/program: No such file or directory"));
+}
+
+TEST(ProgramRunner, AMissingInterpreterIsNotReportedAsAMissingProgram) {
+  const std::string script = fmt::format("{}sluice-crlf-{}", testing::TempDir(), ::getpid());
+  std::ofstream(script) << "#!/bin/sh\r\n";
+  std::filesystem::permissions(script, std::filesystem::perms::owner_all);
+  const std::unique_ptr<net::EventLoop> loop = *net::EventLoop::Make();
+  ProgramRunner runner(loop.get());
+  Status status;
+  runner.Run({.words = {script}, .variables = {}, .limit = absl::Seconds(1)},
+             [&](const auto& output) { status = output.status(); });
+  std::filesystem::remove(script);
+  EXPECT_THAT(Message(status), testing::HasSubstr("its interpreter does not exist"));
 }
 
 TEST(ProgramRunner, EndsItsProgramsWhenItGoes) {

@@ -87,6 +87,9 @@ class ProgramRunner::Process final : public net::FdWatcher, public net::Timer {
     ::fcntl(output_.get(), F_SETFL, O_NONBLOCK);
     if (const int error = Spawn(program, for_program.get(), &process_); error != 0) {
       process_ = 0;
+      if (error == ENOENT && ::access(name_.c_str(), F_OK) == 0) {
+        return Fail("its interpreter does not exist; check the #! line, also for a CRLF ending");
+      }
       return Fail(ErrorText(error));
     }
     is_watched_ = loop_->Watch(output_.get(), EPOLLIN, this);
