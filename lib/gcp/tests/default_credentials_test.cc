@@ -66,11 +66,16 @@ TEST_F(DefaultCredentialsTest, AreSearchedInTheDocumentedOrder) {
               HasSubstr("/computeMetadata/"));
   environment_ = Read({});
   EXPECT_TRUE(absl::IsFailedPrecondition(Make(kDefault).status()));
+  EXPECT_THAT(Message(Make(kDefault).status()), HasSubstr("set GCE_METADATA_HOST="));
 }
 
 TEST_F(DefaultCredentialsTest, AMetadataServerIsExpectedOnlyInGooglesCloud) {
   EXPECT_EQ(Read({}).metadata_host, "");
-  EXPECT_EQ(Read({{"K_SERVICE", "s"}}).metadata_host, kMetadataHost);
+  for (const char* name :
+       {"K_SERVICE", "CLOUD_RUN_JOB", "CLOUD_RUN_WORKER_POOL", "FUNCTION_NAME", "GAE_ENV"}) {
+    EXPECT_EQ(Read({{name, "s"}}).metadata_host, kMetadataHost) << name;
+  }
+  EXPECT_EQ(Read({{"GCE_METADATA_ROOT", "h:2"}}).metadata_host, "h:2");
   Save("/sys/class/dmi/id/product_name", "Standard PC (Q35 + ICH9, 2009)\n");
   EXPECT_EQ(Read({}).metadata_host, "");
   Save("/sys/class/dmi/id/product_name", "Google Compute Engine\n");

@@ -17,6 +17,7 @@ namespace {
 using net::testing::HttpAnswer;
 using nlohmann::json;
 using ::testing::AllOf;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
@@ -40,6 +41,23 @@ json User(const std::string& token_url) {
   return {{"type", "authorized_user"},    {"client_id", "client"},
           {"client_secret", "s3cret&"},   {"refresh_token", "1//refresh"},
           {"quota_project_id", "billed"}, {"token_uri", token_url}};
+}
+
+json WorkforceUser(const std::string& token_url) {
+  return {{"type", "external_account_authorized_user"},
+          {"audience", "//iam.googleapis.com/locations/global/workforcePools/w/providers/p"},
+          {"client_id", "id"},
+          {"client_secret", "secret"},
+          {"refresh_token", "first"},
+          {"quota_project_id", "billed"},
+          {"universe_domain", "googleapis.com"},
+          {"token_url", token_url}};
+}
+
+json Impersonating(const json& source, const std::string& url) {
+  return {{"type", "impersonated_service_account"},
+          {"service_account_impersonation_url", url},
+          {"source_credentials", source}};
 }
 
 json ExternalAccount(const std::string& token_url, const json& source) {
@@ -107,6 +125,52 @@ TEST_F(TokenProviderTest, AUserSendsTheRefreshTokenAndNamesTheBilledProject) {
                     HasSubstr("\r\nContent-Type: application/x-www-form-urlencoded\r\n"),
                     HasSubstr("\r\n\r\ngrant_type=refresh_token&client_id=client&"
                               "client_secret=s3cret%26&refresh_token=1%2F%2Frefresh")));
+}
+
+TEST_F(TokenProviderTest, AWorkforceUserAuthenticatesItsClientAndFollowsRotation) {
+  AnswerWith({HttpAnswer(200, R"({"access_token":"a","expires_in":3600,"refresh_token":"second"})"),
+              Token("b")});
+  const auto credentials = MakeFromFile(WorkforceUser(endpoint_.Url("/v1/oauthtoken")).dump());
+  ASSERT_TRUE(credentials.ok()) << credentials.status();
+  EXPECT_EQ((*credentials)->quota_project(), "billed");
+  EXPECT_EQ(*Authorization(**credentials), "Bearer a");
+  clock_.Advance(absl::Hours(2));
+  EXPECT_EQ(*Authorization(**credentials), "Bearer b");
+  const std::vector<std::string> requests = endpoint_.requests();
+  ASSERT_EQ(requests.size(), 2U);
+  EXPECT_THAT(requests[0], AllOf(StartsWith("POST /v1/oauthtoken "),
+                                 HasSubstr("\r\nAuthorization: Basic aWQ6c2VjcmV0\r\n"),
+                                 EndsWith("\r\n\r\ngrant_type=refresh_token&refresh_token=first")));
+  EXPECT_THAT(requests[1], EndsWith("&refresh_token=second"));
+  EXPECT_THAT(Message(MakeFromFile(WorkforceUser("http://sts.example/").dump()).status()),
+              HasSubstr("the field token_url must be an https URL"));
+}
+
+TEST_F(TokenProviderTest, AWorkforceUserImpersonatesAnAccount) {
+  AnswerWith({Token("of-user"), Impersonated("account")});
+  EXPECT_EQ(AuthorizationFromFile(
+                Impersonating(WorkforceUser(endpoint_.Url("/sts")), endpoint_.Url("/iam"))),
+            StatusOr<std::string>("Bearer account"));
+  ASSERT_EQ(endpoint_.requests().size(), 2U);
+  EXPECT_THAT(endpoint_.requests()[1], HasSubstr("\r\nAuthorization: Bearer of-user\r\n"));
+}
+
+TEST_F(TokenProviderTest, TokensOfAnotherUniverseAreNotSentToThePublicCloud) {
+  json key = ServiceAccountKey(MakePrivateKey());
+  key["universe_domain"] = "sovereign.example";
+  for (const json& file : {key, Impersonating(key, endpoint_.Url("/iam"))}) {
+    EXPECT_EQ(AuthorizationFromFile(file).status(),
+              absl::UnauthenticatedError("the credentials have the universe_domain "
+                                         "sovereign.example and are not valid for "
+                                         "pubsub.googleapis.com"));
+  }
+  EXPECT_TRUE(endpoint_.requests().empty());
+
+  std::promise<Status> own;
+  const auto credentials = *MakeFromFile(key.dump());
+  credentials->Get("https://pubsub.sovereign.example/google.pubsub.v1.Publisher",
+                   [&](const StatusOr<std::string>& header) { own.set_value(header.status()); });
+  EXPECT_EQ(own.get_future().get(), absl::OkStatus());
 }
 
 TEST_F(TokenProviderTest, AWorkloadExchangesTheTokenInAFile) {

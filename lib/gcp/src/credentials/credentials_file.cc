@@ -70,6 +70,9 @@ Provider MakeDirect(const json& credentials, const ProviderContext& context) {
   if (type == kServiceAccount)
     return ServiceAccountTokens::Make(credentials, context.clock, context.http);
   if (type == "authorized_user") return AuthorizedUserTokens::Make(credentials, context.http);
+  if (type == "external_account_authorized_user") {
+    return AuthorizedUserTokens::MakeWorkforce(credentials, context.http);
+  }
   if (type == "external_account") return MakeExternalAccount(credentials, context);
   return InvalidArgument("credentials of the type {} are not supported here",
                          Printable(type.substr(0, 100)));
@@ -96,6 +99,11 @@ StatusOr<FoundCredentials> Make(const std::string& content, bool is_key_only,
   const std::string type = fields.Text("type");
   FoundCredentials found;
   found.quota_project = fields.OptionalText("quota_project_id");
+  found.universe_domain = fields.OptionalText("universe_domain");
+  if (found.universe_domain.empty() && type == kImpersonatedAccount) {
+    const json source = fields.OptionalObject("source_credentials");
+    found.universe_domain = JsonFields(source).OptionalText("universe_domain");
+  }
   SLUICE_RETURN_IF_ERROR(fields.status());
   if (is_key_only && type != kServiceAccount) {
     return InvalidArgument("it is no key of a service account");

@@ -19,7 +19,8 @@ namespace sluice::gcp {
 
 struct FoundCredentials {
   std::shared_ptr<TokenProvider> provider;
-  std::string quota_project;  // is billed for the calls; empty: the identity's own
+  std::string quota_project;         // is billed for the calls; empty: the identity's own
+  std::string universe_domain = {};  // empty if the credentials name none
 };
 
 StatusOr<FoundCredentials> ReadCredentialsFile(const std::string& path,

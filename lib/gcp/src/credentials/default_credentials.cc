@@ -14,7 +14,8 @@ constexpr const char* kProductNameFile = "/sys/class/dmi/id/product_name";
 constexpr std::uint64_t kProductNameBytesMax = 4096;
 
 bool IsGoogleCloud(const Variables& variables, env::FileSystem& files) {
-  for (const char* const name : {"K_SERVICE", "CLOUD_RUN_JOB", "GAE_ENV"}) {
+  for (const char* const name :
+       {"K_SERVICE", "CLOUD_RUN_JOB", "CLOUD_RUN_WORKER_POOL", "FUNCTION_NAME", "GAE_ENV"}) {
     if (!variables(name).empty()) return true;
   }
   const StatusOr<std::string> product =
@@ -44,6 +45,8 @@ CredentialsEnvironment CredentialsEnvironment::Read(const Variables& variables,
   if (!folder.empty()) {
     environment.gcloud_file = env::JoinPath(folder, "application_default_credentials.json");
   }
+  // The former name, which Google's libraries still read.
+  if (environment.metadata_host.empty()) environment.metadata_host = variables("GCE_METADATA_ROOT");
   if (environment.metadata_host.empty() && IsGoogleCloud(variables, files)) {
     environment.metadata_host = kMetadataHost;
   }
@@ -65,7 +68,8 @@ StatusOr<FoundCredentials> FindDefaultCredentials(const CredentialsEnvironment& 
   } else {
     return FailedPrecondition(
         "no application default credentials: set GOOGLE_APPLICATION_CREDENTIALS, log in with "
-        "gcloud, or name a key file");
+        "gcloud, or name a key file; on Google Cloud, set GCE_METADATA_HOST={}",
+        kMetadataHost);
   }
   if (!environment.quota_project.empty()) found.quota_project = environment.quota_project;
   return found;

@@ -5,9 +5,9 @@
 // the file in GOOGLE_APPLICATION_CREDENTIALS, the login of gcloud, the metadata server.
 //
 // Whether there is a metadata server is seen without a request, which would delay every start
-// elsewhere: by GCE_METADATA_HOST, by the variables of Cloud Run and App Engine, and by the name
-// that the firmware of Google's machines reports. Sandboxes that hide it (GKE with gVisor) need
-// GCE_METADATA_HOST.
+// elsewhere: by GCE_METADATA_HOST, by the variables of Cloud Run, Cloud Functions and App Engine,
+// and by the name that the firmware of Google's machines reports. Sandboxes that hide it (GKE with
+// gVisor) need GCE_METADATA_HOST.
 //
 // Threading: any thread.
 

@@ -1,14 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "google_credentials.h"
 
+#include "absl/strings/ascii.h"
+#include "base/google_host.h"
+#include "base/printable.h"
 #include "env/posix/system_random.h"
 #include "metadata_server.h"
+#include "net/client/http_url.h"
 #include "token_of_file.h"
 
 namespace sluice::gcp {
 namespace {
 
 constexpr std::string_view kBearer = "Bearer ";
+constexpr std::string_view kDefaultUniverse = "googleapis.com";
+
+/// Keeps the token of another cloud from Google's public one. The code is the one that the service
+/// would return, so that callers do not blame the request.
+Status CheckUniverse(const std::string& domain, std::string_view url) {
+  if (domain.empty() || domain == kDefaultUniverse) return absl::OkStatus();
+  const StatusOr<net::HttpUrl> service = net::HttpUrl::Parse(url);
+  if (!service.ok() || !IsGoogleHost(absl::AsciiStrToLower(service->host))) return absl::OkStatus();
+  return absl::UnauthenticatedError(
+      fmt::format("the credentials have the universe_domain {} and are not valid for {}",
+                  Printable(domain), service->host));
+}
 
 StatusOr<FoundCredentials> FindCredentials(const Credentials& credentials,
                                            const GoogleCredentials::Context& context) {
@@ -55,12 +71,16 @@ StatusOr<std::shared_ptr<GoogleCredentials>> GoogleCredentials::Make(const Crede
   auto tokens =
       std::make_shared<TokenCache>(context.loop, std::move(found.provider), context.providers.clock,
                                    std::make_unique<env::SystemRandom>());
-  return std::make_shared<GoogleCredentials>(std::move(tokens), std::move(found.quota_project));
+  return std::make_shared<GoogleCredentials>(std::move(tokens), std::move(found.quota_project),
+                                             std::move(found.universe_domain));
 }
 
 void GoogleCredentials::Get(std::string_view url, std::function<void(StatusOr<std::string>)> done) {
   if (!url.starts_with("https://")) {
     return done(FailedPrecondition("access tokens are only sent over TLS"));
+  }
+  if (Status status = CheckUniverse(universe_domain_, url); !status.ok()) {
+    return done(std::move(status));
   }
   tokens_->Get([done = std::move(done)](StatusOr<std::string> token) {
     if (token.ok()) token->insert(0, kBearer);

@@ -33,12 +33,16 @@ class GoogleCredentials final : public net::CallCredentials {
   static StatusOr<std::shared_ptr<GoogleCredentials>> Make(const Credentials& credentials,
                                                            const Context& context);
 
-  GoogleCredentials(std::shared_ptr<TokenCache> tokens, std::string quota_project)
-      : tokens_(std::move(tokens)), quota_project_(std::move(quota_project)) {}
+  GoogleCredentials(std::shared_ptr<TokenCache> tokens, std::string quota_project,
+                    std::string universe_domain = {})
+      : tokens_(std::move(tokens)),
+        quota_project_(std::move(quota_project)),
+        universe_domain_(std::move(universe_domain)) {}
 
   /// The value of the header `authorization` for a call of the service at `url`. `done` is called
   /// once: at once on the calling thread, or later on the loop's. Errors: UNAVAILABLE with the
-  /// cause; FAILED_PRECONDITION if `url` is not https, since a token is never sent in plaintext.
+  /// cause; FAILED_PRECONDITION if `url` is not https, since a token is never sent in plaintext;
+  /// UNAUTHENTICATED if it is on googleapis.com and the credentials belong to another universe.
   void Get(std::string_view url, Done done) override;
 
   /// The service has refused this value of `authorization`: later calls wait for a new token.
@@ -50,6 +54,7 @@ class GoogleCredentials final : public net::CallCredentials {
  private:
   const std::shared_ptr<TokenCache> tokens_;
   const std::string quota_project_;
+  const std::string universe_domain_;
 };
 
 }  // namespace sluice::gcp

@@ -2,8 +2,8 @@
 #pragma once
 
 // Tokens of a service account key: JWTs that are signed here (https://google.aip.dev/auth/4111).
-// They name a scope instead of an audience, so that one token is valid for all services, regional
-// endpoints and universes, and no token endpoint is needed.
+// They name a scope instead of an audience, so that one token is valid for all services and
+// regional endpoints of the key's universe, and no token endpoint is needed.
 //
 // Threading: immutable.
 
