@@ -90,7 +90,8 @@ Future<StatusOr<Publisher::MessageId>> Publisher::Impl::Add(const std::string& t
     opened = queue_.Add(*lane, std::move(message), bytes, std::move(promise), &ready);
     if (opened != nullptr && options_.wait == absl::ZeroDuration()) queue_.MakeDue(opened, &ready);
   }
-  if (opened != nullptr && ready.empty()) WatchWait(opened);
+  // `ready` may have only the previous request, which this message did not fit into.
+  if (opened != nullptr && (ready.empty() || ready.back() != opened)) WatchWait(opened);
   SendAll(ready);
   return future;
 }

@@ -72,6 +72,17 @@ TEST_F(PublisherTest, SendsARequestWhenItIsFull) {
   EXPECT_FALSE(c->has_value());
 }
 
+TEST_F(PublisherTest, AMessageThatOverflowsABatchIsSentAfterItsWait) {
+  Publisher publisher(broker_, {.bytes_max = 10, .wait = absl::Milliseconds(10)});
+  Publish(publisher, "first");
+  Publish(publisher, "second");
+  EXPECT_THAT(TextsOf(broker_->TakeOne().request), ElementsAre("first"));
+  timers_.Advance(absl::Milliseconds(10));
+  const auto requests = broker_->Take();
+  ASSERT_EQ(requests.size(), 1U);
+  EXPECT_THAT(TextsOf(requests[0].request), ElementsAre("second"));
+}
+
 TEST_F(PublisherTest, SendsARequestAfterItsWait) {
   Publisher publisher(broker_, {.wait = absl::Milliseconds(10)});
   Publish(publisher, "a");
