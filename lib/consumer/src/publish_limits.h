@@ -17,6 +17,8 @@ namespace sluice::consumer {
 // Of one request.
 inline constexpr std::size_t kRequestMessagesMax = 1000;
 inline constexpr std::size_t kRequestBytesMax = std::size_t{10} << 20;
+// Google counts the serialized request, with its topic, in decimal megabytes.
+inline constexpr std::size_t kGoogleRequestBytesMax = 10'000'000;
 // Of one message.
 inline constexpr std::size_t kAttributesMax = 100;
 inline constexpr std::size_t kAttributeNameMax = 256;

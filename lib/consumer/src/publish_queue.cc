@@ -4,7 +4,19 @@
 #include <iterator>
 #include <utility>
 
+#include "publish_limits.h"
+
 namespace sluice::consumer {
+namespace {
+
+/// An upper bound for the serialized request with one more message of `bytes`.
+std::size_t WireBytesWith(const Request& request, std::size_t bytes) {
+  constexpr std::size_t kFieldOverhead = 5;  // tag and length
+  const std::size_t fields = request.promises.size() + 2;
+  return request.message.topic().size() + request.bytes + bytes + fields * kFieldOverhead;
+}
+
+}  // namespace
 
 StatusOr<Lane*> PublishQueue::LaneOf(const Broker& broker, const std::string& topic,
                                      const std::string& key) {
@@ -27,7 +39,10 @@ StatusOr<Lane*> PublishQueue::LaneOf(const Broker& broker, const std::string& to
 std::shared_ptr<Request> PublishQueue::Add(Lane* lane, pubsub::PubsubMessage message,
                                            std::size_t bytes, PublishPromise promise,
                                            Requests* ready) {
-  if (lane->open != nullptr && lane->open->bytes + bytes > options_.bytes_max) Close(lane, ready);
+  if (lane->open != nullptr && (lane->open->bytes + bytes > options_.bytes_max ||
+                                WireBytesWith(*lane->open, bytes) > kGoogleRequestBytesMax)) {
+    Close(lane, ready);
+  }
   std::shared_ptr<Request> opened;
   if (lane->open == nullptr) {
     opened = std::make_shared<Request>();

@@ -239,6 +239,17 @@ TEST_F(PublisherTest, RefusesWhatTheServiceWouldRefuse) {
   EXPECT_THAT(broker_->Take(), SizeIs(2));
 }
 
+TEST_F(PublisherTest, ABatchFitsGooglesLimitWithItsTopicAndFraming) {
+  Publisher publisher(broker_, {.bytes_max = 10 << 20});
+  const std::string half(5'000'000 - 5, 'x');  // 5 MB as a message
+  Publish(publisher, half);
+  Publish(publisher, half);
+  timers_.Advance(absl::Seconds(1));
+  const auto requests = broker_->Take();
+  EXPECT_EQ(requests.size(), 2U);
+  for (const auto& each : requests) EXPECT_LE(each.request.ByteSizeLong(), 10'000'000U);
+}
+
 TEST_F(PublisherTest, OptionsThatNoRequestCanHaveRefuseEveryMessage) {
   for (const PublisherOptions& options :
        {PublisherOptions{.messages_max = 0}, PublisherOptions{.messages_max = 1001},
