@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/duration_text.h"
 #include "base/text.h"
 
 namespace sluice::admin {
@@ -21,10 +22,6 @@ const std::vector<Unit>& Units() {
   };
   return units;
 }
-
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-bool IsNumberPart(char c) { return IsDigit(c) || c == '.'; }
-bool IsLetter(char c) { return c >= 'a' && c <= 'z'; }
 
 }  // namespace
 
@@ -57,29 +54,14 @@ StatusOr<double> ParseDouble(std::string_view text, double min, double max) {
 }
 
 StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration max) {
-  const auto refuse = [&] {
+  const std::optional<Duration> parsed = ParseDurationText(text);
+  if (!parsed || *parsed < absl::ZeroDuration() || *parsed == absl::InfiniteDuration()) {
     return InvalidArgument(
         "\"{}\" is not a duration; write a number and a unit (us, ms, s, m, h, d), such as 10s or "
         "1h30m",
         text);
-  };
-  Duration total = absl::ZeroDuration();
-  if (text.empty()) return refuse();
-  for (std::string_view rest = text == "0" ? "0s" : text; !rest.empty();) {
-    const auto number_end = std::find_if_not(rest.begin(), rest.end(), IsNumberPart);
-    const auto unit_end = std::find_if_not(number_end, rest.end(), IsLetter);
-    const std::string_view number(rest.data(), static_cast<std::size_t>(number_end - rest.begin()));
-    const std::string_view suffix(rest.data() + number.size(),
-                                  static_cast<std::size_t>(unit_end - number_end));
-    const auto& units = Units();
-    const auto unit =
-        std::find_if(units.begin(), units.end(), [&](const Unit& u) { return u.suffix == suffix; });
-    const auto value = ParseNumber<double>(number);
-    if (unit == units.end() || !value) return refuse();
-    total += *value * unit->span;
-    rest.remove_prefix(number.size() + suffix.size());
   }
-  total = absl::Trunc(total, absl::Microseconds(1));
+  const Duration total = absl::Trunc(*parsed, absl::Microseconds(1));
   if (total < min || total > max) {
     return InvalidArgument("{} is outside {} to {}", text, DurationText(min),
                            max == absl::InfiniteDuration() ? "unlimited" : DurationText(max));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/duration_text.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "cli/admin_client.h"
@@ -77,12 +78,11 @@ void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const 
 }
 
 StatusOr<Duration> ParseSpan(std::string_view flag, const std::string& text) {
-  Duration span;
-  if (!absl::ParseDuration(text, &span) || span < absl::ZeroDuration() ||
-      span == absl::InfiniteDuration()) {
-    return InvalidArgument("--{} {}: not a duration such as 30s or 5m", flag, text);
+  const std::optional<Duration> span = ParseDurationText(text);
+  if (!span || *span < absl::ZeroDuration() || *span == absl::InfiniteDuration()) {
+    return InvalidArgument("--{} {}: not a duration such as 30s, 5m or 2d", flag, text);
   }
-  return span;
+  return *span;
 }
 
 StatusOr<std::int64_t> ParseSeconds(std::string_view flag, const std::string& text) {

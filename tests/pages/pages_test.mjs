@@ -136,8 +136,14 @@ test('a queue is operated', async () => {
   await tab.answer('Change', {'Attempts a second, at most': '7'});
   await tab.says('nightly sends at most 7 a second.');
   await tab.press('Create task');
-  await tab.answer('Create', {'URL': `${target.url}/created`, 'Headers, one a line': 'X-Note: mine', 'Body': 'line 1\nline 2'});
+  await tab.answer('Create', {'URL': `${target.url}/created`, 'Delay, such as 30s, 5m or 2d': 'soon'});
+  await tab.says('"soon" is not a duration');
+  const created = tab.page.waitForRequest((each) => each.method() === 'POST' && each.url().endsWith('/tasks'));
+  await tab.press('Create task');
+  await tab.answer('Create', {'URL': `${target.url}/created`, 'Headers, one a line': 'X-Note: mine', 'Body': 'line 1\nline 2',
+    'Delay, such as 30s, 5m or 2d': '1d12h'});
   await tab.says('is created.');
+  assert.equal(Math.round((Date.parse((await created).postDataJSON().task.scheduleTime) - Date.now()) / HOUR_MS), 36);
   const run = tab.page.getByRole('button', {name: /^Run /});
   await tab.click(run);
   await waitUntil(() => target.requests.some((each) => each.path === '/created'), () => 'the task does not run');

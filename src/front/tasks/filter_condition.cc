@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/duration_text.h"
 #include "base/text.h"
 #include "google/protobuf/duration.pb.h"
 #include "google/protobuf/timestamp.pb.h"
@@ -172,9 +173,9 @@ Status FilterCondition::ReadValue(std::string_view path, std::string_view value)
         return absl::OkStatus();
       }
       if (IsDuration(field)) {
-        Duration span;
-        if (!absl::ParseDuration(std::string(value), &span)) return refuse("a duration like 3.5s");
-        value_ = span;
+        const std::optional<Duration> span = ParseDurationText(value);
+        if (!span) return refuse("a duration like 3.5s");
+        value_ = *span;
         return absl::OkStatus();
       }
       return refuse(":* or one of its own fields");

@@ -91,6 +91,7 @@ TEST(Filter, DurationsAndTimesCompareByLengthAndInstant) {
   EXPECT_EQ(Outcome("retry_config.min_backoff=0.1s"), 1);
   EXPECT_EQ(Outcome("retry_config.max_backoff>=\"3600s\""), 1);
   EXPECT_EQ(Outcome("retry_config.max_backoff>1h"), 0);
+  EXPECT_EQ(Outcome("retry_config.max_backoff<1d"), 1);
   EXPECT_EQ(Outcome("retry_config.max_backoff>soon"), -1);
   EXPECT_EQ(Outcome("purge_time>\"2026-01-31T07:59:59Z\""), 1);
   EXPECT_EQ(Outcome("purge_time=\"2026-01-31T09:00:00+01:00\""), 1);

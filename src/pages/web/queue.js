@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queue: its tasks, why each waits, and what can be done about it.
 
-import {call, explain, pathOf, post, task} from './api.js';
+import {call, CallError, explain, pathOf, post, task} from './api.js';
 import {choice, OpenRows, Pager} from './controls.js';
 import {ask, confirm} from './dialogs.js';
 import {facts, fill, h, link, Table} from './dom.js';
 import {attemptList, reasons, requestFields, requestOf} from './requests.js';
-import {between, count, idOf, rate, relative, sentence, shortName, span, waitOf} from './text.js';
+import {between, count, idOf, parseDuration, rate, relative, sentence, shortName, span, waitOf} from './text.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
@@ -42,9 +42,10 @@ async function changeRate(name) {
 /** @param {string} name */
 async function createTask(name) {
   const answer = await ask({title: `New task in ${idOf(name)}`, action: 'Create', fields: [...requestFields(),
-    {name: 'delay', label: 'Not before this many seconds from now', type: 'number', value: '0'}]});
+    {name: 'delay', label: 'Delay, such as 30s, 5m or 2d', value: '0s'}]});
   if (!answer) return;
-  const delay = Number(answer.delay);
+  const delay = parseDuration(answer.delay);
+  if (delay === null) throw new CallError(400, `"${answer.delay}" is not a duration such as 30s, 5m or 2d.`);
   const created = await task(name, '/tasks', {task: {httpRequest: requestOf(answer),
     ...(delay > 0 ? {scheduleTime: new Date(Date.now() + delay * 1000).toISOString()} : {})}});
   return `Task ${idOf(created.name)} is created.`;

@@ -35,6 +35,17 @@ export function span(seconds) {
   return `${Math.round(s / 86400)} days`;
 }
 
+/** @type {Record<string, number>} */
+const UNIT_SECONDS = {ms: 0.001, s: 1, m: 60, h: 3600, d: 86400};
+
+/** The seconds of `90s` or `1d12h`, or null. A plain number is seconds. @param {string} text */
+export function parseDuration(text) {
+  const term = /(\d*\.?\d+)(ms|s|m|h|d)/g;
+  const plain = text.trim().replace(/^[\d.]+$/, '$&s');
+  if (plain.replace(term, '')) return null;
+  return [...plain.matchAll(term)].reduce((sum, [, number, unit]) => sum + Number(number) * UNIT_SECONDS[unit], 0);
+}
+
 /** Seconds from `from` to `to`, which are times of the API. @param {string} from @param {string} to */
 export const between = (from, to) => (Date.parse(to) - Date.parse(from)) / 1000;
 
