@@ -33,6 +33,22 @@ TEST(TokenTable, AMadeTokenIsFoundByItsLine) {
   EXPECT_EQ(table->Find(TokenHash("sluice_other")), nullptr);
 }
 
+TEST(TokenTable, FilesAreReadAsEditorsSaveThem) {
+  const NewToken first = Make("first");
+  const NewToken second = Make("second");
+  std::string utf16 = "\xff\xfe";
+  for (const char c : first.line + "\r\n" + second.line) utf16.append({c, '\0'});
+  for (const std::string& text :
+       {first.line + "\r" + second.line + "\r", first.line + "\r \t\r" + second.line + "\n",
+        "\xef\xbb\xbf" + first.line + "\r\n" + second.line, utf16}) {
+    const StatusOr<TokenTable> table = TokenTable::Parse(text);
+    ASSERT_TRUE(table.ok()) << Message(table.status());
+    ASSERT_NE(table->Find(TokenHash(first.token)), nullptr);
+    EXPECT_EQ(*table->Find(TokenHash(first.token)), (Identity{"serviceAccount:first", {}}));
+    EXPECT_NE(table->Find(TokenHash(second.token)), nullptr);
+  }
+}
+
 TEST(TokenTable, AnInvalidLineIsNamedByItsNumberAlone) {
   const std::string line = Make("shop").line;
   EXPECT_THAT(TableRefusal(line + "\nshop plaintext-secret"), HasSubstr("line 2: expected MEMBER"));

@@ -97,7 +97,15 @@ StatusOr<std::string> TextFileToUtf8(std::string_view bytes) {
     reader.Read(bytes, &text);
     reader.End(&text);
   }
-  if (text.find('\n') == std::string::npos) std::replace(text.begin(), text.end(), '\r', '\n');
+  // Backwards, since a carriage return belongs to the line feed that follows it.
+  bool precedes_line_feed = false;
+  for (auto c = text.rbegin(); c != text.rend(); ++c) {
+    if (*c != '\r') {
+      precedes_line_feed = *c == '\n';
+    } else if (!precedes_line_feed) {
+      *c = '\n';
+    }
+  }
   return text;
 }
 

@@ -35,7 +35,7 @@ TEST(TextEncoding, OtherTextIsUnchangedExceptForAMark) {
     EXPECT_EQ(*TextFileToUtf8(text), text);
   }
   EXPECT_EQ(*TextFileToUtf8("\xef\xbb\xbf{}"), "{}");
-  EXPECT_EQ(*TextFileToUtf8("a\r\nb\r"), "a\r\nb\r");
+  EXPECT_EQ(*TextFileToUtf8("a\r\nb\r\rc\nd\r"), "a\r\nb\n\nc\nd\n");
   EXPECT_EQ(*TextFileToUtf8("a\rb\r"), "a\nb\n");
   EXPECT_FALSE(TextFileToUtf8("\xff\xfe\0\0{\0\0\0"s).ok());
   EXPECT_FALSE(TextFileToUtf8("{\0\0\0}\0\0\0"s).ok());

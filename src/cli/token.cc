@@ -3,9 +3,11 @@
 
 #include <openssl/rand.h>
 
+#include <algorithm>
 #include <array>
 
 #include "access/token_table.h"
+#include "base/text_encoding.h"
 #include "cli/resources.h"
 #include "env/posix/file_system.h"
 
@@ -26,6 +28,11 @@ Status Append(const std::string& path, std::string line) {
   env::PosixFileSystem files;
   SLUICE_ASSIGN_OR_RETURN(const auto file, files.Open(path, env::OpenMode::kCreate));
   SLUICE_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
+  std::string head(std::min<std::uint64_t>(size, kEncodingProbeBytes), '\0');
+  if (size > 0) SLUICE_RETURN_IF_ERROR(file->ReadAt(0, head.size(), head.data()).status());
+  if (DetectTextEncoding(head).encoding != TextEncoding::kUtf8) {
+    return FailedPrecondition("cannot append to UTF-16 or UTF-32; save the file as UTF-8");
+  }
   char last = '\n';
   if (size > 0) SLUICE_RETURN_IF_ERROR(file->ReadAt(size - 1, 1, &last).status());
   if (last != '\n') line.insert(0, 1, '\n');
