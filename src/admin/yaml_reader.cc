@@ -18,7 +18,7 @@ constexpr std::size_t kErrorsShownMax = 20;
 
 // Characters that an editor shows as plain spaces and YAML does not accept as such, in the line of
 // an error or the one before, which may have caused it. `line` counts from zero.
-std::string_view InvisibleCause(std::string_view text, std::size_t line) {
+std::string InvisibleCause(std::string_view text, std::size_t line) {
   for (std::size_t number = 0; number <= line && !text.empty(); ++number) {
     const std::string_view current = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(current.size() + 1, text.size()));
@@ -28,7 +28,7 @@ std::string_view InvisibleCause(std::string_view text, std::size_t line) {
       return " (a line is indented with a tab; YAML wants spaces)";
     }
     if (current.find("\xc2\xa0") != std::string_view::npos) {
-      return " (a line has a no-break space, U+00A0)";
+      return fmt::format(" (line {} has a no-break space, U+00A0)", number + 1);
     }
   }
   return "";
@@ -69,6 +69,7 @@ std::optional<YAML::Mark> SecondDocument(const std::string& yaml) {
 }  // namespace
 
 Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
+  yaml_ = yaml;
   try {
     if (const std::optional<YAML::Mark> second = SecondDocument(yaml)) {
       AddError(PositionOf(*second), "a second document; one file has one");
@@ -87,7 +88,10 @@ Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
 void YamlReader::AddError(const FilePosition& position, const std::string& text) {
   ++error_count_;
   if (errors_.size() < kErrorsShownMax) {
-    errors_.push_back(fmt::format("{}: {}", position.ToString(), text));
+    // Such characters often leave valid YAML with a different structure.
+    const std::string cause =
+        position.line > 0 ? InvisibleCause(yaml_, static_cast<std::size_t>(position.line - 1)) : "";
+    errors_.push_back(fmt::format("{}: {}{}", position.ToString(), text, cause));
   }
 }
 

@@ -61,6 +61,7 @@ class YamlReader {
   [[nodiscard]] Status Errors() const;
 
   const std::string file_name_;
+  std::string_view yaml_;            // during Read
   std::vector<std::string> errors_;  // the first ones
   std::size_t error_count_ = 0;
 };
