@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The lines of standard input, for commands with the argument "-". UTF-16 and gzip are decoded, and
-// byte-order marks, carriage returns at the ends of lines and blank lines are left out.
+// The lines of standard input, for commands with the argument "-". UTF-16 and gzip are decoded. A
+// line ends at LF, CRLF or CR. The byte-order mark and lines of only white space are skipped; other
+// lines are passed on exactly, with their spaces.
 //
 // Threading: blocks the calling thread. Failure: as runner/text_input.h; INVALID_ARGUMENT for a
 // line above the limit.
@@ -21,6 +22,8 @@ struct LineHandler {
   std::function<Status(std::string_view)> take;
   /// Called before waiting for more input, and at the end.
   std::function<Status()> flush;
+  /// Optional. Called before `take` with the number of the first line that is not UTF-8.
+  std::function<void(std::size_t)> on_invalid_utf8 = nullptr;
 };
 
 /// Reads to the end of the input, or to the first error of a function.

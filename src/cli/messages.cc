@@ -29,13 +29,14 @@ class Publisher {
       : service_(*service), topic_(std::move(topic)), like_(std::move(like)), is_json_(is_json) {}
 
   Status Add(std::string_view data) {
-    const bool is_full = batch_.size() == kBatchCountMax ||
-                         (!batch_.empty() && bytes_ + data.size() > kBatchBytesMax);
+    const std::size_t bytes = data.size() + shared_bytes_;
+    const bool is_full =
+        batch_.size() == kBatchCountMax || (!batch_.empty() && bytes_ + bytes > kBatchBytesMax);
     if (is_full) SLUICE_RETURN_IF_ERROR(Flush());
     Json message = like_;
     message["data"] = absl::Base64Escape({data.data(), data.size()});
     batch_.push_back(std::move(message));
-    bytes_ += data.size();
+    bytes_ += bytes;
     return absl::OkStatus();
   }
 
@@ -61,17 +62,28 @@ class Publisher {
   const PublicApi& service_;
   const std::string topic_;
   const Json like_;
+  // Attributes and ordering key count towards the request's limit, once per message.
+  const std::size_t shared_bytes_ =
+      like_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
   const bool is_json_;
   Json batch_ = Json::array();
   std::size_t bytes_ = 0;
   std::uint64_t published_ = 0;
 };
 
+void WarnOfInvalidUtf8(std::size_t line) {
+  PrintError(
+      "warning: line {} of standard input is not UTF-8 (Latin-1?); such lines are published "
+      "unchanged",
+      line);
+}
+
 Status PublishAll(const std::vector<std::string>& messages, Publisher* publisher) {
   if (messages == std::vector<std::string>{"-"}) {
     return ReadInputLines({.line_bytes_max = kMessageBytesMax,
                            .take = [&](std::string_view line) { return publisher->Add(line); },
-                           .flush = [&] { return publisher->Flush(); }});
+                           .flush = [&] { return publisher->Flush(); },
+                           .on_invalid_utf8 = WarnOfInvalidUtf8});
   }
   for (const std::string& message : messages) SLUICE_RETURN_IF_ERROR(publisher->Add(message));
   return publisher->Flush();

@@ -73,13 +73,40 @@ class DailyCommands(unittest.TestCase):
         plain = "\n".join(lines)
         windows = "\r\n".join(lines) + "\r\n"
         for content in (plain.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"),
-                        gzip.compress(plain.encode())):
+                        gzip.compress(plain.encode()), "\r \t\r".join(lines).encode()):
             published = self.sluice("publish", "top", "-", "--ordering-key", "k", text=content).splitlines()
             self.assertEqual(len(published), len(lines))
             received = []
             while len(received) < len(lines):  # a pull of an ordered subscription may return a part
                 received += self.data(self.objects("pull", "sub", "--ack", "--max", "2000"))
             self.assertEqual(received, lines)
+
+    def test_lines_keep_their_bytes_and_latin_1_is_reported(self):
+        self.sluice("topics", "create", "top")
+        self.sluice("subscriptions", "create", "sub", "--topic", "top")
+        run = subprocess.run([str(BINARY), "publish", "top", "-", "--server", self.server.address, "--project", self.project],
+                             input=b" a \r\n   \nb\rM\xfcller\nK\xf6ln", capture_output=True, timeout=60, check=True)
+        (warning,) = run.stderr.decode().splitlines()
+        self.assertIn("line 4 of standard input is not UTF-8", warning)
+        self.assertEqual([base64.b64decode(each["message"]["data"]) for each in self.objects("pull", "sub")],
+                         [b" a ", b"b", b"M\xfcller", b"K\xf6ln"])
+
+    def test_attributes_count_towards_the_size_of_a_batch(self):
+        self.sluice("topics", "create", "top")
+        attributes = [f"--attribute=a{i}={'v' * 1024}" for i in range(100)]
+        self.assertEqual(len(self.sluice("publish", "top", *["x"] * 110, *attributes).splitlines()), 110)
+
+    def test_durations_take_days(self):
+        self.sluice("topics", "create", "top", "--message-retention-duration", "1d12h")
+        (topic,) = self.objects("topics", "show", "top")
+        self.assertEqual(topic["messageRetentionDuration"], "129600s")
+
+    def test_no_token_is_appended_to_a_utf_16_file(self):
+        with scratch() as path:
+            file, content = pathlib.Path(f"{path}.tokens"), "# tokens\r\n".encode("utf-16")
+            file.write_bytes(content)
+            self.assertIn("save the file as UTF-8", self.sluice("token", "create", "shop", "--file", str(file), code=1))
+            self.assertEqual(file.read_bytes(), content)
 
     def test_settings_of_a_subscription(self):
         self.sluice("topics", "create", "top", "dead", "--message-retention-duration", "1h")
