@@ -183,12 +183,12 @@ sluice_binary_test(log_loss
 
 sluice_binary_test(released_data
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/released/released_test.py"
-    --server "$<TARGET_FILE:sluice>"
+    --server "$<TARGET_FILE:sluice>" --clock-shift "$<TARGET_FILE:clock_shift>"
   LABELS conformance TIMEOUT 300)
 
 sluice_binary_test(released_work_queue
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/released/work_queue_test.py"
-    --server "$<TARGET_FILE:sluice>"
+    --server "$<TARGET_FILE:sluice>" --clock-shift "$<TARGET_FILE:clock_shift>"
   LABELS workqueue TIMEOUT 120)
 
 sluice_test(released_program_31e0897
@@ -341,6 +341,7 @@ sluice_test_code(
 sluice_binary_test(cluster
   COMMAND "${SLUICE_PYTHON}" -m unittest discover -v -s "${CMAKE_CURRENT_SOURCE_DIR}/cluster" -p "*_test.py"
   ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support"
+    "SLUICE_CLOCK_SHIFT_LIBRARY=$<TARGET_FILE:clock_shift>"
   LABELS crash TIMEOUT 3600)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 

@@ -2,7 +2,8 @@
 """Topics and nodes of earlier versions can be continued (tests/released/README.md).
 
 An archive has the records of a topic, and two nodes: `behind` needs these records, `killed` has them in its log. The
-cluster has adopted the data of a single server, whose time is the year 2036, so that nothing in it expires.
+cluster has adopted the data of a single server, whose time is the year 2036. The nodes run at the date of the archive,
+so that nothing in it expires.
 """
 
 import os
@@ -11,6 +12,7 @@ import shutil
 import tarfile
 import tempfile
 
+from clock_shift import day_after
 from cluster_case import ClusterCase, NodeClients
 from pubsub import PROJECT
 
@@ -58,7 +60,8 @@ class ReleasedTest(ClusterCase):
                 self.brokers.produce(topic, [each.read_bytes() for each in sorted((folder / "topic").iterdir())])
                 cluster = self.start_cluster(0, topic)
                 shutil.copytree(folder / name, cluster.add().data_dir)
-                clients = NodeClients(cluster.start().owner())
+                with day_after(archive, os.environ["SLUICE_CLOCK_SHIFT_LIBRARY"]):
+                    clients = NodeClients(cluster.start().owner())
                 self.assertEqual(clients.task_bodies(), [b"task"])
                 self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)
                 self.assertTrue(list(clients.publisher.list_topics(project="projects/released")))

@@ -25,7 +25,7 @@ from google.cloud import tasks_v2beta3 as beta
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from server import Server, Target, wait_until  # noqa: E402
 
-BEGIN = "2036-01-31T10:00:00Z"  # less than ten years ahead: one step of the virtual clock
+BEGIN = f"{time.gmtime().tm_year + 9}-01-31T10:00:00Z"  # less than ten years ahead: one step of the virtual clock
 OPTIONS = ["--virtual-time", "--enable-fault-injection", "--limits-queue-name-reservation", "9d"]
 RECORDS = 300
 AVRO = ['{"type":"record","name":"Order","fields":[{"name":"id","type":"string"}]}',

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A server still has, and still understands, all data of every released version.
 
-    tests/released/released_test.py --server build/sluice
+    tests/released/released_test.py --server build/sluice --clock-shift build/tests/libclock_shift.so
 
 Each archive beside this file holds a data directory, half-done runs of `sluice sink`, and what to
-expect of both, as make_data.py wrote them with that version. The data are of the year 2036, so that
-until then no lease, name or message in them has run out when they are read.
+expect of both, as make_data.py wrote them with that version. The data are in virtual time, about ten
+years after the archive was made. Signing keys expire by the system clock, which is therefore set back to that day.
 """
 
 import argparse
@@ -26,6 +26,7 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2beta3 as beta
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from clock_shift import day_after  # noqa: E402
 from server import Server, Target, wait_until  # noqa: E402
 
 
@@ -225,9 +226,9 @@ class Check:
                 self.that("exactly-once: no record with two", [line for line in lines if counts[line] > 1][:3])
 
 
-def check(binary, archive):
+def check(binary, clock_shift, archive):
     """How many things are not as they were."""
-    with tempfile.TemporaryDirectory(prefix="sluice-released-") as folder:
+    with tempfile.TemporaryDirectory(prefix="sluice-released-") as folder, day_after(archive, clock_shift):
         with tarfile.open(archive) as packed:
             packed.extractall(folder)
         server = Server(binary, pathlib.Path(folder, "data"), "--virtual-time").start()
@@ -244,10 +245,11 @@ def check(binary, archive):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
+    parser.add_argument("--clock-shift", required=True)
     options = parser.parse_args()
     archives = sorted(pathlib.Path(__file__).parent.glob("[0-9a-f]*.tar.xz"))
     assert archives, "no archive of a released version"
-    return 1 if sum(check(options.server, archive) for archive in archives) else 0
+    return 1 if sum(check(options.server, options.clock_shift, archive) for archive in archives) else 0
 
 
 if __name__ == "__main__":

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """`sluice work` opens folders of work queues that earlier versions wrote, and works on with them.
 
-    work_queue_test.py --server BINARY                  checks all archives
-    work_queue_test.py --server BINARY --make ARCHIVE   writes one with this version
+    work_queue_test.py --server BINARY --clock-shift LIBRARY   checks all archives
+    work_queue_test.py --server BINARY --make ARCHIVE          writes one with this version
 
 An archive holds the folder `queue` and the rows that `sluice work ls` told of it. One is added when the format of the
 folder changes (docs/format/workqueue-folder.md).
@@ -22,6 +22,7 @@ import tempfile
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from clock_shift import day_after  # noqa: E402
 from server import end_with_the_test  # noqa: E402
 
 ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("work-queue-*.tar.xz"))
@@ -88,14 +89,17 @@ def check(binary: str, archive: pathlib.Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True, type=os.path.abspath)
-    parser.add_argument("--make", metavar="ARCHIVE")
+    action = parser.add_mutually_exclusive_group(required=True)
+    action.add_argument("--clock-shift", metavar="LIBRARY")
+    action.add_argument("--make", metavar="ARCHIVE")
     options = parser.parse_args()
     if options.make:
         make(options.server, options.make)
         return
     assert ARCHIVES
     for archive in ARCHIVES:
-        check(options.server, archive)
+        with day_after(archive, options.clock_shift):
+            check(options.server, archive)
 
 
 if __name__ == "__main__":
