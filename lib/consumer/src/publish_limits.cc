@@ -5,7 +5,9 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/text.h"
+#include "google/protobuf/io/coded_stream.h"
 #include "sluice/consumer/message.h"
 
 namespace sluice::consumer {
@@ -52,6 +54,17 @@ Status CheckMessageLimits(const pubsub::PubsubMessage& message) {
   return absl::OkStatus();
 }
 
+/// Google accepts what its client libraries send, but not the attribute that they add on receipt.
+bool IsReservedAtGoogle(const std::string& name) {
+  if (name.starts_with("googclient_")) return name == "googclient_deliveryattempt";
+  return absl::StartsWithIgnoreCase(name, "goog");
+}
+
+/// The serialized size of a field with `bytes` of content.
+std::size_t FieldWireBytes(std::size_t bytes) {
+  return 1 + google::protobuf::io::CodedOutputStream::VarintSize64(bytes) + bytes;
+}
+
 }  // namespace
 
 Status CheckOptions(const PublisherOptions& options) {
@@ -83,6 +96,23 @@ Status PrepareMessage(PublishOptions options, pubsub::PubsubMessage* message) {
   }
   if (!options.key.empty()) message->set_ordering_key(std::move(options.key));
   return CheckMessageLimits(*message);
+}
+
+Status CheckGoogleLimits(const Broker& broker, std::string_view topic,
+                         const pubsub::PubsubMessage& message) {
+  if (!broker.is_google()) return absl::OkStatus();
+  for (const auto& [name, value] : message.attributes()) {
+    if (!IsReservedAtGoogle(name)) continue;
+    return InvalidArgument("header {}: Google reserves names that begin with \"goog\" in any case",
+                           name);
+  }
+  const std::size_t message_bytes = FieldWireBytes(message.ByteSizeLong());
+  if (message_bytes < kGoogleRequestBytesMax / 2) return absl::OkStatus();  // with any topic
+  SLUICE_ASSIGN_OR_RETURN(const std::string name, FullTopicName(broker, topic));
+  const std::size_t bytes = FieldWireBytes(name.size()) + message_bytes;
+  if (bytes <= kGoogleRequestBytesMax) return absl::OkStatus();
+  return InvalidArgument("a request with this message has {} bytes; Google's limit is {}", bytes,
+                         kGoogleRequestBytesMax);
 }
 
 }  // namespace sluice::consumer

@@ -7,6 +7,7 @@
 // Threading: pure functions. Failure: INVALID_ARGUMENT names the limit and the value.
 
 #include <cstddef>
+#include <string_view>
 
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/publisher_options.h"
@@ -29,5 +30,9 @@ Status CheckOptions(const PublisherOptions& options);
 
 /// Adds what `options` say. What the service or a consumer has set is removed.
 Status PrepareMessage(PublishOptions options, pubsub::PubsubMessage* message);
+
+/// Checks what Google rejects and Sluice accepts, if `broker` is Google's.
+Status CheckGoogleLimits(const Broker& broker, std::string_view topic,
+                         const pubsub::PubsubMessage& message);
 
 }  // namespace sluice::consumer

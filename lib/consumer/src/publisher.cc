@@ -253,6 +253,9 @@ Future<StatusOr<Publisher::MessageId>> Publisher::Send(std::string_view topic,
   if (const Status status = PrepareMessage(std::move(options), &message); !status.ok()) {
     return Refused(status);
   }
+  if (const Status status = CheckGoogleLimits(*broker_, topic, message); !status.ok()) {
+    return Refused(status);
+  }
   return impl_->Add(std::string(topic), std::move(message));
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/google_host.h"
 #include "env/posix/pause.h"
 #include "env/posix/system_random.h"
 #include "net/client/backoff.h"
@@ -124,6 +125,10 @@ class PubSubBroker final : public Broker {
   }
 
   [[nodiscard]] const std::string& project() const override { return place_.project; }
+  [[nodiscard]] bool is_google() const override {
+    const std::string_view target = place_.address.target;
+    return IsGoogleHost(target.substr(0, target.rfind(':')));
+  }
 
   Status Connect() override {
     const std::lock_guard lock(mutex_);

@@ -69,6 +69,8 @@ class FakeBroker final : public Broker {
   };
 
   [[nodiscard]] const std::string& project() const override { return project_; }
+  [[nodiscard]] bool is_google() const override { return is_google_; }
+  void ActAsGoogle() { is_google_ = true; }
   Status Connect() override { return absl::OkStatus(); }
   StatusOr<pubsub::Topic> GetTopic(const std::string& /*name*/) override { return Missing(); }
   StatusOr<pubsub::Topic> CreateTopic(const pubsub::Topic& /*topic*/) override { return Missing(); }
@@ -109,6 +111,7 @@ class FakeBroker final : public Broker {
  private:
   static Status Missing() { return NotFound("no such resource"); }
 
+  bool is_google_ = false;
   const std::string project_ = "p";
   std::mutex mutex_;
   std::vector<Sent> sent_;

@@ -11,6 +11,7 @@
 
 #include "fake_broker.h"
 #include "sluice/consumer/message.h"
+#include "sluice/consumer/pubsub.h"
 
 namespace sluice::consumer {
 namespace {
@@ -248,6 +249,38 @@ TEST_F(PublisherTest, ABatchFitsGooglesLimitWithItsTopicAndFraming) {
   const auto requests = broker_->Take();
   EXPECT_EQ(requests.size(), 2U);
   for (const auto& each : requests) EXPECT_LE(each.request.ByteSizeLong(), 10'000'000U);
+}
+
+TEST_F(PublisherTest, GooglesStricterLimitsApplyOnlyAtGoogle) {
+  Publisher publisher(broker_, {.messages_max = 1});
+  // The size of the request; zero if the message is rejected.
+  const auto sent = [&](std::size_t data_bytes, const std::string& header = "") -> std::size_t {
+    PublishOptions options;
+    if (!header.empty()) options.headers[header] = "1";
+    auto result = publisher.Publish("orders", std::string(data_bytes, 'x'), std::move(options));
+    const auto requests = broker_->Take();
+    if (!requests.empty()) return requests[0].request.ByteSizeLong();
+    EXPECT_EQ(std::move(result).Get().status().code(), absl::StatusCode::kInvalidArgument);
+    return 0;
+  };
+  constexpr std::size_t kLargest = 10'000'000 - 36;  // topic and framing
+  EXPECT_EQ(sent(kLargest + 1), 10'000'001U);
+  EXPECT_NE(sent(1, "Google-Id"), 0U);
+  EXPECT_NE(sent(1, "googclient_deliveryattempt"), 0U);
+
+  broker_->ActAsGoogle();
+  EXPECT_EQ(sent(kLargest), 10'000'000U);
+  EXPECT_EQ(sent(kLargest + 1), 0U);
+  EXPECT_EQ(sent(1, "Google-Id"), 0U);
+  EXPECT_EQ(sent(1, "googclient_deliveryattempt"), 0U);
+  EXPECT_NE(sent(1, "googclient_traceparent"), 0U);
+}
+
+// Neither broker connects.
+TEST(PublishLimits, GoogleIsRecognizedByItsHost) {
+  const auto at = [](const char* address) { return PubSub({.service = {.host_port = address}}); };
+  EXPECT_TRUE(at("us-east1-pubsub.googleapis.com:443")->is_google());
+  EXPECT_FALSE(at("127.0.0.1:1")->is_google());
 }
 
 TEST_F(PublisherTest, OptionsThatNoRequestCanHaveRefuseEveryMessage) {

@@ -115,6 +115,8 @@ class Broker {
 
   /// The project of names that are not full. May be empty.
   [[nodiscard]] virtual const std::string& project() const = 0;
+  /// Whether the service is Google's, whose publish limits are stricter than Sluice's.
+  [[nodiscard]] virtual bool is_google() const { return false; }
   /// Prepares connections and credentials. Later calls do nothing.
   virtual Status Connect() = 0;
 
