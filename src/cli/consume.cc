@@ -18,6 +18,7 @@
 #include "net/unique_fd.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
+#include "sluice/gcp/service_address.h"
 
 namespace sluice::cli {
 namespace {
@@ -41,19 +42,6 @@ bool IsVariableName(std::string_view name) {
   return std::ranges::all_of(name, [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
   });
-}
-
-/// The service at `--server`, whose port may be missing in a URL.
-StatusOr<gcp::ServiceOptions> ServiceAt(const std::string& server) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server));
-  const std::size_t begin = url.find("://") + 3;
-  gcp::ServiceOptions service{.is_tls = url.starts_with("https://")};
-  service.host_port = url.substr(begin, url.find('/', begin) - begin);
-  const std::size_t colon = service.host_port.rfind(':');
-  if (colon == std::string::npos || service.host_port.find(']', colon) != std::string::npos) {
-    service.host_port += service.is_tls ? ":443" : ":80";
-  }
-  return service;
 }
 
 /// Runs until a signal or an error.
@@ -200,7 +188,8 @@ ExitCode ConsumeCommand::Run() const {
     SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
     SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
     SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
-    SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, ServiceAt(server_));
+    SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
+    SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
     return RunConsumer(consumer::PubSub({.service = std::move(service)}),
                        names_.Subscription(subscription_), program, later, std::move(settings));
   };
