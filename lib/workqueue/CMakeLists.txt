@@ -8,12 +8,13 @@ sluice_library(sluice_workqueue
   SOURCES
     src/candidates.cc src/census.cc src/claim.cc src/claiming.cc src/cloud_json.cc
     src/cloud_store.cc src/dead_letter_index.cc
-    src/dispatcher.cc src/enqueue.cc src/folder_store.cc src/hints.cc src/key.cc src/key_metadata.cc
+    src/dispatcher.cc src/enqueue.cc src/folder_database.cc src/folder_store.cc src/hints.cc
+    src/key.cc src/key_metadata.cc
     src/lease_keeper.cc src/memory_store.cc src/metrics.cc src/object_store.cc src/outcome.cc
     src/queue.cc src/repeating_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
-    src/sqlite.cc src/sweep.cc src/transitions.cc
-  DEPS sluice_base sluice_env absl::flat_hash_map absl::flat_hash_set nlohmann_json::nlohmann_json
-    SQLite::SQLite3 Threads::Threads)
+    src/space_reserve.cc src/sqlite.cc src/sweep.cc src/transitions.cc
+  DEPS sluice_base sluice_env absl::cord absl::flat_hash_map absl::flat_hash_set
+    nlohmann_json::nlohmann_json SQLite::SQLite3 Threads::Threads)
 target_include_directories(sluice_workqueue PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>")
 sluice_package_libraries(sluice_workqueue)
 sluice_package_headers("${CMAKE_CURRENT_SOURCE_DIR}/include")

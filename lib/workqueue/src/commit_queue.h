@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "sluice/status.h"
+#include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
 
@@ -30,6 +31,7 @@ class CommitQueue {
 
   /// Returns when `change` is committed, or with the error of the whole transaction. An error that
   /// `change` returns fails the transaction; it keeps results that concern only itself elsewhere.
+  /// It may be run again after a rollback.
   Status Run(Sync sync, const std::function<Status()>& change) {
     Waiter self{.sync = sync, .change = &change};
     std::unique_lock lock(mutex_);
@@ -73,14 +75,13 @@ class CommitQueue {
     const std::vector<Waiter*> batch(waiting_.begin(), At(count));
     lock.unlock();
     const Clock::time_point begin = Clock::now();
-    const Status status = Commit(batch);
+    CommitOrSplit(batch);
     const Clock::duration duration = Clock::now() - begin;
     lock.lock();
     last_duration_ = duration;
     expected_ = waiting_.size();
     waiting_.erase(waiting_.begin(), At(count));
     for (Waiter* waiter : batch) {
-      waiter->status = status;
       waiter->is_done = true;
       waiter->wake.notify_one();
     }
@@ -91,6 +92,13 @@ class CommitQueue {
   void Gather(std::unique_lock<std::mutex>& lock) {
     gathered_.wait_for(lock, last_duration_ / kGatherShare,
                        [this] { return waiting_.size() >= expected_; });
+  }
+
+  /// A full disk may still have room for some of the changes, such as those that free space.
+  void CommitOrSplit(const std::vector<Waiter*>& batch) const {
+    const Status status = Commit(batch);
+    const bool is_split = batch.size() > 1 && IsStoreFull(status);
+    for (Waiter* waiter : batch) waiter->status = is_split ? Commit({waiter}) : status;
   }
 
   Status Commit(const std::vector<Waiter*>& batch) const {

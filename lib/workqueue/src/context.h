@@ -50,11 +50,11 @@ inline constexpr int kTriesMax = 10;
 
 /// Whether nothing happened and the call should be repeated.
 [[nodiscard]] inline bool IsBusy(const Status& status) {
-  return absl::IsResourceExhausted(status) || absl::IsAborted(status);
+  return (absl::IsResourceExhausted(status) && !IsStoreFull(status)) || absl::IsAborted(status);
 }
 /// The result of an operation that was repeated kTriesMax times, the last time because of `last`.
 [[nodiscard]] inline Status GiveUp(const std::string& name, const Status& last) {
-  if (absl::IsResourceExhausted(last)) return last;  // also says that a disk is full
+  if (absl::IsResourceExhausted(last)) return last;
   return Aborted("{}: other calls were in the way {} times", name, kTriesMax);
 }
 /// Whether the object is another one by now, or none. No other error means that.

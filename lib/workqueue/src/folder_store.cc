@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "commit_queue.h"
 #include "env/posix/file_system.h"
+#include "folder_database.h"
 #include "object_rules.h"
 #include "sqlite.h"
 
@@ -16,19 +17,6 @@ namespace {
 
 using Json = nlohmann::json;
 using Sync = CommitQueue::Sync;
-
-constexpr std::string_view kFileName = "queue.db";
-constexpr std::int64_t kFormat = 1;
-constexpr std::int64_t kApplicationId = 0x536c5751;  // "SlWQ"
-
-constexpr const char* kSchema = R"(
-  CREATE TABLE objects (
-    name TEXT PRIMARY KEY NOT NULL, generation INTEGER NOT NULL, metageneration INTEGER NOT NULL,
-    created_us INTEGER NOT NULL, metadata TEXT NOT NULL) WITHOUT ROWID;
-  CREATE TABLE counters (last_generation INTEGER NOT NULL);
-  INSERT INTO counters VALUES (0);
-  PRAGMA application_id = 0x536c5751;
-  PRAGMA user_version = 1;)";
 
 constexpr std::string_view kColumns =
     "SELECT name, generation, metageneration, created_us, metadata FROM objects WHERE name ";
@@ -59,38 +47,6 @@ StatusOr<Object> FindObject(SqliteStatement& find, const std::string& name) {
   StatusOr<Object> object = ObjectInRow(find);
   find.End();
   return object;
-}
-
-/// Runs `body` between BEGIN and COMMIT.
-Status InTransaction(SqliteConnection& connection, const std::function<Status()>& body) {
-  // IMMEDIATE: a transaction that reads before it has the write lock could not get it any more.
-  SLUICE_RETURN_IF_ERROR(connection.Execute("BEGIN IMMEDIATE"));
-  Status status = body();
-  if (status.ok()) status = connection.Execute("COMMIT");
-  if (!status.ok()) {
-    IgnoreError(connection.Execute("ROLLBACK"), "SQLite may have rolled back already");
-  }
-  return status;
-}
-
-Status CreateOrCheckSchema(SqliteConnection& connection, const std::string& path) {
-  // Readers and one writer do not wait for each other, and a commit is one sync.
-  SLUICE_RETURN_IF_ERROR(connection.ExecuteWithRetries("PRAGMA journal_mode = WAL"));
-  SLUICE_RETURN_IF_ERROR(connection.Execute("PRAGMA synchronous = FULL"));
-  return InTransaction(connection, [&]() -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const auto application, connection.Query("PRAGMA application_id"));
-    SLUICE_ASSIGN_OR_RETURN(const auto format, connection.Query("PRAGMA user_version"));
-    SLUICE_ASSIGN_OR_RETURN(const auto tables,
-                            connection.Query("SELECT count(*) FROM sqlite_schema"));
-    if (tables == 0) return connection.Execute(kSchema);
-    if (application != kApplicationId) {
-      return InvalidArgument("{} is not the file of a work queue", path);
-    }
-    if (format != kFormat) {
-      return Unimplemented("{} has format {}; this version reads format {}", path, format, kFormat);
-    }
-    return absl::OkStatus();
-  });
 }
 
 }  // namespace
@@ -153,20 +109,21 @@ class FolderStore::Reader {
 /// Changes objects. The public functions wait for the commit.
 class FolderStore::Writer {
  public:
-  Writer(SqliteConnection connection, const env::Clock* clock)
+  Writer(std::unique_ptr<FolderDatabase> database, const env::Clock* clock)
       : clock_(*clock),
-        connection_(std::move(connection)),
+        database_(std::move(database)),
         commits_([this](Sync sync, const auto& body) { return Transact(sync, body); }) {}
 
   Status Prepare() {
-    SLUICE_ASSIGN_OR_RETURN(find_, connection_.Prepare(std::string(kColumns) + "= ?"));
+    SqliteConnection& connection = database_->writer();
+    SLUICE_ASSIGN_OR_RETURN(find_, connection.Prepare(std::string(kColumns) + "= ?"));
     SLUICE_ASSIGN_OR_RETURN(
-        put_, connection_.Prepare("INSERT OR REPLACE INTO objects VALUES (?, ?, ?, ?, ?)"));
-    SLUICE_ASSIGN_OR_RETURN(remove_, connection_.Prepare("DELETE FROM objects WHERE name = ?"));
+        put_, connection.Prepare("INSERT OR REPLACE INTO objects VALUES (?, ?, ?, ?, ?)"));
+    SLUICE_ASSIGN_OR_RETURN(remove_, connection.Prepare("DELETE FROM objects WHERE name = ?"));
     SLUICE_ASSIGN_OR_RETURN(read_counter_,
-                            connection_.Prepare("SELECT last_generation FROM counters"));
+                            connection.Prepare("SELECT last_generation FROM counters"));
     SLUICE_ASSIGN_OR_RETURN(write_counter_,
-                            connection_.Prepare("UPDATE counters SET last_generation = ?"));
+                            connection.Prepare("UPDATE counters SET last_generation = ?"));
     return absl::OkStatus();
   }
 
@@ -206,11 +163,13 @@ class FolderStore::Writer {
     Status found = Find(name).status();
     if (found.ok()) return Taken(name);
     if (!absl::IsNotFound(found)) return found;
+    database_->MarkUse(FolderDatabase::Use::kAdd);
     return Write(name, metadata);
   }
 
   Status Put(const Object& object) {
     SLUICE_ASSIGN_OR_RETURN(const std::string metadata, EncodeMetadata(object.metadata));
+    database_->MarkUse(FolderDatabase::Use::kMove);
     return put_
         .Start(std::string_view(object.name), object.version.generation,
                object.version.metageneration, ToMicros(object.created), std::string_view(metadata))
@@ -227,12 +186,7 @@ class FolderStore::Writer {
   }
 
   Status Transact(Sync sync, const std::function<Status()>& body) {
-    if (sync != sync_) {
-      SLUICE_RETURN_IF_ERROR(connection_.Execute(
-          sync == Sync::kYes ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL"));
-      sync_ = sync;
-    }
-    return InTransaction(connection_, [&]() -> Status {
+    return database_->Transact(sync, [&]() -> Status {
       SLUICE_ASSIGN_OR_RETURN(const bool has_counter, read_counter_.Start().Next());
       if (!has_counter) return DataLoss("the generation counter is missing");
       const std::int64_t before = read_counter_.Number(0);
@@ -246,14 +200,13 @@ class FolderStore::Writer {
 
   const env::Clock& clock_;
   // Used by one transaction at a time.
-  SqliteConnection connection_;
+  const std::unique_ptr<FolderDatabase> database_;
   SqliteStatement find_;
   SqliteStatement put_;
   SqliteStatement remove_;
   SqliteStatement read_counter_;
   SqliteStatement write_counter_;
   std::int64_t last_generation_ = 0;
-  Sync sync_ = Sync::kYes;
 
   CommitQueue commits_;
 };
@@ -265,13 +218,9 @@ StatusOr<std::unique_ptr<FolderStore>> FolderStore::Open(const std::string& dir,
     SLUICE_RETURN_IF_ERROR(files.CreateDirectory(dir));
     SLUICE_RETURN_IF_ERROR(files.SyncDirectory(env::ParentPath(dir)));
   }
-  const std::string path = env::JoinPath(dir, kFileName);
-  // SQLite would create a file that other users can read.
-  SLUICE_RETURN_IF_ERROR(files.Open(path, env::OpenMode::kCreate).status());
-  SLUICE_ASSIGN_OR_RETURN(SqliteConnection for_writes, SqliteConnection::Open(path));
-  SLUICE_RETURN_IF_ERROR(CreateOrCheckSchema(for_writes, path));
-  SLUICE_ASSIGN_OR_RETURN(SqliteConnection for_reads, SqliteConnection::Open(path));
-  auto writer = std::make_unique<Writer>(std::move(for_writes), clock);
+  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<FolderDatabase> database, FolderDatabase::Open(dir));
+  SLUICE_ASSIGN_OR_RETURN(SqliteConnection for_reads, SqliteConnection::Open(database->path()));
+  auto writer = std::make_unique<Writer>(std::move(database), clock);
   SLUICE_RETURN_IF_ERROR(writer->Prepare());
   auto reader = std::make_unique<Reader>(std::move(for_reads));
   SLUICE_RETURN_IF_ERROR(reader->Prepare());
@@ -280,7 +229,7 @@ StatusOr<std::unique_ptr<FolderStore>> FolderStore::Open(const std::string& dir,
 
 FolderStore::FolderStore(std::unique_ptr<Reader> reader, std::unique_ptr<Writer> writer,
                          const env::Clock* clock)
-    : clock_(*clock), reader_(std::move(reader)), writer_(std::move(writer)) {}
+    : clock_(*clock), writer_(std::move(writer)), reader_(std::move(reader)) {}
 FolderStore::~FolderStore() = default;
 
 StatusOr<ListPage> FolderStore::List(const ListRequest& request) { return reader_->List(request); }

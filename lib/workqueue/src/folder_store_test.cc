@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/workqueue/folder_store.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -72,6 +74,124 @@ TEST_F(FolderStoreTest, StoresOfOneFolderExcludeEachOther) {
   }
   EXPECT_EQ(created, kNames);
   EXPECT_EQ(MustOpen(folder_.path(), &clock_)->List({})->objects.size(), std::size_t{kNames});
+}
+
+// A process that finds no lock of another deletes the log when it closes the database.
+TEST_F(FolderStoreTest, SecondOpenKeepsTheLocksOfTheFirst) {
+  const auto first = MustOpen(folder_.path(), &clock_);
+  ASSERT_TRUE(first->Create("a", {}).ok());
+  const int file = ::open((folder_.path() + "/queue.db").c_str(), O_RDWR | O_CLOEXEC);
+  // The query of an open file description sees the POSIX locks of its own process, too.
+  const auto is_locked = [file] {
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    return ::fcntl(file, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  };
+  EXPECT_TRUE(is_locked());
+  {
+    const auto second = MustOpen(folder_.path() + "/.", &clock_);
+    EXPECT_TRUE(second->Get("a").ok());
+    EXPECT_TRUE(is_locked());
+  }
+  EXPECT_TRUE(is_locked());
+  ::close(file);
+}
+
+/// While it exists, calls a function whenever a connection begins a checkpoint.
+class CheckpointSpy {
+ public:
+  explicit CheckpointSpy(std::function<void()> on_checkpoint)
+      : on_checkpoint_(std::move(on_checkpoint)) {
+    instance_ = this;
+    vfs_.zName = "checkpoint-spy";
+    vfs_.xOpen = &Open;
+    sqlite3_vfs_register(&vfs_, 1);
+  }
+  ~CheckpointSpy() {
+    sqlite3_vfs_unregister(&vfs_);
+    sqlite3_vfs_register(real_, 1);
+  }
+
+ private:
+  static int Open(sqlite3_vfs* /*vfs*/, const char* name, sqlite3_file* file, int flags, int* out) {
+    const int result = instance_->real_->xOpen(instance_->real_, name, file, flags, out);
+    if (result != SQLITE_OK || (flags & SQLITE_OPEN_MAIN_DB) == 0) return result;
+    instance_->real_methods_ = file->pMethods;
+    instance_->methods_ = *file->pMethods;
+    instance_->methods_.xShmLock = &Lock;
+    file->pMethods = &instance_->methods_;
+    return result;
+  }
+  static int Lock(sqlite3_file* file, int offset, int count, int flags) {
+    constexpr int kCheckpointLock = 1;  // https://sqlite.org/walformat.html
+    if (offset == kCheckpointLock && count == 1 &&
+        flags == (SQLITE_SHM_LOCK | SQLITE_SHM_EXCLUSIVE)) {
+      instance_->on_checkpoint_();
+    }
+    return instance_->real_methods_->xShmLock(file, offset, count, flags);
+  }
+
+  static inline CheckpointSpy* instance_ = nullptr;
+  const std::function<void()> on_checkpoint_;
+  sqlite3_vfs* const real_ = sqlite3_vfs_find(nullptr);
+  sqlite3_vfs vfs_ = *real_;
+  const sqlite3_io_methods* real_methods_ = nullptr;
+  sqlite3_io_methods methods_{};
+};
+
+std::vector<NewObject> LongNames(int count) {
+  std::vector<NewObject> objects;
+  objects.reserve(static_cast<std::size_t>(count));
+  for (int i = 0; i < count; ++i) objects.push_back({fmt::format("{:0900}", i), {}});
+  return objects;
+}
+
+// SQLite's WAL-reset bug needs a commit of another connection at the start of a checkpoint.
+TEST_F(FolderStoreTest, NoConnectionCanWriteDuringACheckpoint) {
+  ASSERT_TRUE(OpenError().ok());
+  sqlite3* other = nullptr;
+  ASSERT_EQ(sqlite3_open((folder_.path() + "/queue.db").c_str(), &other), SQLITE_OK);
+  ASSERT_EQ(sqlite3_exec(other, "SELECT * FROM counters", nullptr, nullptr, nullptr), SQLITE_OK);
+  int checkpoints = 0;
+  {
+    const CheckpointSpy spy([&] {
+      ++checkpoints;
+      EXPECT_EQ(sqlite3_exec(other, "BEGIN IMMEDIATE; ROLLBACK", nullptr, nullptr, nullptr),
+                SQLITE_BUSY);
+    });
+    const auto store = MustOpen(folder_.path(), &clock_);
+    const std::vector<NewObject> objects = LongNames(1000);
+    ASSERT_TRUE(store->CreateAll(objects).back().ok());
+    for (const NewObject& object : objects) ASSERT_TRUE(store->Delete(object.name, {}).ok());
+  }
+  sqlite3_close(other);
+  EXPECT_GE(checkpoints, 2);
+}
+
+TEST_F(FolderStoreTest, FileShrinksAsObjectsAreDeletedWhileAnotherStoreUsesIt) {
+  const std::string file = folder_.path() + "/queue.db";
+  const std::vector<NewObject> objects = LongNames(2000);
+  ASSERT_TRUE(MustOpen(folder_.path(), &clock_)->CreateAll(objects).back().ok());
+  ASSERT_GT(std::filesystem::file_size(file), 1U << 20);
+  const auto store = MustOpen(folder_.path(), &clock_);
+  const auto other = MustOpen(folder_.path(), &clock_);
+  const Object kept = *other->Create("kept", {{"k", "v"}});
+  for (const NewObject& object : objects) ASSERT_TRUE(store->Delete(object.name, {}).ok());
+  EXPECT_LT(std::filesystem::file_size(file), 400U << 10);
+  EXPECT_EQ(other->Get("kept")->version, kept.version);
+  EXPECT_GT(other->Create("new", {})->version.generation, kept.version.generation);
+  EXPECT_EQ(store->List({})->objects.size(), 2U);
+}
+
+TEST_F(FolderStoreTest, FileThatWasDrainedWithoutShrinkingShrinksWhenItIsOpened) {
+  const std::string file = folder_.path() + "/queue.db";
+  ASSERT_TRUE(MustOpen(folder_.path(), &clock_)->CreateAll(LongNames(2000)).back().ok());
+  ExecuteInFile("DELETE FROM objects WHERE generation > 1");
+  ASSERT_GT(std::filesystem::file_size(file), 1U << 20);
+  const auto store = MustOpen(folder_.path(), &clock_);
+  EXPECT_LT(std::filesystem::file_size(file), 64U << 10);
+  EXPECT_LT(std::filesystem::file_size(file + "-wal"), 64U << 10);
+  EXPECT_EQ(store->List({})->objects.size(), 1U);
+  EXPECT_TRUE(OpenError().ok());
 }
 
 TEST_F(FolderStoreTest, MissingFolderIsCreatedOnlyOnRequest) {

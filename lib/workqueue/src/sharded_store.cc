@@ -52,6 +52,13 @@ std::size_t ShardedStore::IndexOf(std::string_view name) const {
   return IsOfKey(name) ? ShardOf(KeyOf(name), shards_.size()) : 0;
 }
 
+std::size_t ShardedStore::requests_per_listing() const {
+  std::size_t requests = 0;
+  for (const std::unique_ptr<ObjectStore>& shard : shards_)
+    requests += shard->requests_per_listing();
+  return requests;
+}
+
 StatusOr<ListPage> ShardedStore::List(const ListRequest& request) {
   if (shards_.size() == 1 || !CoversKeys(request.prefix)) return shards_.front()->List(request);
   const std::size_t limit = std::min(request.limit, kPageMax);

@@ -2,8 +2,11 @@
 #include "sqlite.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <chrono>
 
 #include "env/posix/pause.h"
+#include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -12,22 +15,40 @@ namespace {
 constexpr Duration kFirstLockPause = absl::Microseconds(100);
 constexpr Duration kLongestLockPause = absl::Milliseconds(2);
 
+/// Sleeps before the next try to get a lock. False once kLockWaitMax has passed since `begin`.
+bool PauseForLock(std::chrono::steady_clock::time_point begin, int tries) {
+  if (absl::FromChrono(std::chrono::steady_clock::now() - begin) >= kLockWaitMax) return false;
+  env::Pause(std::min(kFirstLockPause * (tries + 1), kLongestLockPause));
+  return true;
+}
+
 /// Waits for another process's transaction. SQLite's own handler sleeps up to 100 ms, which is long
 /// for a lock that is held for less than one.
 int WaitForLock(void* /*unused*/, int tries) {
-  static const int kTriesMax = static_cast<int>(kLockWaitMax / kLongestLockPause);
-  if (tries >= kTriesMax) return 0;
-  env::Pause(std::min(kFirstLockPause * (tries + 1), kLongestLockPause));
-  return 1;
+  thread_local std::chrono::steady_clock::time_point begin;
+  if (tries == 0) begin = std::chrono::steady_clock::now();
+  return PauseForLock(begin, tries) ? 1 : 0;
 }
 
+/// SQLite reports only a failed write to the database or its log as SQLITE_FULL, and only for
+/// ENOSPC. A failed sync does not count, since the commit may have happened.
+bool IsOutOfSpace(int extended_code, int system_error) {
+  if (extended_code == SQLITE_FULL) return true;
+  const bool needs_space =
+      extended_code == SQLITE_CANTOPEN || extended_code == SQLITE_IOERR_WRITE ||
+      extended_code == SQLITE_IOERR_SHMOPEN || extended_code == SQLITE_IOERR_SHMSIZE;
+  return needs_space && (system_error == ENOSPC || system_error == EDQUOT);
+}
+
+/// Call it directly after the failure, while errno is still that of the failed system call.
 Status LastError(sqlite3* connection) {
+  const int system_error = errno;
   const char* const text = sqlite3_errmsg(connection);
   const char* const file = sqlite3_db_filename(connection, "main");
-  const std::string what = fmt::format("{}: {}", file == nullptr ? "database" : file, text);
+  const std::string_view where = file == nullptr ? "database" : file;
+  if (IsOutOfSpace(sqlite3_extended_errcode(connection), system_error)) return StoreFull(where);
+  const std::string what = fmt::format("{}: {}", where, text);
   switch (sqlite3_errcode(connection) & 0xff) {
-    case SQLITE_FULL:
-      return ResourceExhausted("{}", what);
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
       return Aborted("{}", what);
@@ -109,9 +130,10 @@ Status SqliteConnection::Execute(const char* sql) {
 }
 
 Status SqliteConnection::ExecuteWithRetries(const char* sql) {
+  const auto begin = std::chrono::steady_clock::now();
   for (int tries = 0;; ++tries) {
     Status status = Execute(sql);
-    if (!absl::IsAborted(status) || WaitForLock(nullptr, tries) == 0) return status;
+    if (!absl::IsAborted(status) || !PauseForLock(begin, tries)) return status;
   }
 }
 
@@ -120,6 +142,24 @@ StatusOr<std::int64_t> SqliteConnection::Query(std::string_view sql) {
   SLUICE_ASSIGN_OR_RETURN(const bool has_row, statement.Next());
   if (!has_row) return Internal("{}: no row", sql);
   return statement.Number(0);
+}
+
+void SqliteConnection::CountLogFrames(int* frames) {
+  const auto count = [](void* out, sqlite3* /*connection*/, const char* /*schema*/, int in_log) {
+    *static_cast<int*>(out) = in_log;
+    return SQLITE_OK;
+  };
+  sqlite3_wal_hook(connection_.get(), count, frames);  // replaces the hook that checkpoints
+}
+
+StatusOr<bool> SqliteConnection::Checkpoint() {
+  int frames = 0;
+  int copied = 0;
+  const int result = sqlite3_wal_checkpoint_v2(connection_.get(), "main", SQLITE_CHECKPOINT_PASSIVE,
+                                               &frames, &copied);
+  if (result == SQLITE_BUSY) return false;
+  if (result != SQLITE_OK) return LastError(connection_.get());
+  return copied == frames;
 }
 
 }  // namespace sluice::workqueue

@@ -5,7 +5,7 @@
 //
 // Threading: a connection and its statements belong to one thread at a time.
 // Ownership: statements must be destroyed before their connection.
-// Failure: RESOURCE_EXHAUSTED for a full disk; ABORTED if other processes keep the file locked for
+// Failure: StoreFull for a full disk; ABORTED if other processes keep the file locked for
 // kLockWaitMax; UNAVAILABLE for an I/O error, after which a commit may have happened; DATA_LOSS for
 // a damaged file; PERMISSION_DENIED.
 
@@ -21,7 +21,7 @@
 
 namespace sluice::workqueue {
 
-inline constexpr Duration kLockWaitMax = absl::Seconds(30);
+inline constexpr Duration kLockWaitMax = absl::Seconds(25);
 
 /// A prepared statement. Parameters and columns are counted from one and from zero, as SQLite does.
 class SqliteStatement {
@@ -72,6 +72,13 @@ class SqliteConnection {
   Status ExecuteWithRetries(const char* sql);
   /// The number in the first column of the first row.
   StatusOr<std::int64_t> Query(std::string_view sql);
+
+  /// Turns automatic checkpoints off. Each commit stores the number of frames in the write-ahead
+  /// log in `*frames`, which must outlive the connection.
+  void CountLogFrames(int* frames);
+  /// A passive checkpoint. False if readers or another checkpoint kept it from copying the whole
+  /// log.
+  StatusOr<bool> Checkpoint();
 
  private:
   struct Close {

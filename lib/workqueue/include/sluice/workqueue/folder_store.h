@@ -11,9 +11,12 @@
 // the database. Changes reach the disk in their order. After a power failure some keys may
 // therefore be in an earlier state and run again; none is lost. A killed process loses nothing.
 //
-// Threading: any thread; processes wait for each other's commits. Ownership: the clock must outlive
-// the store. Failure: beside those of ObjectStore, RESOURCE_EXHAUSTED for a full disk and DATA_LOSS
-// for a damaged file. A killed process leaves the file valid; no step is needed after it.
+// On a full disk new objects are refused, while existing ones can still be moved and deleted. The
+// file shrinks when most of it is unused.
+//
+// Threading: any thread; processes wait for each other's commits, and a process may open a folder
+// several times. Ownership: the clock must outlive the store. Failure: beside those of ObjectStore,
+// DATA_LOSS for a damaged file. A killed process leaves the file valid; no step is needed after it.
 
 #include <memory>
 #include <string>
@@ -43,6 +46,7 @@ class FolderStore : public ObjectStore {
                          const MetadataChange& change) override;
   Status Delete(const std::string& name, ObjectVersion version) override;
   [[nodiscard]] Duration ConflictPause() const override { return absl::Milliseconds(1); }
+  [[nodiscard]] std::size_t requests_per_listing() const override { return 0; }
   [[nodiscard]] Time Now() const override { return clock_.Now(); }
 
  private:
@@ -53,8 +57,8 @@ class FolderStore : public ObjectStore {
               const env::Clock* clock);
 
   const env::Clock& clock_;
+  const std::unique_ptr<Writer> writer_;  // closed last, since it owns the files
   const std::unique_ptr<Reader> reader_;
-  const std::unique_ptr<Writer> writer_;
 };
 
 }  // namespace sluice::workqueue

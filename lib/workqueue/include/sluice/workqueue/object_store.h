@@ -13,7 +13,7 @@
 //   NOT_FOUND            the object, or the wanted generation of it, does not exist
 //   ALREADY_EXISTS       Create: the name is taken
 //   FAILED_PRECONDITION  another condition of the call does not hold
-//   RESOURCE_EXHAUSTED   calls are too frequent; nothing changed
+//   RESOURCE_EXHAUSTED   calls are too frequent, or the disk is full (IsStoreFull); nothing changed
 //   ABORTED              another call was in the way; nothing changed
 //   UNAVAILABLE, DEADLINE_EXCEEDED  no answer: the operation may have happened, or may still happen
 //   others               nothing changed, and repeating the call does not help
@@ -25,6 +25,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sluice/status.h"
@@ -69,7 +70,7 @@ struct ListRequest {
 
 struct ListPage {
   std::vector<Object> objects;  // sorted by the bytes of their names
-  bool has_more = false;
+  bool has_more = false;        // implies at least one object
 };
 
 struct CopyRequest {
@@ -110,9 +111,18 @@ class ObjectStore {
   /// The pause before a call is repeated that other calls for the same object were in the way of.
   [[nodiscard]] virtual Duration ConflictPause() const = 0;
 
+  /// How many billed requests one listing takes. An idle dispatcher polls less often unless it is
+  /// 0.
+  [[nodiscard]] virtual std::size_t requests_per_listing() const { return 1; }
+
   /// The store's clock, which all processes of a queue share. Leases and delays are measured by it.
   [[nodiscard]] virtual Time Now() const = 0;
 };
+
+/// The RESOURCE_EXHAUSTED of a store that is out of space. Unlike a rate limit, it does not go away
+/// with a retry. `where` begins the message.
+[[nodiscard]] Status StoreFull(std::string_view where);
+[[nodiscard]] bool IsStoreFull(const Status& status);
 
 /// Whether an object in `version` meets the condition `wanted`.
 [[nodiscard]] constexpr bool Matches(ObjectVersion version, ObjectVersion wanted) {

@@ -14,7 +14,8 @@
 // must know in time whether they arrived.
 //
 // Threading: any thread. Ownership: `random` outlives the store. Failure: that of the last call,
-// after half a minute. From then on calls are sent once, until one is answered.
+// within 25 seconds if all tries take equally long. From then on calls are sent once, until one is
+// answered.
 
 #include <atomic>
 #include <functional>
@@ -49,6 +50,9 @@ class RepeatingStore : public ObjectStore {
   Status Delete(const std::string& name, ObjectVersion version) override;
   [[nodiscard]] std::size_t calls_max() const override { return below_->calls_max(); }
   [[nodiscard]] Duration ConflictPause() const override { return below_->ConflictPause(); }
+  [[nodiscard]] std::size_t requests_per_listing() const override {
+    return below_->requests_per_listing();
+  }
   [[nodiscard]] Time Now() const override { return below_->Now(); }
 
  private:

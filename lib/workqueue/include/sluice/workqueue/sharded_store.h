@@ -40,6 +40,7 @@ class ShardedStore : public ObjectStore {
   Status Delete(const std::string& name, ObjectVersion version) override;
   [[nodiscard]] std::size_t calls_max() const override { return shards_.front()->calls_max(); }
   [[nodiscard]] Duration ConflictPause() const override { return shards_.front()->ConflictPause(); }
+  [[nodiscard]] std::size_t requests_per_listing() const override;
   [[nodiscard]] Time Now() const override { return shards_.front()->Now(); }
 
  private:
