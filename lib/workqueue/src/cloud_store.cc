@@ -2,6 +2,7 @@
 #include "sluice/workqueue/cloud_store.h"
 
 #include <algorithm>
+#include <bit>
 #include <string_view>
 
 #include "base/text.h"
@@ -13,7 +14,7 @@ namespace {
 constexpr std::string_view kJsonType = "application/json";
 // Dates have whole seconds, and answers take their time.
 constexpr Duration kSkewIgnored = absl::Seconds(3);
-// Of one listing or copy that the service does in parts.
+// Of one copy that the service does in parts.
 constexpr int kContinuationsMax = 10;
 
 std::string Encoded(std::string_view text) {
@@ -57,7 +58,8 @@ void CloudStore::LearnTime(const std::string& date, Time sent) {
   Time then;
   std::string error;
   if (!absl::ParseTime("%a, %d %b %Y %H:%M:%S GMT", date, &then, &error)) return;
-  const Duration ahead = then - sent;
+  // The date is from some moment between request and response, so a slow response proves no skew.
+  const Duration ahead = then - std::clamp(then, sent, std::max(sent, clock_.Now()));
   ahead_us_ = absl::AbsDuration(ahead) < kSkewIgnored ? 0 : ToMicros(ahead);
 }
 
@@ -89,7 +91,8 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
       &target);
   if (is_continued) AddParameter("startOffset", Encoded(request.after), &target);
   std::string next = target;
-  for (int calls = 0; calls < kContinuationsMax; ++calls) {
+  std::string earlier_token;  // of the last page whose number is a power of two, to detect cycles
+  for (std::uint64_t pages = 1;; ++pages) {
     SLUICE_ASSIGN_OR_RETURN(const std::string body, Send({.method = "GET", .target = next}));
     SLUICE_ASSIGN_OR_RETURN(Listed listed, ParseListing(body, request.has_names_only));
     std::vector<Object>& objects = listed.objects;
@@ -101,10 +104,13 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
     }
     // A page may have fewer objects than there are, even none.
     if (!page.objects.empty() || !page.has_more) return page;
+    if (listed.next_page_token == earlier_token) {
+      return Unavailable("{}: the listing repeats a page token", request.prefix);
+    }
+    if (std::has_single_bit(pages)) earlier_token = listed.next_page_token;
     next = target;
     AddParameter("pageToken", Encoded(listed.next_page_token), &next);
   }
-  return Unavailable("{}: the listing did not go on", request.prefix);
 }
 
 StatusOr<Object> CloudStore::Get(const std::string& name) {

@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
+
 #include "env/virtual_clock.h"
 #include "testing/strict_cloud.h"
 
@@ -20,9 +22,11 @@ class CannedTransport : public HttpTransport {
  public:
   StatusOr<Response> Send(const Request& request) override {
     last = request;
+    if (on_request) on_request();
     return answer;
   }
   Request last;
+  std::function<void()> on_request;
   StatusOr<Response> answer = Response{.status = 200, .body = "{}"};
 };
 
@@ -108,6 +112,39 @@ TEST_F(CloudStoreTest, ListingGoesOnWhenAPageIsShortOrEmpty) {
   ASSERT_EQ(page->objects.size(), 1U);
   EXPECT_EQ(page->objects[0].name, "p/b");
   EXPECT_TRUE(page->has_more);
+}
+
+TEST_F(CloudStoreTest, ListingFollowsAnyNumberOfEmptyPagesButNoCycle) {
+  constexpr int kEmptyPages = 5000;
+  int pages = 0;
+  transport_.on_request = [&] {
+    if (pages > 0) {
+      EXPECT_TRUE(transport_.last.target.ends_with(fmt::format("&pageToken={}", pages)));
+    }
+    transport_.answer->body = ++pages <= kEmptyPages
+                                  ? fmt::format(R"({{"nextPageToken": "{}"}})", pages)
+                                  : R"({"items": [{"name": "p/a"}]})";
+  };
+  const StatusOr<ListPage> page = store_.List({.prefix = "p/", .has_names_only = true});
+  ASSERT_TRUE(page.ok()) << page.status();
+  EXPECT_EQ(page->objects.size(), 1U);
+  for (const int cycle : {1, 7}) {
+    transport_.on_request = [&] {
+      transport_.answer->body = fmt::format(R"({{"nextPageToken": "{}"}})", ++pages % cycle);
+    };
+    EXPECT_TRUE(absl::IsUnavailable(store_.List({.prefix = "p/"}).status()));
+  }
+}
+
+// A clock that seems to be ahead would end the leases of other processes early.
+TEST_F(CloudStoreTest, SlowResponseIsNotTakenForClockSkew) {
+  transport_.on_request = [&] {
+    clock_.Advance(absl::Seconds(9));
+    transport_.answer->date =
+        absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", clock_.Now(), absl::UTCTimeZone());
+  };
+  EXPECT_TRUE(store_.List({}).ok());
+  EXPECT_EQ(store_.Now(), clock_.Now());
 }
 
 TEST_F(CloudStoreTest, TimeIsThatOfTheStore) {

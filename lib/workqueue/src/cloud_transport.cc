@@ -11,6 +11,8 @@ namespace {
 
 // A page of 1000 objects whose metadata is as large as it may be, and escaped.
 constexpr std::size_t kResponseBytesMax = std::size_t{32} << 20;
+// Short enough for a second try, on a new connection, before a lease or the retry budget runs out.
+constexpr Duration kRequestDeadline = absl::Seconds(10);
 
 /// The scheme, host and port of an emulator.
 std::string OriginOf(std::string_view emulator) {
@@ -32,6 +34,7 @@ StatusOr<std::unique_ptr<CloudTransport>> CloudTransport::Make(const std::string
   gcp::RestClientOptions options{.origin = "https://storage.googleapis.com",
                                  .credentials = {.kind = Kind::kApplicationDefault},
                                  .requests_max = kRequestsMax,
+                                 .deadline = kRequestDeadline,
                                  .response_bytes_max = kResponseBytesMax};
   if (!emulator.empty()) {
     options.origin = OriginOf(emulator);

@@ -12,7 +12,7 @@ namespace sluice::workqueue {
 namespace {
 
 constexpr Duration kFirstPause = absl::Seconds(1);
-constexpr Duration kPausesMax = absl::Seconds(30);  // in all
+constexpr Duration kRetryBudget = absl::Seconds(25);  // for all tries of a call, and the backoff
 
 const Status& StatusIn(const Status& status) { return status; }
 template <typename T>
@@ -39,8 +39,9 @@ double RepeatingStore::Random() {
 template <typename Call, typename Condition>
 auto RepeatingStore::Repeat(const Call& call, const Condition& should_repeat, Status* repeated) {
   Duration next = kFirstPause;
-  Duration waited = absl::ZeroDuration();
+  Duration spent = absl::ZeroDuration();
   for (;;) {
+    const Time begin = below_->Now();
     auto result = call();
     const Status& status = StatusIn(result);
     if (!should_repeat(status)) {
@@ -48,13 +49,15 @@ auto RepeatingStore::Repeat(const Call& call, const Condition& should_repeat, St
       return result;
     }
     const Duration pause = next * (0.5 + Random());
-    if (is_silent_ || waited + pause > kPausesMax) {
+    const Duration latency = std::max(below_->Now() - begin, absl::ZeroDuration());
+    spent += latency + pause;
+    // The next try is expected to take as long as this one.
+    if (is_silent_ || spent + latency > kRetryBudget) {
       is_silent_ = true;
       return result;
     }
     if (repeated != nullptr) repeated->Update(status);
     pause_(pause);
-    waited += pause;
     next *= 2;
   }
 }

@@ -73,6 +73,19 @@ TEST_F(RepeatingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
   EXPECT_GT(below_->count(StoreCall::kGet), 2);
 }
 
+TEST_F(RepeatingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
+  constexpr Duration kDeadline = absl::Seconds(10);
+  for (int i = 0; i < 10; ++i) {
+    below_->LoseReply(StoreCall::kList, absl::DeadlineExceededError("no response"),
+                      [&] { clock_.Advance(kDeadline); });
+  }
+  const Time begin = clock_.Now();
+  EXPECT_TRUE(absl::IsDeadlineExceeded(store_->List({}).status()));
+  EXPECT_EQ(below_->count(StoreCall::kList), 2);
+  EXPECT_LE(std::accumulate(pauses_.begin(), pauses_.end(), clock_.Now() - begin),
+            absl::Seconds(25));
+}
+
 TEST_F(RepeatingStoreTest, OneUnansweredCreateStandsForThoseAfterIt) {
   FailFor(StoreCall::kCreate, 100);
   const std::vector<NewObject> objects(50, {"a", {}});
