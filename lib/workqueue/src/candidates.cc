@@ -138,6 +138,11 @@ bool Candidates::IsLow() const {
   return HasFewKeys();
 }
 
+bool Candidates::HasReadyKeys() const {
+  const std::lock_guard lock(mutex_);
+  return shortlist_.size() > 0;
+}
+
 Time Candidates::TakeDropped() {
   const std::lock_guard lock(mutex_);
   return shortlist_.TakeDropped();

@@ -64,6 +64,8 @@ class Candidates {
 
   /// Whether few keys are left, so that the queue should be read.
   [[nodiscard]] bool IsLow() const;
+  /// Whether any key could run now, given a free worker and no limits.
+  [[nodiscard]] bool HasReadyKeys() const;
   /// As Shortlist::TakeDropped.
   [[nodiscard]] Time TakeDropped();
   [[nodiscard]] std::optional<Time> next_time() const;

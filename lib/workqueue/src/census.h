@@ -9,11 +9,27 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "context.h"
+#include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
+
+/// The keys of one state with more attempts than the threshold; at most kKeysMax, those with the
+/// most.
+class RetriedKeys {
+ public:
+  void Count(const Context& context, const Object& object);
+  void Publish(Context& context, KeyState state) const;
+
+ private:
+  static constexpr std::size_t kKeysMax = 1000;
+
+  std::set<std::pair<std::int64_t, std::string>> keys_;  // attempts and object name
+};
 
 /// Of queued/.
 class QueuedCensus {
@@ -32,6 +48,7 @@ class QueuedCensus {
   std::int64_t attempts_max_ = 0;
   std::map<std::string, std::size_t> by_tenant_;
   std::size_t other_tenants_ = 0;
+  RetriedKeys retried_;
 };
 
 /// Of in-progress/. `is_orphaned`: nobody refreshes its lease any more.
@@ -43,6 +60,7 @@ class InProgressCensus {
  private:
   std::size_t total_ = 0;
   std::map<std::string, std::size_t> by_owner_;
+  RetriedKeys retried_;
 };
 
 }  // namespace sluice::workqueue

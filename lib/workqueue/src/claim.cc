@@ -53,6 +53,14 @@ std::int64_t Claim::attempts() const { return AttemptsOf(held_->object.metadata)
 std::int64_t Claim::fencing_token() const { return held_->object.version.generation; }
 std::stop_token Claim::ownership() const { return held_->lease->lost.get_token(); }
 
+Status Claim::LeaseStatus() const {
+  if (!held_->lease->lost.stop_requested()) return absl::OkStatus();
+  if (held_->lease->is_taken)
+    return Aborted("key {}: lease lost: another process took the key", key());
+  return {absl::StatusCode::kDeadlineExceeded,
+          fmt::format("key {}: lease lost: the store did not confirm it in time", key())};
+}
+
 Status Claim::Complete(bool may_have_dead_letter) {
   held_->keeper.Release(held_->lease);
   Context& context = held_->context;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "claiming.h"
 
+#include "lease_keeper.h"
 #include "settlement.h"
 #include "sluice/workqueue/key.h"
 #include "transitions.h"
@@ -49,14 +50,14 @@ void DeleteQueued(Context& context, const Object& queued, Object* claimed) {
 }  // namespace
 
 StatusOr<Object> ClaimKey(Context& context, const Object& queued) {
-  const CopyRequest copy = {
-      .source = queued.name,
-      .source_version = queued.version,
-      .destination = ObjectName(KeyState::kInProgress, KeyOf(queued.name)),
-      .metadata = MetadataForClaim(queued.metadata,
-                                   {.lease_expiration = context.store.Now() + context.options.lease,
-                                    .owner = context.options.identity,
-                                    .id = context.NewClaimId()})};
+  const CopyRequest copy = {.source = queued.name,
+                            .source_version = queued.version,
+                            .destination = ObjectName(KeyState::kInProgress, KeyOf(queued.name)),
+                            .metadata = MetadataForClaim(
+                                queued.metadata, {.lease_expiration = LeaseExpiry(
+                                                      context.store.Now(), context.options.lease),
+                                                  .owner = context.options.identity,
+                                                  .id = context.NewClaimId()})};
   StatusOr<Object> claimed = context.store.Copy(copy);
   if (IsAmbiguous(claimed.status())) claimed = FindClaim(context, copy, claimed.status());
   if (absl::IsFailedPrecondition(claimed.status())) return ReasonOfLoss(context, queued);

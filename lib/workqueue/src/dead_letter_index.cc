@@ -34,6 +34,11 @@ Status DeadLetterIndex::Read() {
   return absl::OkStatus();
 }
 
+void DeadLetterIndex::Invalidate() {
+  const std::lock_guard lock(mutex_);
+  is_complete_ = false;
+}
+
 bool DeadLetterIndex::MayHave(const std::string& key) const {
   const std::lock_guard lock(mutex_);
   return !is_complete_ || completed_.size() >= kCompletedMax || keys_.contains(key);

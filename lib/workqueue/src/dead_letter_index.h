@@ -23,6 +23,8 @@ class DeadLetterIndex {
   explicit DeadLetterIndex(Context* context) : context_(*context) {}
 
   Status Read();
+  /// Until the next reading each key may have a dead letter. For when readings become rare.
+  void Invalidate();
   [[nodiscard]] bool MayHave(const std::string& key) const;
   void Completed(const std::string& key, Time now);
 

@@ -23,6 +23,14 @@ namespace {
 
 constexpr Duration kSaveInterval = absl::Seconds(10);
 
+// An idle poll is two listings. At this many pass intervals for each request, a minute has room for
+// the requests of a start and stays below 60.
+constexpr double kIdleIntervalsPerRequest = 1.15;
+constexpr int kIdleIntervalsMax = 15;  // with many shards; keys and outages must still be noticed
+constexpr std::uint64_t kIdlePollsPerDeadLetterListing = 15;
+
+constexpr Duration kSilenceReported = absl::Seconds(10);
+
 }  // namespace
 
 class Dispatcher::Parts {
@@ -43,10 +51,18 @@ class Dispatcher::Parts {
 
   void Run(const std::stop_token& stop);
   Status Pass();
-  Status ReadPage() { return sweep_.ReadPage(Elapsed()); }
+  Status ReadPage() {
+    last_page_ = Elapsed();
+    return sweep_.ReadPage(last_page_);
+  }
   bool RunNext(const std::stop_token& stop);
 
  private:
+  Status ReadHints() { return hints_.Read(std::max<std::size_t>(2 * options_.concurrency, 32)); }
+  /// Whether polling should slow down: since the last call no key was claimed, and none is ready.
+  bool CheckIdle();
+  void PollIdle(const std::stop_token& ending);
+  void WatchStore(const std::stop_token& stop);
   Status RecoverOrphans();
   Status Recover(const Object& orphan);
   void RunKeys(const std::stop_token& ending, const std::stop_token& stop);
@@ -71,6 +87,9 @@ class Dispatcher::Parts {
   HintReader hints_;
   DeadLetterIndex dead_letters_;
   Duration next_save_ = -absl::InfiniteDuration();
+  Duration last_page_ = absl::ZeroDuration();
+  std::uint64_t idle_polls_ = 0;
+  std::atomic<bool> has_claimed_ = false;  // since CheckIdle
   std::atomic<std::uint64_t> started_ = 0;
   std::atomic<std::uint64_t> finished_ = 0;
   std::stop_source finish_;  // when runs_max runs have ended
@@ -88,15 +107,55 @@ bool Dispatcher::Parts::TakeTicket() {
 
 Status Dispatcher::Parts::Pass() {
   Status first = RecoverOrphans();
-  const std::size_t keys_max = std::max<std::size_t>(2 * options_.concurrency, 32);
-  first.Update(hints_.Read(keys_max));
+  if (IsAmbiguous(first)) return first;  // the other listings would only delay the report
+  first.Update(ReadHints());
   first.Update(dead_letters_.Read());
   // One page shows a small queue whole.
   if (sweep_.pages() > 1 && Elapsed() >= next_save_) {
     next_save_ = Elapsed() + kSaveInterval;
-    first.Update(hints_.SaveBest());
+    if (const Status saved = hints_.SaveBest(); !IsStoreFull(saved)) first.Update(saved);
   }
   return first;
+}
+
+bool Dispatcher::Parts::CheckIdle() {
+  const bool has_claimed = has_claimed_.exchange(false);
+  return context_.store.requests_per_listing() > 0 && !has_claimed && !candidates_.HasReadyKeys() &&
+         !sweep_.HasMore(Now());
+}
+
+void Dispatcher::Parts::PollIdle(const std::stop_token& ending) {
+  const auto requests = static_cast<double>(2 * context_.store.requests_per_listing());
+  const Duration interval =
+      options_.pass_interval *
+      std::min<double>(requests * kIdleIntervalsPerRequest, kIdleIntervalsMax);
+  dead_letters_.Invalidate();
+  WaitOrStop(ending, last_page_ + interval - Elapsed());
+  if (ending.stop_requested()) return;
+  ++idle_polls_;
+  if (idle_polls_ % kIdlePollsPerDeadLetterListing == 0) {
+    Report(dead_letters_.Read());
+  } else if (sweep_.pages() > 1 && idle_polls_ % 2 == 0) {  // one page shows a small queue whole
+    Report(ReadHints());
+  } else {
+    Report(RecoverOrphans());
+  }
+  Report(ReadPage());
+}
+
+void Dispatcher::Parts::WatchStore(const std::stop_token& stop) {
+  bool was_silent = false;
+  while (!stop.stop_requested()) {
+    WaitOrStop(stop, std::min(options_.pass_interval, absl::Seconds(1)));
+    const bool is_silent = queue_.LongestStoreWait() >= kSilenceReported;
+    if (is_silent && !was_silent) {
+      Report({absl::StatusCode::kDeadlineExceeded,
+              fmt::format("the store has not responded to a request for {}; runs are stopped if "
+                          "their leases cannot be refreshed",
+                          absl::FormatDuration(kSilenceReported))});
+    }
+    was_silent = is_silent;
+  }
 }
 
 Status Dispatcher::Parts::RecoverOrphans() {
@@ -148,6 +207,7 @@ bool Dispatcher::Parts::RunNext(const std::stop_token& stop) {
       ReturnTicket();
       return false;
     }
+    has_claimed_ = true;
     StatusOr<Claim> claim = queue_.Start(*queued);
     if (claim.ok()) {
       RunClaimed(*std::move(claim), queued->name, stop);
@@ -176,20 +236,29 @@ void Dispatcher::Parts::RunClaimed(Claim claim, const std::string& queued_name,
   const std::stop_callback on_stop(stop, end);
   const std::stop_callback on_loss(claim.ownership(), end);
   const std::string key(claim.key());
-  const Outcome outcome = handler_({.key = key,
-                                    .priority = claim.priority(),
-                                    .attempt = claim.attempts(),
-                                    .attempts_max = options_.attempts_max,
-                                    .fencing_token = claim.fencing_token(),
-                                    .stop = ending.get_token(),
-                                    .lost = claim.ownership()});
+  const Outcome outcome =
+      claim.ownership().stop_requested()
+          ? Outcome::Failed("not started, since the claim took most of the lease")
+          : handler_({.key = key,
+                      .priority = claim.priority(),
+                      .attempt = claim.attempts(),
+                      .attempts_max = options_.attempts_max,
+                      .fencing_token = claim.fencing_token(),
+                      .stop = ending.get_token(),
+                      .lost = claim.ownership()});
+  const Status lease = claim.LeaseStatus();
+  // Settling takes long with a store that does not respond, so this cannot wait for `on_failure`.
+  const bool is_expired = absl::IsDeadlineExceeded(lease);
+  if (is_expired) Report(lease);
+  const bool was_stopped = !lease.ok() || (stop.stop_requested() && !outcome.is_unrelated_to_stop);
   const bool may_have_dead_letter = dead_letters_.MayHave(key);
   SettledRun settled = Settle(queue_, claim, outcome,
                               {.attempts_max = options_.attempts_max,
                                .backoff = options_.backoff,
                                .may_have_dead_letter = may_have_dead_letter,
-                               .was_stopped = ending.stop_requested()});
+                               .was_stopped = was_stopped});
   Report(settled.status);
+  if (!is_expired && !(settled.failure && options_.on_failure)) Report(lease);
   if (settled.is_complete && !may_have_dead_letter) dead_letters_.Completed(key, Now());
   if (settled.failure && options_.on_failure) {
     if (claim.ownership().stop_requested()) settled.failure->action = FailureEvent::Action::kLost;
@@ -231,18 +300,25 @@ void Dispatcher::Parts::ReadPagesUntil(Duration end, const std::stop_token& endi
 void Dispatcher::Parts::Run(const std::stop_token& stop) {
   const std::stop_callback on_stop(stop, [this] { finish_.request_stop(); });
   const std::stop_token ending = finish_.get_token();
+  if (ending.stop_requested()) return;
+  const std::jthread watchdog([this](const std::stop_token& done) { WatchStore(done); });
+  Duration next_pass = Elapsed() + options_.pass_interval;
+  Report(Pass());
+  // Workers that start earlier take the first orphan or hinted key, whatever else is queued.
+  Report(ReadPage());
+  bool is_idle = CheckIdle();
   std::vector<std::jthread> workers;
-  while (!ending.stop_requested()) {
-    const Duration next_pass = Elapsed() + options_.pass_interval;
-    Report(Pass());
-    if (workers.empty()) {
-      // Workers that start earlier take the first orphan or hinted key, whatever else is queued.
-      Report(ReadPage());
-      while (workers.size() < options_.concurrency) {
-        workers.emplace_back([&] { RunKeys(ending, stop); });
-      }
+  while (workers.size() < options_.concurrency)
+    workers.emplace_back([&] { RunKeys(ending, stop); });
+  for (; !ending.stop_requested(); is_idle = CheckIdle()) {
+    if (is_idle) {
+      PollIdle(ending);
+      next_pass = Elapsed() + options_.pass_interval;
+      continue;
     }
     ReadPagesUntil(next_pass, ending);
+    next_pass = Elapsed() + options_.pass_interval;
+    if (!ending.stop_requested()) Report(Pass());
   }
 }
 

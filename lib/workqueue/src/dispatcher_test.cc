@@ -8,7 +8,9 @@
 #include "env/posix/clock.h"
 #include "env/posix/pause.h"
 #include "outcome.h"
+#include "sluice/workqueue/sharded_store.h"
 #include "testing/dispatcher_test_base.h"
+#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -257,6 +259,74 @@ TEST_F(DispatcherTest, InterruptedRunCostsNoAttempt) {
   EXPECT_FALSE(dispatcher->RunNext(stop.get_token()));
 }
 
+TEST_F(DispatcherTest, FailureThatTheShutdownDidNotCauseCounts) {
+  MustEnqueue("a");
+  const auto dispatcher = MakeDispatcher();
+  ASSERT_TRUE(dispatcher->ReadPage().ok());
+  std::stop_source stop;
+  answer_ = [&](const workqueue::Run&) {
+    stop.request_stop();
+    Outcome outcome = Outcome::Failed("timed out");
+    outcome.is_unrelated_to_stop = true;
+    return outcome;
+  };
+  EXPECT_TRUE(dispatcher->RunNext(stop.get_token()));
+  EXPECT_EQ(AttemptsOf(Queued("a").metadata), 1);
+  EXPECT_GE(Delay("a"), absl::Seconds(29));
+}
+
+TEST_F(DispatcherTest, KeyWhoseClaimTookItsLeaseDoesNotRun) {
+  MustEnqueue("a");
+  store_.Before(StoreCall::kDelete, [&] { clock_.Advance(kLease - absl::Seconds(2)); });
+  EXPECT_THAT(RunAll(*MakeDispatcher()), IsEmpty());
+  EXPECT_EQ(AttemptsOf(Queued("a").metadata), 0);
+  ASSERT_EQ(failures_.size(), 1U);
+  EXPECT_EQ(failures_[0].action, FailureEvent::Action::kLost);
+}
+
+TEST_F(DispatcherTest, ExpiredLeaseIsReportedBeforeTheStoreIsCalledAgain) {
+  MustEnqueue("a");
+  answer_ = [&](const workqueue::Run& run) {
+    store_.Fail(StoreCall::kPatch, Unavailable("503"));
+    clock_.Advance(kLease - absl::Seconds(10));
+    queue_->RefreshLeases();
+    EXPECT_TRUE(run.lost.stop_requested());
+    store_.Before(StoreCall::kCopy, [&] { EXPECT_EQ(errors_.size(), 1U); });
+    return Outcome::Failed("stopped");
+  };
+  RunAll(*MakeDispatcher());
+  ASSERT_EQ(errors_.size(), 1U);
+  EXPECT_THAT(std::string(Message(errors_[0])), testing::StartsWith("key a: lease lost"));
+}
+
+TEST_F(DispatcherTest, TakenKeyIsReportedEvenIfItsRunSucceeds) {
+  MustEnqueue("a");
+  answer_ = [&](const workqueue::Run&) {
+    EXPECT_TRUE(queue_->Requeue(Held("a")).ok());
+    clock_.Advance(kLease / 2);
+    queue_->RefreshLeases();
+    return Outcome::Done();
+  };
+  RunAll(*MakeDispatcher());
+  ASSERT_EQ(errors_.size(), 1U);
+  EXPECT_TRUE(absl::IsAborted(errors_[0]));
+}
+
+TEST_F(DispatcherTest, SilentStoreIsReportedWhileTheCallHangs) {
+  std::stop_source reported;
+  store_.Before(StoreCall::kList, [&] {
+    clock_.Advance(absl::Seconds(10));
+    WaitOrStop(reported.get_token(), absl::Seconds(20));
+    EXPECT_FALSE(reported.request_stop());
+  });
+  const auto on_error = [&](const Status& error) {
+    EXPECT_THAT(std::string(Message(error)), testing::HasSubstr("has not responded"));
+    reported.request_stop();
+  };
+  Dispatcher(queue_.get(), answer_, {.pass_interval = absl::Milliseconds(1), .on_error = on_error})
+      .Run(reported.get_token());
+}
+
 TEST_F(DispatcherTest, SettlementIsRepeatedWhileTheStoreIsDown) {
   MustEnqueue("a");
   const auto dispatcher = MakeDispatcher();
@@ -316,6 +386,48 @@ TEST_F(DispatcherTest, DelayedBacklogIsNotReadAgainAndAgain) {
   stop.request_stop();
   running.join();
   EXPECT_LE(std::ranges::count(store_.listed(), "queued/"), 3 + 2 * passes);
+}
+
+TEST(DispatcherRun, IdleDispatcherSendsLessThanOneRequestPerIntervalAndStillFindsKeys) {
+  constexpr Duration kInterval = absl::Milliseconds(5);
+  constexpr int kRequestsOfTheStart = 4;
+  const env::SystemClock clock;
+  for (const int shard_count : {1, 3}) {
+    MemoryStore bucket(&clock);
+    std::vector<std::unique_ptr<ObjectStore>> shards;
+    std::vector<ScriptedStore*> counters;
+    for (int i = 0; i < shard_count; ++i) {
+      // Only the requests matter, so the shards may share their objects.
+      auto shard = std::make_unique<ScriptedStore>(&bucket);
+      counters.push_back(shard.get());
+      shards.push_back(std::move(shard));
+    }
+    const auto requests = [&] {
+      int sum = 0;
+      for (ScriptedStore* shard : counters)
+        sum += shard->count(StoreCall::kList) + shard->requests();
+      return sum;
+    };
+    ShardedStore store(std::move(shards));
+    SeededRandom random;
+    Metrics metrics({});
+    const auto queue = *WorkQueue::Make({.store = &store,
+                                         .clock = &clock,
+                                         .random = &random,
+                                         .metrics = &metrics,
+                                         .pause = env::Pause},
+                                        {});
+    Dispatcher dispatcher(queue.get(), [](const workqueue::Run&) { return Outcome::Done(); },
+                          {.runs_max = 2, .pass_interval = kInterval});
+    const Duration begin = clock.Read().passed;
+    std::jthread running([&] { dispatcher.Run({}); });
+    while (requests() < 60 + kRequestsOfTheStart * shard_count) env::Pause(kInterval);
+    EXPECT_GE(clock.Read().passed - begin, 60 * kInterval);
+    EXPECT_TRUE(bucket.Create("queued/new", {}).ok());
+    EXPECT_TRUE(bucket.Create("in-progress/orphan", {}).ok());
+    running.join();  // after both ran
+    EXPECT_THAT(bucket.List({})->objects, IsEmpty());
+  }
 }
 
 TEST(DispatcherRun, RunsAllKeysWithLimitedConcurrency) {

@@ -7,8 +7,8 @@
 namespace sluice::workqueue {
 namespace {
 
-Status ValidateNewKey(const NewKey& key) {
-  SLUICE_RETURN_IF_ERROR(ValidateKey(key.key));
+Status ValidateNewKey(const NewKey& key, KeyValidator validate) {
+  SLUICE_RETURN_IF_ERROR(validate(key.key));
   if (key.options.is_floor && !key.options.not_before) {
     return InvalidArgument("key {}: a floor needs a time", key.key);
   }
@@ -36,12 +36,13 @@ Status Finish(Context& context, const NewObject& object, Status created) {
 
 }  // namespace
 
-std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys) {
+std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys,
+                                KeyValidator validate) {
   std::vector<Status> results;
   std::vector<NewObject> objects;
   std::vector<std::size_t> places;  // of the objects' keys
   for (const NewKey& key : keys) {
-    results.push_back(ValidateNewKey(key));
+    results.push_back(ValidateNewKey(key, validate));
     if (!results.back().ok()) continue;
     context.metrics.Add("workqueue_added_keys");
     objects.push_back({ObjectName(KeyState::kQueued, key.key), MetadataForNewKey(key.options)});

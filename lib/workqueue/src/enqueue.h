@@ -8,6 +8,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "context.h"
@@ -16,8 +17,11 @@
 
 namespace sluice::workqueue {
 
+using KeyValidator = Status (*)(std::string_view key);
+
 /// A result for each key, in order. New keys are queued in this order.
-[[nodiscard]] std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys);
+[[nodiscard]] std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys,
+                                              KeyValidator validate);
 
 /// Merges `incoming` into the queued object `name`. Returns the result, or none if there is no such
 /// object.

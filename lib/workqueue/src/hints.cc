@@ -40,7 +40,8 @@ std::vector<std::string> Decode(const Metadata& metadata) {
   const std::vector<std::string> texts = absl::StrSplit(keys->second, ' ');
   for (const std::string& text : texts) {
     const auto key = DecodePercent(text);
-    if (key && ValidateKey(*key).ok()) names.push_back(ObjectName(KeyState::kQueued, *key));
+    if (!key || key->empty() || !ValidateStoredKey(KeyState::kQueued, *key).ok()) continue;
+    names.push_back(ObjectName(KeyState::kQueued, *key));
   }
   return names;
 }
@@ -93,15 +94,16 @@ HintWriter::HintWriter(Context* context)
     : context_(*context),
       slot_(fmt::format("producer-{:02}", static_cast<int>(context->Random() * kProducerSlots))) {}
 
-void HintWriter::Add(std::span<const NewKey> keys) {
+void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> results) {
   constexpr std::size_t kNamesMax = 1000;
   bool is_due = false;
   {
     const std::lock_guard lock(mutex_);
-    for (const auto& [key, options] : keys) {
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const auto& [key, options] = keys[i];
       // Others are last in the queue anyway, or must wait.
       const bool is_urgent = options.priority > 0 && !options.not_before;
-      if (is_urgent && names_.size() < kNamesMax) {
+      if (is_urgent && results[i].ok() && names_.size() < kNamesMax) {
         names_.push_back(ObjectName(KeyState::kQueued, key));
       }
     }

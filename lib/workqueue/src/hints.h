@@ -55,7 +55,8 @@ class HintWriter {
   explicit HintWriter(Context* context);
 
   /// Takes the keys that other queued keys must not delay, and may leave a hint for them.
-  void Add(std::span<const NewKey> keys);
+  /// `results` are those of queueing them.
+  void Add(std::span<const NewKey> keys, std::span<const Status> results);
   /// Leaves a hint for all keys since the last one.
   void Flush();
 

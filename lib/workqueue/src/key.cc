@@ -35,6 +35,19 @@ Status ValidateKey(std::string_view key) {
   return absl::OkStatus();
 }
 
+Status ValidateStoredKey(KeyState state, std::string_view key) {
+  constexpr std::size_t kObjectNameBytesMax = 1024;
+  const std::size_t bytes_max = kObjectNameBytesMax - PrefixOf(state).size();
+  if (key.size() > bytes_max) {
+    return InvalidArgument("the key has {} bytes; the limit is {}", key.size(), bytes_max);
+  }
+  if (!IsUtf8(key)) return InvalidArgument("the key is not UTF-8");
+  if (const std::size_t at = key.find_first_of("\r\n"); at != std::string_view::npos) {
+    return InvalidArgument("the key has a line break at byte {}", at);
+  }
+  return absl::OkStatus();
+}
+
 std::string_view PrefixOf(KeyState state) { return kPrefixes.at(static_cast<std::size_t>(state)); }
 
 std::string ObjectName(KeyState state, std::string_view key) {

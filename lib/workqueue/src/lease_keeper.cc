@@ -10,14 +10,44 @@ namespace sluice::workqueue {
 namespace {
 
 constexpr int kRefreshesInLease = 3;
-constexpr Duration kLongestRetryPause = absl::Seconds(30);
-// Leases are stored in whole seconds, rounded down.
+constexpr int kRetriesInInterval = 4;
+// A refresh is how a run learns that its key was taken, so long leases need frequent ones, too.
+constexpr Duration kRefreshIntervalMax = absl::Seconds(20);
+constexpr Duration kRefreshTimeMin = absl::Seconds(1);
+
+// Expiries are whole seconds. They are rounded down, except for leases too short to spare a second.
 constexpr Duration kRounding = absl::Seconds(1);
+constexpr Duration kRoundedDownFrom = absl::Seconds(10);
+
+// A run has this long to end after it was told (Run::lost).
+constexpr Duration kStopTime = absl::Seconds(1);
+// For delays in scheduling, and for clocks of other processes that are ahead: a twelfth of the
+// lease.
+constexpr int kSlackShare = 12;
+constexpr Duration kSlackMin = absl::Milliseconds(500);
+constexpr Duration kSlackMax = absl::Seconds(5);
+// The watcher sleeps no longer: leases are added meanwhile, and the machine may be suspended.
+constexpr Duration kWatchIntervalMax = absl::Milliseconds(250);
+
+Duration UsablePartOf(Duration lease) {
+  const Duration rounding = lease < kRoundedDownFrom ? absl::ZeroDuration() : kRounding;
+  return lease - rounding - kStopTime - std::clamp(lease / kSlackShare, kSlackMin, kSlackMax);
+}
 
 }  // namespace
 
+Time LeaseExpiry(Time now, Duration lease) {
+  const Duration exact = now + lease - absl::UnixEpoch();
+  return absl::UnixEpoch() +
+         (lease < kRoundedDownFrom ? absl::Ceil(exact, kRounding) : absl::Floor(exact, kRounding));
+}
+
 LeaseKeeper::LeaseKeeper(Context* context, int threads)
-    : context_(*context), interval_(context->options.lease / kRefreshesInLease) {
+    : context_(*context),
+      usable_(UsablePartOf(context->options.lease)),
+      interval_(std::min({context->options.lease / kRefreshesInLease, kRefreshIntervalMax,
+                          usable_ - kRefreshTimeMin})),
+      retry_interval_(interval_ / kRetriesInInterval) {
   for (int i = 0; i < threads; ++i) {
     threads_.emplace_back([this](const std::stop_token& stop) { Run(stop); });
   }
@@ -31,7 +61,11 @@ std::shared_ptr<LeaseKeeper::Lease> LeaseKeeper::Keep(const Object& claimed, Dur
   lease->name = claimed.name;
   lease->generation = claimed.version.generation;
   lease->due = claimed_at + interval_;
-  lease->end = claimed_at + context_.options.lease - kRounding;
+  lease->end = claimed_at + usable_;
+  if (context_.Elapsed() >= lease->end) {
+    lease->lost.request_stop();
+    return lease;
+  }
   const std::lock_guard lock(mutex_);
   leases_.insert(lease);
   all_.insert(lease);
@@ -53,7 +87,7 @@ Duration LeaseKeeper::RefreshDue() {
     if (const Duration left = first->due - context_.Elapsed(); left > absl::ZeroDuration())
       return left;
     leases_.erase(leases_.begin());
-    Refresh(first, lock);
+    if (!first->lost.stop_requested()) Refresh(first, lock);
   }
   return absl::InfiniteDuration();
 }
@@ -62,50 +96,53 @@ void LeaseKeeper::Refresh(const std::shared_ptr<Lease>& lease, std::unique_lock<
   lease->is_refreshing = true;
   lock.unlock();
   const Duration sent = context_.Elapsed();
-  const Time end = context_.store.Now() + context_.options.lease;
+  const Time end = LeaseExpiry(context_.store.Now(), context_.options.lease);
   // Only the generation: a refresh whose reply was lost has changed the metageneration.
   const Status status = context_.store
                             .Patch(lease->name, {.generation = lease->generation},
                                    {{std::string(kLeaseExpiration), FormatWholeSeconds(end)}})
                             .status();
-  const Duration retry = std::min(interval_, kLongestRetryPause);
+  if (IsLost(status)) lease->is_taken = true;
   const Duration now = context_.Elapsed();
-  const bool is_lost =
-      lease->lost.stop_requested() || IsLost(status) || (!status.ok() && now + retry >= lease->end);
+  const bool is_lost = lease->lost.stop_requested() || IsLost(status) ||
+                       (!status.ok() && now + retry_interval_ >= lease->end);
   // Runs the callbacks of the run, which may take locks of their own.
   if (is_lost) lease->lost.request_stop();
   lock.lock();
   lease->is_refreshing = false;
-  if (status.ok()) lease->end = sent + context_.options.lease - kRounding;
-  lease->due = status.ok() ? sent + interval_ : now + retry;
+  if (status.ok()) lease->end = sent + usable_;
+  lease->due = status.ok() ? sent + interval_ : now + retry_interval_;
   if (!is_lost && !lease->is_released) leases_.insert(lease);
   refreshed_.notify_all();
 }
 
-void LeaseKeeper::EndExpired() {
+Duration LeaseKeeper::EndExpired() {
+  Duration next_end = absl::InfiniteDuration();
   std::vector<std::shared_ptr<Lease>> expired;
   {
     const std::lock_guard lock(mutex_);
     const Duration now = context_.Elapsed();
     for (const std::shared_ptr<Lease>& lease : all_) {
-      if (now >= lease->end) expired.push_back(lease);
+      if (now >= lease->end) {
+        expired.push_back(lease);
+      } else {
+        next_end = std::min(next_end, lease->end);
+      }
     }
   }
   // Runs the callbacks of the runs, as above.
   for (const std::shared_ptr<Lease>& lease : expired) lease->lost.request_stop();
+  return next_end - context_.Elapsed();
 }
 
 void LeaseKeeper::Watch(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
-    WaitOrStop(stop, interval_ / 4);
-    EndExpired();
-  }
+  while (!stop.stop_requested()) WaitOrStop(stop, std::min(EndExpired(), kWatchIntervalMax));
 }
 
 void LeaseKeeper::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
-    // A lease that is added meanwhile is not due before the end of a whole interval.
-    WaitOrStop(stop, std::min(RefreshDue(), interval_));
+    // A lease that is added meanwhile may be due at once, if its claim was slow.
+    WaitOrStop(stop, std::min(RefreshDue(), retry_interval_));
   }
 }
 

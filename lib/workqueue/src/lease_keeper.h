@@ -2,13 +2,14 @@
 #pragma once
 
 // Refreshes the leases of the keys that this process runs, and tells their runs when a lease is
-// lost: at once when another process has the key, otherwise before others could take it, even while
-// the store does not answer.
+// lost: at the next refresh when another process has the key, and otherwise early enough for the
+// run to end before the lease expires, even while all refreshes hang.
 //
 // Threading: any thread. A few threads of its own send the refreshes, so that one slow reply does
 // not delay all of them; without threads, tests call RefreshDue. Time is measured by the clock's
 // elapsed time, so setting the wall clock neither ends nor prolongs a lease here.
 
+#include <atomic>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -21,16 +22,20 @@
 
 namespace sluice::workqueue {
 
+/// The expiry to store for a lease that is taken or refreshed at `now`: a whole second.
+[[nodiscard]] Time LeaseExpiry(Time now, Duration lease);
+
 class LeaseKeeper {
  public:
   struct Lease {
     std::string name;
     std::int64_t generation = 0;
     std::stop_source lost = {};
+    std::atomic<bool> is_taken = false;  // by another process; set before `lost`
 
     // Guarded by the keeper. Times are the clock's elapsed time.
     Duration due = {};
-    Duration end = {};
+    Duration end = {};  // when the run is told to stop, unless a refresh succeeds first
     bool is_refreshing = false;
     bool is_released = false;
   };
@@ -40,15 +45,16 @@ class LeaseKeeper {
   LeaseKeeper(const LeaseKeeper&) = delete;
   LeaseKeeper& operator=(const LeaseKeeper&) = delete;
 
-  /// `claimed_at` is the elapsed time before the claim was sent.
+  /// `claimed_at` is the elapsed time before the claim was sent. If the claim took too long, the
+  /// lease is already lost.
   [[nodiscard]] std::shared_ptr<Lease> Keep(const Object& claimed, Duration claimed_at);
   /// Returns when no refresh of this lease is under way, and none will follow.
   void Release(const std::shared_ptr<Lease>& lease);
 
   /// Sends the refreshes that are due. Returns the time until the next one.
   Duration RefreshDue();
-  /// Tells the runs whose leases have ended without a refresh.
-  void EndExpired();
+  /// Tells the runs whose leases are about to expire. Returns the time until the next is.
+  Duration EndExpired();
 
  private:
   struct ByDue {
@@ -63,7 +69,9 @@ class LeaseKeeper {
   void Refresh(const std::shared_ptr<Lease>& lease, std::unique_lock<std::mutex>& lock);
 
   Context& context_;
+  const Duration usable_;  // from sending a claim or refresh to Lease::end
   const Duration interval_;
+  const Duration retry_interval_;
   std::mutex mutex_;                                // guards the leases
   std::condition_variable_any refreshed_;           // the end of a refresh
   std::set<std::shared_ptr<Lease>, ByDue> leases_;  // without those that are being refreshed

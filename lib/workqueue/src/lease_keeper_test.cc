@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "lease_keeper.h"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <latch>
 #include <thread>
 
+#include "env/posix/pause.h"
 #include "testing/queue_test_base.h"
 
 namespace sluice::workqueue {
@@ -135,6 +138,49 @@ TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
   keeper.RefreshDue();
   EXPECT_EQ(keeper.RefreshDue(), absl::InfiniteDuration());  // a late answer does not undo it
   keeper.Release(lease);
+}
+
+TEST_F(LeaseKeeperTest, AllRunsCanEndBeforeTheirLeasesWhileEveryRefreshHangs) {
+  constexpr int kKeys = 24;
+  std::latch released(1);
+  for (int i = 0; i < 100; ++i) store_.Before(StoreCall::kPatch, [&] { released.wait(); });
+  std::vector<std::unique_ptr<WorkQueue>> queues;
+  std::vector<Claim> claims;
+  for (const int seconds : {3, 10, 60, 900}) {
+    queues.push_back(*WorkQueue::Make(
+        {.store = &store_, .clock = &clock_, .random = &random_, .metrics = &metrics_, .pause = {}},
+        {.lease = absl::Seconds(seconds)}));
+    Time expiry = absl::InfiniteFuture();
+    for (int i = 0; i < kKeys; ++i) {
+      const std::string key = fmt::format("{}/{}", seconds, i);
+      claims.push_back(*queues.back()->Start(*bucket_.Create("queued/" + key, {})));
+      expiry = std::min(expiry, *LeaseOf(Held(key).metadata));
+    }
+    clock_.Advance(expiry - absl::Milliseconds(1400) -
+                   clock_.Now());  // a second to stop, and slack
+    const auto is_told = [](const Claim& claim) { return claim.ownership().stop_requested(); };
+    for (int waits = 0; waits < 10'000 && !std::ranges::all_of(claims, is_told); ++waits) {
+      env::Pause(absl::Milliseconds(1));
+    }
+    EXPECT_TRUE(std::ranges::all_of(claims, is_told)) << seconds;
+    EXPECT_TRUE(absl::IsDeadlineExceeded(claims.back().LeaseStatus()));
+  }
+  released.count_down();
+}
+
+TEST_F(LeaseKeeperTest, TakenKeyIsNoticedWithinHalfAMinuteEvenWithALongLease) {
+  queue_ = *WorkQueue::Make({.store = &store_,
+                             .clock = &clock_,
+                             .random = &random_,
+                             .metrics = &metrics_,
+                             .pause = {},
+                             .refresh_threads = 0},
+                            {.lease = absl::Minutes(15)});
+  const Claim claim = MustStart("a");
+  EXPECT_TRUE(claim.LeaseStatus().ok());
+  ASSERT_TRUE(queue_->Requeue(Held("a")).ok());
+  Work(absl::Seconds(25), claim);
+  EXPECT_TRUE(absl::IsAborted(claim.LeaseStatus()));
 }
 
 TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {

@@ -65,6 +65,7 @@ constexpr std::array kFamilies = {
            "Duration of depth readings.", kDepths},
     Family{"workqueue_queued_keys", Type::kGauge, "Keys that could run at the last listing."},
     Family{"workqueue_queued_keys_by_tenant", Type::kGauge, "The same for the largest tenants."},
+    Family{"workqueue_task_max_attempts", Type::kGauge, "Runs of each key above the threshold."},
     Family{"workqueue_time_to_completion_seconds", Type::kHistogram, "From start to the outcome.",
            kCompletions},
     Family{"workqueue_time_until_eligible_seconds", Type::kHistogram,
@@ -141,6 +142,16 @@ void Metrics::Observe(std::string_view histogram, double value, const Labels& la
 void Metrics::Clear(std::string_view gauge) {
   const std::lock_guard lock(mutex_);
   families_.erase(FamilyOf(gauge).name);
+}
+
+void Metrics::Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
+                      const std::map<std::string, double>& values) {
+  std::string begin = LabelText({{label, std::string(prefix)}});
+  begin.pop_back();  // the closing quote
+  const std::lock_guard lock(mutex_);
+  std::erase_if(families_[FamilyOf(gauge).name],
+                [&begin](const auto& series) { return series.first.starts_with(begin); });
+  for (const auto& [name, value] : values) Find(gauge, {{label, name}}).value = value;
 }
 
 double Metrics::Value(std::string_view name, const Labels& labels) const {

@@ -28,7 +28,7 @@ auto WithRepetitions(Context& context, const Call& call) {
         return result.status();
       }
     }();
-    if (!IsAmbiguous(status) && !IsBusy(status)) return result;
+    if (!IsAmbiguous(status) && !IsBusy(status) && !IsStoreFull(status)) return result;
     if (repetitions == kRepetitionsMax) return result;
     context.pause(pause * (1 + context.Random()));
     pause *= 2;
@@ -59,7 +59,7 @@ class Settler {
 
  private:
   void CompleteAfterNextKeys() {
-    for (const Status& queued : queue_.EnqueueAll(outcome_.next_keys)) {
+    for (const Status& queued : queue_.EnqueueNextKeys(outcome_.next_keys)) {
       // The next run of this key queues all of them again.
       if (!queued.ok()) return SettleFailure(Message(queued));
     }

@@ -15,6 +15,7 @@
 #include "settlement.h"
 #include "shortlist.h"
 #include "transitions.h"
+#include "watched_store.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -22,15 +23,38 @@ namespace {
 /// The clocks of two processes may differ by this much before a live key is taken from its owner.
 Duration GraceOf(Duration lease) { return std::min(absl::Seconds(30), lease / 10); }
 
-/// Reports how long the key waited since it was queued, and since it could run.
-void ObserveWait(Context& context, const Object& queued) {
+/// Reports how long the key waited since it was queued, and since it could run. Returns the latter.
+Duration ObserveWait(Context& context, const Object& queued) {
   const Time now = context.store.Now();
   const Metrics::Labels labels = {{"priority_class", PriorityClass(PriorityOf(queued.metadata))}};
   const Time begin = LastAttemptedOf(queued.metadata).value_or(queued.created);
-  const Time not_before = NotBeforeOf(queued.metadata);
-  const Time scheduled = not_before == NoTime() ? begin : not_before;
+  const Time scheduled = std::max(begin, NotBeforeOf(queued.metadata));
   context.metrics.Observe("workqueue_wait_latency_seconds", now - begin, labels);
   context.metrics.Observe("workqueue_wait_latency_from_scheduled_seconds", now - scheduled, labels);
+  return now - scheduled;
+}
+
+void WarnOfLongWait(const QueueOptions& options, std::string_view key, Duration wait) {
+  const Duration threshold = options.scheduled_wait_warning_threshold;
+  if (threshold <= absl::ZeroDuration() || wait < threshold) return;
+  options.on_scheduled_wait_warning({.wait = wait,
+                                     .threshold = threshold,
+                                     .tenant = options.tenant_of ? options.tenant_of(key) : ""});
+}
+
+/// The key must fit the longest prefix, or it could never be claimed.
+Status ValidateRunnableKey(std::string_view key) {
+  return ValidateStoredKey(KeyState::kInProgress, key);
+}
+
+Status ValidateNextKey(std::string_view key) {
+  return key.empty() ? ValidateKey(key) : ValidateRunnableKey(key);
+}
+
+/// The Go queue can store the empty key, but one that is not there is more likely a caller's
+/// mistake.
+Status MissingKey(const std::string& key) {
+  return key.empty() ? ValidateKey(key) : NotFound("key \"{}\" is not in the queue", key);
 }
 
 HeldKey Observed(const Object& in_progress) {
@@ -58,11 +82,16 @@ StatusOr<std::unique_ptr<WorkQueue>> WorkQueue::Make(const Environment& environm
     return InvalidArgument("the lease is {}; the least is {}", absl::FormatDuration(options.lease),
                            absl::FormatDuration(kLeaseMin));
   }
+  if (options.scheduled_wait_warning_threshold > absl::ZeroDuration() &&
+      !options.on_scheduled_wait_warning) {
+    return InvalidArgument("scheduled_wait_warning_threshold requires on_scheduled_wait_warning");
+  }
   return std::unique_ptr<WorkQueue>(new WorkQueue(environment, options));
 }
 
 WorkQueue::WorkQueue(const Environment& environment, const QueueOptions& options)
-    : context_(new Context{.store = *environment.store,
+    : store_(std::make_unique<WatchedStore>(environment.store, environment.clock)),
+      context_(new Context{.store = *store_,
                            .clock = *environment.clock,
                            .options = options,
                            .metrics = *environment.metrics,
@@ -83,19 +112,29 @@ Status WorkQueue::Enqueue(const std::string& key, const EnqueueOptions& options)
 }
 
 std::vector<Status> WorkQueue::EnqueueAll(std::span<const NewKey> keys) {
-  std::vector<Status> results = EnqueueKeys(*context_, keys);
-  if (context_->options.leaves_hints) hints_->Add(keys);
+  return EnqueueWithHints(keys, &ValidateKey);
+}
+
+std::vector<Status> WorkQueue::EnqueueNextKeys(std::span<const NewKey> keys) {
+  return EnqueueWithHints(keys, &ValidateNextKey);
+}
+
+std::vector<Status> WorkQueue::EnqueueWithHints(std::span<const NewKey> keys,
+                                                KeyValidator validate) {
+  std::vector<Status> results = EnqueueKeys(*context_, keys, validate);
+  if (context_->options.leaves_hints) hints_->Add(keys, results);
   return results;
 }
 
 StatusOr<KeyInfo> WorkQueue::Get(const std::string& key) {
-  SLUICE_RETURN_IF_ERROR(ValidateKey(key));
+  SLUICE_RETURN_IF_ERROR(ValidateStoredKey(KeyState::kQueued, key));
   for (const KeyState state : {KeyState::kInProgress, KeyState::kQueued, KeyState::kDeadLetter}) {
+    if (!ValidateStoredKey(state, key).ok()) continue;  // too long for this prefix
     StatusOr<Object> object = context_->store.Get(ObjectName(state, key));
     if (object.ok()) return KeyInfo{.state = state, .object = *std::move(object)};
     if (!absl::IsNotFound(object.status())) return object.status();
   }
-  return NotFound("key \"{}\" is not in the queue", key);
+  return MissingKey(key);
 }
 
 StatusOr<std::size_t> WorkQueue::QueuedDepth(std::size_t limit) {
@@ -159,12 +198,13 @@ StatusOr<Listing> WorkQueue::Enumerate(std::size_t queued_max) {
 }
 
 StatusOr<Claim> WorkQueue::Start(const Object& queued) {
-  ObserveWait(*context_, queued);
+  const Duration scheduled_wait = ObserveWait(*context_, queued);
   const Duration begin = context_->Elapsed();
   StatusOr<Object> claimed = ClaimKey(*context_, queued);
   if (IsLostClaim(claimed.status())) context_->metrics.Add("workqueue_lost_start_races_total");
   if (!claimed.ok()) return claimed.status();
   auto lease = leases_->Keep(*claimed, begin);
+  WarnOfLongWait(context_->options, KeyOf(queued.name), scheduled_wait);
   return Claim(std::unique_ptr<HeldLease>(new HeldLease{.context = *context_,
                                                         .keeper = *leases_,
                                                         .object = *std::move(claimed),
@@ -192,15 +232,20 @@ StatusOr<bool> WorkQueue::DeadLetter(const Object& in_progress) {
 }
 
 StatusOr<bool> WorkQueue::Revive(const std::string& key) {
-  SLUICE_RETURN_IF_ERROR(ValidateKey(key));
-  SLUICE_ASSIGN_OR_RETURN(const Object dead,
-                          context_->store.Get(ObjectName(KeyState::kDeadLetter, key)));
+  SLUICE_RETURN_IF_ERROR(ValidateRunnableKey(key));
+  const StatusOr<Object> dead = context_->store.Get(ObjectName(KeyState::kDeadLetter, key));
+  if (key.empty() && absl::IsNotFound(dead.status())) return MissingKey(key);
+  SLUICE_RETURN_IF_ERROR(dead.status());
   SLUICE_ASSIGN_OR_RETURN(const KeyInfo info, Get(key));
   if (info.state != KeyState::kDeadLetter) return false;
-  SLUICE_RETURN_IF_ERROR(Enqueue(key, {.priority = PriorityOf(dead.metadata)}));
+  const NewKey revived{.key = key, .options = {.priority = PriorityOf(dead->metadata)}};
+  const std::vector<Status> results = EnqueueWithHints({&revived, 1}, &ValidateRunnableKey);
+  SLUICE_RETURN_IF_ERROR(results.front());
   return true;
 }
 
 Duration WorkQueue::RefreshLeases() { return leases_->RefreshDue(); }
+
+Duration WorkQueue::LongestStoreWait() const { return store_->LongestWait(); }
 
 }  // namespace sluice::workqueue

@@ -241,6 +241,88 @@ TEST_F(QueueTest, FullDiskIsNotTakenForAConflict) {
   EXPECT_EQ(Message(queue_->Enqueue("foo")), "disk is full");
 }
 
+TEST_F(QueueTest, FullStoreIsNotRetried) {
+  store_.Fail(StoreCall::kCreate, StoreFull("folder"));
+  EXPECT_TRUE(IsStoreFull(queue_->Enqueue("foo")));
+  EXPECT_EQ(store_.requests(), 1);
+}
+
+TEST_F(QueueTest, KeysThatOnlyTheGoQueueAcceptsCanBeReadAndRevived) {
+  for (const std::string& key : {std::string("a\tb"), std::string(1012, 'x'), std::string()}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(queue_->Enqueue(key)));
+    ASSERT_TRUE(bucket_.Create("dead-letter/" + key, {{"priority", "00000007"}}).ok());
+    const StatusOr<KeyInfo> dead = queue_->Get(key);
+    ASSERT_TRUE(dead.ok()) << dead.status();
+    EXPECT_EQ(dead->state, KeyState::kDeadLetter);
+    EXPECT_TRUE(queue_->Revive(key).value_or(false));
+    EXPECT_EQ(PriorityOf(Queued(key).metadata), 7);
+    EXPECT_TRUE(MustStart(key).Complete().ok());
+  }
+  EXPECT_TRUE(Names().empty());
+  const std::string longest(1017, 'x');  // fits queued/ only
+  ASSERT_TRUE(bucket_.Create("queued/" + longest, {}).ok());
+  EXPECT_TRUE(queue_->Get(longest).ok());
+  EXPECT_TRUE(absl::IsNotFound(queue_->Get("c\td").status()));
+  for (const std::string& key : {longest + "x", std::string("a\rb"), std::string("\xff")}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(queue_->Get(key).status()));
+  }
+}
+
+TEST_F(QueueTest, NextKeysMayBeWhatTheGoQueueAccepts) {
+  const std::vector<NewKey> keys = {
+      {"a\tb"}, {std::string(1012, 'x')}, {std::string(1013, 'x')}, {""}};
+  const std::vector<Status> results = queue_->EnqueueNextKeys(keys);
+  EXPECT_TRUE(results[0].ok() && results[1].ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(results[2]) && absl::IsInvalidArgument(results[3]));
+}
+
+TEST_F(QueueTest, KeyClaimedLongAfterItBecameDueIsWarnedOf) {
+  std::vector<ScheduledWaitWarning> warnings;
+  queue_ = MakeQueue(
+      {.tenant_of = [](std::string_view key) { return std::string(key.substr(0, key.find('/'))); },
+       .scheduled_wait_warning_threshold = absl::Minutes(30),
+       .on_scheduled_wait_warning = [&](const auto& warning) { warnings.push_back(warning); }});
+  const Time due = clock_.Now() + absl::Hours(1);
+  MustEnqueue("acme/late", {.not_before = due});
+  MustEnqueue("acme/in-time", {.not_before = due + absl::Seconds(1)});
+  clock_.Advance(due + absl::Minutes(30) - clock_.Now());
+  const Object late = Queued("acme/late");
+  MustStart("acme/late");
+  EXPECT_FALSE(queue_->Start(late).ok());  // a lost claim is no warning
+  MustStart("acme/in-time");
+  MustEnqueue("acme/new", {.not_before = due});  // cannot be due before it exists
+  MustStart("acme/new");
+  ASSERT_EQ(warnings.size(), 1U);
+  EXPECT_EQ(warnings[0].wait, absl::Minutes(30));
+  EXPECT_EQ(warnings[0].threshold, absl::Minutes(30));
+  EXPECT_EQ(warnings[0].tenant, "acme");
+  const auto without_callback = WorkQueue::Make(
+      {.store = &store_, .clock = &clock_, .random = &random_, .metrics = &metrics_, .pause = {}},
+      {.scheduled_wait_warning_threshold = absl::Minutes(1)});
+  EXPECT_TRUE(absl::IsInvalidArgument(without_callback.status()));
+}
+
+TEST_F(QueueTest, KeysAboveTheAttemptsThresholdHaveASeriesUntilTheyAreGone) {
+  const auto attempts_of = [&](const char* name) {
+    return metrics_.Value("workqueue_task_max_attempts", {{"task_id", name}});
+  };
+  for (const auto& [name, attempts] : {std::pair{"queued/at", "20"},
+                                       {"queued/above", "21"},
+                                       {"in-progress/running", "30"},
+                                       {"dead-letter/dead", "99"}}) {
+    ASSERT_TRUE(bucket_.Create(name, {{"attempts", attempts}}).ok());
+  }
+  ASSERT_TRUE(queue_->Enumerate(1).ok());
+  EXPECT_EQ(attempts_of("queued/above"), 21);
+  EXPECT_EQ(attempts_of("in-progress/running"), 30);
+  EXPECT_EQ(attempts_of("queued/at") + attempts_of("dead-letter/dead"), 0);
+  ASSERT_TRUE(bucket_.Delete("queued/above", {}).ok());
+  ASSERT_TRUE(MakeQueue({.task_attempts_threshold = 19})->Enumerate(1).ok());
+  EXPECT_EQ(attempts_of("queued/at"), 20);
+  EXPECT_EQ(metrics_.Text().find("queued/above"), std::string::npos);
+  EXPECT_NE(metrics_.Text().find("task_id=\"placeholder\"} 0\n"), std::string::npos);
+}
+
 TEST_F(QueueTest, OutageIsNotTakenForAMissingKey) {
   MustEnqueue("foo");
   store_.Fail(StoreCall::kGet, Unavailable("503"));

@@ -23,6 +23,7 @@ namespace {
 using absl::StatusCode;
 
 constexpr Duration kReconnectPause = absl::Milliseconds(500);
+constexpr Duration kTimerTolerance = absl::Milliseconds(5);  // deadlines are rounded on the wire
 
 std::int32_t Bounded(std::int64_t number) {
   return static_cast<std::int32_t>(
@@ -33,8 +34,10 @@ std::int32_t Bounded(std::int64_t number) {
 struct CallResult {
   net::GrpcStatus status;
   std::string response;
-  bool was_sent = false;     // a worker may have begun
-  bool was_cut_off = false;  // by the end of the connection
+  bool was_sent = false;       // a worker may have begun
+  bool was_cut_off = false;    // by the end of the connection
+  bool was_cancelled = false;  // because the run had to stop
+  bool is_timed_out = false;
 };
 
 /// Waits for the end of a call. Shared with its callback.
@@ -85,14 +88,21 @@ class WorkerClient::Channel {
     request.set_attempts(Bounded(run.attempt));
     request.set_max_attempts(Bounded(run.attempts_max));
     const auto pending = std::make_shared<PendingAnswer>();
+    const env::MonotonicTime begin = std::chrono::steady_clock::now();
     const std::shared_ptr<net::GrpcClientCall> call = pool_->transport(0).Call(
         {kProcessPath, options.timeout, {{kFencingTokenHeader, std::to_string(run.fencing_token)}}},
         net::ToGrpcPayload(request),
         [pending](const auto& status, auto response) { pending->Set(status, response); });
     pending->WaitOrStop(run.stop);
     if (!pending->IsSet()) pending->WaitOrStop(run.lost, options.grace);
-    if (!pending->IsSet()) call->Cancel();
+    const bool is_cancelled = !pending->IsSet();
+    if (is_cancelled) call->Cancel();
     CallResult answer = pending->Take();
+    answer.was_cancelled = is_cancelled;
+    // The worker knows the deadline, too, and may respond with an error of its own when it passes.
+    const Duration latency = absl::FromChrono(std::chrono::steady_clock::now() - begin);
+    answer.is_timed_out = !is_cancelled && answer.status.code != StatusCode::kOk &&
+                          latency + kTimerTolerance >= options.timeout;
     answer.was_sent = call->was_sent();
     answer.was_cut_off = call->was_cut_off();
     return answer;
@@ -136,7 +146,14 @@ Outcome WorkerClient::Process(const Run& run) {
     const bool was_reached = answer.was_sent || answer.status.code != StatusCode::kUnavailable;
     const Duration waited = absl::FromChrono(std::chrono::steady_clock::now() - begin);
     if (was_reached || run.stop.stop_requested() || waited >= options_.unreachable_max) {
-      return ToOutcome(answer.status, answer.response, options_.now());
+      Outcome outcome = ToOutcome(answer.status, answer.response, options_.now());
+      if (answer.is_timed_out) {
+        outcome = Outcome::Failed(fmt::format("timed out after {} (DEADLINE_EXCEEDED)",
+                                              absl::FormatDuration(options_.timeout)));
+      }
+      // A worker that is unavailable may be shutting down together with this process.
+      outcome.is_unrelated_to_stop = !answer.was_cancelled && !outcome.is_infrastructure;
+      return outcome;
     }
     WaitOrStop(run.stop, kReconnectPause);
   }

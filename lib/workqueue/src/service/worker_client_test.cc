@@ -137,7 +137,9 @@ TEST(WorkerClient, RunIsCancelledAfterTheGraceAndAtOnceWhenItIsLost) {
     run.stop.request_stop();
     if (is_lost) run.lost.request_stop();
     EXPECT_TRUE(reset.get_future().get());
-    EXPECT_EQ(run.outcome.get().kind, Outcome::Kind::kFailed);
+    const Outcome outcome = run.outcome.get();
+    EXPECT_EQ(outcome.kind, Outcome::Kind::kFailed);
+    EXPECT_FALSE(outcome.is_unrelated_to_stop);
   }
 }
 
@@ -149,7 +151,8 @@ TEST(WorkerClient, RunThatTakesTooLongHasFailed) {
   const auto client = ClientOf(server.port(), {.timeout = absl::Milliseconds(50)});
   const Outcome outcome = client->Process({.key = "a"});
   EXPECT_EQ(outcome.kind, Outcome::Kind::kFailed);
-  EXPECT_THAT(outcome.reason, HasSubstr("DEADLINE_EXCEEDED"));
+  EXPECT_EQ(outcome.reason, "timed out after 50ms (DEADLINE_EXCEEDED)");
+  EXPECT_TRUE(outcome.is_unrelated_to_stop);
   begun.get_future().get()->Reply("");
 }
 

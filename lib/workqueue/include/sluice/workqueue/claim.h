@@ -34,11 +34,15 @@ class Claim {
   [[nodiscard]] std::int64_t priority() const;
   /// 1 in the first run.
   [[nodiscard]] std::int64_t attempts() const;
-  /// Differs in each run of the key, and grows as the store's generations do. A service that the
-  /// run writes to can use it to refuse writes of earlier runs.
+  /// Differs in each run of the key. It is the generation of the key's object, and Cloud Storage
+  /// does not promise that generations increase: compare tokens for equality only.
   [[nodiscard]] std::int64_t fencing_token() const;
-  /// Stop is requested when the key is lost; the run must end before others may begin theirs.
+  /// Stop is requested when the key is lost. A run that ends within a second of that ends before
+  /// its lease expires.
   [[nodiscard]] std::stop_token ownership() const;
+  /// Why the key is lost: ABORTED if another process took it, DEADLINE_EXCEEDED if the lease could
+  /// not be refreshed in time. OK while it is held.
+  [[nodiscard]] Status LeaseStatus() const;
 
   /// Removes the key, and its dead letter if `may_have_dead_letter`: without, it is one request.
   [[nodiscard]] Status Complete(bool may_have_dead_letter = true);

@@ -9,9 +9,12 @@
 // `sweep_round`, and are read at once when the shortlist runs low. A key of high priority that was
 // queued without a hint is therefore found within one round.
 //
+// While no key is ready, a store that bills requests gets fewer than one per `pass_interval`: the
+// dispatcher then reads one page and makes one of the three listings at a time.
+//
 // Threading: Run on one thread; it starts the threads of the runs. Ownership: the queue must
 // outlive it. Failure: errors of the store are reported to `on_error`, and tried again in the next
-// pass.
+// pass. So are lost leases, and calls that the store has not responded to for 10 seconds.
 
 #include <cstddef>
 #include <cstdint>

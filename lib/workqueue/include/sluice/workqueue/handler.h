@@ -24,7 +24,8 @@ struct Run {
   std::int64_t fencing_token = 0;  // Claim::fencing_token
   /// The run must end, because the key is lost or this process stops.
   std::stop_token stop = {};
-  /// The key is lost: another process has it, or may have it soon. The answer does not matter.
+  /// The key is lost: another process has it, or may have it soon. The run must end within a
+  /// second, and its outcome does not matter.
   std::stop_token lost = {};
 };
 
@@ -62,6 +63,9 @@ struct Outcome {
   std::vector<NewKey> next_keys = {};
   /// A failure that is not the key's fault. It is reported, and changes nothing else.
   bool is_infrastructure = false;
+  /// A failure that Run::stop did not cause, so it counts even while the dispatcher shuts down.
+  /// Other failures then cost no attempt.
+  bool is_unrelated_to_stop = false;
 };
 
 using Handler = std::function<Outcome(const Run&)>;

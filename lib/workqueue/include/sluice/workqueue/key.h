@@ -22,8 +22,13 @@ enum class KeyState : std::uint8_t { kQueued, kInProgress, kDeadLetter };
 /// With the longest prefix, a key of this size fits into an object name of Cloud Storage.
 inline constexpr std::size_t kKeyBytesMax = 1000;
 
-/// Keys are UTF-8 without control characters. Errors: INVALID_ARGUMENT.
+/// New keys are UTF-8 without control characters. Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status ValidateKey(std::string_view key);
+
+/// The Go queue accepts more: any key that gives a valid object name in `state`, which is UTF-8 of
+/// at most 1024 bytes without CR or LF. Such keys can be read, run and revived. Errors:
+/// INVALID_ARGUMENT.
+[[nodiscard]] Status ValidateStoredKey(KeyState state, std::string_view key);
 
 /// "queued/", "in-progress/" or "dead-letter/".
 [[nodiscard]] std::string_view PrefixOf(KeyState state);

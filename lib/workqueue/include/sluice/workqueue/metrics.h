@@ -34,6 +34,10 @@ class Metrics {
   }
   /// Removes all series of a gauge, so that those without a new value vanish.
   void Clear(std::string_view gauge);
+  /// Of a gauge with the one label `label`: replaces the series whose label value begins with
+  /// `prefix` by `values`, in one step.
+  void Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
+               const std::map<std::string, double>& values);
 
   /// The value of a series; of a histogram the number of observations. 0 if it does not exist.
   [[nodiscard]] double Value(std::string_view name, const Labels& labels = {}) const;

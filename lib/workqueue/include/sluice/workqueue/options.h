@@ -37,11 +37,19 @@ struct RequeueOptions {
   bool is_floor = false;
 };
 
+/// A key was claimed long after it became due. As in the Go queue the key is left out, so that logs
+/// can be aggregated.
+struct ScheduledWaitWarning {
+  Duration wait;
+  Duration threshold;
+  std::string tenant;  // empty without QueueOptions::tenant_of
+};
+
 struct QueueOptions {
   std::string name;      // the label queue_name of metrics
   std::string identity;  // recorded as the owner of the keys that this process runs; may be empty
   /// After this time without a refresh, other processes may run the key of an owner. It is
-  /// refreshed three times as often. At least kLeaseMin.
+  /// refreshed three times as often, and at least every 20 seconds. At least kLeaseMin.
   Duration lease = absl::Seconds(60);
   /// A requeue without options delays keys with a priority by this for each attempt.
   Duration backoff_period = absl::Seconds(30);
@@ -55,6 +63,12 @@ struct QueueOptions {
   /// The tenant of a key. Keys of one priority are taken from all tenants in turn. Unset: one
   /// tenant. Called from any thread.
   std::function<std::string(std::string_view key)> tenant_of;
+  /// If positive: `on_scheduled_wait_warning` is called for each key that is claimed at least this
+  /// long after it became due, on the thread of the claim.
+  Duration scheduled_wait_warning_threshold = absl::ZeroDuration();
+  std::function<void(const ScheduledWaitWarning&)> on_scheduled_wait_warning = {};
+  /// Keys with more attempts get a series of their own in workqueue_task_max_attempts.
+  std::int64_t task_attempts_threshold = 20;
 };
 
 /// Leases end at whole seconds, so shorter ones would mostly be over at once.

@@ -16,6 +16,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "sluice/env/clock.h"
@@ -31,6 +32,7 @@ namespace sluice::workqueue {
 struct Context;
 class HintWriter;
 class LeaseKeeper;
+class WatchedStore;
 
 struct Listing {
   std::vector<Object> in_progress;
@@ -56,7 +58,8 @@ class WorkQueue {
     int refresh_threads = 2;
   };
 
-  /// Errors: INVALID_ARGUMENT for a lease below kLeaseMin.
+  /// Errors: INVALID_ARGUMENT for a lease below kLeaseMin, or a warning threshold without a
+  /// callback.
   static StatusOr<std::unique_ptr<WorkQueue>> Make(const Environment& environment,
                                                    const QueueOptions& options);
   ~WorkQueue();
@@ -64,6 +67,10 @@ class WorkQueue {
   [[nodiscard]] Status Enqueue(const std::string& key, const EnqueueOptions& options = {});
   /// A result for each key. Keys that are new wait in this order, in a bucket approximately.
   [[nodiscard]] std::vector<Status> EnqueueAll(std::span<const NewKey> keys);
+
+  /// EnqueueAll for Outcome::next_keys. A worker may be written for the Go queue, so these keys
+  /// need only pass ValidateStoredKey and not be empty.
+  [[nodiscard]] std::vector<Status> EnqueueNextKeys(std::span<const NewKey> keys);
 
   /// Leaves the hints that wait for more keys. The destructor does so, too.
   void FlushHints();
@@ -99,12 +106,19 @@ class WorkQueue {
   /// Sends the refreshes that are due, and returns the time until the next.
   Duration RefreshLeases();
 
+  /// How long the oldest call in flight has been waiting for the store. Zero if there is none.
+  [[nodiscard]] Duration LongestStoreWait() const;
+
   [[nodiscard]] const QueueOptions& options() const;
   [[nodiscard]] Context& context() { return *context_; }
 
  private:
   WorkQueue(const Environment& environment, const QueueOptions& options);
 
+  std::vector<Status> EnqueueWithHints(std::span<const NewKey> keys,
+                                       Status (*validate)(std::string_view key));
+
+  const std::unique_ptr<WatchedStore> store_;
   const std::unique_ptr<Context> context_;
   const std::unique_ptr<HintWriter> hints_;
   const std::unique_ptr<LeaseKeeper> leases_;
