@@ -256,6 +256,10 @@ sluice_binary_test(work_queue
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/work_test.py"
     --server "$<TARGET_FILE:sluice>"
   LABELS workqueue TIMEOUT 300)
+sluice_binary_test(work_queue_full_disk
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/full_disk_test.py"
+    --server "$<TARGET_FILE:sluice>"
+  LABELS workqueue TIMEOUT 300 SKIP 77)
 
 # SLUICE_SOAK_ROUNDS sets the number of rounds; 3 without it.
 sluice_binary_test(work_queue_kill_rounds

@@ -7,7 +7,9 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
+#include "absl/strings/ascii.h"
 #include "cli/input_lines.h"
 #include "cli/terminal.h"
 #include "cli/work_queue.h"
@@ -51,24 +53,42 @@ void PrintKeyRow(KeyState state, const Object& object) {
             workqueue::KeyOf(object.name));
 }
 
-/// Queues keys in groups, each in one commit, and reports those that fail.
+/// Whether the error would also hit the keys that follow.
+bool IsOfWholeStore(const Status& status) {
+  if (absl::IsResourceExhausted(status)) return workqueue::IsStoreFull(status);
+  return !absl::IsInvalidArgument(status) && !absl::IsAborted(status);
+}
+
+/// Queues keys in groups, each in one commit. Keys that fail alone are reported; an error of the
+/// whole store is returned, and says how far the input got.
 class Enqueuer {
  public:
   Enqueuer(WorkQueue* queue, workqueue::EnqueueOptions options)
       : queue_(*queue), options_(options) {}
 
-  void Add(std::string_view key) {
+  Status Add(std::string_view key) {
     keys_.push_back({std::string(key), options_});
-    if (keys_.size() == kGroupMax) Flush();
+    return keys_.size() == kGroupMax ? Flush() : absl::OkStatus();
   }
-  void Flush() {
-    const std::vector<Status> results = queue_.EnqueueAll(keys_);
+  Status Flush() {
+    const std::vector<NewKey> keys = std::exchange(keys_, {});
+    const std::vector<Status> results = queue_.EnqueueAll(keys);
+    std::optional<std::size_t> stopped_at;
     for (std::size_t i = 0; i < results.size(); ++i) {
-      if (results[i].ok()) continue;
-      PrintError("key {}: {}", keys_[i].key, Message(results[i]));
-      code_ = ExitCode::kFailure;
+      if (results[i].ok()) {
+        ++stored_;
+      } else if (!IsOfWholeStore(results[i])) {
+        PrintError("key {}: {}", keys[i].key, Message(results[i]));
+        code_ = ExitCode::kFailure;
+      } else if (!stopped_at) {
+        stopped_at = i;
+      }
     }
-    keys_.clear();
+    if (!stopped_at) return absl::OkStatus();
+    const Status& error = results[*stopped_at];
+    return {error.code(),
+            fmt::format("{}; {} {} stored; stopped at key {}", Message(error), stored_,
+                        stored_ == 1 ? "key was" : "keys were", keys[*stopped_at].key)};
   }
   [[nodiscard]] ExitCode code() const { return code_; }
 
@@ -78,6 +98,7 @@ class Enqueuer {
   WorkQueue& queue_;
   const workqueue::EnqueueOptions options_;
   std::vector<NewKey> keys_;
+  std::uint64_t stored_ = 0;
   ExitCode code_ = ExitCode::kOk;
 };
 
@@ -85,17 +106,20 @@ class Enqueuer {
 constexpr std::size_t kLineMax = 64 << 10;
 
 Status EnqueueLines(Enqueuer* enqueuer) {
-  return ReadInputLines({.line_bytes_max = kLineMax,
-                         .take =
-                             [enqueuer](std::string_view line) {
-                               enqueuer->Add(line);
-                               return absl::OkStatus();
-                             },
-                         .flush =
-                             [enqueuer] {
-                               enqueuer->Flush();
-                               return absl::OkStatus();
-                             }});
+  const auto take = [enqueuer](std::string_view line) {
+    const absl::string_view key = absl::StripAsciiWhitespace({line.data(), line.size()});
+    return key.empty() ? absl::OkStatus() : enqueuer->Add({key.data(), key.size()});
+  };
+  Status read = ReadInputLines({.line_bytes_max = kLineMax, .take = take, .flush = [enqueuer] {
+                                  return enqueuer->Flush();
+                                }});
+  SLUICE_RETURN_IF_ERROR(enqueuer->Flush());  // the lines before one that could not be read
+  return read;
+}
+
+Status EnqueueArguments(const std::vector<std::string>& keys, Enqueuer* enqueuer) {
+  for (const std::string& key : keys) SLUICE_RETURN_IF_ERROR(enqueuer->Add(key));
+  return enqueuer->Flush();
 }
 
 /// Calls `each` with all objects in `state` by name, while it returns true.
@@ -114,7 +138,8 @@ Status ForEach(workqueue::ObjectStore& store, KeyState state,
 
 /// Requeues a key that another process runs, if that has ended or `is_forced`.
 Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
-  SLUICE_RETURN_IF_ERROR(workqueue::ValidateKey(key));
+  if (key.empty()) return workqueue::ValidateKey(key);
+  SLUICE_RETURN_IF_ERROR(workqueue::ValidateStoredKey(KeyState::kInProgress, key));
   SLUICE_ASSIGN_OR_RETURN(const Object held,
                           open.store().Get(workqueue::ObjectName(KeyState::kInProgress, key)));
   if (!is_forced && !open.queue().IsOrphaned(held)) {
@@ -192,16 +217,15 @@ ExitCode WorkCommands::Enqueue() const {
   const StatusOr<Duration> delay = ParseSpan("delay", delay_.empty() ? "0s" : delay_);
   if (!delay.ok()) return Fail(delay.status());
   const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
+  if (workqueue::IsStoreFull(open.status())) {
+    return Fail(ResourceExhausted("{}; 0 keys were stored", Message(open.status())));
+  }
   if (!open.ok()) return Fail(open.status());
   if (!delay_.empty()) options.not_before = (*open)->store().Now() + *delay;
   Enqueuer enqueuer(&(*open)->queue(), options);
-  if (keys_ == std::vector<std::string>{"-"}) {
-    const Status status = EnqueueLines(&enqueuer);
-    return status.ok() ? enqueuer.code() : Fail(status);
-  }
-  for (const std::string& key : keys_) enqueuer.Add(key);
-  enqueuer.Flush();
-  return enqueuer.code();
+  const Status status = keys_ == std::vector<std::string>{"-"} ? EnqueueLines(&enqueuer)
+                                                               : EnqueueArguments(keys_, &enqueuer);
+  return status.ok() ? enqueuer.code() : Fail(status);
 }
 
 ExitCode WorkCommands::List() const {

@@ -3,6 +3,9 @@
 
 // Runs a key by starting a program (program.h), with the key as its last argument.
 //
+// When the dispatcher shuts down, the program has its grace to finish before it is stopped. A lost
+// lease and the timeout stop it at once.
+//
 // Threading: as RunProgram.
 
 #include "cli/program.h"
@@ -14,6 +17,7 @@ namespace sluice::cli {
 struct WorkCommand {
   Program program;
   Duration later_delay = absl::Seconds(30);  // for exit code 75
+  Duration timeout = absl::InfiniteDuration();
 };
 
 /// The program learns about the run from SLUICE_ATTEMPT, SLUICE_MAX_ATTEMPTS, SLUICE_PRIORITY and

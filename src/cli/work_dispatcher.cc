@@ -5,6 +5,9 @@
 #include <sys/eventfd.h>
 
 #include <array>
+#include <chrono>
+#include <map>
+#include <mutex>
 #include <stop_token>
 #include <thread>
 
@@ -38,10 +41,46 @@ void PrintFailure(const FailureEvent& failure) {
              kActions.at(static_cast<std::size_t>(failure.action)));
 }
 
+/// The event and its fields have the names that the Go queue logs.
+void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
+  PrintError(
+      "warning: a key was claimed long after it became due: event=workqueue_scheduled_wait_high "
+      "scheduled_wait_seconds={:.3f} threshold_seconds={}{}",
+      absl::ToDoubleSeconds(warning.wait), absl::ToDoubleSeconds(warning.threshold),
+      warning.tenant.empty() ? "" : " tenant=" + warning.tenant);
+}
+
+/// Prints errors of the store. During an outage every worker gets the same one again and again, so
+/// each text is printed once in kRepeatAfter. Any thread.
+class StoreErrorLog {
+ public:
+  void Print(const Status& error) {
+    const auto now = std::chrono::steady_clock::now();
+    const std::lock_guard lock(mutex_);
+    std::erase_if(printed_,
+                  [now](const auto& entry) { return now - entry.second >= kRepeatAfter; });
+    const std::string text(Message(error));
+    if (printed_.contains(text)) return;
+    if (printed_.size() < kRememberedMax) printed_.emplace(text, now);
+    PrintError("{}", text);
+  }
+
+ private:
+  static constexpr std::chrono::seconds kRepeatAfter{30};
+  static constexpr std::size_t kRememberedMax = 100;
+
+  std::mutex mutex_;
+  std::map<std::string, std::chrono::steady_clock::time_point> printed_;
+};
+
 StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
   DispatchSettings settings;
   SLUICE_ASSIGN_OR_RETURN(settings.queue.lease, ParseSpan("lease", flags.lease));
   SLUICE_ASSIGN_OR_RETURN(settings.queue.backoff_period, ParseSpan("backoff", flags.backoff));
+  SLUICE_ASSIGN_OR_RETURN(settings.queue.scheduled_wait_warning_threshold,
+                          ParseSpan("scheduled-wait-warning", flags.scheduled_wait_warning));
+  settings.queue.on_scheduled_wait_warning = &PrintWaitWarning;
+  settings.queue.task_attempts_threshold = flags.task_attempts_threshold;
   settings.queue.name = flags.name;
   settings.queue.identity = flags.identity;
   if (!flags.tenant_separator.empty()) {
@@ -55,7 +94,6 @@ StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
   settings.dispatcher.batch_size = flags.batch_size;
   settings.dispatcher.runs_max = flags.runs_max;
   settings.dispatcher.attempts_max = flags.attempts_max;
-  settings.dispatcher.on_error = [](const Status& error) { PrintError("{}", Message(error)); };
   SLUICE_RETURN_IF_ERROR(Validate(settings.dispatcher, settings.queue));
   return settings;
 }
@@ -119,6 +157,13 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
       ->type_name("URL");
   command->add_option("--metrics-file", flags->metrics_file,
                       "Write metrics in Prometheus' text format every 10 seconds");
+  command
+      ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
+                   "Keys with more attempts appear in the metric workqueue_task_max_attempts")
+      ->capture_default_str()
+      ->check(CLI::NonNegativeNumber);
+  AddSpanFlag(command, "--scheduled-wait-warning", &flags->scheduled_wait_warning,
+              "Warn when a key is claimed this long after it became due; 0: never");
 }
 
 ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatcherFlags& flags,
@@ -137,6 +182,8 @@ ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatc
     PrintFailure(failure);
     if (*events != nullptr) (*events)->Report(failure);
   };
+  StoreErrorLog errors;
+  settings->dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
   workqueue::Dispatcher dispatcher(&(*open)->queue(), *std::move(handler), settings->dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, (*open)->metrics()); };
   RunUntilSignal(dispatcher, signals, write_metrics);

@@ -36,6 +36,8 @@ struct WorkDispatcherFlags {
   std::string name;
   std::string event_url;
   std::string metrics_file;
+  std::string scheduled_wait_warning = "0";
+  std::int64_t task_attempts_threshold = 20;
 };
 
 void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags);

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <initializer_list>
 #include <string_view>
+#include <system_error>
 
 #include "env/posix/pause.h"
 #include "sluice/workqueue/cloud_transport.h"
@@ -27,6 +29,12 @@ std::string FirstSet(std::initializer_list<const char*> variables) {
     if (std::string value = Variable(variable); !value.empty()) return value;
   }
   return "unknown";
+}
+
+/// Also true for two paths of one existing folder.
+bool IsSameStore(const std::string& a, const std::string& b) {
+  std::error_code no_folder;
+  return a == b || std::filesystem::equivalent(a, b, no_folder);
 }
 
 }  // namespace
@@ -69,7 +77,8 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
   std::unique_ptr<OpenQueue> open(new OpenQueue(options.name));
   std::vector<std::unique_ptr<workqueue::ObjectStore>> shards;
   for (const std::string& location : locations) {
-    if (std::ranges::count(locations, location) > 1) {
+    const auto is_same = [&](const std::string& other) { return IsSameStore(location, other); };
+    if (std::ranges::count_if(locations, is_same) > 1) {
       return InvalidArgument("--store {}: named more than once", location);
     }
     SLUICE_ASSIGN_OR_RETURN(shards.emplace_back(), open->OpenStore(location, missing));

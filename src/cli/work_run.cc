@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work_run.h"
 
+#include <atomic>
+#include <stop_token>
+
 #include "cli/resources.h"
+#include "cli/terminal.h"
 #include "cli/work_command.h"
 
 namespace sluice::cli {
@@ -12,6 +16,8 @@ StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
   WorkCommand command{.program = {.words = flags.command}};
   SLUICE_ASSIGN_OR_RETURN(command.program.grace, ParseSpan("grace", flags.grace));
   SLUICE_ASSIGN_OR_RETURN(command.later_delay, ParseSpan("later", flags.later));
+  SLUICE_ASSIGN_OR_RETURN(command.timeout, ParseSpan("timeout", flags.timeout));
+  if (command.timeout == absl::ZeroDuration()) command.timeout = absl::InfiniteDuration();
   return command;
 }
 
@@ -24,15 +30,27 @@ void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
       ->required();
   AddWorkDispatcherFlags(command, &flags->dispatcher);
   AddSpanFlag(command, "--later", &flags->later, "Wait after exit code 75");
-  AddSpanFlag(command, "--grace", &flags->grace, "Time between SIGTERM and SIGKILL for a command");
+  AddSpanFlag(command, "--grace", &flags->grace,
+              "At shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+  AddSpanFlag(command, "--timeout", &flags->timeout,
+              "A command that runs longer is stopped and has failed; 0: no limit");
 }
 
 ExitCode RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {
   const StatusOr<WorkCommand> command = CommandOf(flags);
   if (!command.ok()) return Fail(command.status());
+  std::atomic<bool> is_announced = false;
+  const auto run_key = [&](const workqueue::Run& run) {
+    const std::stop_callback announce(run.stop, [&] {
+      if (run.lost.stop_requested() || is_announced.exchange(true)) return;
+      PrintError("shutting down: running commands have {} to finish; a second signal kills them",
+                 absl::FormatDuration(command->program.grace));
+    });
+    return RunWorkCommand(*command, run);
+  };
   const auto make_handler =
       [&](const workqueue::ObjectStore& /*store*/) -> StatusOr<workqueue::Handler> {
-    return [&command](const workqueue::Run& run) { return RunWorkCommand(*command, run); };
+    return workqueue::Handler(run_key);
   };
   return RunDispatcher(stores, flags.dispatcher, make_handler);
 }

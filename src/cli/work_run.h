@@ -4,8 +4,8 @@
 // `sluice work run`: dispatcher and worker in one process. Each key is given to a new process of a
 // command.
 //
-// At its end (work_dispatcher.h) the commands get SIGTERM, and have the grace to end. A second
-// signal kills them.
+// At its end (work_dispatcher.h) the commands have the grace to finish, then get SIGTERM, and
+// SIGKILL after another grace. A second signal kills them.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -21,6 +21,7 @@ struct WorkRunFlags {
   std::vector<std::string> command;
   std::string later = "30s";
   std::string grace = "10s";
+  std::string timeout = "0";
 };
 
 void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags);

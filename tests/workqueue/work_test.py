@@ -4,6 +4,7 @@
 Run: work_test.py --server BINARY [unittest arguments]
 """
 
+import datetime
 import json
 import os
 import pathlib
@@ -11,6 +12,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -79,6 +81,12 @@ class WorkTest(unittest.TestCase):
         self.assertEqual(self.work("depth"), "2003\n")
         self.assertEqual(self.work("depth", "--limit", "1500"), "1500\n")
 
+    def test_keys_from_lines_are_trimmed_and_arguments_are_not(self):
+        self.work("enqueue", "-", text="a b \n   \n\ta b\t\r\n")
+        self.work("enqueue", " a b ")
+        self.assertEqual(self.listed(), [("queued", " a b "), ("queued", "a b")])
+        self.assertEqual(json.loads(self.work("get", "--json", " a b "))["key"], " a b ")
+
     def test_exit_codes_of_the_command(self):
         self.work("enqueue", "0", "75", "65", "3")
         self.work("run", "--max", "4", *FAST, "--", self.script("exit $1"))
@@ -130,6 +138,7 @@ class WorkTest(unittest.TestCase):
         output = self.work("run", *stores, "--max", "30", "--concurrency", "4", "--", "echo")
         self.assertEqual(sorted(output.split()), sorted(keys))
         self.work("depth", "--store", self.store, code=2)  # twice the same
+        self.work("depth", "--store", self.store + "/.", code=2)
 
     def test_missing_queue_and_wrong_usage(self):
         for command in (["depth"], ["ls"], ["get", "k"], ["revive", "--all"], ["requeue", "k"]):
@@ -146,7 +155,8 @@ class WorkTest(unittest.TestCase):
 
     def test_sigterm_is_passed_on_and_the_key_runs_again(self):
         self.work("enqueue", "k")
-        process = self.start("--", self.script('trap "echo ended; exit 1" TERM; echo begun; sleep 60 & wait'))
+        process = self.start("--grace", "2s", "--",
+                             self.script('trap "echo ended; exit 1" TERM; echo begun; sleep 60 & wait'))
         self.assertEqual(process.stdout.readline(), "begun\n")
         process.send_signal(signal.SIGTERM)
         output, _ = process.communicate(timeout=30)
@@ -154,6 +164,30 @@ class WorkTest(unittest.TestCase):
         self.assertIn("ended\n", output)
         self.assertEqual(self.listed(), [("queued", "k")])
         self.assertEqual(json.loads(self.work("get", "--json", "k"))["attempts"], 0)
+
+    def test_commands_may_finish_after_sigterm_and_their_exit_codes_count(self):
+        self.work("enqueue", "0", "3", "65", "143")
+        script = self.script(f'echo begun; until [ -e {self.folder}/go ]; do sleep 0.02; done; exit $1')
+        process = self.start("--grace", "1m", "--concurrency", "4", "--", script)
+        self.assertEqual([process.stdout.readline() for _ in range(4)], ["begun\n"] * 4)
+        self.work("enqueue", "late")  # all workers are busy
+        process.send_signal(signal.SIGTERM)
+        self.assertIn("running commands have 1m to finish", process.stdout.readline())
+        (self.folder / "go").touch()
+        self.assertEqual(process.wait(30), 0)
+        rows = [json.loads(line) for line in self.work("ls", "--json").splitlines()]
+        self.assertEqual({row["key"]: (row["state"], row["attempts"]) for row in rows},
+                         {"3": ("queued", 1), "65": ("dead-letter", 1), "late": ("queued", 0),
+                          "143": ("queued", 0)})  # as if a service manager had sent SIGTERM to it, too
+
+    def test_timeout_is_reported_and_retried_with_backoff(self):
+        self.work("enqueue", "k")
+        self.work("run", "--max", "1", "--timeout", "200ms", "--backoff", "5m", "--",
+                  self.script('trap "exit 0" TERM; sleep 60 & wait'))
+        self.assertIn("key k: attempt 1: timed out after 200ms; it runs again", self.errors)
+        row = json.loads(self.work("get", "--json", "k"))
+        self.assertEqual(row["attempts"], 1)
+        self.assertGreater(datetime.datetime.fromisoformat(row["time"]).timestamp(), time.time() + 200)
 
     def test_command_that_ignores_sigterm_is_killed_after_the_grace(self):
         self.work("enqueue", "k")
@@ -178,7 +212,7 @@ class WorkTest(unittest.TestCase):
 
     def test_requeue_by_force_takes_the_key_from_its_process(self):
         self.work("enqueue", "k")
-        process = self.start("--lease", "5s", "--", self.script("echo begun; exec sleep 60"))
+        process = self.start("--lease", "5s", "--grace", "10m", "--", self.script("echo begun; exec sleep 600"))
         self.assertEqual(process.stdout.readline(), "begun\n")
         self.work("requeue", "--force", "k")
         self.assertEqual(self.listed(), [("queued", "k")])
@@ -192,6 +226,17 @@ class WorkTest(unittest.TestCase):
         text = file.read_text()
         self.assertIn('workqueue_attempts_at_completion_count{service_name="unknown"', text)
         self.assertIn("workqueue_in_progress_keys{", text)
+
+    def test_late_claims_and_keys_with_many_attempts_are_reported(self):
+        self.work("enqueue", "acme/a")
+        self.work("run", "--max", "1", "--backoff", "5m", "--", "false")
+        self.assertNotIn("warning", self.errors)
+        self.work("enqueue", "acme/b")
+        file = self.folder / "metrics"
+        self.work("run", "--max", "1", "--scheduled-wait-warning", "1us", "--tenant-separator", "/",
+                  "--task-attempts-threshold", "0", "--metrics-file", str(file), "--", "true")
+        self.assertRegex(self.errors, "event=workqueue_scheduled_wait_high scheduled_wait_seconds=.* tenant=acme\n")
+        self.assertRegex(file.read_text(), 'workqueue_task_max_attempts{.*task_id="queued/acme/a"} 1\n')
 
 
 if __name__ == "__main__":
