@@ -85,6 +85,7 @@ Status Runner::Refill() {
     order_ = !settings_.is_ordered.value_or(properties->is_ordered) ? KeyOrder::kNone
              : properties->is_ordered                               ? KeyOrder::kService
                                                                     : KeyOrder::kConsumer;
+    is_exactly_once_ = properties->is_exactly_once;
     lanes_.SetOrdered(order_ != KeyOrder::kNone && settings_.batch == 0);
     prefetch_.SetWorkers(workers());
   }
@@ -94,8 +95,8 @@ Status Runner::Refill() {
 }
 
 void Runner::Proceed() {
-  stats_.running = static_cast<std::int64_t>(jobs_.size());
-  stats_.waiting = static_cast<std::int64_t>(lanes_.size());
+  stats_.running.store(static_cast<std::int64_t>(jobs_.size()), std::memory_order_relaxed);
+  stats_.waiting.store(static_cast<std::int64_t>(lanes_.size()), std::memory_order_relaxed);
   if (receiver_ == nullptr) return;
   StartLoops();
   if (const FlowLimit flow = WantedFlow(); flow != flow_) receiver_->SetFlow(flow_ = flow);

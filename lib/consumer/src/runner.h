@@ -121,6 +121,7 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   std::vector<std::weak_ptr<Receiver>> opened_;  // with earlier ones whose messages are handled
   Lanes lanes_;
   std::optional<KeyOrder> order_;  // unset before the first response
+  bool is_exactly_once_ = false;
   Prefetch prefetch_;
   FlowLimit flow_;                          // that the receiver has
   std::vector<std::shared_ptr<Job>> jobs_;  // that have a worker

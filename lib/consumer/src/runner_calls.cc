@@ -117,7 +117,9 @@ std::shared_ptr<Job> Runner::MakeJob(When now) {
 }
 
 bool Runner::MayStart(const Delivery& delivery) {
-  if (receiver_->Holds(delivery.lease)) return true;
+  // Asking takes the receiver's lock. Where a duplicate is harmless, OnExpiry comes soon enough.
+  const bool is_in_doubt = is_exactly_once_ || order_ != KeyOrder::kNone || expiries_ > 0;
+  if (!is_in_doubt || receiver_->Holds(delivery.lease)) return true;
   // Neither call has an effect on a message that is behind a suspended one.
   if (order_ == KeyOrder::kService) {
     static_cast<void>(receiver_->SuspendKey(delivery.lease, LaterMessages::kReturned));
