@@ -85,8 +85,9 @@ install(TARGETS sluice RUNTIME COMPONENT server)
 # Packages bring the libraries along (packaging/bundle). With DT_RPATH, unlike DT_RUNPATH, the loader also finds
 # there what the libraries need.
 target_link_options(sluice PRIVATE -Wl,--disable-new-dtags)
-set_target_properties(sluice PROPERTIES
-  BUILD_RPATH "$ORIGIN/../lib/sluice" INSTALL_RPATH "$ORIGIN/../lib/sluice")
+# Packages copy the program from the build folder, so it must have its final path there. CMake would otherwise leave
+# room for it by an empty entry, which the loader takes for the working directory.
+set_target_properties(sluice PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/sluice" BUILD_WITH_INSTALL_RPATH ON)
 
 # Memory is taken on the threads of connections and given back on the lane's and the
 # committer's, which glibc's allocator is slow at: a create costs about a tenth

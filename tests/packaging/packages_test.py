@@ -19,6 +19,7 @@ import tempfile
 import time
 import unittest
 import urllib.request
+import zipfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
@@ -33,6 +34,20 @@ def run(*command, **options):
     done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=120, **options)
     assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
     return done.stdout
+
+
+def elf_files(folder):
+    for path in folder.rglob("*"):
+        if path.is_file() and not path.is_symlink():
+            with path.open("rb") as file:
+                if file.read(4) == b"\x7fELF":
+                    yield path
+
+
+def library_search_path(binary):
+    """The entries of RPATH and RUNPATH. The loader resolves empty and relative ones in the working directory."""
+    section = run("readelf", "--dynamic", binary, env={**os.environ, "LC_ALL": "C"})
+    return [entry for path in re.findall(r"\((?:RPATH|RUNPATH)\).*\[(.*)\]", section) for entry in path.split(":")]
 
 
 def use_official_clients(address):
@@ -62,6 +77,21 @@ class Packages(unittest.TestCase):
             self.assertIn(version, name)
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.dist, env={**os.environ, "LC_ALL": "C"})
         self.assertCountEqual(checked.splitlines(), [f"{name}: OK" for name in names])
+
+    def test_no_shipped_binary_looks_for_libraries_in_the_working_directory(self):
+        unpacked = pathlib.Path(self.folder.name, "unpacked")
+        with zipfile.ZipFile(self.package("*.whl")) as wheel:
+            wheel.extractall(unpacked / "wheel")
+        run("dpkg-deb", "--extract", self.package("*.deb"), unpacked / "debian")
+        self.image_root(unpacked / "image")
+        for package in unpacked.iterdir():
+            binaries = list(elf_files(package))
+            self.assertIn("sluice", [binary.name for binary in binaries], package.name)
+            for binary in binaries:
+                for entry in library_search_path(binary):
+                    self.assertRegex(entry, r"^(/|\$ORIGIN(/|$))", binary.relative_to(unpacked))
+        (unpacked / "libc.so.6").write_text("not a library")
+        run(unpacked / "debian" / "usr" / "bin" / "sluice", "version", cwd=unpacked)
 
     def test_the_wheel_runs_a_server_for_tests(self):
         venv = pathlib.Path(self.folder.name, "venv")
@@ -124,8 +154,8 @@ def test_virtual_time(sluice_server):
         process.terminate()
         self.assertEqual(process.wait(timeout=30), 0)
 
-    def image_root(self):
-        """The image's files, and its settings, after a check of all digests."""
+    def image_root(self, root):
+        """Extracts the image's files. Returns its settings, after a check of all digests."""
         layout = pathlib.Path(self.folder.name, "image")
         with tarfile.open(self.package("*-image.tar")) as archive:
             archive.extractall(layout)
@@ -145,10 +175,9 @@ def test_virtual_time(sluice_server):
         self.assertIn("sluice:latest", names)
         self.assertEqual(len({entry["digest"] for entry in entries}), 1)
         manifest = json.loads(at(entries[0]).read_text())
-        root = pathlib.Path(self.folder.name, "root")
         with tarfile.open(at(manifest["layers"][0])) as layer:
             layer.extractall(root)
-        return root, json.loads(at(manifest["config"]).read_text())["config"]
+        return json.loads(at(manifest["config"]).read_text())["config"]
 
     def start_image(self, root, environment, command):
         """Starts a command in the image's files, as an engine does."""
@@ -169,7 +198,8 @@ def test_virtual_time(sluice_server):
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
     def test_the_image_runs_a_server_and_stands_in_for_googles_emulator(self):
-        root, settings = self.image_root()
+        root = pathlib.Path(self.folder.name, "root")
+        settings = self.image_root(root)
         self.assertEqual(settings["User"], "65532:65532")
         ports = re.findall(r"0\.0\.0\.0:(\d+)", " ".join(settings["Env"]))
         self.assertEqual([f"{port}/tcp" for port in ports], list(settings["ExposedPorts"]))
