@@ -38,10 +38,10 @@ if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
   add_link_options(-fuse-ld=mold)
 endif()
 
-# Warnings are errors in the builds that are tested. Other optimisation, or the flags of another
-# project, bring other warnings, some of them false, and must not end a user's build.
+# Warnings are errors in the builds that are tested. Another compiler, other optimisation, or the
+# flags of another project bring other warnings, some of them false, and must not end a user's build.
 set(sluice_werror "")
-if(PROJECT_IS_TOP_LEVEL)
+if(PROJECT_IS_TOP_LEVEL AND SLUICE_TESTS)
   set(sluice_werror "$<$<NOT:$<CONFIG:Release,MinSizeRel>>:-Werror>")
 endif()
 

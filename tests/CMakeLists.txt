@@ -381,4 +381,7 @@ foreach(release bookworm trixie)
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/debian_test" "$<TARGET_FILE:sluice>" ${release}
       "${SLUICE_PYTHON}"
     LABELS soak-only TIMEOUT 1800 SKIP 77)
+  sluice_binary_test(make_run_on_${release}
+    COMMAND "${PROJECT_SOURCE_DIR}/bench/first-run" --release ${release} "${CMAKE_CURRENT_BINARY_DIR}/first-run-${release}" HEAD
+    LABELS soak-only TIMEOUT 7200 SKIP 2)
 endforeach()

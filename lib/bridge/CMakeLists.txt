@@ -17,10 +17,14 @@ sluice_link_static(sluice_sink_bridge)
 # relatives keep them where they are found.
 find_program(SLUICE_DPKG dpkg)
 if(SLUICE_DPKG)
+  set(llhttp_package node-llhttp)
+  if(LLHTTP_FOUND)
+    set(llhttp_package libllhttp-dev)
+  endif()
   add_custom_command(TARGET sluice_sink_bridge POST_BUILD VERBATIM
     COMMAND "${PROJECT_SOURCE_DIR}/packaging/notices" "${CMAKE_CURRENT_BINARY_DIR}/licenses/sluice-sink-bridge.txt"
       libabsl-dev libc-ares-dev libc6-dev libfmt-dev libnghttp2-dev libprotobuf-dev libssl-dev libstdc++6
-      node-llhttp nlohmann-json3-dev zlib1g-dev)
+      ${llhttp_package} nlohmann-json3-dev zlib1g-dev)
 endif()
 
 sluice_test(bridge_process_test

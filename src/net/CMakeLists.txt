@@ -5,17 +5,26 @@ find_package(ZLIB REQUIRED)
 pkg_check_modules(CARES REQUIRED IMPORTED_TARGET GLOBAL libcares)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET GLOBAL libnghttp2)
 
-# Debian ships llhttp as sources; tools/bootstrap unpacks them where they are not installed. Their
-# strict mode reads line ends and chunks only as the RFC has them: leniency there lets one request
-# hide in another.
-set(llhttp_roots /usr/share "${SLUICE_DEPS_DIR}/llhttp/usr/share")
-find_path(LLHTTP_SOURCE_DIR llhttp.c PATHS ${llhttp_roots} PATH_SUFFIXES llhttp REQUIRED NO_DEFAULT_PATH)
-find_path(LLHTTP_INCLUDE_DIR llhttp.h PATHS ${llhttp_roots} PATH_SUFFIXES include/llhttp REQUIRED NO_DEFAULT_PATH)
-add_library(sluice_llhttp STATIC
-  ${LLHTTP_SOURCE_DIR}/api.c ${LLHTTP_SOURCE_DIR}/http.c ${LLHTTP_SOURCE_DIR}/llhttp.c)
-target_compile_definitions(sluice_llhttp PRIVATE LLHTTP_STRICT_MODE=1)
-target_compile_options(sluice_llhttp PRIVATE -w)
-target_include_directories(sluice_llhttp SYSTEM PUBLIC "$<BUILD_INTERFACE:${LLHTTP_INCLUDE_DIR}>")
+# llhttp must be strict about line ends and chunks: leniency there lets one request hide in another.
+# Version 9 always is. Debian 12 has only the sources of version 8, which tools/bootstrap unpacks.
+pkg_check_modules(LLHTTP QUIET libllhttp>=9)
+if(LLHTTP_FOUND)
+  add_library(sluice_llhttp INTERFACE)
+  target_include_directories(sluice_llhttp SYSTEM INTERFACE "$<BUILD_INTERFACE:${LLHTTP_INCLUDE_DIRS}>")
+  target_link_libraries(sluice_llhttp INTERFACE ${LLHTTP_LINK_LIBRARIES})
+else()
+  set(llhttp_roots /usr/share "${SLUICE_DEPS_DIR}/llhttp/usr/share")
+  find_path(LLHTTP_SOURCE_DIR llhttp.c PATHS ${llhttp_roots} PATH_SUFFIXES llhttp NO_DEFAULT_PATH)
+  find_path(LLHTTP_INCLUDE_DIR llhttp.h PATHS ${llhttp_roots} PATH_SUFFIXES include/llhttp NO_DEFAULT_PATH)
+  if(NOT LLHTTP_SOURCE_DIR OR NOT LLHTTP_INCLUDE_DIR)
+    message(FATAL_ERROR "llhttp is missing: install version 9 or later (libllhttp-dev), or run tools/bootstrap server")
+  endif()
+  add_library(sluice_llhttp STATIC
+    ${LLHTTP_SOURCE_DIR}/api.c ${LLHTTP_SOURCE_DIR}/http.c ${LLHTTP_SOURCE_DIR}/llhttp.c)
+  target_compile_definitions(sluice_llhttp PRIVATE LLHTTP_STRICT_MODE=1)
+  target_compile_options(sluice_llhttp PRIVATE -w)
+  target_include_directories(sluice_llhttp SYSTEM PUBLIC "$<BUILD_INTERFACE:${LLHTTP_INCLUDE_DIR}>")
+endif()
 
 sluice_library(sluice_net
   SOURCES

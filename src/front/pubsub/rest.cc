@@ -10,7 +10,7 @@ namespace sluice::front {
 namespace {
 
 const google::protobuf::ServiceDescriptor& ServiceIn(const google::protobuf::FileDescriptor& file,
-                                                     const std::string& name) {
+                                                     const char* name) {
   const google::protobuf::ServiceDescriptor* service = file.FindServiceByName(name);
   SLUICE_CHECK(service != nullptr, "the file must define the service");
   return *service;
