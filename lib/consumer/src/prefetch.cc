@@ -10,8 +10,8 @@ namespace {
 constexpr Duration kHorizonMax = absl::Milliseconds(500);
 // The limit shrinks when the prefetched work exceeds the horizon by this factor.
 constexpr int kTolerance = 4;
-// A few fast messages do not prove that all are fast: a step is at most this factor, and needs at
-// least this many messages.
+// A few fast messages do not prove that all are fast: a step is at most this factor, and needs
+// this many messages or kTolerance horizons of work.
 constexpr std::int64_t kGrowthMax = 8;
 constexpr Duration kHoldAfterShrinking = absl::Seconds(30);
 // Twice the limit is two calls for each worker; the rest is a margin.
