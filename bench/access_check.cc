@@ -51,9 +51,8 @@ int Main(int calls) {
   const std::string topic = "projects/shop/topics/orders";
 
   access::CallerPtr caller;
-  const double found = NanosPerCall(calls, [&] {
-    caller = *authenticator.Authenticate({header, {}}, clock.Now());
-  });
+  const double found =
+      NanosPerCall(calls, [&] { caller = *authenticator.Authenticate({header, {}}, clock.Now()); });
   int allowed = 0;
   const double decided = NanosPerCall(calls, [&] {
     allowed +=

@@ -21,7 +21,7 @@ using Setter = OptionTable<Draft>::mapped_type;
 
 /// A setter of one of the two builders, for values that `parse` reads.
 template <typename Builder, typename Argument, typename Parse>
-Setter Set(Builder Draft::*builder, Builder& (Builder::*setter)(Argument), Parse parse) {
+Setter Set(Builder Draft::* builder, Builder& (Builder::*setter)(Argument), Parse parse) {
   return [=](std::string_view text, Draft* draft) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const auto value, parse(text));
     (draft->*builder.*setter)(value);

@@ -209,9 +209,8 @@ void Host::OnPublished() {
 }
 
 Status Host::Write(std::unique_ptr<Batch> batch, SourcePosition position) {
-  struct Checkpoint checkpoint {
-    .id = next_id_, .job = parts_.job, .source = position, .state = std::move(state_memory_)
-  };
+  struct Checkpoint checkpoint{
+      .id = next_id_, .job = parts_.job, .source = position, .state = std::move(state_memory_)};
   SLUICE_RETURN_IF_ERROR(batch->Encode(&checkpoint.state));
   SLUICE_RETURN_IF_ERROR(parts_.checkpoints->Write(checkpoint));
   state_memory_ = std::move(checkpoint.state);

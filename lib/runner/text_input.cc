@@ -32,7 +32,7 @@ StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& name) {
   const int descriptor = open(name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (descriptor < 0) return ReadError(name, errno);
   std::unique_ptr<TextInput> input(new TextInput(name, descriptor));
-  struct stat facts {};
+  struct stat facts{};
   if (fstat(descriptor, &facts) == 0 && S_ISDIR(facts.st_mode)) {
     return FailedPrecondition("source {} is a folder", name);
   }
@@ -53,7 +53,7 @@ Status TextInput::OfSource(const Status& what) const {
 }
 
 StatusOr<bool> TextInput::CanSeek() {
-  struct stat facts {};
+  struct stat facts{};
   if (fstat(descriptor_, &facts) != 0 || !S_ISREG(facts.st_mode)) return false;
   SLUICE_ASSIGN_OR_RETURN(const std::string head, ReadAt(0, kInputStartBytes));
   const StatusOr<InputForm> form = LookAtInput(head, true);

@@ -38,8 +38,8 @@ class Logger {
     Field(std::string_view key, bool value)
         : key_(key), value_(value ? "true" : "false"), is_text_(false) {}
     template <class Number>
-    requires std::integral<Number> || std::floating_point<Number> Field(std::string_view key,
-                                                                        Number value)
+      requires std::integral<Number> || std::floating_point<Number>
+    Field(std::string_view key, Number value)
         : key_(key), value_(fmt::format("{}", value)), is_text_(false) {}
 
    private:

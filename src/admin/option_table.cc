@@ -331,8 +331,7 @@ std::vector<Option> BuildTable() {
 
 std::string Replaced(std::string_view key, char separator) {
   std::string name(key);
-  std::replace_if(
-      name.begin(), name.end(), [](char c) { return c == '.' || c == '_'; }, separator);
+  std::replace_if(name.begin(), name.end(), [](char c) { return c == '.' || c == '_'; }, separator);
   return name;
 }
 

@@ -40,10 +40,8 @@ void WarningLimiter::Tell() {
   }
   for (const auto& [subject, count] : left_out) {
     if (count == 0) continue;
-    writer_.Post(
-        [&log = log_, event = event_, key = subject_key_, subject = subject, count = count] {
-          log.Warn(event, {{key, subject}, {"left_out", count}});
-        });
+    writer_.Post([&log = log_, event = event_, key = subject_key_, subject = subject,
+                  count = count] { log.Warn(event, {{key, subject}, {"left_out", count}}); });
   }
 }
 

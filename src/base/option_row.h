@@ -64,7 +64,7 @@ struct StoredType<std::optional<T>> {
 /// A row's `set`: `parse` turns the text into a StatusOr of the value, which goes to the member
 /// that the pointers lead to. Numbers are converted, so `parse` must check their range.
 template <typename Parse, typename Target, typename Value, typename... Inner>
-std::function<Status(Target&, std::string_view)> StoreIn(Parse parse, Value Target::*member,
+std::function<Status(Target&, std::string_view)> StoreIn(Parse parse, Value Target::* member,
                                                          Inner... inner) {
   return [=](Target& target, std::string_view text) -> Status {
     auto parsed = parse(text);

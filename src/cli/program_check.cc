@@ -54,7 +54,7 @@ Status CheckInterpreter(const std::string& script, int depth) {
 }
 
 Status CheckExecutable(const std::string& path, int depth) {
-  struct stat file {};
+  struct stat file{};
   if (::access(path.c_str(), X_OK) != 0 || ::stat(path.c_str(), &file) != 0) {
     return InvalidArgument("{}: {}", path, std::system_category().message(errno));
   }

@@ -34,8 +34,7 @@ bool HasBody(core::HttpMethod method) {
 /// Messages may quote bytes from the network, and are stored in fields that must be UTF-8.
 std::string Bounded(std::string message) {
   if (message.size() > kMessageBytesMax) message.resize(kMessageBytesMax);
-  std::replace_if(
-      message.begin(), message.end(), [](char c) { return c < 0x20 || c > 0x7e; }, '?');
+  std::replace_if(message.begin(), message.end(), [](char c) { return c < 0x20 || c > 0x7e; }, '?');
   return message;
 }
 

@@ -52,8 +52,7 @@ class LaneTest : public testing::Test {
   // Submits a command. The returned slot gets the reply.
   std::shared_ptr<std::optional<Reply>> Send(Command command) {
     auto slot = std::make_shared<std::optional<Reply>>();
-    lane_->Handle(
-        std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, now_);
+    lane_->Handle(std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, now_);
     lane_->FinishRound(now_);
     return slot;
   }
@@ -110,8 +109,7 @@ class LaneTest : public testing::Test {
 TEST_F(LaneTest, AFrameThatIsHeldOpenGathersCommands) {
   MakeQueue();
   for (const char* id : {"a", "b"}) {
-    lane_->Handle(
-        Create(id), [](Reply) {}, kNow);
+    lane_->Handle(Create(id), [](Reply) {}, kNow);
     lane_->FinishRound(kNow, /*may_close=*/false);
     EXPECT_TRUE(host_.frames.empty());
     EXPECT_TRUE(lane_->has_frame_to_close());

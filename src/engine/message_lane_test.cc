@@ -54,8 +54,7 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
 
   Slot Send(MessageCommand command) {
     auto slot = std::make_shared<std::optional<Reply>>();
-    lane_->Handle(
-        std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, Clock());
+    lane_->Handle(std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, Clock());
     lane_->FinishRound(Clock());
     return slot;
   }

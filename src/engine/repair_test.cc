@@ -201,8 +201,7 @@ class RepairHarness : private LaneHost {
   using Slot = std::shared_ptr<std::optional<Reply>>;
   Slot Send(Command command) {
     auto slot = std::make_shared<std::optional<Reply>>();
-    lane_->Handle(
-        std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, now_);
+    lane_->Handle(std::move(command), [slot](Reply reply) { *slot = std::move(reply); }, now_);
     lane_->FinishRound(now_);
     if (Below(2) == 0) Settle();  // otherwise the next command may share the frame
     return slot;

@@ -276,7 +276,9 @@ TEST(LogDamage, ForeignAndRenamedSegmentsAreRefused) {
   const auto other = MakeDisk(1);
   Options other_options = SmallOptions();
   other_options.new_log_id = kLogId + 1;
-  { OpenLog(*other, kBeginning, other_options); }
+  {
+    OpenLog(*other, kBeginning, other_options);
+  }
   Files files = log.files;
   files["0000000003.log"] = ReadFiles(*other)[std::string(kFirst)];
   EXPECT_EQ(OpenLog(*DiskWith(files), kBeginning, log.options).status.code(),

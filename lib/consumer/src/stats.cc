@@ -22,7 +22,7 @@ void Head(std::string* out, std::string_view name, std::string_view type, std::s
 template <std::size_t N>
 void Family(std::string* out, std::string_view name, std::string_view label,
             const std::array<std::string_view, N>& values, const std::vector<NamedStats>& handlers,
-            std::array<HandlerStats::Counter, N> HandlerStats::*counters) {
+            std::array<HandlerStats::Counter, N> HandlerStats::* counters) {
   for (const NamedStats& each : handlers) {
     for (std::size_t i = 0; i < N; ++i) {
       fmt::format_to(std::back_inserter(*out), "{}{{subscription=\"{}\",{}=\"{}\"}} {}\n", name,
@@ -33,7 +33,7 @@ void Family(std::string* out, std::string_view name, std::string_view label,
 
 void Gauge(std::string* out, std::string_view name, std::string_view help,
            const std::vector<NamedStats>& handlers,
-           std::atomic<std::int64_t> HandlerStats::*gauge) {
+           std::atomic<std::int64_t> HandlerStats::* gauge) {
   Head(out, name, "gauge", help);
   for (const NamedStats& each : handlers) {
     fmt::format_to(std::back_inserter(*out), "{}{{subscription=\"{}\"}} {}\n", name,

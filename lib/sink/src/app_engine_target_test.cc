@@ -61,13 +61,12 @@ TEST_F(AppEngineTargetTest, DefaultIsAPostOfTheBody) {
 }
 
 TEST_F(AppEngineTargetTest, MethodHeadersAndRoutingArePresent) {
-  const auto all = AppEngineTarget::To("/t")
-                       .WithMethod(HttpMethod::PUT)
-                       .WithRouting(To("s", "v", "i"))
-                       .WithBody<std::string>(body)
-                       .WithHeaders([](const std::string& record) {
-                         return Headers{{"A", record}};
-                       });
+  const auto all =
+      AppEngineTarget::To("/t")
+          .WithMethod(HttpMethod::PUT)
+          .WithRouting(To("s", "v", "i"))
+          .WithBody<std::string>(body)
+          .WithHeaders([](const std::string& record) { return Headers{{"A", record}}; });
   const AppEngineHttpRequest request = Made(all, "1");
   EXPECT_EQ(request.http_method(), HttpMethod::PUT);
   EXPECT_EQ(request.headers().at("A"), "1");
@@ -112,9 +111,8 @@ TEST_F(AppEngineTargetTest, OnlyPostAndPutCallTheSerializer) {
 }
 
 TEST_F(AppEngineTargetTest, HeadersOfTheServiceCannotBeOverridden) {
-  builder.WithHeaders([](const std::string& name) {
-    return name.empty() ? Headers{} : Headers{{name, "1"}};
-  });
+  builder.WithHeaders(
+      [](const std::string& name) { return name.empty() ? Headers{} : Headers{{name, "1"}}; });
   EXPECT_EQ(Made(builder, "").headers_size(), 0);
   for (const std::string name :
        {"Host", " content-LENGTH ", "X-Google-Trace", "x-appengine-task"}) {
@@ -161,13 +159,10 @@ TEST_F(AppEngineTargetTest, ChecksTheValuesOfEachRecord) {
 
 // These calls must not compile.
 template <typename Stage>
-concept CanBuild = requires(Stage stage) {
-  stage.Build();
-};
+concept CanBuild = requires(Stage stage) { stage.Build(); };
 template <typename Stage>
-concept TakesHeaders = requires(Stage stage, Builder::HeadersFunction function) {
-  stage.WithHeaders(function);
-};
+concept TakesHeaders =
+    requires(Stage stage, Builder::HeadersFunction function) { stage.WithHeaders(function); };
 template <typename Stage>
 concept TakesABody = requires(Stage stage, std::shared_ptr<ByteSerializer<std::string>> body) {
   stage.template WithBody<std::string>(body);

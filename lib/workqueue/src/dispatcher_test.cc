@@ -157,7 +157,9 @@ TEST_F(DispatcherTest, KeyQueuedWhileItRunsRunsAfterThatRun) {
 
 TEST_F(DispatcherTest, KeyOfAnEndedProcessRunsAgainAfterItsLease) {
   MustEnqueue("a");
-  { const Claim killed = MustStart("a"); }
+  {
+    const Claim killed = MustStart("a");
+  }
   EXPECT_THAT(RunAll(*MakeDispatcher()), IsEmpty());
   clock_.Advance(kLease + absl::Seconds(10));
   EXPECT_THAT(RunAll(*MakeDispatcher()), ElementsAre("a"));
@@ -167,7 +169,9 @@ TEST_F(DispatcherTest, KeyOfAnEndedProcessRunsAgainAfterItsLease) {
 TEST_F(DispatcherTest, KeyThatEndsItsProcessBecomesADeadLetterAtTheLimit) {
   MustEnqueue("a");
   for (int attempt = 1; attempt <= kAttemptsMax; ++attempt) {
-    { const Claim killed = MustStart("a"); }
+    {
+      const Claim killed = MustStart("a");
+    }
     clock_.Advance(kLease + absl::Seconds(10));
     EXPECT_TRUE(MakeDispatcher()->Pass().ok());
   }

@@ -207,7 +207,7 @@ TEST_F(FolderStoreTest, OnlyTheOwnerCanReadTheFiles) {
   ASSERT_TRUE(store->Create("a", {}).ok());
   int files = 0;
   for (const auto& entry : std::filesystem::directory_iterator(folder_.path())) {
-    struct stat found {};
+    struct stat found{};
     ASSERT_EQ(::stat(entry.path().c_str(), &found), 0);
     EXPECT_EQ(found.st_mode & 0777, 0600u) << entry.path();
     ++files;

@@ -35,7 +35,7 @@ int SetAllocatedSize(const std::string& path, std::int64_t before, std::int64_t 
 }  // namespace
 
 std::int64_t FileBytes(const std::string& path) {
-  struct stat found {};
+  struct stat found{};
   return ::stat(path.c_str(), &found) == 0 ? found.st_size : 0;
 }
 

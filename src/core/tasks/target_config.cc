@@ -28,7 +28,7 @@ void Apply(const std::optional<T>& change, T* value) {
 /// Setting a part replaces a token of the other kind.
 template <typename Kind>
 void ApplyToken(const std::optional<std::string>& email, const std::optional<std::string>& detail,
-                std::string Kind::*detail_member, Token* token) {
+                std::string Kind::* detail_member, Token* token) {
   const bool sets =
       (email.has_value() && !email->empty()) || (detail.has_value() && !detail->empty());
   if (!std::holds_alternative<Kind>(*token)) {

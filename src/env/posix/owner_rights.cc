@@ -27,7 +27,7 @@ Status Failed(const std::string& path, int error) {
 }  // namespace
 
 Status RestrictToOwner(const std::string& path) {
-  struct stat st {};
+  struct stat st{};
   if (::lstat(path.c_str(), &st) != 0) return Failed(path, errno);
   if (S_ISLNK(st.st_mode) || (st.st_mode & kRightsOfOthers) == 0) return absl::OkStatus();
   // By a descriptor, so that the file cannot be replaced by a link after the check.

@@ -105,7 +105,7 @@ class PopulatedServer : public PubsubTest {
 
   /// `valid` may contain {held}, an acknowledgement id, and {revision}, a revision of schema aaa.
   template <typename Service, typename Request, typename Response>
-  FieldWalk::Result CallMethod(Service PubsubServices::*service,
+  FieldWalk::Result CallMethod(Service PubsubServices::* service,
                                void (Service::*method)(Request&, Response&, Call&),
                                const std::string& valid, const FieldWalk::Change& change) {
     auto request = Read<Request>(
@@ -166,7 +166,7 @@ class PubsubFields : public ::testing::Test {
   }
 
   template <typename Service, typename Request, typename Response>
-  void AddCall(const std::string& name, Service PubsubServices::*service,
+  void AddCall(const std::string& name, Service PubsubServices::* service,
                void (Service::*method)(Request&, Response&, Call&), const std::string& valid) {
     walk_.AddCall(name, [service, method, valid](const FieldWalk::Change& change) {
       return PopulatedServer().CallMethod(service, method, valid, change);

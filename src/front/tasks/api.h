@@ -55,9 +55,7 @@ SLUICE_TASKS_API(ApiV2Beta3, tasks_v2beta3, "v2beta3");
 /// Whether `Queue` has the fields that exist only in v2beta3: type, task_ttl, tombstone_ttl and
 /// stats. In v2beta3 clients can also set max_burst_size.
 template <typename Queue>
-inline constexpr bool kIsBeta = requires(const Queue& queue) {
-  queue.tombstone_ttl();
-};
+inline constexpr bool kIsBeta = requires(const Queue& queue) { queue.tombstone_ttl(); };
 
 /// The path of the App Engine routing of a queue, and the field itself.
 inline constexpr std::string_view AppEngineRoutingPath(const tasks_v2::Queue&) {

@@ -61,9 +61,7 @@ void SubmitCommand(engine::Engine& engine, CallFlow& flow, const CallFlow::Conte
                    engine::Command command, std::string_view type, Then then) {
   SubmitCommand(
       engine, flow, context, std::move(command),
-      [type, name = context.resource](absl::StatusCode) {
-        return Subject{type, name};
-      },
+      [type, name = context.resource](absl::StatusCode) { return Subject{type, name}; },
       std::move(then));
 }
 

@@ -145,24 +145,22 @@ void TasksService<Api>::ResumeQueue(typename Api::ResumeQueueRequest& request,
 template <typename Api>
 void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
                                     typename Api::Queue& response, Call& call) {
-  flow_.Begin(kTasksMethods<Api>[kCreateQueue], request.parent(), call,
-              [this, &request, &response](const Context& context) {
-                StatusOr<engine::CreateQueue> command = internal::DecodeCreateQueue<Api>(request);
-                if (!command.ok()) return flow_.End(context, command.status());
-                if (Status status = accounts_.Check(command->settings.targets.get());
-                    !status.ok()) {
-                  return flow_.End(context, std::move(status));
-                }
-                SubmitCommand(
-                    *engine_, flow_, context, *std::move(command),
-                    [&request](absl::StatusCode) {
-                      return Subject{kQueueType, request.queue().name()};
-                    },
-                    [this, &response](const Context& last_context, engine::Result& result) {
-                      EncodeQueue(Expect<core::Queue>(result), &response);
-                      flow_.End(last_context, absl::OkStatus());
-                    });
-              });
+  flow_.Begin(
+      kTasksMethods<Api>[kCreateQueue], request.parent(), call,
+      [this, &request, &response](const Context& context) {
+        StatusOr<engine::CreateQueue> command = internal::DecodeCreateQueue<Api>(request);
+        if (!command.ok()) return flow_.End(context, command.status());
+        if (Status status = accounts_.Check(command->settings.targets.get()); !status.ok()) {
+          return flow_.End(context, std::move(status));
+        }
+        SubmitCommand(
+            *engine_, flow_, context, *std::move(command),
+            [&request](absl::StatusCode) { return Subject{kQueueType, request.queue().name()}; },
+            [this, &response](const Context& last_context, engine::Result& result) {
+              EncodeQueue(Expect<core::Queue>(result), &response);
+              flow_.End(last_context, absl::OkStatus());
+            });
+      });
 }
 
 template <typename Api>

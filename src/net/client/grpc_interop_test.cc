@@ -120,9 +120,8 @@ TEST(GrpcInterop, CallsAboveTheServersLimitWait) {
 TEST(GrpcInterop, LargeErrorDetailsLeaveOurServer) {
   TestServer server;
   const std::string details(1'000'000, 'x');
-  server.Add("/test/Fail", [&](TestCall& call) {
-    call.Fail({StatusCode::kFailedPrecondition, "", details});
-  });
+  server.Add("/test/Fail",
+             [&](TestCall& call) { call.Fail({StatusCode::kFailedPrecondition, "", details}); });
   server.Start();
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_MAX_METADATA_SIZE, 4 << 20);

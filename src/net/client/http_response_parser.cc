@@ -83,7 +83,7 @@ int HttpResponseParser::OnHeaderName(std::string_view text) {
   return OnHeaderText(text, &HttpHeader::name);
 }
 
-int HttpResponseParser::OnHeaderText(std::string_view text, std::string HttpHeader::*part) {
+int HttpResponseParser::OnHeaderText(std::string_view text, std::string HttpHeader::* part) {
   header_bytes_ += text.size();
   if (header_bytes_ > limits_.header_bytes_max) {
     return Fail(

@@ -58,7 +58,7 @@ class HttpResponseParser {
   static HttpResponseParser* Of(llhttp_t* parser);
 
   int OnHeaderName(std::string_view text);
-  int OnHeaderText(std::string_view text, std::string HttpHeader::*part);
+  int OnHeaderText(std::string_view text, std::string HttpHeader::* part);
   int OnBody(std::string_view text);
   int OnMessageComplete();
   /// Returns what makes llhttp stop.

@@ -62,8 +62,8 @@ Status CheckNumbers(const nlohmann::json& json, const nlohmann::json& converted)
 }  // namespace internal
 
 template <typename T>
-requires(!internal::IsProtobuf<T> &&
-         (internal::FromJson<T> || internal::ToJson<T>)) struct Codec<T> {
+  requires(!internal::IsProtobuf<T> && (internal::FromJson<T> || internal::ToJson<T>))
+struct Codec<T> {
   static StatusOr<T> Decode(const Message& message, const DecodeContext& context) {
     static_assert(internal::FromJson<T>, "this type needs from_json to be received");
     StatusOr<nlohmann::json> json = ReadJson(message, context);

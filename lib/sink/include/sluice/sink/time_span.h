@@ -21,7 +21,7 @@ class TimeSpan {
   constexpr TimeSpan() = default;
   /// Implicit, like the conversions of std::chrono.
   template <typename Rep, typename Period>
-  requires std::convertible_to<std::chrono::duration<Rep, Period>, Nanoseconds>
+    requires std::convertible_to<std::chrono::duration<Rep, Period>, Nanoseconds>
   // NOLINTNEXTLINE(google-explicit-constructor)
   constexpr TimeSpan(std::chrono::duration<Rep, Period> value) {
     using Unit = std::chrono::duration<std::int64_t, Period>;
