@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "admin/server_options.h"
+#include "env/posix/ca_bundle.h"
 #include "front/errors.h"
 #include "sluice/gcp/credentials.h"
 
@@ -115,6 +116,8 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
           std::getenv("SSL_CERT_FILE");  // NOLINT(concurrency-mt-unsafe)
       authorities != nullptr && *authorities != '\0') {
     ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, authorities);
+  } else if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
+    ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, bundle);
   }
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   if (IsLoopback(url)) ::curl_easy_setopt(curl.get(), CURLOPT_SSL_VERIFYHOST, 0L);

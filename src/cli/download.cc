@@ -5,6 +5,8 @@
 
 #include <memory>
 
+#include "env/posix/ca_bundle.h"
+
 namespace sluice::cli {
 namespace {
 
@@ -38,6 +40,9 @@ StatusOr<std::string> Download(const std::string& url, std::size_t bytes_max,
   Document document{{}, bytes_max};
   ::curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   ::curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
+  if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
+    ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, bundle);
+  }
   ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
   ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kDownloadConnectSecondsMax);
   ::curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, kSecondsMax);

@@ -10,6 +10,7 @@
 
 #include "dispatch/redirect.h"
 #include "dispatch/url.h"
+#include "env/posix/ca_bundle.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -95,6 +96,8 @@ void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
   if (!options.ca_file.empty()) {
     curl_easy_setopt(easy_, CURLOPT_CAINFO, options.ca_file.c_str());
     curl_easy_setopt(easy_, CURLOPT_CAPATH, nullptr);
+  } else if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
+    curl_easy_setopt(easy_, CURLOPT_CAINFO, bundle);
   }
   // A handler may work for half an hour without sending a byte. Keep-alive probes keep firewalls
   // and NAT from dropping the connection.

@@ -3,8 +3,8 @@ sluice_library(sluice_env
   SOURCES
     file_system.cc virtual_clock.cc
     memory/file_system.cc memory/sparse_bytes.cc
-    posix/clock.cc posix/file_system.cc posix/owner_rights.cc posix/program_arguments.cc posix/system_random.cc
-    posix/thread_executor.cc
+    posix/ca_bundle.cc posix/clock.cc posix/file_system.cc posix/owner_rights.cc posix/program_arguments.cc
+    posix/system_random.cc posix/thread_executor.cc
   DEPS sluice_base Threads::Threads)
 sluice_package_libraries(sluice_env)
 

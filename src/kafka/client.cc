@@ -2,10 +2,12 @@
 #include "kafka/client.h"
 
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <thread>
 #include <utility>
 
+#include "env/posix/ca_bundle.h"
 #include "env/posix/steady_clock.h"
 
 namespace sluice::kafka {
@@ -32,6 +34,17 @@ Properties Defaults(const TopicAddress& address) {
   };
 }
 
+/// Names the system's CA bundle, unless the user has chosen certificates.
+void TrustSystem(Properties* properties) {
+  for (const char* const variable : {"SSL_CERT_FILE", "SSL_CERT_DIR"}) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here changes the environment
+    if (std::getenv(variable) != nullptr) return;  // tidy: allow(banned-call) OpenSSL's own
+  }
+  const char* const bundle = env::FindSystemCaBundle();
+  if (bundle == nullptr || properties->contains("ssl.ca.pem")) return;
+  properties->try_emplace("ssl.ca.location", bundle);
+}
+
 void AddWarning(Warnings& warnings, std::string_view text) {
   warnings.Add(fmt::format("Kafka: {}", text), env::SteadyClock().Now());
 }
@@ -52,6 +65,7 @@ StatusOr<std::unique_ptr<Client>> Client::Make(rd_kafka_type_t type, ClientOptio
   Properties all = std::move(fixed);
   all.merge(options.properties);
   all.merge(Defaults(options.address));
+  if (all.contains("security.protocol")) TrustSystem(&all);
   Configuration configuration(rd_kafka_conf_new());
   ErrorText error{};
   for (const auto& [name, value] : all) {

@@ -5,25 +5,15 @@
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
-#include <array>
 #include <cstdlib>
 #include <utility>
 
+#include "env/posix/ca_bundle.h"
 #include "net/tls_error.h"
 #include "net/tls_stream.h"
 
 namespace sluice::net {
 namespace {
-
-// Where distributions keep the certificates that they trust. OpenSSL knows only the folder of the
-// system that it was built for, which matters to a program that is copied to another one.
-constexpr std::array<const char*, 5> kRootFiles{
-    "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Ubuntu, Arch, Gentoo
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora, RHEL
-    "/etc/pki/tls/certs/ca-bundle.crt",                   // the same, older
-    "/etc/ssl/ca-bundle.pem",                             // openSUSE
-    "/etc/ssl/cert.pem",                                  // Alpine
-};
 
 bool IsReadable(const char* path) { return ::access(path, R_OK) == 0; }
 
@@ -41,9 +31,8 @@ Status TrustSystem(SSL_CTX* context) {
     if (SSL_CTX_set_default_verify_paths(context) == 1) return absl::OkStatus();
     return NotFound("the system's trusted certificates cannot be read: {}", TakeTlsError());
   }
-  for (const char* const file : kRootFiles) {
-    if (IsReadable(file) && SSL_CTX_load_verify_file(context, file) == 1) return absl::OkStatus();
-  }
+  const char* const bundle = env::FindSystemCaBundle();
+  if (bundle != nullptr && SSL_CTX_load_verify_file(context, bundle) == 1) return absl::OkStatus();
   return NotFound("the system has no trusted certificates; name a file with SSL_CERT_FILE");
 }
 
