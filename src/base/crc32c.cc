@@ -5,6 +5,11 @@
 #include <cstddef>
 #include <cstring>
 
+#if defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#endif
+
 namespace sluice {
 namespace {
 
@@ -65,6 +70,18 @@ std::uint32_t ByTables(std::uint32_t crc, std::string_view bytes) {
   return crc;
 }
 const bool kHasInstruction = __builtin_cpu_supports("sse4.2") != 0;
+#elif defined(__aarch64__)
+// Optional in Armv8.0, and present in all later versions.
+[[gnu::target("+crc")]] std::uint32_t ByInstruction(std::uint32_t crc, std::string_view bytes) {
+  for (; bytes.size() >= sizeof(std::uint64_t); bytes.remove_prefix(sizeof(std::uint64_t))) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, bytes.data(), sizeof word);
+    crc = __crc32cd(crc, word);
+  }
+  for (const char byte : bytes) crc = __crc32cb(crc, static_cast<unsigned char>(byte));
+  return crc;
+}
+const bool kHasInstruction = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
 #else
 constexpr bool kHasInstruction = false;
 std::uint32_t ByInstruction(std::uint32_t crc, std::string_view bytes) {
