@@ -119,14 +119,18 @@ Http1Parser::Result Http1Parser::Next(std::string_view* bytes) {
 
 HeaderFault Http1Parser::error() const {
   const llhttp_errno_t code = llhttp_get_errno(&parser_);
-  if (code == HPE_INVALID_VERSION) return {505, "the version of HTTP is not supported"};
+  const std::string_view reason = llhttp_get_error_reason(&parser_);
+  // llhttp reports a wrong line ending after the version with the same code.
+  if (code == HPE_INVALID_VERSION && !reason.starts_with("Expected CRLF")) {
+    return {505, "the version of HTTP is not supported"};
+  }
   if (code == HPE_INVALID_METHOD) return {501, "the method of the request is unknown"};
   if (code == HPE_INVALID_TRANSFER_ENCODING) {
     // Perhaps the second one. llhttp refuses some codings before their text is complete.
     if (auto fault = FindHeaderFault(request_, is_http_1_0_)) return *std::move(fault);
     return {501, "this Transfer-Encoding is not supported: only chunked is"};
   }
-  return {400, fmt::format("the request is malformed: {}", llhttp_get_error_reason(&parser_))};
+  return {400, fmt::format("the request is malformed: {}", reason)};
 }
 
 void Http1Parser::DiscardBody() {
