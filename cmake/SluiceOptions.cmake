@@ -3,6 +3,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan rules out unity builds
 
 set(SLUICE_SANITIZE "" CACHE STRING "Sanitizers for our code: empty, address,undefined or thread")
 # They double the time of a build, and the address sanitizer finds most of what they find.
@@ -33,6 +34,7 @@ if(SLUICE_CCACHE AND PROJECT_IS_TOP_LEVEL)
     env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
     "CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime"
     "${SLUICE_CCACHE}")
+  add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
   add_link_options(-fuse-ld=mold)
@@ -40,8 +42,9 @@ endif()
 
 # Warnings are errors in the builds that are tested. Another compiler, other optimisation, or the
 # flags of another project bring other warnings, some of them false, and must not end a user's build.
+option(SLUICE_WERROR "Treat warnings as errors also in a build without tests" OFF)
 set(sluice_werror "")
-if(PROJECT_IS_TOP_LEVEL AND SLUICE_TESTS)
+if(SLUICE_WERROR OR (PROJECT_IS_TOP_LEVEL AND SLUICE_TESTS))
   set(sluice_werror "$<$<NOT:$<CONFIG:Release,MinSizeRel>>:-Werror>")
 endif()
 
@@ -50,6 +53,9 @@ target_compile_options(sluice_flags INTERFACE
   -Wall -Wextra -Wpedantic ${sluice_werror} -Wshadow -Wnon-virtual-dtor -Wold-style-cast
   -Wcast-qual -Woverloaded-virtual -Wno-missing-field-initializers)
 target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere: precompiled headers know of it
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  target_compile_options(sluice_flags INTERFACE -fsigned-char)  # as on x86-64, where the tests run
+endif()
 target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src")
 if(SLUICE_SANITIZE)
   target_compile_options(sluice_flags INTERFACE

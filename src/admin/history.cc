@@ -10,8 +10,6 @@
 
 namespace sluice::admin {
 
-using Json = nlohmann::json;
-
 struct History::Series {
   std::string_view name;
   std::uint64_t (*count)(const engine::EngineMetrics&);
@@ -58,7 +56,7 @@ void History::Sample() {
   oldest_ = (oldest_ + 1) % ring_.size();
 }
 
-Json History::ToJson() const {
+nlohmann::json History::ToJson() const {
   const std::lock_guard lock(mutex_);
   const std::size_t intervals = ring_.empty() ? 0 : ring_.size() - 1;
   const std::size_t step = std::max<std::size_t>(
@@ -66,11 +64,11 @@ Json History::ToJson() const {
   const auto at = [this](std::size_t i) -> const Entry& {
     return ring_[(oldest_ + i) % ring_.size()];
   };
-  Json json = {{"step_seconds", absl::ToInt64Seconds(kHistoryInterval) * step},
-               {"series", Json::object()}};
+  nlohmann::json json = {{"step_seconds", absl::ToInt64Seconds(kHistoryInterval) * step},
+                         {"series", nlohmann::json::object()}};
   if (!ring_.empty()) json["end_time"] = TimeText(at(intervals).time);
   for (std::size_t s = 0; s < kSeriesCount; ++s) {
-    Json points = Json::array();
+    auto points = nlohmann::json::array();
     // Whole points only, which end with the newest sample.
     for (std::size_t i = intervals % step; i + step <= intervals; i += step) {
       points.push_back(at(i + step).counts[s] - at(i).counts[s]);

@@ -2,6 +2,7 @@
 #include "base/text_encoding.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "base/text.h"
@@ -9,13 +10,13 @@
 namespace sluice {
 namespace {
 
-constexpr char32_t kSurrogates = 0xD800;
-constexpr char32_t kLowSurrogates = 0xDC00;
-constexpr char32_t kSurrogatesEnd = 0xE000;
-constexpr char32_t kBeyondOneUnit = 0x10000;
+constexpr std::uint32_t kSurrogates = 0xD800;
+constexpr std::uint32_t kLowSurrogates = 0xDC00;
+constexpr std::uint32_t kSurrogatesEnd = 0xE000;
+constexpr std::uint32_t kBeyondOneUnit = 0x10000;
 
 /// In the form of UTF-8, which a surrogate is not.
-void AppendCharacter(char32_t c, std::string* out) {
+void AppendCharacter(std::uint32_t c, std::string* out) {
   const auto tail = [c](int shift) { return static_cast<char>(0x80U | ((c >> shift) & 0x3FU)); };
   if (c < 0x80) {
     out->push_back(static_cast<char>(c));
@@ -39,7 +40,7 @@ DetectedEncoding DetectTextEncoding(std::string_view head) {
   if (head.starts_with("\xff\xfe"sv)) return {TextEncoding::kUtf16Little, 2};
   if (head.starts_with("\xfe\xff"sv)) return {TextEncoding::kUtf16Big, 2};
   if (head.size() < 2) return {};
-  const auto is_ascii = [](char c) { return c > 0; };
+  const auto is_ascii = [](unsigned char c) { return c > 0 && c < 0x80; };
   if (is_ascii(head[0]) && head[1] == 0) {
     const bool is_wide = head.size() >= 4 && head[2] == 0 && head[3] == 0;
     return {is_wide ? TextEncoding::kUtf32 : TextEncoding::kUtf16Little, 0};
@@ -63,7 +64,7 @@ void Utf16Decoder::Read(std::string_view bytes, std::string* out) {
 
 void Utf16Decoder::Take(char16_t unit, std::string* out) {
   const bool is_low = unit >= kLowSurrogates && unit < kSurrogatesEnd;
-  if (const char32_t high = std::exchange(high_, 0); high != 0) {
+  if (const std::uint32_t high = std::exchange(high_, 0); high != 0) {
     if (is_low) {
       return AppendCharacter(
           kBeyondOneUnit + ((high - kSurrogates) << 10) + (unit - kLowSurrogates), out);

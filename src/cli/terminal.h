@@ -45,8 +45,8 @@ void PrintError(LineFormat<Args...> format, const Args&... args) {
 
 /// One line with the exact JSON.
 inline void PrintJson(const nlohmann::json& value) {
-  using Json = nlohmann::json;
-  fmt::print("{}\n", PrintableJson(value.dump(-1, ' ', false, Json::error_handler_t::replace)));
+  const std::string text = value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  fmt::print("{}\n", PrintableJson(text));
 }
 
 }  // namespace sluice::cli

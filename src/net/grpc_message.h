@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <tuple>
 
 #include "net/grpc_framing.h"
 #include "net/payload.h"
@@ -19,7 +20,7 @@ namespace sluice::net {
   Payload payload = Payload::OfSize(kGrpcPrefixBytes + size);
   WriteGrpcPrefix(size, payload.bytes.get());
   char* const body = payload.bytes.get() + kGrpcPrefixBytes;
-  message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(body));
+  std::ignore = message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(body));
   return payload;
 }
 

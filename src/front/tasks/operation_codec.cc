@@ -37,7 +37,7 @@ void EncodeMetadata(const core::Operation& operation, google::protobuf::Any* out
     (*metadata.mutable_failed_requests())[static_cast<std::int32_t>(failure.index)] =
         EncodeFailure(failure);
   }
-  out->PackFrom(metadata);
+  SLUICE_CHECK(out->PackFrom(metadata), "the message is smaller than 2 GiB");
 }
 
 template <typename Api>
@@ -55,7 +55,7 @@ void EncodeCreated(const core::Operation& operation, std::vector<typename Api::T
       task->set_view(Api::Task::BASIC);
     }
   }
-  out->PackFrom(response);
+  SLUICE_CHECK(out->PackFrom(response), "the message is smaller than 2 GiB");
 }
 
 }  // namespace
@@ -79,7 +79,8 @@ void EncodeOperation(const core::Operation& operation, std::vector<typename Api:
     out->mutable_error()->set_code(static_cast<int>(absl::StatusCode::kAborted));
     out->mutable_error()->set_message(std::string(kNoneDeleted));
   } else {
-    out->mutable_response()->PackFrom(google::protobuf::Empty());
+    SLUICE_CHECK(out->mutable_response()->PackFrom(google::protobuf::Empty()),
+                 "the message is smaller than 2 GiB");
   }
 }
 

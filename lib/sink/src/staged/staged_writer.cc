@@ -4,6 +4,7 @@
 #include <atomic>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -161,7 +162,8 @@ Status StagedWriter::Write(const AnyRecord& record) {
         "staged writer: serialization failed: the task violates its target constraints"));
   }
   std::string bytes(size, '\0');
-  task_.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(bytes.data()));
+  std::ignore =
+      task_.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(bytes.data()));
   batch_.push_back({.queue = **queue,
                     .origin_millis = origin,
                     .deadline_millis = deadline,

@@ -40,13 +40,13 @@ net::GrpcStatus FailureStatus(const Outcome& outcome) {
   if (is_dead_letter || outcome.kind == Outcome::Kind::kDropped) {
     wire::NoRetryDetails details;
     details.set_message(status.message());
-    status.add_details()->PackFrom(details);
+    SLUICE_CHECK(status.add_details()->PackFrom(details), "the message is smaller than 2 GiB");
   }
   if (is_dead_letter) {
     google::rpc::ErrorInfo info;
     info.set_reason(kDeadLetterReason);
     info.set_domain(kDeadLetterDomain);
-    status.add_details()->PackFrom(info);
+    SLUICE_CHECK(status.add_details()->PackFrom(info), "the message is smaller than 2 GiB");
   }
   return {code, status.message(), status.details().empty() ? "" : status.SerializeAsString()};
 }
