@@ -31,9 +31,15 @@ def download(module: str, pinned: pathlib.Path, work: pathlib.Path) -> pathlib.P
                               capture_output=True, text=True, check=False)
     except FileNotFoundError as error:
         raise ModuleError("go is not installed; run tools/bootstrap") from error
-    if done.returncode != 0:
+    result = json.loads(done.stdout or "{}")
+    # Go 1.21 and later download and verify a module for a newer Go, and then refuse to use it. Nothing is compiled
+    # here, so the pinned checksum is all that matters.
+    if f"{module} {result.get('Version')} {result.get('Sum')}" not in (pinned / "go.sum").read_text().splitlines():
         raise ModuleError(f"go could not download {module}:\n{done.stdout}{done.stderr}")
-    return pathlib.Path(json.loads(done.stdout)["Dir"])
+    if "Dir" in result:
+        return pathlib.Path(result["Dir"])
+    shutil.unpack_archive(result["Zip"], work / "sources")
+    return work / "sources" / f"{module}@{result['Version']}"
 
 
 def unquote(literal: str) -> bytes:
