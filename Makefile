@@ -21,6 +21,8 @@ PRESETS := dev asan-ubsan asan-ubsan-core tsan
 SANITIZED_TESTS := build-asan-ubsan-core/unit_tests.txt
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
+# Selects the tools of conda-forge, if tools/bootstrap has installed them instead of the distribution's.
+toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) run-unsanitized build-sanitized
 .PHONY: help bootstrap build server release packages run demo flink-example test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
@@ -38,18 +40,17 @@ build: bootstrap ## build server and tests; leaves build/sluice
 
 release: ## build the server without debug information; leaves build-release/sluice
 	@tools/bootstrap server
-	@cmake --preset release && cmake --build --preset release -j $(JOBS) --target sluice
+	@$(toolchain); cmake --preset release && cmake --build --preset release -j $(JOBS) --target sluice
 
-packages: release ## build a Python wheel, a container image and a Debian package in dist/
-	@tools/bootstrap packages
-	@rm -rf dist
-	@packaging/build build-release/sluice dist
+packages: ## build all packages for x86-64 and arm64, with checksums, in dist/
+	@tools/bootstrap release
+	@JOBS=$(JOBS) packaging/release dist
 
 # Keeps a build folder that `make build` has configured.
 server:
 	@tools/bootstrap server
-	@[ -f build/build.ninja ] || $(call quietly,cmake --preset server)
-	@cmake --build build -j $(JOBS) --target sluice
+	@$(toolchain); [ -f build/build.ninja ] || $(call quietly,cmake --preset server)
+	@$(toolchain); cmake --build build -j $(JOBS) --target sluice
 
 run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
 	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
@@ -106,6 +107,7 @@ benchmarks: build ## build the programs that bench/run needs
 
 soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at the top of this file
 	@tools/bootstrap rust
+	@tools/bootstrap release
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
@@ -123,4 +125,4 @@ lint: build ## clang-tidy over all C++ files, Error Prone over those in Java; AR
 	@flink/run lint
 
 clean: ## remove what was built, keep what was downloaded
-	@cmake -E rm -rf build build-release build-asan-ubsan build-asan-ubsan-core build-tsan
+	@rm -rf build build-{release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the tools that the build calls: source_groups.py, compile-unity and test-times."""
+"""Tests of the tools that the build calls: bootstrap, source_groups.py, compile-unity and test-times."""
 
 import importlib.machinery
 import importlib.util
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -116,6 +117,19 @@ class BuildToolsTest(unittest.TestCase):
         self.assertIn("slow (build) 4 s, quick (build) 0 s", "\n".join(lines))
         self.assertEqual(lines[-2:], ["50% tests passed, 1 tests failed out of 2",
                                       "Total Test time (real) =  10.09 sec"])
+
+    def test_on_another_distribution_bootstrap_lists_what_is_missing_or_too_old(self) -> None:
+        shutil.copytree(HERE, self.folder / "tools")
+        self.write("bin/cmake", "#!/bin/sh\necho cmake version 3.22.1\n").chmod(0o755)
+        for name in "bash c++ cat cut dirname find flock grep mkdir protoc sed sha256sum sort xargs".split():
+            (self.folder / "bin" / name).symlink_to(str(shutil.which(name)))
+        done = subprocess.run([self.folder / "tools/bootstrap", "server"], env={"PATH": str(self.folder / "bin")},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        for line in ("CMake 3.25 or later (3.22 is installed)", "Ninja 1.10 or later", "micromamba"):
+            self.assertIn(line, done.stderr)
+        for present in ("g++", "protoc", "RocksDB", "libcurl"):
+            self.assertNotIn(present, done.stderr)
 
 
 if __name__ == "__main__":
