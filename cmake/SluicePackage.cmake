@@ -31,8 +31,8 @@ function(sluice_write_package)
   install(EXPORT SluiceTargets NAMESPACE Sluice:: DESTINATION "${SLUICE_PACKAGE_DIR}" COMPONENT libraries)
   configure_package_config_file("${PROJECT_SOURCE_DIR}/cmake/SluiceConfig.cmake.in" SluiceConfig.cmake
     INSTALL_DESTINATION "${SLUICE_PACKAGE_DIR}")
-  # Before 1.0, a minor version may change the interfaces.
-  write_basic_package_version_file(SluiceConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+  # Programs that were written for an earlier release keep working.
+  write_basic_package_version_file(SluiceConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
   install(FILES "${CMAKE_CURRENT_BINARY_DIR}/SluiceConfig.cmake" "${CMAKE_CURRENT_BINARY_DIR}/SluiceConfigVersion.cmake"
     DESTINATION "${SLUICE_PACKAGE_DIR}" COMPONENT libraries)
 endfunction()

@@ -385,3 +385,18 @@ foreach(release bookworm trixie)
     COMMAND "${PROJECT_SOURCE_DIR}/bench/first-run" --release ${release} "${CMAKE_CURRENT_BINARY_DIR}/first-run-${release}" HEAD
     LABELS soak-only TIMEOUT 7200 SKIP 2)
 endforeach()
+
+# Other compilers, libraries and architectures. Each compiles the server again.
+foreach(run "make_test_on_trixie;trixie;make-test" "make_run_without_root;bookworm;without-root")
+  list(POP_FRONT run name)
+  sluice_binary_test(${name}
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portability/new_root_test" ${run}
+    LABELS soak-only TIMEOUT 10800 SKIP 77)
+endforeach()
+sluice_binary_test(unit_tests_on_arm64
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portability/arm64_test"
+  LABELS soak-only TIMEOUT 7200)
+sluice_binary_test(release_packages
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/packaging/release_test.py" --build "${PROJECT_BINARY_DIR}"
+  LABELS soak-only TIMEOUT 10800)
+set_tests_properties(make_test_on_trixie release_packages PROPERTIES RUN_SERIAL ON)

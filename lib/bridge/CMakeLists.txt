@@ -22,7 +22,8 @@ if(SLUICE_DPKG)
     set(llhttp_package libllhttp-dev)
   endif()
   add_custom_command(TARGET sluice_sink_bridge POST_BUILD VERBATIM
-    COMMAND "${PROJECT_SOURCE_DIR}/packaging/notices" "${CMAKE_CURRENT_BINARY_DIR}/licenses/sluice-sink-bridge.txt"
+    COMMAND "${PROJECT_SOURCE_DIR}/packaging/notices" $<TARGET_FILE:sluice_sink_bridge> "${SLUICE_LIBRARY_ROOT}/"
+      "${CMAKE_CURRENT_BINARY_DIR}/licenses/sluice-sink-bridge.txt"
       libabsl-dev libc-ares-dev libc6-dev libfmt-dev libnghttp2-dev libprotobuf-dev libssl-dev libstdc++6
       ${llhttp_package} nlohmann-json3-dev zlib1g-dev)
 endif()

@@ -1,5 +1,6 @@
 # The Debian package, from a folder of packaging/bundle:
-#   cmake -S packaging/debian -B BUILD -D BUNDLE=FOLDER -D VERSION=X.Y.Z -D MANUAL=FILE && cpack --config BUILD/CPackConfig.cmake
+#   cmake -S packaging/debian -B BUILD -D BUNDLE=FOLDER -D VERSION=X.Y.Z -D MANUAL=FILE \
+#     -D ARCHITECTURE=amd64 -D GLIBC=2.N && cpack --config BUILD/CPackConfig.cmake
 # It brings its libraries, so that one package suits several releases of Debian.
 cmake_minimum_required(VERSION 3.25)
 project(sluice-debian VERSION "${VERSION}" LANGUAGES NONE)
@@ -15,21 +16,15 @@ install(FILES sluice.yaml DESTINATION /etc/sluice)
 install(FILES sluice.service DESTINATION lib/systemd/system)
 install(FILES ../completion.bash DESTINATION share/bash-completion/completions RENAME sluice)
 install(FILES "${MANUAL}" DESTINATION share/man/man1)
-install(FILES ../../LICENSE DESTINATION share/doc/sluice RENAME copyright)
+install(DIRECTORY "${BUNDLE}/share/doc" DESTINATION share)
 install(FILES ../monitoring/alerts.yaml ../monitoring/grafana.json DESTINATION share/sluice/monitoring)
-
-execute_process(COMMAND dpkg --print-architecture
-  OUTPUT_VARIABLE architecture OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-execute_process(COMMAND getconf GNU_LIBC_VERSION
-  OUTPUT_VARIABLE libc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-string(REPLACE "glibc " "" libc "${libc}")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME sluice)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE "${architecture}")
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "libc6 (>= ${libc}), ca-certificates")
+set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE "${ARCHITECTURE}")
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "libc6 (>= ${GLIBC}), ca-certificates")
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_MAINTAINER "The Sluice project")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Durable server for the Google Cloud Tasks and Pub/Sub APIs")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Adds the server to the wheel: the program, and its libraries in lib/sluice beside it.
+"""Adds the server to the wheel: the folder of packaging/bundle, installed into the environment's prefix.
 
 The program is $SLUICE_BINARY, or built from this tree.
 """
@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import pathlib
-import platform
 import subprocess
 import tempfile
 from typing import Any
@@ -27,11 +26,13 @@ class ServerBuildHook(BuildHookInterface[Any]):
             binary = str(root / "build-release" / "sluice")
         self._folder = tempfile.TemporaryDirectory(prefix="sluice-wheel-")
         folder = pathlib.Path(self._folder.name)
-        subprocess.run([str(root / "packaging" / "bundle"), binary, str(folder)], check=True)
+        machine, _, glibc = subprocess.run([str(root / "packaging" / "bundle"), binary, str(folder)], check=True,
+                                           stdout=subprocess.PIPE, text=True).stdout.split()
         build_data["shared_scripts"][str(folder / "bin" / "sluice")] = "sluice"
-        build_data["shared_data"][str(folder / "lib")] = "lib"
+        for name in ("lib", "share"):
+            build_data["shared_data"][str(folder / name)] = name
         build_data["pure_python"] = False
-        build_data["tag"] = f"py3-none-manylinux_{platform.libc_ver()[1].replace('.', '_')}_{platform.machine()}"
+        build_data["tag"] = f"py3-none-manylinux_{glibc.replace('.', '_')}_{machine}"
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         if self.target_name == "wheel":

@@ -6,8 +6,6 @@
 """
 
 import argparse
-import hashlib
-import json
 import os
 import pathlib
 import re
@@ -21,6 +19,8 @@ import unittest
 import urllib.request
 import zipfile
 
+from unpacking import elf_files, library_search_path, run, unpack_image
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 from server import Server, end_with_the_test, wait_until  # noqa: E402
@@ -28,26 +28,6 @@ from server import Server, end_with_the_test, wait_until  # noqa: E402
 BINARY = None
 CLIENTS = ROOT / "tests" / "packaging" / "official_clients.py"
 README_SECONDS_MAX = 60
-
-
-def run(*command, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=120, **options)
-    assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-    return done.stdout
-
-
-def elf_files(folder):
-    for path in folder.rglob("*"):
-        if path.is_file() and not path.is_symlink():
-            with path.open("rb") as file:
-                if file.read(4) == b"\x7fELF":
-                    yield path
-
-
-def library_search_path(binary):
-    """The entries of RPATH and RUNPATH. The loader resolves empty and relative ones in the working directory."""
-    section = run("readelf", "--dynamic", binary, env={**os.environ, "LC_ALL": "C"})
-    return [entry for path in re.findall(r"\((?:RPATH|RUNPATH)\).*\[(.*)\]", section) for entry in path.split(":")]
 
 
 def use_official_clients(address):
@@ -73,20 +53,26 @@ class Packages(unittest.TestCase):
     def test_each_package_has_the_version_of_the_server_and_a_checksum(self):
         version = run(BINARY, "version").split()[1]
         names = [self.package(pattern).name for pattern in ("*.whl", "*-image.tar", "*.deb")]
+        names += [path.name for path in self.dist.glob("*.tgz")]
+        self.assertEqual(len(names), 5)
         for name in names:
             self.assertIn(version, name)
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=self.dist, env={**os.environ, "LC_ALL": "C"})
         self.assertCountEqual(checked.splitlines(), [f"{name}: OK" for name in names])
 
-    def test_no_shipped_binary_looks_for_libraries_in_the_working_directory(self):
+    def test_each_package_has_licences_and_loads_no_library_from_the_working_directory(self):
         unpacked = pathlib.Path(self.folder.name, "unpacked")
         with zipfile.ZipFile(self.package("*.whl")) as wheel:
             wheel.extractall(unpacked / "wheel")
         run("dpkg-deb", "--extract", self.package("*.deb"), unpacked / "debian")
         self.image_root(unpacked / "image")
+        with tarfile.open(self.package("*-linux-*.tgz")) as npm:
+            npm.extractall(unpacked / "npm")
         for package in unpacked.iterdir():
             binaries = list(elf_files(package))
             self.assertIn("sluice", [binary.name for binary in binaries], package.name)
+            (licences,) = package.rglob("third-party-licenses.txt")
+            self.assertIn("Daniel Stenberg", licences.read_text())
             for binary in binaries:
                 for entry in library_search_path(binary):
                     self.assertRegex(entry, r"^(/|\$ORIGIN(/|$))", binary.relative_to(unpacked))
@@ -155,29 +141,7 @@ def test_virtual_time(sluice_server):
         self.assertEqual(process.wait(timeout=30), 0)
 
     def image_root(self, root):
-        """Extracts the image's files. Returns its settings, after a check of all digests."""
-        layout = pathlib.Path(self.folder.name, "image")
-        with tarfile.open(self.package("*-image.tar")) as archive:
-            archive.extractall(layout)
-        blobs = layout / "blobs" / "sha256"
-        for blob in blobs.iterdir():
-            self.assertEqual(hashlib.sha256(blob.read_bytes()).hexdigest(), blob.name)
-
-        def at(descriptor):
-            blob = blobs / descriptor["digest"].removeprefix("sha256:")
-            self.assertEqual(blob.stat().st_size, descriptor["size"])
-            return blob
-
-        entries = json.loads((layout / "index.json").read_text())["manifests"]
-        (docker,) = json.loads((layout / "manifest.json").read_text())
-        names = [entry["annotations"]["io.containerd.image.name"].removeprefix("docker.io/library/") for entry in entries]
-        self.assertEqual(names, docker["RepoTags"])
-        self.assertIn("sluice:latest", names)
-        self.assertEqual(len({entry["digest"] for entry in entries}), 1)
-        manifest = json.loads(at(entries[0]).read_text())
-        with tarfile.open(at(manifest["layers"][0])) as layer:
-            layer.extractall(root)
-        return json.loads(at(manifest["config"]).read_text())["config"]
+        return unpack_image(self.package("*-image.tar"), run("dpkg", "--print-architecture").strip(), root)
 
     def start_image(self, root, environment, command):
         """Starts a command in the image's files, as an engine does."""
