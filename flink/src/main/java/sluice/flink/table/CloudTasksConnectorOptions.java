@@ -19,7 +19,7 @@ import sluice.flink.sink.CloudTasksStagedOptions.ExpiredEnvelopePolicy;
 public final class CloudTasksConnectorOptions {
   /** The kinds of target. */
   @PublicEvolving
-  public enum TargetType {
+  public enum TargetType implements CloudTasksTargetType {
     HTTP("http"),
     APP_ENGINE("app-engine");
 
@@ -101,6 +101,51 @@ public final class CloudTasksConnectorOptions {
       ConfigOptions.key("sink.staged.expired-envelope-policy")
           .enumType(ExpiredEnvelopePolicy.class)
           .noDefaultValue();
+
+  // The same options under the names that flink-connector-gcp uses.
+  public static final ConfigOption<Boolean> CLIENT_METRICS_EXPORT_TO_FLINK = CLIENT_METRICS;
+  public static final ConfigOption<String> HTTP_OIDC_SERVICE_ACCOUNT_EMAIL = OIDC_EMAIL;
+  public static final ConfigOption<String> HTTP_OIDC_AUDIENCE = OIDC_AUDIENCE;
+  public static final ConfigOption<String> HTTP_OAUTH_SERVICE_ACCOUNT_EMAIL = OAUTH_EMAIL;
+  public static final ConfigOption<String> HTTP_OAUTH_SCOPE = OAUTH_SCOPE;
+  public static final ConfigOption<String> APP_ENGINE_RELATIVE_URI = APP_ENGINE_URI;
+  public static final ConfigOption<CloudTasksDeliveryGuarantee> SINK_DELIVERY_GUARANTEE =
+      DELIVERY_GUARANTEE;
+  public static final ConfigOption<Integer> SINK_IN_FLIGHT_MAX_TASKS = MAX_TASKS;
+  public static final ConfigOption<Integer> SINK_CHANNEL_POOL_SIZE = CHANNELS;
+  public static final ConfigOption<Duration> SINK_RECOVERY_INITIAL_BACKOFF = INITIAL_BACKOFF;
+  public static final ConfigOption<Duration> SINK_RECOVERY_MAX_BACKOFF = MAX_BACKOFF;
+  public static final ConfigOption<Integer> SINK_RECOVERY_MAX_ATTEMPTS = MAX_ATTEMPTS;
+  public static final ConfigOption<Duration> SINK_RECOVERY_NOT_FOUND_INITIAL_BACKOFF =
+      NOT_FOUND_INITIAL_BACKOFF;
+  public static final ConfigOption<Duration> SINK_RECOVERY_NOT_FOUND_MAX_BACKOFF =
+      NOT_FOUND_MAX_BACKOFF;
+  public static final ConfigOption<Integer> SINK_RECOVERY_NOT_FOUND_MAX_ATTEMPTS =
+      NOT_FOUND_MAX_ATTEMPTS;
+  public static final ConfigOption<Boolean> SINK_METRICS_PER_DESTINATION = PER_DESTINATION_METRICS;
+  public static final ConfigOption<Duration> SINK_STAGED_NAME_RETENTION = NAME_RETENTION;
+  public static final ConfigOption<Duration> SINK_STAGED_CLOCK_SKEW_ALLOWANCE = CLOCK_SKEW;
+  public static final ConfigOption<Duration> SINK_STAGED_REQUEST_TIMEOUT = REQUEST_TIMEOUT;
+  public static final ConfigOption<Integer> SINK_STAGED_MAX_TASKS = STAGED_TASKS;
+  public static final ConfigOption<Boolean> SINK_STAGED_VERIFY_QUEUE_RETENTION = VERIFY_RETENTION;
+  public static final ConfigOption<ExpiredEnvelopePolicy> SINK_STAGED_EXPIRED_ENVELOPE_POLICY =
+      EXPIRED_POLICY;
+
+  /** {@link #STAGED_BYTES} as a number of bytes. It cannot read a value that has a unit. */
+  public static final ConfigOption<Long> SINK_STAGED_MAX_BYTES =
+      ConfigOptions.key(STAGED_BYTES.key()).longType().noDefaultValue();
+
+  // Names from early versions of flink-connector-gcp. They have the current keys.
+  public static final ConfigOption<Integer> SINK_MAX_IN_FLIGHT_TASKS = MAX_TASKS;
+  public static final ConfigOption<Duration> SINK_RETRY_INITIAL_BACKOFF = INITIAL_BACKOFF;
+  public static final ConfigOption<Duration> SINK_RETRY_MAX_BACKOFF = MAX_BACKOFF;
+  public static final ConfigOption<Integer> SINK_RETRY_MAX_ATTEMPTS = MAX_ATTEMPTS;
+  public static final ConfigOption<Duration> SINK_NOT_FOUND_RETRY_INITIAL_BACKOFF =
+      NOT_FOUND_INITIAL_BACKOFF;
+  public static final ConfigOption<Duration> SINK_NOT_FOUND_RETRY_MAX_BACKOFF =
+      NOT_FOUND_MAX_BACKOFF;
+  public static final ConfigOption<Integer> SINK_NOT_FOUND_RETRY_MAX_ATTEMPTS =
+      NOT_FOUND_MAX_ATTEMPTS;
 
   static final List<ConfigOption<?>> REQUIRED = List.of(PROJECT, LOCATION, QUEUE);
   static final List<ConfigOption<?>> STAGED = List.of(NAME_RETENTION, CLOCK_SKEW, REQUEST_TIMEOUT,

@@ -13,7 +13,46 @@ import org.apache.flink.util.Preconditions;
  * functions of records can only be set afterwards.
  */
 @PublicEvolving
-public final class AppEngineTargetBuilder<T> {
+public final class AppEngineTargetBuilder<T> implements SchemaBuilder<T> {
+  /** A named type for the argument of {@link #withRelativeUri}. */
+  @PublicEvolving
+  @FunctionalInterface
+  public interface RelativeUriExtractor<T> extends RecordFunction<T, String> {
+    /** Returns a path with an optional query, or an empty string for the root. */
+    String extractRelativeUri(T element);
+
+    @Override
+    default String apply(T element) {
+      return extractRelativeUri(element);
+    }
+  }
+
+  /** A named type for the argument of {@link #withHeaders}. */
+  @PublicEvolving
+  @FunctionalInterface
+  public interface HeadersExtractor<T> extends RecordFunction<T, Map<String, String>> {
+    /** Returns the headers of the record's request, or null for none. */
+    Map<String, String> extractHeaders(T element);
+
+    @Override
+    default Map<String, String> apply(T element) {
+      return extractHeaders(element);
+    }
+  }
+
+  /** A named type for the argument of {@link #withRouting(RecordFunction)}. */
+  @PublicEvolving
+  @FunctionalInterface
+  public interface RoutingExtractor<T> extends RecordFunction<T, AppEngineRouting> {
+    /** Returns the service, version or instance, or null for the defaults. */
+    AppEngineRouting extractRouting(T element);
+
+    @Override
+    default AppEngineRouting apply(T element) {
+      return extractRouting(element);
+    }
+  }
+
   private final AppEngineTargetSerializationSchema.Settings<T> settings =
       new AppEngineTargetSerializationSchema.Settings<>();
 
@@ -72,7 +111,8 @@ public final class AppEngineTargetBuilder<T> {
   }
 
   /** Later changes of the builder have no effect on the schema. */
-  public CloudTasksSerializationSchema<T> build() {
+  @Override
+  public AppEngineTargetSerializationSchema<T> build() {
     checkBody();
     return new AppEngineTargetSerializationSchema<>(settings.clone());
   }

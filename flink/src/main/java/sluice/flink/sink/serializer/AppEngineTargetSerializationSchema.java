@@ -8,10 +8,13 @@ import com.google.cloud.tasks.v2.Task;
 import java.io.IOException;
 import java.io.Serializable;
 import java.util.Map;
+import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.api.common.serialization.SerializationSchema;
 
-/** Tasks with requests to App Engine. */
-final class AppEngineTargetSerializationSchema<T> implements CloudTasksSerializationSchema<T> {
+/** Tasks with requests to App Engine. Immutable; {@link AppEngineTargetBuilder} creates it. */
+@PublicEvolving
+public final class AppEngineTargetSerializationSchema<T>
+    implements CloudTasksSerializationSchema<T> {
   private static final long serialVersionUID = 1L;
 
   /** What the builder sets; functions are null unless they were set. */

@@ -17,6 +17,32 @@ import org.apache.flink.util.Preconditions;
 @PublicEvolving
 public final class HttpTargetSerializationSchema<T>
     implements CloudTasksSerializationSchema<T>, FixedTarget {
+  /** A named type for the argument of {@link #withUrl}. */
+  @PublicEvolving
+  @FunctionalInterface
+  public interface UrlExtractor<T> extends RecordFunction<T, String> {
+    /** Returns an absolute {@code http://} or {@code https://} URL. */
+    String extractUrl(T element);
+
+    @Override
+    default String apply(T element) {
+      return extractUrl(element);
+    }
+  }
+
+  /** A named type for the argument of {@link #withHeaders}. */
+  @PublicEvolving
+  @FunctionalInterface
+  public interface HeadersExtractor<T> extends RecordFunction<T, Map<String, String>> {
+    /** Returns the headers of the record's request, or null for none. */
+    Map<String, String> extractHeaders(T element);
+
+    @Override
+    default Map<String, String> apply(T element) {
+      return extractHeaders(element);
+    }
+  }
+
   private static final long serialVersionUID = 1L;
 
   private final HttpRequest request; // what all records have in common
