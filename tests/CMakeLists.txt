@@ -370,6 +370,11 @@ sluice_binary_test(packaging
     --server "$<TARGET_FILE:sluice>"
   LABELS package TIMEOUT 600)
 
+sluice_binary_test(packaging_npm
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/packaging/npm_test.py"
+    --server "$<TARGET_FILE:sluice>" --deps "${SLUICE_DEPS_DIR}"
+  LABELS package TIMEOUT 600)
+
 # It compiles the server once more: only in `make soak`.
 sluice_binary_test(wheel_from_git
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/git_wheel_test" "${SLUICE_PYTHON}"

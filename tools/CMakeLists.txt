@@ -14,6 +14,14 @@ add_test(NAME tidy_python
 add_test(NAME tidy_types COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tools/check-types")
 add_test(NAME tidy_pages
   COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/src/pages/tsconfig.json")
+add_test(NAME tidy_npm_types
+  COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/packaging/npm"
+    --typeRoots "${SLUICE_DEPS_DIR}/test-runners/node_modules/@types")
+add_test(NAME tidy_npm_lint
+  COMMAND "${SLUICE_DEPS_DIR}/test-runners/node_modules/.bin/biome" lint --config-path tools/biome.json
+    --error-on-warnings packaging/npm tests/packaging/npm
+  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+set_tests_properties(tidy_npm_types tidy_npm_lint PROPERTIES LABELS tidy TIMEOUT 300)
 # clang-tidy over the part whose headers are light; `make lint` does everything.
 add_test(NAME tidy_lint
   COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/lint" --product --build "${PROJECT_BINARY_DIR}")

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The public API, which index.d.ts documents. It is CommonJS, so that `require` and `import` share
+// one instance.
+'use strict';
+
+const http = require('node:http');
+const {createRequire} = require('node:module');
+const {binary} = require('./binary.js');
+const {overrideEnvironment} = require('./environment.js');
+const {ServerProcess} = require('./server-process.js');
+
+/** @import * as api from './index.d.ts' */
+
+const HOST = '127.0.0.1';
+const REQUEST_TIMEOUT_MS = 30_000;
+// Node has the symbol since 18.18. Transpilers fall back to the registered one.
+/** @type {typeof Symbol.asyncDispose} */
+const ASYNC_DISPOSE = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose');
+
+/** @type {Record<keyof api.StartOptions, [string, (value: unknown) => boolean]>} */
+const OPTION_TYPES = {
+  args: ['an array of strings', (v) => Array.isArray(v) && v.every((a) => typeof a === 'string')],
+  dataDir: ['a non-empty string', (v) => typeof v === 'string' && v !== ''],
+  virtualTime: ['a boolean', (v) => typeof v === 'boolean'],
+  setEnvironment: ['a boolean', (v) => typeof v === 'boolean'],
+};
+
+/** @param {api.StartOptions} options */
+function checkOptions(options) {
+  const known = Object.keys(OPTION_TYPES).join(', ');
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
+    throw new TypeError(`start() takes an object with the options ${known}`);
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (!Object.hasOwn(OPTION_TYPES, name)) {
+      throw new TypeError(`unknown option ${name}; the options are ${known}`);
+    }
+    const [type, isValid] = OPTION_TYPES[/** @type {keyof api.StartOptions} */ (name)];
+    if (value !== undefined && !isValid(value)) throw new TypeError(`${name} must be ${type}`);
+  }
+}
+
+/**
+ * A channel accepts only credentials from its own copy of gRPC, and a project may have several.
+ *
+ * @returns {api.Grpc}
+ */
+function grpcOfTasksClient() {
+  try {
+    const client = require.resolve('@google-cloud/tasks', {paths: [process.cwd(), __dirname]});
+    return createRequire(client)('google-gax').grpc;
+  } catch (cause) {
+    throw new Error(
+        'cannot load @google-cloud/tasks. Install it, or pass the grpc export of google-gax to ' +
+            'tasksClientOptions().',
+        {cause});
+  }
+}
+
+/**
+ * Does not use fetch or the global agent, which tests often mock or point at a proxy.
+ *
+ * @param {number} port
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<void>}
+ */
+function post(port, path, body) {
+  return new Promise((resolve, reject) => {
+    const request = http.request({
+      host: HOST,
+      port,
+      path,
+      method: 'POST',
+      headers: {'Content-Type': 'application/json'},
+      agent: false,
+      timeout: REQUEST_TIMEOUT_MS,
+    });
+    request.on('error', reject);
+    request.on('timeout', () => request.destroy(new Error(`POST ${path} timed out`)));
+    request.on('response', (response) => {
+      let text = '';
+      response.setEncoding('utf8');
+      response.on('data', (chunk) => {
+        text += chunk;
+      });
+      response.on('error', reject);
+      response.on('end', () => {
+        if (response.statusCode === 200) resolve();
+        else reject(new Error(`POST ${path} failed with status ${response.statusCode}: ${text}`));
+      });
+    });
+    request.end(JSON.stringify(body));
+  });
+}
+
+/** @type {typeof api.start} */
+async function start(options = {}) {
+  checkOptions(options);
+  const {args = [], dataDir, virtualTime = false, setEnvironment = true} = options;
+  const child = new ServerProcess(binary(), [
+    ...(dataDir === undefined ? ['--in-memory'] : ['--data-dir', dataDir]),
+    ...(virtualTime ? ['--virtual-time'] : []),
+    ...args,
+  ]);
+  const port = await child.ready();
+  const address = `${HOST}:${port}`;
+  const environment = Object.freeze({
+    PUBSUB_EMULATOR_HOST: address,
+    CLOUD_TASKS_EMULATOR_HOST: address,
+    SLUICE_SERVER: address,
+    // Otherwise Google's clients probe for a metadata server, which can take seconds.
+    METADATA_SERVER_DETECTION: 'none',
+  });
+  const restoreEnvironment = setEnvironment ? overrideEnvironment(environment) : () => {};
+
+  /** @type {Promise<void> | undefined} */
+  let stopped;
+  function stop() {
+    stopped ??= child.stop().finally(restoreEnvironment);
+    return stopped;
+  }
+
+  return {
+    address,
+    port,
+    pid: child.pid,
+    environment,
+    tasksClientOptions(grpc = grpcOfTasksClient()) {
+      return {apiEndpoint: HOST, port, sslCreds: grpc.credentials.createInsecure()};
+    },
+    async advance(seconds) {
+      if (!Number.isFinite(seconds) || seconds < 0) {
+        throw new RangeError(`advance() takes a non-negative number of seconds, not ${seconds}`);
+      }
+      // Another server may have the port by now.
+      if (stopped !== undefined) throw new Error('the Sluice server has been stopped');
+      await post(port, '/admin/v1/time:advance', {by: `${seconds.toFixed(6)}s`});
+    },
+    log: () => child.log(),
+    stop,
+    [ASYNC_DISPOSE]: stop,
+  };
+}
+
+module.exports = {binary, start};
