@@ -21,7 +21,12 @@ add_test(NAME tidy_npm_lint
   COMMAND "${SLUICE_DEPS_DIR}/test-runners/node_modules/.bin/biome" lint --config-path tools/biome.json
     --error-on-warnings packaging/npm tests/packaging/npm
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-set_tests_properties(tidy_npm_types tidy_npm_lint PROPERTIES LABELS tidy TIMEOUT 300)
+# actionlint also runs shellcheck and pyflakes on the scripts of the steps.
+file(GLOB workflows CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.github/workflows/*.yml")
+add_test(NAME tidy_workflows
+  COMMAND "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows}
+  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+set_tests_properties(tidy_npm_types tidy_npm_lint tidy_workflows PROPERTIES LABELS tidy TIMEOUT 300)
 # clang-tidy over the part whose headers are light; `make lint` does everything.
 add_test(NAME tidy_lint
   COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/lint" --product --build "${PROJECT_BINARY_DIR}")
