@@ -32,7 +32,7 @@ sluice_library(sluice_front
     access/call_access.cc access/entry_guard.cc access/refusals.cc access/stored_policies.cc
     call_gate.cc errors_grpc.cc grpc_call.cc
     json/json_reader.cc json/json_strings.cc json/json_times.cc json/json_types.cc json/json_writer.cc json/message_json.cc
-    json/protobuf_json.cc
+    json/protobuf_json.cc json/timestamp_check.cc
     rest/firebase_rest.cc rest/gzip.cc rest/json_text.cc rest/path_template.cc rest/query_fields.cc rest/rest_api.cc
     rest/tasks_rest.cc
     tasks/filter.cc tasks/filter_condition.cc tasks/grpc.cc tasks/iam_policy.cc tasks/locations.cc tasks/names.cc

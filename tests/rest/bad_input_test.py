@@ -8,6 +8,7 @@ Run: bad_input_test.py --server BINARY
 """
 
 import argparse
+import datetime
 import json
 import pathlib
 import socket
@@ -171,13 +172,21 @@ class BadInput(unittest.TestCase):
         for value in ("99999999999", "1.5", '"many"'):
             self.refused(value, request("PATCH", QUEUE, '{"retryConfig":{"maxAttempts":%s}}' % value), 400)
         self.refused("enum", create_task(httpRequest={"url": URL, "httpMethod": "BREW"}), 400, "BREW")
-        self.refused("base64", create_task(httpRequest={"url": URL, "body": "!!!"}), 400, "!!!")
+        self.refused("base64", create_task(httpRequest={"url": URL, "body": "!!!"}), 400, "body")
         self.refused("header", create_task(httpRequest={"url": URL, "headers": {"X": "a\r\nY: b"}}), 400, "X")
         self.refused("oneof", create_task(appEngineHttpRequest={}), 400)
         for deadline in ("15", "s", "999999999999s", 15):
             self.refused(f"duration {deadline}", create_task(dispatchDeadline=deadline), 400)
-        for when in ("tomorrow", "2026-13-01T00:00:00Z", "2026-01-01", 5):
+        for when in ("tomorrow", "2026-13-01T00:00:00Z", "2026-02-30T00:00:00Z", "2026-01-01T24:00:00Z",
+                     "2026-01-01T00:00:00+25:00", "2026-01-01", 5):
             self.refused(f"time {when}", create_task(scheduleTime=when), 400)
+
+    def test_timestamps_may_have_an_offset_or_lack_leading_zeros(self):
+        day = datetime.date.today() + datetime.timedelta(days=2)
+        for when in (f"{day}T03:04:05-02:30", f"{day.year}-{day.month}-{day.day}T6:34:5+1:00",
+                     f"{day}T05:34:05.0000000009Z"):
+            task = json.loads(self.ask(create_task(scheduleTime=when)).body)
+            self.assertEqual(task["scheduleTime"], f"{day}T05:34:05Z")
 
     def test_content_types(self):
         body = json.dumps({"task": {"httpRequest": {"url": URL}}})

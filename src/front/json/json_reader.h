@@ -6,8 +6,8 @@
 //
 // Only common texts are converted. All others are left to protobuf's conversion, which accepts more
 // than JSON, and which alone decides what is invalid and why: texts that are no strict JSON,
-// unknown fields, duplicate fields, null in lists and maps, 1.0 for an integer, timestamps with an
-// offset, and the types that json_types.h names.
+// unknown fields, duplicate fields, null in lists and maps, 1.0 for an integer, and the types that
+// json_types.h names.
 //
 // Threading: thread-safe.
 

@@ -22,16 +22,21 @@ bool IsDigits(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
+/// The digits after a decimal point; those beyond the ninth are ignored.
+std::int32_t Nanos(std::string_view digits) {
+  std::int32_t nanos = 0;
+  for (std::size_t i = 0; i < kNanosDigits; ++i) {
+    nanos = nanos * 10 + (i < digits.size() ? digits[i] - '0' : 0);
+  }
+  return nanos;
+}
+
 /// Parses an empty text, or '.' and up to nine digits.
 std::optional<std::int32_t> ParseFraction(std::string_view text) {
   if (text.empty()) return 0;
   text.remove_prefix(1);
   if (text.size() > kNanosDigits || !IsDigits(text)) return std::nullopt;
-  std::int32_t nanos = 0;
-  for (std::size_t i = 0; i < kNanosDigits; ++i) {
-    nanos = nanos * 10 + (i < text.size() ? text[i] - '0' : 0);
-  }
-  return nanos;
+  return Nanos(text);
 }
 
 /// Appends three, six or nine digits after a '.', or nothing for zero.
@@ -48,33 +53,63 @@ void AppendFraction(std::int32_t nanos, std::string* out) {
   }
 }
 
+/// Reads the parts of a timestamp from left to right. A mismatch shows in is_complete().
+class TimestampScanner {
+ public:
+  explicit TimestampScanner(std::string_view text) : rest_(text) {}
+
+  bool Skip(char c) {
+    if (!rest_.starts_with(c)) return false;
+    rest_.remove_prefix(1);
+    return true;
+  }
+  std::string_view Digits(std::size_t count_max) {
+    const auto digits = rest_.substr(0, std::min(count_max, rest_.find_first_not_of("0123456789")));
+    rest_.remove_prefix(digits.size());
+    ok_ = ok_ && !digits.empty();
+    return digits;
+  }
+  /// A number up to `max`, with or without leading zeros, and the separator after it, if any.
+  int Number(int max, char separator = '\0') {
+    int value = 0;
+    for (const char c : Digits(max > 99 ? 4 : 2)) value = value * 10 + (c - '0');
+    ok_ = ok_ && value <= max && (separator == '\0' || Skip(separator));
+    return value;
+  }
+  /// HH:MM, in seconds.
+  int HoursAndMinutes() {
+    const int hours = Number(23, ':');
+    return hours * 3600 + Number(59) * 60;
+  }
+  [[nodiscard]] bool is_complete() const { return ok_ && rest_.empty(); }
+
+ private:
+  std::string_view rest_;
+  bool ok_ = true;
+};
+
 }  // namespace
 
 std::optional<SecondsAndNanos> ParseJsonTimestamp(std::string_view text) {
-  constexpr std::string_view kForm = "0000-00-00T00:00:00";
-  if (text.size() <= kForm.size() || !text.ends_with('Z')) return std::nullopt;
-  for (std::size_t i = 0; i < kForm.size(); ++i) {
-    const bool is_digit = text[i] >= '0' && text[i] <= '9';
-    if (kForm[i] == '0' ? !is_digit : text[i] != kForm[i]) return std::nullopt;
+  TimestampScanner in(text);
+  const std::chrono::year_month_day date{
+      std::chrono::year(in.Number(9999, '-')),
+      std::chrono::month(static_cast<unsigned>(in.Number(12, '-'))),
+      std::chrono::day(static_cast<unsigned>(in.Number(31, 'T')))};
+  SecondsAndNanos time{.seconds = in.HoursAndMinutes()};
+  if (!in.Skip(':')) return std::nullopt;
+  time.seconds += in.Number(59);
+  if (in.Skip('.')) time.nanos = Nanos(in.Digits(text.size()));
+  if (in.Skip('+')) {
+    time.seconds -= in.HoursAndMinutes();
+  } else if (in.Skip('-')) {
+    time.seconds += in.HoursAndMinutes();
+  } else if (!in.Skip('Z')) {
+    return std::nullopt;
   }
-  const auto part = [text](std::size_t at, std::size_t digits) {
-    int value = 0;
-    for (const char c : text.substr(at, digits)) value = value * 10 + (c - '0');
-    return value;
-  };
-  const std::chrono::year_month_day date{std::chrono::year(part(0, 4)),
-                                         std::chrono::month(static_cast<unsigned>(part(5, 2))),
-                                         std::chrono::day(static_cast<unsigned>(part(8, 2)))};
-  const int hour = part(11, 2);
-  const int minute = part(14, 2);
-  const int second = part(17, 2);
-  if (part(0, 4) == 0 || !date.ok() || hour > 23 || minute > 59 || second > 59) return std::nullopt;
-  const std::string_view fraction = text.substr(kForm.size(), text.size() - kForm.size() - 1);
-  if (!fraction.empty() && fraction.front() != '.') return std::nullopt;
-  const std::optional<std::int32_t> nanos = ParseFraction(fraction);
-  if (!nanos) return std::nullopt;
-  const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
-  return SecondsAndNanos{days * kSecondsPerDay + hour * 3600 + minute * 60 + second, *nanos};
+  if (!in.is_complete() || !date.ok() || date.year() == std::chrono::year(0)) return std::nullopt;
+  time.seconds += std::chrono::sys_days(date).time_since_epoch().count() * kSecondsPerDay;
+  return time;
 }
 
 std::optional<SecondsAndNanos> ParseJsonDuration(std::string_view text) {

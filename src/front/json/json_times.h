@@ -3,8 +3,8 @@
 
 // Timestamps and durations in JSON, as protobuf writes them: "2033-05-18T03:41:40.500Z", "3.500s".
 //
-// Pure functions; any thread. Failure: nullopt or false also for rare forms that protobuf accepts,
-// such as timestamps with an offset.
+// Pure functions; any thread. Failure: nullopt or false. Timestamps are read exactly as
+// protobuf 3.21 reads them; some rare forms of durations that it accepts are refused.
 
 #include <cstdint>
 #include <optional>

@@ -7,6 +7,7 @@
 #include "front/json/json_reader.h"
 #include "front/json/json_types.h"
 #include "front/json/protobuf_json.h"
+#include "front/json/timestamp_check.h"
 #include "front/net/request_fields.h"
 
 namespace sluice::front {
@@ -16,7 +17,10 @@ Status ParseJson(std::string_view json, google::protobuf::Message* message) {
   const JsonType* const table = FindJsonType(type);
   const std::optional<std::string> wire =
       table == nullptr ? std::nullopt : JsonToWire(json, *table, net::kRequestFieldsMax);
-  if (!wire) return ParseProtobufJson(json, message);
+  if (!wire) {
+    SLUICE_RETURN_IF_ERROR(ParseProtobufJson(json, message));
+    return table == nullptr ? absl::OkStatus() : CheckJsonTimestamps(json, *table);
+  }
   if (message->MergeFromString(*wire)) return absl::OkStatus();
   return InvalidArgument("the JSON body is no {}", type.full_name());
 }
