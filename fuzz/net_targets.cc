@@ -146,7 +146,7 @@ std::string DecodeGrpcMessage(std::string_view value) {
       text += value[i];
       continue;
     }
-    text += absl::HexStringToBytes(std::string(value.substr(i + 1, 2)));
+    text += static_cast<char>(std::stoi(std::string(value.substr(i + 1, 2)), nullptr, 16));
     i += 2;
   }
   return text;

@@ -17,15 +17,19 @@ sluice_link_static(sluice_sink_bridge)
 # relatives keep them where they are found.
 find_program(SLUICE_DPKG dpkg)
 if(SLUICE_DPKG)
-  set(llhttp_package node-llhttp)
+  set(more_packages node-llhttp)
   if(LLHTTP_FOUND)
-    set(llhttp_package libllhttp-dev)
+    set(more_packages libllhttp-dev)
+  endif()
+  find_package(OpenSSL REQUIRED)
+  if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2)
+    list(APPEND more_packages libzstd-dev)
   endif()
   add_custom_command(TARGET sluice_sink_bridge POST_BUILD VERBATIM
     COMMAND "${PROJECT_SOURCE_DIR}/packaging/notices" $<TARGET_FILE:sluice_sink_bridge> "${SLUICE_LIBRARY_ROOT}/"
       "${CMAKE_CURRENT_BINARY_DIR}/licenses/sluice-sink-bridge.txt"
       libabsl-dev libc-ares-dev libc6-dev libfmt-dev libnghttp2-dev libprotobuf-dev libssl-dev libstdc++6
-      ${llhttp_package} nlohmann-json3-dev zlib1g-dev)
+      ${more_packages} nlohmann-json3-dev zlib1g-dev)
 endif()
 
 sluice_test(bridge_process_test
