@@ -45,9 +45,9 @@ def search_path(file: pathlib.Path) -> list[str]:
 
 
 def glibc_version(files: Iterable[pathlib.Path]) -> str:
-    """The oldest version of glibc that loads all of the files."""
+    """The oldest version of glibc that loads all of the files, but not older than the oldest that is tested."""
     text = "".join(_read(file, "--version-info") for file in files).replace("GLIBC_ABI_DT_RELR", "GLIBC_2.36")
-    return f"2.{max(int(minor) for minor in re.findall(r'Name: GLIBC_2[.]([0-9]+)', text))}"
+    return f"2.{max(28, *map(int, re.findall(r'Name: GLIBC_2[.]([0-9]+)', text)))}"
 
 
 def closure(names: Iterable[str], find: Callable[[str], pathlib.Path | None]) -> dict[str, pathlib.Path]:

@@ -100,6 +100,10 @@ class CondaRoot:
         files = [*pathlib.Path(record["extracted_package_dir"], "info/licenses").rglob("*"),
                  *(self.path / file for file in record["files"] if file.startswith("share/licenses/"))]
         texts = [file.read_text(errors="replace") for file in sorted(files) if file.is_file()]
+        if record["license"].startswith("GPL-3.0"):  # GCC's runtime libraries bring only their exception to it
+            texts.append(pathlib.Path("/usr/share/common-licenses/GPL-3").read_text())
+        if record["license"] == "blessing":  # SQLite
+            texts.append("In the public domain.\n")
         if not texts:
             raise SystemExit(f"{package} has no licence in {record['extracted_package_dir']}")
         return f"{package} {record['version']} ({record['license']})", "\n".join(texts)

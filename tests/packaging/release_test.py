@@ -13,7 +13,7 @@ import http.server
 import json
 import os
 import pathlib
-import shlex
+import re
 import shutil
 import ssl
 import subprocess
@@ -190,12 +190,16 @@ class Release(unittest.TestCase):
         if not OPTIONS.build:
             self.skipTest("needs --build")
         listed = json.loads(run("ctest", "--test-dir", OPTIONS.build, "--show-only=json-v1"))["tests"]
-        commands = {test["name"]: shlex.join(test.get("command", [])) for test in listed}
-        ordinary, packaged = f" {OPTIONS.build}/sluice ", f" {self.prefixes['wheel', 'amd64']}/bin/sluice "
+        tests = {test["name"]: test for test in listed}
+        ordinary = re.compile(re.escape(f"{OPTIONS.build}/sluice") + "$")
+        packaged = f"{self.prefixes['wheel', 'amd64']}/bin/sluice"
         for name in REPEATED_TESTS:
             with self.subTest(name):
-                self.assertIn(ordinary, commands[name] + " ")
-                run("sh", "-c", (commands[name] + " ").replace(ordinary, packaged), cwd=self.folder)
+                variables = [variable for each in tests[name]["properties"] if each["name"] == "ENVIRONMENT"
+                             for variable in each["value"]]
+                command = [ordinary.sub(packaged, word) for word in ("env", *variables, *tests[name]["command"])]
+                self.assertIn(packaged, " ".join(command))
+                run(*command, cwd=self.folder)
 
 
 if __name__ == "__main__":
