@@ -17,6 +17,14 @@ sluice_flink_test(flink_cluster 2 flink cluster)
 sluice_flink_test(flink_example 2 flink example stream)
 sluice_flink_test(flink_1_20_smoke 1.20 flink smoke)
 
+# A platform for which the jar has no helper.
+sluice_flink_test(flink_example_riscv64 2 flink example stream --records 1000)
+sluice_flink_test(flink_example_sql_riscv64 2 soak-only example sql)
+set_tests_properties(flink_example_riscv64 flink_example_sql_riscv64 PROPERTIES
+  ENVIRONMENT JAVA_TOOL_OPTIONS=-Dos.arch=riscv64
+  PASS_REGULAR_EXPRESSION "using the Java delivery because [^\n]*riscv64.*1000 records, 1000 tasks")
+sluice_flink_test(flink_cluster_java 2 soak-only cluster --delivery java)
+
 # The source for Kafka and the distribution of Flink are downloaded when these run.
 sluice_flink_test(flink_1_20_unit 1.20 soak-only unit)
 sluice_flink_test(flink_1_20_cluster 1.20 soak-only cluster)
@@ -31,6 +39,12 @@ if(NOT SLUICE_SANITIZE)
   add_test(NAME flink_helper_is_static COMMAND ldd "$<TARGET_FILE:sluice_sink_bridge>")
   set_tests_properties(flink_helper_is_static PROPERTIES LABELS flink TIMEOUT 30 ENVIRONMENT LC_ALL=C
     PASS_REGULAR_EXPRESSION "not a dynamic executable|statically linked")
+  sluice_flink_test(flink_jars 2 flink check)
+
+  # These download what a user's project needs, such as Flink 2.2.
+  sluice_flink_test(flink_consumer 2 soak-only consumer)
+  sluice_flink_test(flink_2_2_smoke 2 soak-only consumer --flink-version 2.2.1)
+  sluice_flink_test(flink_1_20_consumer 1.20 soak-only consumer)
 endif()
 
 add_test(NAME flink_client_identity
@@ -39,10 +53,13 @@ add_test(NAME flink_client_identity
 set_tests_properties(flink_client_identity PROPERTIES LABELS soak-only TIMEOUT 900 RESOURCE_LOCK flink_2)
 
 # SLUICE_SOAK_ROUNDS sets the number of kills.
-add_test(NAME flink_kill_rounds
-  COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/crash/flink_kill_test.py"
-    --build "${PROJECT_BINARY_DIR}" --repository "${SLUICE_DEPS_DIR}/flink/repository")
-set_tests_properties(flink_kill_rounds PROPERTIES LABELS soak-only TIMEOUT 7200 RESOURCE_LOCK flink_2)
+foreach(run "flink_kill_rounds;native" "flink_kill_rounds_java;java")
+  list(POP_FRONT run name delivery)
+  add_test(NAME ${name}
+    COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/crash/flink_kill_test.py"
+      --build "${PROJECT_BINARY_DIR}" --repository "${SLUICE_DEPS_DIR}/flink/repository" --delivery ${delivery})
+  set_tests_properties(${name} PROPERTIES LABELS soak-only TIMEOUT 7200 RESOURCE_LOCK flink_2)
+endforeach()
 
 # Runs with a project in Google's service, and is skipped without one. The same test also runs with Sluice.
 foreach(run "conformance_google_flink;conformance" "conformance_google_flink_here;soak-only;--sluice")

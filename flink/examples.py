@@ -24,7 +24,8 @@ SQL_ADDRESS, SQL_RECORDS = "127.0.0.1:8085", 1000  # in orders.sql
 PLACE = ("demo", "local", "orders")
 TOPIC = "orders"
 KAFKA = maven.FLINK / "kafka-source/pom.xml"
-JVM_OPTIONS = ("-Xmx512m", *maven.SHORT_RUN, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+JVM_OPTIONS = ("-Xmx512m", *maven.SHORT_RUN, "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+               "-Dorg.slf4j.simpleLogger.log.sluice.flink.delivery=info")
 
 
 def call(server: Server, method: str, path: str, body: dict[str, str] | None = None) -> dict[str, Any]:
@@ -62,6 +63,13 @@ def run_program(sink: maven.Sink, program: str, classpath: str, *arguments: str)
     subprocess.run(["java", *JVM_OPTIONS, "-cp", f"{classes}:{classpath}", program, *arguments], check=True)
 
 
+def sql_statements(server: Server, folder: pathlib.Path) -> pathlib.Path:
+    """Writes the example in SQL, with the address of the server."""
+    statements = folder / "orders.sql"
+    statements.write_text((EXAMPLES / "orders.sql").read_text().replace(SQL_ADDRESS, server.address))
+    return statements
+
+
 class Examples:
     """Each method runs one example, and returns how many records it has read."""
 
@@ -75,9 +83,7 @@ class Examples:
 
     def sql(self, server: Server, folder: pathlib.Path) -> int:
         """With the jar for SQL clients alone."""
-        statements = folder / "orders.sql"
-        statements.write_text((EXAMPLES / "orders.sql").read_text().replace(SQL_ADDRESS, server.address))
-        run_program(self._sink, "SqlFile", self._sink.classpath(is_sql=True), str(statements))
+        run_program(self._sink, "SqlFile", self._sink.classpath(is_sql=True), str(sql_statements(server, folder)))
         return SQL_RECORDS
 
     def kafka(self, server: Server, folder: pathlib.Path) -> int:

@@ -1,12 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
 <!-- The task sink for Apache Flink (README.md). The profile flink-1.20 builds it for Flink 1.20 instead
-     of Flink 2; what differs is in src/main/java-flink1 and java-flink2. -->
+     of Flink 2; what differs is in src/main/java-flink1 and java-flink2. packages.py derives the POMs
+     of the published jars from this one. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>sluice</groupId>
   <artifactId>sluice-flink</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
 
   <properties>
     <!-- In the names of jars and folders: the versions of Flink that the jar is for. -->
@@ -16,9 +17,11 @@
     <errorprone.version>2.42.0</errorprone.version>
     <maven.compiler.release>11</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- The folder for everything that is built, and that of the program sluice-sink-bridge. -->
+    <!-- The folder for everything that is built. -->
     <sluice.output>${project.basedir}/../build/flink/${flink.line}</sluice.output>
-    <sluice.bridge.folder>${project.basedir}/../build/lib/bridge</sluice.bridge.folder>
+    <!-- A folder for each platform, with the program sluice-sink-bridge and its licences. -->
+    <sluice.helpers>${sluice.output}/helpers</sluice.helpers>
+    <sluice.sql.skip>false</sluice.sql.skip>
     <sluice.test.groups>!cluster</sluice.test.groups>
   </properties>
 
@@ -71,7 +74,7 @@
       <version>${flink.version}</version>
       <scope>test</scope>
     </dependency>
-    <!-- The messages of the API alone, without a client. -->
+    <!-- The messages of the API. The native delivery needs only this and the next one. -->
     <dependency>
       <groupId>com.google.api.grpc</groupId>
       <artifactId>proto-google-cloud-tasks-v2</artifactId>
@@ -81,6 +84,64 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
       <version>4.33.6</version>
+    </dependency>
+    <!-- For the Java delivery. It builds its own channels, so it needs neither the REST transport
+         nor DirectPath. -->
+    <dependency>
+      <groupId>com.google.cloud</groupId>
+      <artifactId>google-cloud-tasks</artifactId>
+      <version>2.94.0</version>
+      <exclusions>
+        <exclusion>
+          <groupId>com.google.api</groupId>
+          <artifactId>gax-httpjson</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.google.api.grpc</groupId>
+          <artifactId>proto-google-cloud-tasks-v2beta2</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.google.re2j</groupId>
+          <artifactId>re2j</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-alts</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-googleapis</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-services</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>grpc-xds</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>dev.cel</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.conscrypt</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.apache.httpcomponents</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>commons-codec</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>com.google.api.grpc</groupId>
+      <artifactId>grpc-google-cloud-pubsub-v1</artifactId>
+      <version>1.160.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -104,15 +165,18 @@
         <directory>src/main/resources</directory>
       </resource>
       <resource>
-        <directory>${sluice.bridge.folder}</directory>
+        <directory>${sluice.helpers}</directory>
         <includes>
-          <include>sluice-sink-bridge</include>
+          <include>linux-*/sluice-sink-bridge</include>
         </includes>
-        <targetPath>sluice/flink/bridge/linux-amd64</targetPath>
+        <targetPath>sluice/flink/bridge</targetPath>
       </resource>
       <!-- META-INF/NOTICE says what they are for. -->
       <resource>
-        <directory>${sluice.bridge.folder}/licenses</directory>
+        <directory>${sluice.helpers}</directory>
+        <includes>
+          <include>linux-*/sluice-sink-bridge.txt</include>
+        </includes>
         <targetPath>META-INF/licenses</targetPath>
       </resource>
       <resource>
@@ -181,6 +245,11 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
+        <configuration>
+          <archive>
+            <addMavenDescriptor>false</addMavenDescriptor>
+          </archive>
+        </configuration>
       </plugin>
       <!-- The same with what it needs, under names of its own, for SQL clients: classifier sql. -->
       <plugin>
@@ -197,25 +266,61 @@
               <shadedArtifactId>sluice-flink-${flink.line}</shadedArtifactId>
               <shadedClassifierName>sql</shadedClassifierName>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <skip>${sluice.sql.skip}</skip>
+              <!-- Annotations, which are not needed at run time. -->
               <artifactSet>
-                <includes>
-                  <include>com.google.protobuf:protobuf-java</include>
-                  <include>com.google.api.grpc:*</include>
-                </includes>
+                <excludes>
+                  <exclude>*:*annotation*</exclude>
+                  <exclude>com.google.code.findbugs:jsr305</exclude>
+                  <exclude>org.jspecify:jspecify</exclude>
+                </excludes>
               </artifactSet>
+              <!-- Code and service files only. That also leaves out Netty's native libraries. -->
               <filters>
                 <filter>
                   <artifact>com.google.*:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/**</exclude>
-                    <exclude>**/*.proto</exclude>
-                  </excludes>
+                  <includes>
+                    <include>com/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>io.*:*</artifact>
+                  <includes>
+                    <include>io/**</include>
+                    <include>META-INF/services/io.grpc.*</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.threeten:*</artifact>
+                  <includes>
+                    <include>org/**</include>
+                    <include>META-INF/services/*</include>
+                  </includes>
                 </filter>
               </filters>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+              </transformers>
               <relocations>
                 <relocation>
                   <pattern>com.google</pattern>
                   <shadedPattern>sluice.flink.shaded.com.google</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.grpc</pattern>
+                  <shadedPattern>sluice.flink.shaded.io.grpc</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.opencensus</pattern>
+                  <shadedPattern>sluice.flink.shaded.io.opencensus</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.perfmark</pattern>
+                  <shadedPattern>sluice.flink.shaded.io.perfmark</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.threeten</pattern>
+                  <shadedPattern>sluice.flink.shaded.org.threeten</shadedPattern>
                 </relocation>
               </relocations>
             </configuration>

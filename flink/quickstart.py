@@ -31,7 +31,7 @@ def commands(address: str) -> str:
 
 def run(sink: maven.Sink) -> bool:
     """Whether the commands succeed and each record is one task."""
-    sink.run("package", "-DskipTests")
+    sink.package()
     flink = distribution.install(sink.repository)
     with tempfile.TemporaryDirectory() as path:
         folder = pathlib.Path(path, "fresh")

@@ -4,6 +4,7 @@ Run: client_identity_test.py --server BINARY [--flink-repository DIR]
 """
 
 import argparse
+import itertools
 import json
 import os
 import pathlib
@@ -33,7 +34,8 @@ STATEMENTS = """
 CREATE TABLE tasks (id INT) WITH (
   'connector' = 'cloud-tasks', 'project' = 'local', 'location' = 'local', 'queue' = 'mail', 'format' = 'json',
   'endpoint' = '{address}', 'tls' = 'true', 'tls-root-file' = '{authority}',
-  'http.url' = 'http://127.0.0.1:9/{guarantee}', 'sink.delivery-guarantee' = '{guarantee}'
+  'http.url' = 'http://127.0.0.1:9/{mode}/{guarantee}', 'sink.delivery-guarantee' = '{guarantee}',
+  'sink.delivery-mode' = '{mode}'
 );
 INSERT INTO tasks VALUES (1);
 """
@@ -114,14 +116,16 @@ class ClientIdentity(unittest.TestCase):
         flink = maven.Sink("2", pathlib.Path(BINARY).absolute().parent, FLINK_REPOSITORY)
         classpath = flink.classpath(is_sql=True)
         certificate, key = self.authority.sign("shop", "DNS:shop")
+        subprocess.run(["openssl", "ec", "-in", key, "-out", key], check=True, capture_output=True)  # not PKCS #8
         certified = {"SLUICE_CLIENT_CERTIFICATE": str(certificate), "SLUICE_CLIENT_KEY": str(key)}
         statements = self.folder / "job.sql"
-        for who, guarantee in (("shop", "exactly-once"), (certified, "at-least-once")):
+        runs = (("shop", "exactly-once"), (certified, "at-least-once"))
+        for mode, (who, guarantee) in itertools.product(("native", "java"), runs):
             statements.write_text(STATEMENTS.format(address=self.address, authority=self.authority.certificate,
-                                                    guarantee=guarantee))
+                                                    guarantee=guarantee, mode=mode))
             with mock.patch.dict(os.environ, self.environment(who)):
                 examples.run_program(flink, "SqlFile", classpath, str(statements))
-            self.assertEqual(self.run_as("root", "tasks", "list", "mail", "--json").count(f"/{guarantee}"), 1)
+            self.assertEqual(self.run_as("root", "tasks", "list", "mail", "--json").count(f"/{mode}/{guarantee}"), 1)
 
     def test_the_consumer_with_a_token(self):
         received = self.folder / "received"

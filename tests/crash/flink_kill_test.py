@@ -4,7 +4,7 @@
 After each kill a new task manager starts, and the job continues from its last checkpoint. The helper processes of
 the killed one end by themselves. In the end the job is stopped: each record up to the last one is one task.
 
-Run: flink_kill_test.py --build DIR --repository DIR [--seed N]
+Run: flink_kill_test.py --build DIR --repository DIR [--delivery native|java] [--seed N]
 
 SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
 """
@@ -29,8 +29,11 @@ from server import scratch, wait_until  # noqa: E402
 
 SECONDS = 120
 KILL_SECONDS = 1.5  # at most, after the job goes on; several checkpoints
-RECORDS_PER_SECOND = 500
-RECORDS_PER_ROUND = 20_000  # more than a round takes
+# The sequence of datagen keeps all its remaining values in each checkpoint, so it is short, and each of its rows
+# becomes many records.
+RECORDS_PER_ROW = 50
+ROWS_PER_SECOND = 10
+ROWS_PER_ROUND = 400  # more than a round takes
 SETTINGS = """
 heartbeat.interval: 500 ms
 heartbeat.timeout: 10 s
@@ -40,18 +43,18 @@ restart-strategy.fixed-delay.delay: 10 ms
 execution.checkpointing.interval: 200 ms
 execution.checkpointing.storage: filesystem
 execution.checkpointing.dir: file://{folder}/checkpoints
-env.java.opts.taskmanager: -Djava.io.tmpdir={folder}
+env.java.opts.taskmanager: -Djava.io.tmpdir={folder} -Dsluice.sink.delivery-mode={delivery}
 """
 STATEMENTS = """
 CREATE TABLE orders (id BIGINT) WITH (
   'connector' = 'datagen', 'rows-per-second' = '{rate}',
-  'fields.id.kind' = 'sequence', 'fields.id.start' = '1', 'fields.id.end' = '{records}'
+  'fields.id.kind' = 'sequence', 'fields.id.start' = '0', 'fields.id.end' = '{rows}'
 );
 CREATE TABLE tasks (id BIGINT) WITH (
   'connector' = 'cloud-tasks', 'endpoint' = '{address}', 'project' = 'demo', 'location' = 'local', 'queue' = 'orders',
   'http.url' = 'http://127.0.0.1:9/', 'format' = 'json', 'sink.delivery-guarantee' = 'exactly-once'
 );
-INSERT INTO tasks SELECT id FROM orders;
+INSERT INTO tasks SELECT id * {per_row} + n FROM orders CROSS JOIN UNNEST(ARRAY{offsets}) AS offsets (n);
 """
 
 
@@ -87,17 +90,23 @@ def job(cluster):
     return (jobs[0]["jid"], jobs[0]["state"]) if jobs else ("", "not there")
 
 
-def run(flink, cluster, server, folder, rounds, random_time):
+def count_tasks(server, queue):
+    """From the statistics of the queue: a listing would take longer with each round."""
+    with urllib.request.urlopen(f"http://{server.address}/v2beta3/{queue}?readMask=stats") as answer:
+        return int(json.load(answer)["stats"].get("tasksCount", 0))
+
+
+def run(flink, cluster, server, folder, rounds, delivery, random_time):
     queue = examples.create_paused_queue(server, examples.PLACE)
     statements = folder / "orders.sql"
-    statements.write_text(STATEMENTS.format(rate=RECORDS_PER_SECOND, records=rounds * RECORDS_PER_ROUND,
-                                            address=server.address))
+    statements.write_text(STATEMENTS.format(rate=ROWS_PER_SECOND, rows=rounds * ROWS_PER_ROUND, per_row=RECORDS_PER_ROW,
+                                            offsets=list(range(1, RECORDS_PER_ROW + 1)), address=server.address))
     cluster.run("start-cluster.sh")
     cluster.run("sql-client.sh", "--jar", str(flink.jar(is_sql=True)), "--file", str(statements))
     helpers = 0
     for is_last in [False] * rounds + [True]:
-        created = examples.count_tasks(server, queue)
-        wait_until(lambda: examples.count_tasks(server, queue) > created, SECONDS,
+        created = count_tasks(server, queue)
+        wait_until(lambda: count_tasks(server, queue) > created, SECONDS,
                    lambda: f"the job is {job(cluster)[1]} and creates no tasks")
         if not is_last:
             time.sleep(random_time.uniform(0, KILL_SECONDS))
@@ -107,27 +116,29 @@ def run(flink, cluster, server, folder, rounds, random_time):
     counts = sink.bodies(sink.client(server), queue)
     assert counts == {f'{{"id":{number}}}': 1 for number in range(1, len(counts) + 1)}, \
         f"{len(counts)} different tasks, {sum(counts.values())} in all"
-    assert helpers >= rounds, f"only {helpers} helpers were running at {rounds} kills"
-    print(f"{rounds} kills: {len(counts)} records, {sum(counts.values())} tasks")
+    assert helpers >= rounds if delivery == "native" else helpers == 0, f"{helpers} helpers were running at {rounds} kills"
+    print(f"{rounds} kills, {delivery} delivery: {len(counts)} records, {sum(counts.values())} tasks")
 
 
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", type=pathlib.Path, required=True)
     parser.add_argument("--repository", type=pathlib.Path, required=True)
+    parser.add_argument("--delivery", choices=("native", "java"), default="native")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     options = parser.parse_args()
     print(f"seed {options.seed}", flush=True)
     flink = maven.Sink("2", options.build, options.repository)
-    flink.run("package", "-DskipTests")
+    flink.package()
     with scratch() as path:
         folder = pathlib.Path(path)
         folder.mkdir()
-        cluster = distribution.LocalCluster(distribution.install(options.repository), folder, SETTINGS.format(folder=folder))
+        cluster = distribution.LocalCluster(distribution.install(options.repository), folder,
+                                            SETTINGS.format(folder=folder, delivery=options.delivery))
         with examples.new_server(options.build / "sluice", folder) as server:
             try:
                 run(flink, cluster, server, folder, int(os.environ.get("SLUICE_SOAK_ROUNDS", "3")),
-                    random.Random(options.seed))
+                    options.delivery, random.Random(options.seed))
             finally:
                 cluster.stop()
 

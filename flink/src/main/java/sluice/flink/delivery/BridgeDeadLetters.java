@@ -8,12 +8,9 @@ import java.io.IOException;
 import java.util.Map;
 import org.apache.flink.annotation.Internal;
 
-/**
- * Publishes dead letters through a helper process. Used by one thread. After an exception only
- * {@code close} may be called.
- */
+/** Publishes dead letters through a helper process. */
 @Internal
-public final class BridgeDeadLetters implements AutoCloseable {
+public final class BridgeDeadLetters implements DeadLetters {
   private final BridgeProcess bridge;
   private final TaskDelivery.Listener listener;
   private boolean isWaiting; // for an answer
@@ -30,7 +27,7 @@ public final class BridgeDeadLetters implements AutoCloseable {
         BridgeProcess.open(BridgeProcess.DEAD_LETTER_QUEUE, options, listener), listener);
   }
 
-  /** Waits only when too many dead letters are not yet published. */
+  @Override
   public void offer(String connector, String destination, String error, ByteString payload)
       throws IOException, InterruptedException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -43,7 +40,7 @@ public final class BridgeDeadLetters implements AutoCloseable {
     call(BridgeProcess.DEAD_LETTER, bytes.toByteArray(), BridgeProcess.WRITTEN);
   }
 
-  /** Returns when all dead letters are published. */
+  @Override
   public void flush() throws IOException, InterruptedException {
     call(BridgeProcess.FLUSH, new byte[0], BridgeProcess.FLUSHED);
   }
@@ -55,7 +52,6 @@ public final class BridgeDeadLetters implements AutoCloseable {
     isWaiting = false;
   }
 
-  /** Waits for dead letters under way, within the shutdown timeout, unless a call has failed. */
   @Override
   public void close() {
     try {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.apache.flink.annotation.Internal;
 
-/** Delivers through helper processes: one for each writer and each committer. */
+/** Delivers through helper processes: one for each writer, committer and dead-letter queue. */
 @Internal
-public final class BridgeDelivery implements TaskDelivery {
+public final class BridgeDelivery implements ServiceDelivery {
   private static final long serialVersionUID = 1L;
 
   @Override
@@ -26,6 +26,12 @@ public final class BridgeDelivery implements TaskDelivery {
       throws IOException, InterruptedException {
     return new BridgeCommitter(
         BridgeProcess.open(BridgeProcess.COMMITTER, options, listener), listener);
+  }
+
+  @Override
+  public DeadLetters openDeadLetters(Map<String, String> options, Listener listener)
+      throws IOException, InterruptedException {
+    return BridgeDeadLetters.open(options, listener);
   }
 
   private static final class BridgeWriter implements Writer {

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import sluice.flink.options.DeliveryOptions;
 
 /**
  * A helper process and its frames (docs/format/sink-bridge.md). Used by the task thread; a thread
@@ -77,6 +78,7 @@ final class BridgeProcess implements AutoCloseable {
   private final OutputStream requests;
   private final LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
   private IOException failure;
+  private boolean hasResponded;
 
   private BridgeProcess(Process process) {
     this.process = process;
@@ -188,16 +190,28 @@ final class BridgeProcess implements AutoCloseable {
 
   private Answer checked(Answer answer) throws IOException {
     if (answer.kind == END) {
-      failure = new IOException("the helper process " + process.pid() + " has ended"
-          + (hasExited() ? " with code " + process.exitValue() : ""));
+      String code = hasExited() ? " with code " + process.exitValue() : "";
+      // A program for another CPU may start, since the JVM passes it to the shell.
+      failure = hasResponded
+          ? new IOException("the helper process " + process.pid() + " has ended" + code)
+          : new HelperUnavailableException("sluice-sink-bridge exited" + code
+                  + " before its first response on " + BridgeProgram.platform(),
+              null);
     } else if (answer.kind == ERROR) {
       answer.in.readUInt32(); // the code, which the message contains where it matters
-      failure = new IOException(answer.in.readString());
+      failure = new IOException(withJavaNames(answer.in.readString()));
     }
+    hasResponded = true;
     if (failure != null) {
       throw failure;
     }
     return answer;
+  }
+
+  /** The helper does not know what its options are called in the builders and in SQL. */
+  private static String withJavaNames(String message) {
+    return message.replace("the queue wake time", DeliveryOptions.QUEUE_WAKE_TIME_NAMES)
+        .replace("the flush_timeout", "the flushTimeout");
   }
 
   /** Its output ends a moment before the process does. */

@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
@@ -17,7 +19,9 @@ import java.util.zip.CRC32C;
 final class BridgeProgram {
   static final String PROPERTY = "sluice.sink.bridge";
 
-  private static final String RESOURCE = "/sluice/flink/bridge/linux-amd64/sluice-sink-bridge";
+  /** The folders of the jar, by os.name and os.arch. */
+  private static final Map<String, String> FOLDERS = Map.of("Linux amd64", "linux-amd64",
+      "Linux x86_64", "linux-amd64", "Linux aarch64", "linux-arm64", "Linux arm64", "linux-arm64");
   private static final String ADVICE = "set java.io.tmpdir to another folder, or " + PROPERTY
       + " to the path of an installed sluice-sink-bridge, with env.java.opts.taskmanager";
   private static final String NAME = "sluice-sink-bridge";
@@ -27,12 +31,21 @@ final class BridgeProgram {
   private static final long START_PAUSE_MILLIS = 10;
 
   /**
-   * The property with the path of the copy: jobs of a session cluster have class loaders of their
-   * own, but share the properties. Null until the program was read.
+   * For each platform whose program was read, the property with the path of the copy: jobs of a
+   * session cluster have class loaders of their own, but share the properties.
    */
-  private static String memory;
+  private static final Map<String, String> COPY_PROPERTIES = new HashMap<>();
 
   private BridgeProgram() {}
+
+  static String platform() {
+    return System.getProperty("os.name") + " " + System.getProperty("os.arch");
+  }
+
+  /** Whether the operator has named a program, which then has to work. */
+  static boolean isConfigured() {
+    return !System.getProperty(PROPERTY, "").isEmpty();
+  }
 
   /** Starts a helper process. Its warnings go to the standard error of this JVM. */
   static Process start() throws IOException, InterruptedException {
@@ -47,8 +60,8 @@ final class BridgeProgram {
         // writing.
         boolean isBusy = BUSY.matcher(String.valueOf(e.getMessage())).find();
         if (!isBusy || attempt == START_ATTEMPTS) {
-          throw new IOException("the program " + program + " cannot be started: " + e.getMessage()
-                  + ". If its folder is mounted with noexec, " + ADVICE,
+          throw new HelperUnavailableException("the program " + program + " cannot be started: "
+                  + e.getMessage() + ". If its folder is mounted with noexec, " + ADVICE,
               e);
         }
         Thread.sleep(START_PAUSE_MILLIS);
@@ -65,34 +78,36 @@ final class BridgeProgram {
       }
       return Paths.get(installed);
     }
-    String platform = System.getProperty("os.name") + " " + System.getProperty("os.arch");
-    if (!platform.equals("Linux amd64")) {
-      throw new IOException("this jar has no sluice-sink-bridge for " + platform
-          + "; build one, and set the property " + PROPERTY + " to its path");
-    }
-    if (copied() == null) {
-      byte[] program = read(); // takes longer than to start it
+    String platform = platform();
+    if (copied(platform) == null) {
+      byte[] program = read(platform); // takes longer than to start it
       CRC32C checksum = new CRC32C();
       checksum.update(program);
-      memory = PROPERTY + ".copy." + Long.toHexString(checksum.getValue());
-      if (copied() == null) {
-        System.setProperty(memory, copy(program).toString());
+      String property = PROPERTY + ".copy." + Long.toHexString(checksum.getValue());
+      COPY_PROPERTIES.put(platform, property);
+      if (copied(platform) == null) {
+        System.setProperty(property, copy(program).toString());
       }
     }
-    return copied();
+    return copied(platform);
   }
 
   /** The copy, or null if there is none yet. */
-  private static Path copied() {
-    String path = memory == null ? "" : System.getProperty(memory, "");
+  private static Path copied(String platform) {
+    String property = COPY_PROPERTIES.get(platform);
+    String path = property == null ? "" : System.getProperty(property, "");
     return !path.isEmpty() && Files.isRegularFile(Paths.get(path)) ? Paths.get(path) : null;
   }
 
-  private static byte[] read() throws IOException {
-    try (InputStream in = BridgeProgram.class.getResourceAsStream(RESOURCE)) {
+  private static byte[] read(String platform) throws IOException {
+    String folder = FOLDERS.get(platform);
+    try (InputStream in = folder == null ? null
+                                         : BridgeProgram.class.getResourceAsStream(
+                                             "/sluice/flink/bridge/" + folder + "/" + NAME)) {
       if (in == null) {
-        throw new IOException("this jar was built without " + NAME + "; set the property "
-            + PROPERTY + " to its path");
+        throw new HelperUnavailableException("this jar has no " + NAME + " for " + platform
+                + ", and the property " + PROPERTY + " names none",
+            null);
       }
       return in.readAllBytes();
     }
@@ -103,7 +118,8 @@ final class BridgeProgram {
     try {
       return write(program, Files.createTempDirectory(Paths.get(folder), "sluice-"));
     } catch (IOException e) {
-      throw new IOException("the program sluice-sink-bridge cannot be copied to the folder for"
+      throw new HelperUnavailableException(
+          "the program sluice-sink-bridge cannot be copied to the folder for"
               + " temporary files, " + folder + ": " + ADVICE,
           e);
     }

@@ -11,7 +11,7 @@ import org.apache.flink.metrics.Gauge;
 import org.apache.flink.metrics.MetricGroup;
 
 /**
- * Shows the counters and gauges of a helper process in a metric group of Flink, by the same names.
+ * Shows the counters and gauges of a delivery in a metric group of Flink, by the same names.
  * Used by the task thread; reporters read the values.
  */
 @Internal
@@ -47,7 +47,7 @@ public final class DeliveryMetrics implements TaskDelivery.Listener {
     });
   }
 
-  /** Counts a failure that the helper process does not see, in the counters of its queue. */
+  /** Counts a failure that the delivery does not see, in the counters of its queue. */
   public void countSendError(String queue) {
     String prefix = "destination." + queue;
     counters.computeIfAbsent(prefix + ".recordsSend", this::newCounter);

@@ -2,7 +2,9 @@
 package sluice.flink.delivery;
 
 import com.google.cloud.tasks.v2.Task;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.ExtensionRegistryLite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -49,6 +51,24 @@ public final class EncodedTasks {
     size += needed;
     count++;
     lastQueue = queue;
+  }
+
+  /** Receives the tasks of a batch. */
+  public interface Visitor {
+    /** The key is in UTF-8, and empty if the task has none. */
+    void visit(String queue, byte[] key, Task task) throws IOException, InterruptedException;
+  }
+
+  /** Decodes the tasks in their order. They do not refer to the buffer. */
+  public void forEach(Visitor visitor) throws IOException, InterruptedException {
+    CodedInputStream in = CodedInputStream.newInstance(bytes, 0, size);
+    String queue = "";
+    for (int i = 0; i < count; i++) {
+      String path = in.readString();
+      queue = path.isEmpty() ? queue : path;
+      visitor.visit(queue, in.readByteArray(),
+          in.readMessage(Task.parser(), ExtensionRegistryLite.getEmptyRegistry()));
+    }
   }
 
   public int count() {

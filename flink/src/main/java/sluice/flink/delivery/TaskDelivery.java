@@ -10,7 +10,7 @@ import org.apache.flink.annotation.Internal;
 
 /**
  * The way from the sink to its service. The sink turns records into encoded tasks, and knows
- * neither clients nor retries. {@link BridgeDelivery} is the implementation.
+ * neither clients nor retries. {@link SelectedDelivery} chooses between the implementations.
  *
  * <p>The options of both open methods are those of docs/format/sink-bridge.md. All methods may
  * wait, and end with an InterruptedException when Flink cancels the task. After an exception only

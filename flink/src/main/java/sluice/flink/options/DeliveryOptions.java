@@ -11,6 +11,10 @@ import org.apache.flink.util.TimeUtils;
 /** Options by the keys of docs/format/sink-bridge.md, where durations are nanoseconds. */
 @Internal
 public final class DeliveryOptions {
+  /** For messages: the names in the builder and in SQL. */
+  public static final String QUEUE_WAKE_TIME_NAMES =
+      "queueWakeTime, or in SQL sink.recovery.queue-wake-time";
+
   private DeliveryOptions() {}
 
   /** For logs: the values of {@code durationKeys} get a unit. */

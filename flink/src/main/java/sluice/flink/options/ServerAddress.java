@@ -58,6 +58,15 @@ public final class ServerAddress {
     return host.endsWith(".googleapis.com");
   }
 
+  /** An IPv6 address is in brackets. */
+  public String host() {
+    return host;
+  }
+
+  public int port() {
+    return port;
+  }
+
   public String hostPort() {
     return host + ":" + port;
   }

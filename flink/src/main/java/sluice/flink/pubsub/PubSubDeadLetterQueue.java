@@ -10,8 +10,10 @@ import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.util.Preconditions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sluice.flink.delivery.BridgeDeadLetters;
+import sluice.flink.delivery.DeadLetters;
+import sluice.flink.delivery.DeliveryContext;
 import sluice.flink.delivery.DeliveryMetrics;
+import sluice.flink.delivery.SelectedDelivery;
 import sluice.flink.failure.DeadLetterQueue;
 import sluice.flink.failure.FailedElement;
 import sluice.flink.failure.FailureHandlerContext;
@@ -41,7 +43,7 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
 
   private final TopicDestination topic;
   private final HashMap<String, String> options;
-  private transient BridgeDeadLetters letters; // null unless it is open
+  private transient DeadLetters letters; // null unless it is open
 
   private PubSubDeadLetterQueue(Builder builder) {
     topic = builder.topic;
@@ -56,7 +58,7 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
     return new Builder();
   }
 
-  /** What the helper process gets, except the index of the subtask. */
+  /** What the delivery gets, except the index of the subtask. */
   Map<String, String> options() {
     return options;
   }
@@ -66,7 +68,8 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
     Map<String, String> all = new HashMap<>(options);
     all.put("subtask", Integer.toString(context.getSubtaskIndex()));
     run("opened", () -> {
-      letters = BridgeDeadLetters.open(all, new DeliveryMetrics(context.getMetricGroup()));
+      letters = new SelectedDelivery(DeliveryContext.modeOf(context))
+                    .openDeadLetters(all, new DeliveryMetrics(context.getMetricGroup()));
     });
   }
 
@@ -92,7 +95,7 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
     Preconditions.checkState(letters != null, "the dead-letter queue of %s is not open", topic);
   }
 
-  /** A call of the helper process. */
+  /** A call of the delivery. */
   private interface Call {
     void run() throws IOException, InterruptedException;
   }

@@ -5,8 +5,10 @@ import java.time.Duration;
 import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.api.connector.sink2.Sink;
 import org.apache.flink.util.Preconditions;
+import sluice.flink.delivery.SelectedDelivery;
 import sluice.flink.delivery.TaskDelivery;
 import sluice.flink.failure.FailureHandler;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.options.OptionChecks;
 import sluice.flink.sink.serializer.CloudTasksSerializationSchema;
 
@@ -108,7 +110,13 @@ public final class CloudTasksSinkBuilder<T> {
     return this;
   }
 
-  /** Replaces the helper process in tests. */
+  /** Forces the native or the Java delivery, also for dead letters. Default: automatic. */
+  public CloudTasksSinkBuilder<T> deliveryMode(DeliveryMode mode) {
+    config.deliveryMode = OptionChecks.notNull("deliveryMode", mode);
+    return delivery(new SelectedDelivery(mode));
+  }
+
+  /** Tests replace the delivery. */
   CloudTasksSinkBuilder<T> delivery(TaskDelivery delivery) {
     config.delivery = delivery;
     return this;

@@ -5,11 +5,12 @@ import java.io.Serializable;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.flink.streaming.api.lineage.LineageVertex;
-import sluice.flink.delivery.BridgeDelivery;
+import sluice.flink.delivery.SelectedDelivery;
 import sluice.flink.delivery.TaskDelivery;
 import sluice.flink.failure.FailureHandler;
 import sluice.flink.lineage.ResourceIdentifier;
 import sluice.flink.lineage.ResourceVertex;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.options.ServiceLocation;
 import sluice.flink.sink.serializer.CloudTasksSerializationSchema;
 
@@ -26,7 +27,8 @@ final class CloudTasksSinkConfig<T> implements Serializable, Cloneable {
   CloudTasksStagedOptions stagedOptions; // null: the defaults
   ServiceLocation service = ServiceLocation.GOOGLE;
   boolean exportsClientMetrics;
-  TaskDelivery delivery = new BridgeDelivery();
+  DeliveryMode deliveryMode = DeliveryMode.AUTO;
+  TaskDelivery delivery = new SelectedDelivery(deliveryMode);
 
   /** Null unless the queue is fixed. */
   QueueDestination fixedQueue() {

@@ -8,7 +8,7 @@ import org.apache.flink.api.connector.sink2.CommittingSinkWriter;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 
 /**
- * The exactly-once writer. The helper process names tasks and keeps them until the barrier, where
+ * The exactly-once writer. The delivery names tasks and keeps them until the barrier, where
  * they pass to the checkpoint; nothing is created here. Messages contain no content of records,
  * since the job would print them at each restart.
  */

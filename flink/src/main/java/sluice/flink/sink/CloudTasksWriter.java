@@ -8,12 +8,13 @@ import org.apache.flink.api.common.operators.ProcessingTimeService;
 import org.apache.flink.api.connector.sink2.SinkWriter;
 import org.apache.flink.api.connector.sink2.WriterInitContext;
 import org.apache.flink.metrics.MetricGroup;
+import sluice.flink.delivery.DeliveryContext;
 import sluice.flink.delivery.TaskDelivery;
 import sluice.flink.failure.FailureHandler;
-import sluice.flink.failure.FailureHandlerContext;
+import sluice.flink.options.DeliveryMode;
 
 /**
- * The at-least-once writer. Records are collected for some milliseconds, so that the helper process
+ * The at-least-once writer. Records are collected for some milliseconds, so that the delivery
  * gets many at once. After a flush each is a task, skipped, or handled as a failure; therefore the
  * writer has no state in checkpoints.
  */
@@ -32,8 +33,8 @@ final class CloudTasksWriter<T> implements SinkWriter<T>, TaskDelivery.Listener 
     time = context.getProcessingTimeService();
     sender = new TaskSender<>(config, context);
     handler = config.failedTaskHandler;
-    handler.open(
-        new HandlerContext(context.getTaskInfo().getIndexOfThisSubtask(), context.metricGroup()));
+    handler.open(new HandlerContext(
+        context.getTaskInfo().getIndexOfThisSubtask(), context.metricGroup(), config.deliveryMode));
     try {
       sender.connect(this);
     } catch (Throwable e) {
@@ -108,13 +109,20 @@ final class CloudTasksWriter<T> implements SinkWriter<T>, TaskDelivery.Listener 
     }
   }
 
-  private static final class HandlerContext implements FailureHandlerContext {
+  private static final class HandlerContext implements DeliveryContext {
     private final int subtaskIndex;
     private final MetricGroup group;
+    private final DeliveryMode mode;
 
-    HandlerContext(int subtaskIndex, MetricGroup group) {
+    HandlerContext(int subtaskIndex, MetricGroup group, DeliveryMode mode) {
       this.subtaskIndex = subtaskIndex;
       this.group = group;
+      this.mode = mode;
+    }
+
+    @Override
+    public DeliveryMode getDeliveryMode() {
+      return mode;
     }
 
     @Override

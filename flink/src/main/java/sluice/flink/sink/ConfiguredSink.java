@@ -24,7 +24,7 @@ abstract class ConfiguredSink<T> implements VersionedSink<T>, LineageVertexProvi
     return config.lineage();
   }
 
-  /** A constructor that waits for a helper process. */
+  /** A constructor that waits for the delivery. */
   interface Opener<W> {
     W open() throws IOException, InterruptedException;
   }

@@ -8,6 +8,7 @@ import org.apache.flink.annotation.PublicEvolving;
 import org.apache.flink.configuration.ConfigOption;
 import org.apache.flink.configuration.ConfigOptions;
 import org.apache.flink.configuration.MemorySize;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.sink.CloudTasksDeliveryGuarantee;
 import sluice.flink.sink.CloudTasksStagedOptions.ExpiredEnvelopePolicy;
 
@@ -69,6 +70,8 @@ public final class CloudTasksConnectorOptions {
       ConfigOptions.key("sink.delivery-guarantee")
           .enumType(CloudTasksDeliveryGuarantee.class)
           .noDefaultValue();
+  public static final ConfigOption<DeliveryMode> DELIVERY_MODE =
+      ConfigOptions.key("sink.delivery-mode").enumType(DeliveryMode.class).noDefaultValue();
   public static final ConfigOption<Integer> MAX_TASKS = number("sink.in-flight.max-tasks");
   public static final ConfigOption<Integer> CHANNELS = number("sink.channel-pool-size");
   public static final ConfigOption<Duration> INITIAL_BACKOFF =
@@ -154,9 +157,9 @@ public final class CloudTasksConnectorOptions {
       ENDPOINT, TLS, TLS_ROOT_FILE, CLIENT_METRICS, TARGET_TYPE, HTTP_URL, HTTP_METHOD,
       HTTP_HEADERS, OIDC_EMAIL, OIDC_AUDIENCE, OAUTH_EMAIL, OAUTH_SCOPE, APP_ENGINE_URI,
       APP_ENGINE_METHOD, APP_ENGINE_HEADERS, APP_ENGINE_SERVICE, APP_ENGINE_VERSION,
-      APP_ENGINE_INSTANCE, DELIVERY_GUARANTEE, MAX_TASKS, CHANNELS, INITIAL_BACKOFF, MAX_BACKOFF,
-      MAX_ATTEMPTS, NOT_FOUND_INITIAL_BACKOFF, NOT_FOUND_MAX_BACKOFF, NOT_FOUND_MAX_ATTEMPTS,
-      QUEUE_WAKE_TIME, PER_DESTINATION_METRICS);
+      APP_ENGINE_INSTANCE, DELIVERY_GUARANTEE, DELIVERY_MODE, MAX_TASKS, CHANNELS, INITIAL_BACKOFF,
+      MAX_BACKOFF, MAX_ATTEMPTS, NOT_FOUND_INITIAL_BACKOFF, NOT_FOUND_MAX_BACKOFF,
+      NOT_FOUND_MAX_ATTEMPTS, QUEUE_WAKE_TIME, PER_DESTINATION_METRICS);
 
   private CloudTasksConnectorOptions() {}
 

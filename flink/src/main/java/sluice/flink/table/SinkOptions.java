@@ -54,6 +54,7 @@ final class SinkOptions {
     });
     set(CloudTasksConnectorOptions.CLIENT_METRICS, builder::exportClientMetricsToFlink);
     set(CloudTasksConnectorOptions.DELIVERY_GUARANTEE, builder::deliveryGuarantee);
+    set(CloudTasksConnectorOptions.DELIVERY_MODE, builder::deliveryMode);
     builder.writerOptions(writerOptions());
     if (isExactlyOnce(options)) {
       builder.stagedOptions(stagedOptions());

@@ -5,15 +5,20 @@ import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import sluice.flink.delivery.BridgeDelivery;
 import sluice.flink.delivery.EncodedTasks;
+import sluice.flink.delivery.SelectedDelivery;
 import sluice.flink.delivery.TaskDelivery;
+import sluice.flink.options.DeliveryMode;
 
 /** The real delivery, with the points where a {@link Failure} can happen. */
 final class FailingDelivery implements TaskDelivery {
   private static final long serialVersionUID = 1L;
 
-  private final TaskDelivery real = new BridgeDelivery();
+  private final TaskDelivery real;
+
+  FailingDelivery(DeliveryMode mode) {
+    real = new SelectedDelivery(mode);
+  }
 
   @Override
   public Writer openWriter(Map<String, String> options, Listener listener)

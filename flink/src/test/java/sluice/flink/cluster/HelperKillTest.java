@@ -19,6 +19,7 @@ import sluice.flink.sink.QueueDestination;
 
 /** Helper processes that are killed while they work. The job restarts, and loses nothing. */
 @Tag("cluster")
+@Tag("native")
 @Timeout(300)
 @ExtendWith(SharedServices.class)
 class HelperKillTest {

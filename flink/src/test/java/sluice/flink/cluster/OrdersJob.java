@@ -15,6 +15,7 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.datagen.source.DataGeneratorSource;
 import org.apache.flink.runtime.jobgraph.JobGraph;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.sink.CloudTasksDeliveryGuarantee;
 import sluice.flink.sink.CloudTasksSink;
 import sluice.flink.sink.CloudTasksSinkBuilder;
@@ -54,7 +55,12 @@ final class OrdersJob {
                .deliveryGuarantee(guarantee)
                .serializer(CloudTasksSerializationSchema.httpTarget("http://127.0.0.1:9/")
                                .withBody(new SimpleStringSchema()));
-    SinkDelivery.replace(sink, new FailingDelivery());
+    delivery(DeliveryMode.AUTO);
+  }
+
+  OrdersJob delivery(DeliveryMode mode) {
+    SinkDelivery.replace(sink, new FailingDelivery(mode));
+    return this;
   }
 
   CloudTasksSinkBuilder<String> sink() {

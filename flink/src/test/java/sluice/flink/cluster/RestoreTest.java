@@ -23,6 +23,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.sink.CloudTasksDeliveryGuarantee;
 import sluice.flink.sink.CloudTasksStagedOptions;
 import sluice.flink.sink.CloudTasksStagedOptions.ExpiredEnvelopePolicy;
@@ -126,6 +127,24 @@ class RestoreTest {
   void pendingTasksAreCreatedByOtherSubtasks(int before, int after) throws Exception {
     String checkpoint = checkpointWithFirstBatchPending(exactlyOnce().parallelism(before));
     cluster.run(exactlyOnce().parallelism(after).from(checkpoint).build());
+    assertOneTaskEach();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NATIVE, JAVA", "JAVA, NATIVE"})
+  void aSavepointContinuesWithTheOtherDelivery(DeliveryMode before, DeliveryMode after)
+      throws Exception {
+    String savepoint = savepointOfFirstBatch(exactlyOnce().delivery(before));
+    cluster.run(exactlyOnce().delivery(after).from(savepoint).build());
+    assertOneTaskEach();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NATIVE, JAVA", "JAVA, NATIVE"})
+  void pendingTasksAreCreatedByTheOtherDelivery(DeliveryMode before, DeliveryMode after)
+      throws Exception {
+    String checkpoint = checkpointWithFirstBatchPending(exactlyOnce().delivery(before));
+    cluster.run(exactlyOnce().delivery(after).from(checkpoint).build());
     assertOneTaskEach();
   }
 

@@ -75,8 +75,13 @@ final class SluiceServer implements AutoCloseable {
 
   /** Adds a fault to the creates of a queue, as docs/reference/admin-api.md describes it. */
   void addFault(QueueDestination queue, String members) throws IOException, InterruptedException {
+    addFault("CreateTask", queue.toQueuePath(), members);
+  }
+
+  void addFault(String method, String resource, String members)
+      throws IOException, InterruptedException {
     call("POST", "admin/v1/faults",
-        "{\"method\":\"CreateTask\",\"resource\":\"" + queue.toQueuePath() + "\"," + members + "}");
+        "{\"method\":\"" + method + "\",\"resource\":\"" + resource + "\"," + members + "}");
   }
 
   /** How many calls the faults of all queues have hit. */

@@ -26,6 +26,7 @@ import sluice.flink.sink.QueueDestination;
 
 /** Jobs of a session cluster that bring their own versions of the sink, with other helpers. */
 @Tag("cluster")
+@Tag("native")
 @Timeout(300)
 @ExtendWith(SharedServices.class)
 class TwoVersionsTest {

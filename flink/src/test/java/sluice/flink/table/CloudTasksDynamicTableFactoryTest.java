@@ -22,6 +22,7 @@ import org.apache.flink.table.catalog.Column;
 import org.apache.flink.table.data.GenericRowData;
 import org.apache.flink.table.data.StringData;
 import org.junit.jupiter.api.Test;
+import sluice.flink.options.DeliveryMode;
 import sluice.flink.sink.CloudTasksSink;
 import sluice.flink.sink.QueueDestination;
 import sluice.flink.sink.SinkSettings;
@@ -48,8 +49,8 @@ class CloudTasksDynamicTableFactoryTest {
     Set<ConfigOption<?>> all = new HashSet<>(factory.requiredOptions());
     assertEquals(Set.of("project", "location", "queue", "format"), keysOf(all));
     all.addAll(factory.optionalOptions());
-    assertEquals(43, all.size());
-    assertEquals(43, keysOf(all).size());
+    assertEquals(44, all.size());
+    assertEquals(44, keysOf(all).size());
     Set<String> withDefaults =
         keysOf(all.stream().filter(ConfigOption::hasDefaultValue).collect(Collectors.toSet()));
     assertEquals(Set.of("target.type", "http.method", "app-engine.method", "tls",
@@ -74,6 +75,13 @@ class CloudTasksDynamicTableFactoryTest {
     HttpRequest request = requestOf();
     assertEquals("http://h/", request.getUrl());
     assertEquals("{\"a\":\"Alice & Bob\"}", request.getBody().toStringUtf8());
+  }
+
+  @Test
+  void theDeliveryModeReachesTheSink() {
+    assertEquals(DeliveryMode.AUTO, SinkSettings.deliveryMode(new CreatedTable().build()));
+    assertEquals(DeliveryMode.JAVA,
+        SinkSettings.deliveryMode(new CreatedTable("sink.delivery-mode", "java").build()));
   }
 
   @Test

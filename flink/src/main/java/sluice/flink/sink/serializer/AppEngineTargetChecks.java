@@ -40,10 +40,14 @@ public final class AppEngineTargetChecks {
   }
 
   public static void header(String name) {
+    Preconditions.checkArgument(
+        !isReservedHeader(name), "the header '%s' cannot be overridden", name);
+  }
+
+  public static boolean isReservedHeader(String name) {
     String lower = name.trim().toLowerCase(Locale.ROOT);
-    boolean isReserved = lower.equals("host") || lower.equals("content-length")
-        || lower.startsWith("x-google-") || lower.startsWith("x-appengine-");
-    Preconditions.checkArgument(!isReserved, "the header '%s' cannot be overridden", name);
+    return lower.equals("host") || lower.equals("content-length") || lower.startsWith("x-google-")
+        || lower.startsWith("x-appengine-");
   }
 
   /** The service, version and instance that all records share. Empty is the default. */

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package sluice.flink.delivery.client;
+
+import com.google.api.core.ApiFuture;
+import com.google.api.core.ApiFutureCallback;
+import com.google.api.core.ApiFutures;
+import com.google.api.gax.core.FixedCredentialsProvider;
+import com.google.api.gax.core.FixedExecutorProvider;
+import com.google.api.gax.grpc.GrpcCallContext;
+import com.google.api.gax.grpc.GrpcTransportChannel;
+import com.google.api.gax.retrying.RetrySettings;
+import com.google.api.gax.rpc.FixedTransportChannelProvider;
+import com.google.api.gax.rpc.StubSettings;
+import com.google.api.gax.rpc.UnaryCallSettings;
+import com.google.cloud.tasks.v2.CreateTaskRequest;
+import com.google.cloud.tasks.v2.Task;
+import com.google.cloud.tasks.v2.stub.CloudTasksStub;
+import com.google.cloud.tasks.v2.stub.CloudTasksStubSettings;
+import com.google.cloud.tasks.v2beta3.GetQueueRequest;
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Google's stubs for Cloud Tasks, one for each channel. Their own retries are off: a call is one
+ * attempt. Any thread may call; callbacks run on the I/O thread, or at once.
+ */
+final class TasksClient implements AutoCloseable {
+  private final Channels channels;
+  private final List<CloudTasksStub> stubs = new ArrayList<>();
+  private final AtomicInteger next = new AtomicInteger();
+  private final AtomicLong operations;
+  private final AtomicLong operationMillis;
+
+  private TasksClient(Channels channels, SinkSettings settings, MetricSet metrics)
+      throws IOException {
+    this.channels = channels;
+    for (ManagedChannel channel : channels.all()) {
+      CloudTasksStubSettings.Builder builder = CloudTasksStubSettings.newBuilder();
+      configure(builder, builder.createTaskSettings(), channel);
+      stubs.add(builder.build().createStub());
+    }
+    operations = settings.countsCalls ? metrics.counter("rpcMethod.CreateTask.operations")
+                                      : new AtomicLong();
+    operationMillis = settings.countsCalls
+        ? metrics.counter("rpcMethod.CreateTask.operationTimeMillis")
+        : new AtomicLong();
+  }
+
+  static TasksClient open(SinkSettings settings, MetricSet metrics) throws IOException {
+    Channels channels = new Channels(settings.service, settings.channels);
+    try {
+      return new TasksClient(channels, settings, metrics);
+    } catch (Throwable e) {
+      channels.close();
+      throw e;
+    }
+  }
+
+  /** The stub then owns nothing that would have to be closed. */
+  private void configure(StubSettings.Builder<?, ?> stub, UnaryCallSettings.Builder<?, ?> method,
+      ManagedChannel channel) {
+    stub.setTransportChannelProvider(
+        FixedTransportChannelProvider.create(GrpcTransportChannel.create(channel)));
+    stub.setCredentialsProvider(FixedCredentialsProvider.create(channels.credentials()));
+    stub.setBackgroundExecutorProvider(FixedExecutorProvider.create(channels.executor()));
+    stub.setStreamWatchdogProvider(null);
+    method.setRetryableCodes(Set.of()).setRetrySettings(
+        RetrySettings.newBuilder().setMaxAttempts(1).build());
+  }
+
+  ScheduledExecutorService executor() {
+    return channels.executor();
+  }
+
+  void create(String queue, Task task, Deadline deadline, Consumer<Status> done) {
+    int index = Math.floorMod(next.getAndIncrement(), stubs.size());
+    channels.reconnectIfFailed(channels.all().get(index));
+    CreateTaskRequest request =
+        CreateTaskRequest.newBuilder().setParent(queue).setTask(task).build();
+    long begin = System.nanoTime();
+    whenDone(stubs.get(index).createTaskCallable().futureCall(request, until(deadline)),
+        (created, status) -> {
+          operations.incrementAndGet();
+          operationMillis.addAndGet(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+          done.accept(status);
+        });
+  }
+
+  /**
+   * Reads how long a queue keeps the names of deleted tasks, which only v2beta3 reports. The
+   * duration is null after a failure, and if the queue does not say.
+   */
+  void readTombstoneTtl(String queue, Deadline deadline, BiConsumer<Duration, Status> done)
+      throws IOException {
+    ManagedChannel channel = channels.all().get(0);
+    channels.reconnectIfFailed(channel);
+    var builder = com.google.cloud.tasks.v2beta3.stub.CloudTasksStubSettings.newBuilder();
+    configure(builder, builder.getQueueSettings(), channel);
+    GetQueueRequest request = GetQueueRequest.newBuilder().setName(queue).build();
+    whenDone(builder.build().createStub().getQueueCallable().futureCall(request, until(deadline)),
+        (response, status) -> {
+          Duration ttl = null;
+          if (response != null && response.hasTombstoneTtl()) {
+            ttl = Duration.ofSeconds(
+                response.getTombstoneTtl().getSeconds(), response.getTombstoneTtl().getNanos());
+          }
+          done.accept(ttl, status);
+        });
+  }
+
+  private static GrpcCallContext until(Deadline deadline) {
+    return GrpcCallContext.createDefault().withCallOptions(
+        CallOptions.DEFAULT.withDeadline(deadline));
+  }
+
+  private static <R> void whenDone(ApiFuture<R> future, BiConsumer<R, Status> done) {
+    ApiFutures.addCallback(future, new ApiFutureCallback<R>() {
+      @Override
+      public void onSuccess(R response) {
+        done.accept(response, Status.OK);
+      }
+
+      @Override
+      public void onFailure(Throwable failure) {
+        done.accept(null, Statuses.of(failure));
+      }
+    }, Runnable::run);
+  }
+
+  @Override
+  public void close() {
+    channels.close();
+  }
+}
