@@ -17,7 +17,7 @@ from typing import Any
 
 import clients
 import sinks
-from maven import Sink
+from maven import MODE_PROPERTY, Sink
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 REPOSITORY = ROOT / ".deps" / "flink" / "repository"
@@ -38,12 +38,12 @@ def compile_jobs(b: Any) -> str | None:
     return f"{classes}:{libraries}"
 
 
-def measure(b: Any, classpath: str, sink: str, parallelism: int) -> dict[str, float]:
+def measure(b: Any, classpath: str, sink: str, parallelism: int, mode: str = "native") -> dict[str, float]:
     """One job against a new server: what earlier jobs left behind would slow it down."""
     server = b.server(sinks.paused([sinks.QUEUE]))
     checkpoints = b.scratch / f"flink{b.serial}"
-    result = clients.run(["java", *JVM_OPTIONS, "-cp", classpath, "FlinkLoad", sink, str(server.port),
-                          str(int(RECORDS * b.scale)), sinks.QUEUE, str(parallelism), str(checkpoints)])
+    result = clients.run(["java", *JVM_OPTIONS, f"-D{MODE_PROPERTY}={mode}", "-cp", classpath, "FlinkLoad", sink,
+                          str(server.port), str(int(RECORDS * b.scale)), sinks.QUEUE, str(parallelism), str(checkpoints)])
     server.stop()
     shutil.rmtree(checkpoints, ignore_errors=True)
     result["cpu_us"] = result["jvm_us"] + result["helper_us"]
@@ -77,5 +77,23 @@ def bench_flink(b: Any, judge: Callable[..., None]) -> None:
             compare(b, judge, classpath, parallelism)
 
 
+def bench_deliveries(b: Any) -> None:
+    """Has no goal: the Java delivery is for platforms that have no helper."""
+    print("flink-deliveries: the same jobs with one subtask, the Java delivery beside the native one")
+    classpath = compile_jobs(b)
+    if not b.has_peer("Apache Flink or Google's Java client", classpath) or classpath is None:
+        return
+    ratios: dict[str, list[float]] = {guarantee: [] for guarantee in GOALS}
+    for _ in range(min(PAIRS_MAX, b.pairs)):
+        own = measure(b, classpath, "discard", 1)["cpu_us"]
+        print(f"    Flink alone {own:.1f} us", flush=True)
+        for guarantee, values in ratios.items():
+            native, java = (measure(b, classpath, guarantee, 1, mode)["cpu_us"] - own for mode in ("native", "java"))
+            values.append(java / native)
+            print(f"    {guarantee:13} native {native:6.1f} us, Java {java:6.1f} us", flush=True)
+    for guarantee, values in ratios.items():
+        print(f"  {guarantee}, Java / native, CPU: {statistics.median(values):.2f}")
+
+
 def parts(judge: Callable[..., None]) -> dict[str, Callable[[Any], None]]:
-    return {"flink": functools.partial(bench_flink, judge=judge)}
+    return {"flink": functools.partial(bench_flink, judge=judge), "flink-deliveries": bench_deliveries}

@@ -191,7 +191,6 @@ final class BridgeProcess implements AutoCloseable {
   private Answer checked(Answer answer) throws IOException {
     if (answer.kind == END) {
       String code = hasExited() ? " with code " + process.exitValue() : "";
-      // A program for another CPU may start, since the JVM passes it to the shell.
       failure = hasResponded
           ? new IOException("the helper process " + process.pid() + " has ended" + code)
           : new HelperUnavailableException("sluice-sink-bridge exited" + code

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -27,6 +28,9 @@ final class BridgeProgram {
   private static final String NAME = "sluice-sink-bridge";
   /** The number of ETXTBSY in a message, which Java 17 and Java 25 write differently. */
   private static final Pattern BUSY = Pattern.compile("error(=|: )26\\b");
+  // The offsets of the field e_machine in an ELF file.
+  private static final int ELF_MACHINE = 18;
+  private static final int ELF_MACHINE_END = 20;
   private static final int START_ATTEMPTS = 100;
   private static final long START_PAUSE_MILLIS = 10;
 
@@ -81,6 +85,7 @@ final class BridgeProgram {
     String platform = platform();
     if (copied(platform) == null) {
       byte[] program = read(platform); // takes longer than to start it
+      checkMachine(program, platform);
       CRC32C checksum = new CRC32C();
       checksum.update(program);
       String property = PROPERTY + ".copy." + Long.toHexString(checksum.getValue());
@@ -110,6 +115,20 @@ final class BridgeProgram {
             null);
       }
       return in.readAllBytes();
+    }
+  }
+
+  /** os.arch can be overridden, and the JVM would run a program for another CPU as a script. */
+  private static void checkMachine(byte[] program, String platform) throws IOException {
+    byte[] jvm;
+    try (InputStream in = Files.newInputStream(Paths.get("/proc/self/exe"))) {
+      jvm = in.readNBytes(ELF_MACHINE_END);
+    } catch (IOException e) {
+      return; // starting the program will tell
+    }
+    if (!Arrays.equals(jvm, ELF_MACHINE, ELF_MACHINE_END, program, ELF_MACHINE, ELF_MACHINE_END)) {
+      throw new HelperUnavailableException(
+          NAME + " for " + platform + " is built for another CPU than this JVM", null);
     }
   }
 

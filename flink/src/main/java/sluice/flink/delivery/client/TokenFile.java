@@ -2,6 +2,7 @@
 package sluice.flink.delivery.client;
 
 import com.google.auth.Credentials;
+import com.google.auth.Retryable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -21,6 +22,25 @@ final class TokenFile extends Credentials {
   private static final long LIFETIME_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Pattern TOKEN = Pattern.compile("\\uFEFF?\\s*([!-~]+)\\s*");
 
+  /** gRPC reports it as UNAVAILABLE, so that calls are retried while the file is replaced. */
+  private static final class UnusableFile extends IOException implements Retryable {
+    private static final long serialVersionUID = 1L;
+
+    UnusableFile(String message, Throwable cause) {
+      super(message, cause);
+    }
+
+    @Override
+    public boolean isRetryable() {
+      return true;
+    }
+
+    @Override
+    public int getRetryCount() {
+      return 0;
+    }
+  }
+
   private final String path;
   private transient Map<String, List<String>> headers; // null until the file was read
   private transient long readAtNanos;
@@ -29,7 +49,6 @@ final class TokenFile extends Credentials {
     this.path = path;
   }
 
-  /** gRPC turns an IOException into UNAVAILABLE, which is retried. */
   @Override
   public synchronized Map<String, List<String>> getRequestMetadata(URI uri) throws IOException {
     if (headers == null || System.nanoTime() - readAtNanos >= LIFETIME_NANOS) {
@@ -44,15 +63,15 @@ final class TokenFile extends Credentials {
     try (InputStream in = Files.newInputStream(Path.of(path))) {
       bytes = in.readNBytes(BYTES_MAX + 1);
     } catch (IOException e) {
-      throw new IOException("the token file " + path + " cannot be read", e);
+      throw new UnusableFile("the token file " + path + " cannot be read", e);
     }
     // Windows PowerShell writes UTF-16 with a byte order mark.
     boolean isUtf16 = bytes.length > 0 && (bytes[0] == (byte) 0xFF || bytes[0] == (byte) 0xFE);
     Matcher token = TOKEN.matcher(
         new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8));
     if (bytes.length > BYTES_MAX || !token.matches()) {
-      throw new IOException(
-          "the token file " + path + " must have one line, the token without spaces");
+      throw new UnusableFile(
+          "the token file " + path + " must have one line, the token without spaces", null);
     }
     headers = Map.of("Authorization", List.of("Bearer " + token.group(1)));
     readAtNanos = System.nanoTime();

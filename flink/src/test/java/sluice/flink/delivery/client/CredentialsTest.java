@@ -2,11 +2,13 @@
 package sluice.flink.delivery.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.auth.Credentials;
+import com.google.auth.Retryable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -120,6 +122,13 @@ class CredentialsTest {
     assertEquals("the token file " + file + " must have one line, the token without spaces",
         assertThrows(IOException.class, () -> authorization(new TokenFile(file.toString())))
             .getMessage());
+  }
+
+  @Test
+  void aMissingTokenFileIsRetried() {
+    TokenFile missing = new TokenFile(folder.resolve("missing").toString());
+    IOException failure = assertThrows(IOException.class, () -> authorization(missing));
+    assertTrue(assertInstanceOf(Retryable.class, failure).isRetryable());
   }
 
   @Test
