@@ -21,6 +21,8 @@ PRESETS := dev asan-ubsan asan-ubsan-core tsan
 SANITIZED_TESTS := build-asan-ubsan-core/unit_tests.txt
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
+# From version 3.29 on, ctest would share the two job slots of `make test` instead of using those of its preset.
+ctest = MAKEFLAGS= ctest
 # Selects the tools of conda-forge, if tools/bootstrap has installed them instead of the distribution's.
 toolchain = source .deps/toolchain.sh
 
@@ -92,10 +94,10 @@ $(PRESETS:%=configure-%): configure-%:
 	@$(call quietly,cmake --preset $*)
 
 $(PRESETS:%=run-%): run-%:
-	@ctest --preset $*
+	@$(ctest) --preset $*
 
 run-unsanitized:
-	@ctest --preset dev --exclude-regex "^($$(paste -sd '|' $(SANITIZED_TESTS)))$$"
+	@$(ctest) --preset dev --exclude-regex "^($$(paste -sd '|' $(SANITIZED_TESTS)))$$"
 
 # Tests wait much of their time. These compilers get only the CPU time that no other process wants.
 build-sanitized:

@@ -7,13 +7,16 @@ can_make_roots() { [ "$(id -u)" -eq 0 ] && command -v debootstrap >/dev/null; }
 # inside ROOT COMMAND...   its mounts and processes end with it
 inside() {
   local certificates=/etc/ssl/certs/ca-certificates.crt
-  # The root is made a mount point, so that commands inside can have mount namespaces of their own.
+  # Not chroot: inside one, tests could not create user namespaces.
   unshare --pid --fork --kill-child --mount sh -ec '
     mount --rbind "$0" "$0"
     mount --rbind /dev "$0/dev"
     mount --rbind /sys "$0/sys"
     mount -t proc proc "$0/proc"
-    exec chroot "$0" "$@"' "$1" \
+    cd "$0"
+    pivot_root . mnt
+    umount --lazy /mnt
+    exec "$@"' "$1" \
     env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root PIP_CERT=$certificates NODE_EXTRA_CA_CERTS=$certificates \
     "${@:2}"
 }
