@@ -34,16 +34,18 @@ KILL_SECONDS = 1.5  # at most, after the job goes on; several checkpoints
 RECORDS_PER_ROW = 50
 ROWS_PER_SECOND = 10
 ROWS_PER_ROUND = 400  # more than a round takes
+LOG_CHARACTERS = 8000
 SETTINGS = """
 heartbeat.interval: 500 ms
 heartbeat.timeout: 10 s
 restart-strategy.type: fixed-delay
 restart-strategy.fixed-delay.attempts: 1000000
-restart-strategy.fixed-delay.delay: 10 ms
+restart-strategy.fixed-delay.delay: 1 s
+env.java.opts.jobmanager: -XX:TieredStopAtLevel=1
 execution.checkpointing.interval: 200 ms
 execution.checkpointing.storage: filesystem
 execution.checkpointing.dir: file://{folder}/checkpoints
-env.java.opts.taskmanager: -Djava.io.tmpdir={folder} -Dsluice.sink.delivery-mode={delivery}
+env.java.opts.taskmanager: -XX:TieredStopAtLevel=1 -Djava.io.tmpdir={folder} -Dsluice.sink.delivery-mode={delivery}
 """
 STATEMENTS = """
 CREATE TABLE orders (id BIGINT) WITH (
@@ -54,7 +56,7 @@ CREATE TABLE tasks (id BIGINT) WITH (
   'connector' = 'cloud-tasks', 'endpoint' = '{address}', 'project' = 'demo', 'location' = 'local', 'queue' = 'orders',
   'http.url' = 'http://127.0.0.1:9/', 'format' = 'json', 'sink.delivery-guarantee' = 'exactly-once'
 );
-INSERT INTO tasks SELECT id * {per_row} + n FROM orders CROSS JOIN UNNEST(ARRAY{offsets}) AS offsets (n);
+INSERT INTO tasks SELECT record FROM orders CROSS JOIN UNNEST(ARRAY[{records}]) AS records (record);
 """
 
 
@@ -90,6 +92,12 @@ def job(cluster):
     return (jobs[0]["jid"], jobs[0]["state"]) if jobs else ("", "not there")
 
 
+def newest_logs(cluster):
+    """The ends of the logs of the job manager and the last task manager, which are deleted with the test's folder."""
+    files = sorted(pathlib.Path(cluster.environment["FLINK_LOG_DIR"]).glob("*.log"), key=lambda file: file.stat().st_mtime)
+    return "".join(f"\n{file.name}:\n{file.read_text()[-LOG_CHARACTERS:]}" for file in files[-2:])
+
+
 def count_tasks(server, queue):
     """From the statistics of the queue: a listing would take longer with each round."""
     with urllib.request.urlopen(f"http://{server.address}/v2beta3/{queue}?readMask=stats") as answer:
@@ -99,15 +107,17 @@ def count_tasks(server, queue):
 def run(flink, cluster, server, folder, rounds, delivery, random_time):
     queue = examples.create_paused_queue(server, examples.PLACE)
     statements = folder / "orders.sql"
-    statements.write_text(STATEMENTS.format(rate=ROWS_PER_SECOND, rows=rounds * ROWS_PER_ROUND, per_row=RECORDS_PER_ROW,
-                                            offsets=list(range(1, RECORDS_PER_ROW + 1)), address=server.address))
+    # Each element refers to the row: a constant array would become a second source, which has no state.
+    records = ", ".join(f"id * {RECORDS_PER_ROW} + {offset + 1}" for offset in range(RECORDS_PER_ROW))
+    statements.write_text(STATEMENTS.format(rate=ROWS_PER_SECOND, rows=rounds * ROWS_PER_ROUND, records=records,
+                                            address=server.address))
     cluster.run("start-cluster.sh")
     cluster.run("sql-client.sh", "--jar", str(flink.jar(is_sql=True)), "--file", str(statements))
     helpers = 0
     for is_last in [False] * rounds + [True]:
         created = count_tasks(server, queue)
         wait_until(lambda: count_tasks(server, queue) > created, SECONDS,
-                   lambda: f"the job is {job(cluster)[1]} and creates no tasks")
+                   lambda: f"the job is {job(cluster)[1]} and creates no tasks{newest_logs(cluster)}")
         if not is_last:
             time.sleep(random_time.uniform(0, KILL_SECONDS))
             helpers += TaskManager(cluster).kill()
