@@ -27,13 +27,12 @@ public final class KafkaToTasks {
             .setValueOnlyDeserializer(new SimpleStringSchema())
             .build();
     env.fromSource(orders, WatermarkStrategy.noWatermarks(), "orders")
-        .sinkTo(
-            CloudTasksSink.<String>builder()
+        .sinkTo(CloudTasksSink.<String>builder()
                 .endpoint(args[0])
                 .queue(QueueDestination.of(args[1], args[2], args[3]))
                 .deliveryGuarantee(CloudTasksDeliveryGuarantee.EXACTLY_ONCE)
                 .serializer(CloudTasksSerializationSchema.httpTarget("http://127.0.0.1:9000/orders")
-                                .withBody(new SimpleStringSchema()))
+                        .withBody(new SimpleStringSchema()))
                 .build())
         .uid("tasks");
     env.execute("orders");

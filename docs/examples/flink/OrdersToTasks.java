@@ -14,13 +14,12 @@ public final class OrdersToTasks {
     env.enableCheckpointing(1000);
     env.fromSequence(1, Long.parseLong(args[4]))
         .map(number -> "{\"order\": " + number + "}")
-        .sinkTo(
-            CloudTasksSink.<String>builder()
+        .sinkTo(CloudTasksSink.<String>builder()
                 .endpoint(args[0])
                 .queue(QueueDestination.of(args[1], args[2], args[3]))
                 .deliveryGuarantee(CloudTasksDeliveryGuarantee.EXACTLY_ONCE)
                 .serializer(CloudTasksSerializationSchema.httpTarget("http://127.0.0.1:9000/orders")
-                                .withBody(new SimpleStringSchema()))
+                        .withBody(new SimpleStringSchema()))
                 .build());
     env.execute("orders");
   }

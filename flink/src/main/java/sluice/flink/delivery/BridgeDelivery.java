@@ -127,7 +127,7 @@ public final class BridgeDelivery implements ServiceDelivery {
       for (int begin = 0; begin < envelopes.size();) {
         int end = begin;
         for (long bytes = 0;
-             end < envelopes.size() && end - begin < ENVELOPES_MAX && bytes < BYTES_MAX; end++) {
+            end < envelopes.size() && end - begin < ENVELOPES_MAX && bytes < BYTES_MAX; end++) {
           bytes += envelopes.get(end).length;
         }
         commitPart(envelopes.subList(begin, end), begin, existed);

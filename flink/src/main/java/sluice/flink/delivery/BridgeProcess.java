@@ -194,8 +194,8 @@ final class BridgeProcess implements AutoCloseable {
       failure = hasResponded
           ? new IOException("the helper process " + process.pid() + " has ended" + code)
           : new HelperUnavailableException("sluice-sink-bridge exited" + code
-                  + " before its first response on " + BridgeProgram.platform(),
-              null);
+                    + " before its first response on " + BridgeProgram.platform(),
+                null);
     } else if (answer.kind == ERROR) {
       answer.in.readUInt32(); // the code, which the message contains where it matters
       failure = new IOException(withJavaNames(answer.in.readString()));

@@ -108,7 +108,7 @@ final class BridgeProgram {
     String folder = FOLDERS.get(platform);
     try (InputStream in = folder == null ? null
                                          : BridgeProgram.class.getResourceAsStream(
-                                             "/sluice/flink/bridge/" + folder + "/" + NAME)) {
+                                               "/sluice/flink/bridge/" + folder + "/" + NAME)) {
       if (in == null) {
         throw new HelperUnavailableException("this jar has no " + NAME + " for " + platform
                 + ", and the property " + PROPERTY + " names none",

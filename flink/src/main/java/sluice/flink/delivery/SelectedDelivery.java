@@ -83,7 +83,8 @@ public final class SelectedDelivery implements ServiceDelivery {
       return opener.open(new JavaDelivery());
     } catch (LinkageError e) {
       throw new IOException("the Java delivery is needed because " + reason
-              + ", but a library is missing or has an incompatible version; add the dependencies in"
+              + (", but a library is missing or has an incompatible version; add the dependencies "
+                 + "in")
               + " the sink's POM to the job: " + e,
           e);
     }

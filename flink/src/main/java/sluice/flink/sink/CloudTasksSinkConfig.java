@@ -42,7 +42,7 @@ final class CloudTasksSinkConfig<T> implements Serializable, Cloneable {
     QueueDestination queue = fixedQueue();
     return queue == null ? ResourceVertex.unknown()
                          : ResourceVertex.of(ResourceIdentifier.cloudTasksQueue(
-                             queue.getProject(), queue.getLocation(), queue.getQueue()));
+                               queue.getProject(), queue.getLocation(), queue.getQueue()));
   }
 
   boolean isExactlyOnce() {

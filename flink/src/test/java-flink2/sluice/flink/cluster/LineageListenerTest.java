@@ -47,12 +47,11 @@ class LineageListenerTest {
     Configuration settings = new Configuration();
     settings.setString("execution.job-status-changed-listeners", Listeners.class.getName());
     StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment(settings);
-    env.fromData("order").sinkTo(
-        CloudTasksSink.<String>builder()
+    env.fromData("order").sinkTo(CloudTasksSink.<String>builder()
             .queue(queue)
             .endpoint(server.address())
             .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
-                            .withBody(new SimpleStringSchema()))
+                    .withBody(new SimpleStringSchema()))
             .build());
     env.execute();
     assertEquals(List.of("order"), server.bodies(queue));

@@ -36,9 +36,9 @@ class LineageGraphTest {
 
   private List<LineageDataset> datasetsOf(CloudTasksSinkBuilder<String> builder) {
     env.fromData("a").sinkTo(builder
-                                 .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
-                                                 .withBody(new SimpleStringSchema()))
-                                 .build());
+            .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
+                    .withBody(new SimpleStringSchema()))
+            .build());
     return datasets();
   }
 

@@ -58,9 +58,9 @@ class CheckpointPhasesTest {
     QueueDestination queue = server.pausedQueue();
     Failure.plan(Failure.Point.SNAPSHOT_FAILS);
     cluster.run(new OrdersJob(server, queue, folder, CloudTasksDeliveryGuarantee.EXACTLY_ONCE)
-                    .restartsNever()
-                    .set("execution.checkpointing.tolerable-failed-checkpoints", "1")
-                    .build());
+            .restartsNever()
+            .set("execution.checkpointing.tolerable-failed-checkpoints", "1")
+            .build());
     assertTrue(Failure.hasHappened());
     assertEquals(OrdersJob.sortedOrders(), OrdersJob.sorted(server.bodies(queue)));
   }

@@ -42,18 +42,16 @@ class DeadLetterTopicTest {
     QueueDestination queue = server.pausedQueue();
     StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
     env.fromData("good", "bad")
-        .sinkTo(
-            CloudTasksSink.<String>builder()
+        .sinkTo(CloudTasksSink.<String>builder()
                 .queue(queue)
                 .deliveryMode(mode)
                 .endpoint(server.address())
                 .failedTaskHandler(
                     FailureHandler.sendToDeadLetterQueue(PubSubDeadLetterQueue.builder()
-                                                             .topic(topic)
-                                                             .endpoint(server.address())
-                                                             .build()))
-                .serializer(
-                    CloudTasksSerializationSchema.httpTarget("http://h/")
+                            .topic(topic)
+                            .endpoint(server.address())
+                            .build()))
+                .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
                         .withBody(new SimpleStringSchema())
                         .withUrl(
                             order -> "http://h/" + (order.equals("bad") ? "a".repeat(3000) : "")))

@@ -107,9 +107,9 @@ abstract class DeliveryContract {
   private static Task task(String url, String body) {
     return Task.newBuilder()
         .setHttpRequest(HttpRequest.newBuilder()
-                            .setUrl(url)
-                            .setHttpMethod(HttpMethod.POST)
-                            .setBody(ByteString.copyFromUtf8(body)))
+                .setUrl(url)
+                .setHttpMethod(HttpMethod.POST)
+                .setBody(ByteString.copyFromUtf8(body)))
         .build();
   }
 

@@ -103,8 +103,8 @@ class ExactlyOnceContractTest extends DeliveryContract {
   private static Task appEngine(Consumer<AppEngineHttpRequest.Builder> change) {
     Task.Builder task = Task.newBuilder();
     change.accept(task.getAppEngineHttpRequestBuilder()
-                      .setHttpMethod(HttpMethod.PUT)
-                      .setBody(ByteString.copyFromUtf8("a")));
+            .setHttpMethod(HttpMethod.PUT)
+            .setBody(ByteString.copyFromUtf8("a")));
     return task.build();
   }
 

@@ -43,13 +43,13 @@ class FailedTaskTest {
     StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
     env.fromData("good", "bad", "fine")
         .sinkTo(CloudTasksSink.<String>builder()
-                    .queue(queue)
-                    .emulatorEndpoint(server.address())
-                    .failedTaskHandler(handler)
-                    .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
-                                    .withBody(new SimpleStringSchema())
-                                    .withUrl(order -> order.equals("bad") ? LONG_URL : "http://h/"))
-                    .build());
+                .queue(queue)
+                .emulatorEndpoint(server.address())
+                .failedTaskHandler(handler)
+                .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
+                        .withBody(new SimpleStringSchema())
+                        .withUrl(order -> order.equals("bad") ? LONG_URL : "http://h/"))
+                .build());
     cluster.run(env.getStreamGraph().getJobGraph());
     assertEquals(List.of("fine", "good"), OrdersJob.sorted(server.bodies(queue)));
     assertEquals(1, REFUSED.size());
@@ -63,15 +63,14 @@ class FailedTaskTest {
       SluiceServer server, QueueDestination queue, String... orders) {
     StreamExecutionEnvironment env = StreamExecutionEnvironment.getExecutionEnvironment();
     env.setParallelism(1);
-    env.fromData(orders).sinkTo(
-        CloudTasksSink.<String>builder()
+    env.fromData(orders).sinkTo(CloudTasksSink.<String>builder()
             .queue(queue)
             .endpoint("http://" + server.address())
             .failedTaskHandler(FailureHandler.logAndDrop())
             .writerOptions(CloudTasksWriterOptions.builder().startupGuard(true).build())
             .serializer(CloudTasksSerializationSchema.httpTarget("http://h/")
-                            .withBody(new SimpleStringSchema())
-                            .withUrl(order -> order.equals("bad") ? LONG_URL : "http://h/"))
+                    .withBody(new SimpleStringSchema())
+                    .withUrl(order -> order.equals("bad") ? LONG_URL : "http://h/"))
             .build());
     return env.getStreamGraph().getJobGraph();
   }

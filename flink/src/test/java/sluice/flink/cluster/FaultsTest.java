@@ -41,9 +41,9 @@ class FaultsTest {
     job.sink()
         .taskIdExtractor(order -> order)
         .writerOptions(CloudTasksWriterOptions.builder()
-                           .recoveryInitialBackoff(Duration.ofMillis(1))
-                           .recoveryMaxAttempts(20)
-                           .build());
+                .recoveryInitialBackoff(Duration.ofMillis(1))
+                .recoveryMaxAttempts(20)
+                .build());
     cluster.run(job.build());
     assertTrue(server.faultHits() > OrdersJob.RECORDS / 10, "the faults hit many calls");
     assertEquals(OrdersJob.sortedOrders(), OrdersJob.sorted(server.bodies(queue)));

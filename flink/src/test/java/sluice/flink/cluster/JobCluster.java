@@ -26,10 +26,10 @@ final class JobCluster implements AutoCloseable {
     }
     settings.setString("metrics.reporter.seen.factory.class", SeenMetrics.Factory.class.getName());
     cluster = new MiniCluster(new MiniClusterConfiguration.Builder()
-                                  .setConfiguration(settings)
-                                  .setNumSlotsPerTaskManager(SLOTS)
-                                  .withRandomPorts()
-                                  .build());
+            .setConfiguration(settings)
+            .setNumSlotsPerTaskManager(SLOTS)
+            .withRandomPorts()
+            .build());
     cluster.start();
   }
 

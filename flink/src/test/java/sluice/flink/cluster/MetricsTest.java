@@ -53,9 +53,9 @@ class MetricsTest {
     Failure.plan(null);
     JobID job =
         cluster.start(new OrdersJob(server, queue, folder, CloudTasksDeliveryGuarantee.EXACTLY_ONCE)
-                          .parallelism(1)
-                          .checkpointsOnlyOnDemand()
-                          .build());
+                .parallelism(1)
+                .checkpointsOnlyOnDemand()
+                .build());
     Failure.awaitRecords(BATCH);
     cluster.checkpoint(job);
     await("pendingCommittables", value -> value == BATCH);

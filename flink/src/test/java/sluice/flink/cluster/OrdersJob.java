@@ -54,7 +54,7 @@ final class OrdersJob {
                .endpoint(server.address())
                .deliveryGuarantee(guarantee)
                .serializer(CloudTasksSerializationSchema.httpTarget("http://127.0.0.1:9/")
-                               .withBody(new SimpleStringSchema()));
+                       .withBody(new SimpleStringSchema()));
     delivery(DeliveryMode.AUTO);
   }
 

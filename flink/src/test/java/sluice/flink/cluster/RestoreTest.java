@@ -219,9 +219,9 @@ class RestoreTest {
     assertFails("expired", () -> cluster.run(exactlyOnce().from(checkpoint).build()));
     assertEquals(List.of(), server.bodies(queue));
     cluster.run(exactlyOnce()
-                    .from(checkpoint)
-                    .staged(CloudTasksStagedOptions.builder().expiredEnvelopePolicy(policy).build())
-                    .build());
+            .from(checkpoint)
+            .staged(CloudTasksStagedOptions.builder().expiredEnvelopePolicy(policy).build())
+            .build());
     if (creates) {
       assertOneTaskEach();
     } else {

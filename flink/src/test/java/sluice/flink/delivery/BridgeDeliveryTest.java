@@ -35,9 +35,9 @@ class BridgeDeliveryTest {
   private static Task task(int bodyBytes) {
     return Task.newBuilder()
         .setHttpRequest(HttpRequest.newBuilder()
-                            .setUrl("http://h/")
-                            .setHttpMethod(HttpMethod.POST)
-                            .setBody(ByteString.copyFrom(new byte[bodyBytes])))
+                .setUrl("http://h/")
+                .setHttpMethod(HttpMethod.POST)
+                .setBody(ByteString.copyFrom(new byte[bodyBytes])))
         .build();
   }
 

@@ -38,12 +38,12 @@ class PubSubDeadLetterQueueTest {
                      "flush-timeout", "60000000000", "shutdown-timeout", "30000000000"),
         builder().build().options());
     PubSubDeadLetterQueue queue = InstantiationUtil.clone(builder()
-                                                              .tlsEndpoint("h:1")
-                                                              .serviceAccountKeyFile("/key.json")
-                                                              .maxInFlightMessages(-1)
-                                                              .flushTimeout(Duration.ofDays(1000))
-                                                              .shutdownTimeout(Duration.ofNanos(1))
-                                                              .build());
+            .tlsEndpoint("h:1")
+            .serviceAccountKeyFile("/key.json")
+            .maxInFlightMessages(-1)
+            .flushTimeout(Duration.ofDays(1000))
+            .shutdownTimeout(Duration.ofNanos(1))
+            .build());
     assertEquals(Map.of("topic", "projects/p/topics/dead", "max-in-flight-messages", "-1",
                      "flush-timeout", "86400000000000000", "shutdown-timeout", "1", "endpoint",
                      "h:1", "tls", "true", "service-account-key-file", "/key.json"),

@@ -62,7 +62,7 @@ class AppEngineTargetTest {
     assertEquals(WORKER,
         requestOf(target().withRouting(record -> null).withRouting(WORKER)).getAppEngineRouting());
     assertFalse(requestOf(target().withRouting(AppEngineRouting.getDefaultInstance()))
-                    .hasAppEngineRouting());
+            .hasAppEngineRouting());
     AppEngineRouting host = AppEngineRouting.newBuilder().setHost("h").build();
     assertThrows(IllegalArgumentException.class, () -> target().withRouting(host));
     assertRefused("output-only", target().withRouting(record -> host));

@@ -15,12 +15,11 @@ import org.junit.jupiter.api.Test;
 
 class FailedTaskTest {
   private static final QueueDestination QUEUE = QueueDestination.of("p", "l", "q");
-  private static final Task TASK =
-      Task.newBuilder()
-          .setHttpRequest(HttpRequest.newBuilder()
-                              .setUrl("http://h/")
-                              .setBody(ByteString.copyFromUtf8("a secret")))
-          .build();
+  private static final Task TASK = Task.newBuilder()
+                                       .setHttpRequest(HttpRequest.newBuilder()
+                                               .setUrl("http://h/")
+                                               .setBody(ByteString.copyFromUtf8("a secret")))
+                                       .build();
 
   @Test
   void hasWhatAHandlerNeeds() throws Exception {

@@ -49,7 +49,7 @@ class HttpTargetSerializationSchemaTest {
   @Test
   void urlAndHeadersDependOnTheRecord() throws Exception {
     HttpRequest request = requestOf(schema.withUrl(record -> "http://h/" + record)
-                                        .withHeaders(record -> Map.of("X-Record", record)));
+            .withHeaders(record -> Map.of("X-Record", record)));
     assertEquals("http://h/body", request.getUrl());
     assertEquals(Map.of("X-Record", "body"), request.getHeadersMap());
     assertEquals(0, requestOf(schema.withHeaders(record -> null)).getHeadersCount());

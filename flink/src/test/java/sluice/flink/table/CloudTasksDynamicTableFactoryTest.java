@@ -67,9 +67,9 @@ class CloudTasksDynamicTableFactoryTest {
     CreatedTable table = new CreatedTable();
     assertEquals("Cloud Tasks table sink", table.sink.asSummaryString());
     assertEquals(SinkSettings.deliveryOptions(CloudTasksSink.<Long>builder()
-                                                  .queue(QueueDestination.of("p", "l", "q"))
-                                                  .serializer(element -> null)
-                                                  .build()),
+                         .queue(QueueDestination.of("p", "l", "q"))
+                         .serializer(element -> null)
+                         .build()),
         SinkSettings.deliveryOptions(table.build()));
     assertEquals(Optional.empty(), table.parallelism());
     HttpRequest request = requestOf();
@@ -129,7 +129,7 @@ class CloudTasksDynamicTableFactoryTest {
         SinkSettings
             .deliveryOptions(new CreatedTable(
                 "sink.delivery-guarantee", "exactly-once", "sink.staged.max-bytes", "64mb")
-                                 .build())
+                    .build())
             .get("sink.staged.max-bytes"));
     assertEquals("h:1",
         SinkSettings.deliveryOptions(new CreatedTable("emulator-endpoint", "h:1").build())
@@ -175,7 +175,7 @@ class CloudTasksDynamicTableFactoryTest {
     assertEquals("a=Alice+%26+Bob", form.getBody().toStringUtf8());
     assertEquals(Map.of("X-A", "1", "Content-Type", type), form.getHeadersMap());
     assertFalse(requestOf("format", "form-urlencoded", "http.method", "GET")
-                    .containsHeaders("Content-Type"));
+            .containsHeaders("Content-Type"));
     assertRefused("Content-Type...charset", "format", "form-urlencoded",
         "http.headers.Content-Type", type + "; charset=utf-8");
     assertRefused("Content-Type...charset",

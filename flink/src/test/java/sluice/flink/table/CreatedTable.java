@@ -87,8 +87,8 @@ final class CreatedTable {
             .findThrowable(refused,
                 cause
                 -> List.of(words.split("\\.\\.\\."))
-                       .stream()
-                       .allMatch(word -> String.valueOf(cause.getMessage()).contains(word)))
+                    .stream()
+                    .allMatch(word -> String.valueOf(cause.getMessage()).contains(word)))
             .isPresent();
     assertTrue(isFound, () -> words + " is not in " + messages(refused));
   }

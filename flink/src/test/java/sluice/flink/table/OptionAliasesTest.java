@@ -109,13 +109,13 @@ class OptionAliasesTest {
   @Test
   void tokenOptionsReachTheTask() throws Exception {
     Task oidc = taskOf(new Configuration()
-                           .set(CloudTasksConnectorOptions.HTTP_OIDC_SERVICE_ACCOUNT_EMAIL, "a@b")
-                           .set(CloudTasksConnectorOptions.HTTP_OIDC_AUDIENCE, "c"));
+            .set(CloudTasksConnectorOptions.HTTP_OIDC_SERVICE_ACCOUNT_EMAIL, "a@b")
+            .set(CloudTasksConnectorOptions.HTTP_OIDC_AUDIENCE, "c"));
     assertEquals("a@b", oidc.getHttpRequest().getOidcToken().getServiceAccountEmail());
     assertEquals("c", oidc.getHttpRequest().getOidcToken().getAudience());
     Task oauth = taskOf(new Configuration()
-                            .set(CloudTasksConnectorOptions.HTTP_OAUTH_SERVICE_ACCOUNT_EMAIL, "a@b")
-                            .set(CloudTasksConnectorOptions.HTTP_OAUTH_SCOPE, "s"));
+            .set(CloudTasksConnectorOptions.HTTP_OAUTH_SERVICE_ACCOUNT_EMAIL, "a@b")
+            .set(CloudTasksConnectorOptions.HTTP_OAUTH_SCOPE, "s"));
     assertEquals("a@b", oauth.getHttpRequest().getOauthToken().getServiceAccountEmail());
     assertEquals("s", oauth.getHttpRequest().getOauthToken().getScope());
   }

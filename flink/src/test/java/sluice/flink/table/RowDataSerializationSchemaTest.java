@@ -106,8 +106,8 @@ class RowDataSerializationSchemaTest {
     assertEquals("", request.getAppEngineRouting().getVersion());
     assertFalse(taskOf(APP_ENGINE, new Object[] {text(""), text("")}, WritableMetadata.SERVICE,
         WritableMetadata.VERSION)
-                    .getAppEngineHttpRequest()
-                    .hasAppEngineRouting());
+            .getAppEngineHttpRequest()
+            .hasAppEngineRouting());
   }
 
   @Test

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 
 /** Statements as the planner sees them; nothing runs. */
 class TablePlanTest {
-  private final TableEnvironment streaming = TableEnvironment.create(
-      EnvironmentSettings.newInstance()
-          .inStreamingMode()
-          .withConfiguration(
-              Configuration.fromMap(Map.of("execution.checkpointing.interval", "1 s")))
-          .build());
+  private final TableEnvironment streaming =
+      TableEnvironment.create(EnvironmentSettings.newInstance()
+              .inStreamingMode()
+              .withConfiguration(
+                  Configuration.fromMap(Map.of("execution.checkpointing.interval", "1 s")))
+              .build());
 
   private static void plan(TableEnvironment env, String columns, String values, String... options) {
     Map<String, String> all = new LinkedHashMap<>(Map.of("connector", "cloud-tasks", "project", "p",

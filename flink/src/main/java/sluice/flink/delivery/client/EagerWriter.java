@@ -129,7 +129,8 @@ final class EagerWriter implements TaskDelivery.Writer {
   private IOException guardFailure() {
     Create first = refused.element();
     return new IOException("startup guard: the service refused " + refused.size()
-        + " task(s) and created none, so the configuration is probably wrong; the first refusal, on "
+        + (" task(s) and created none, so the configuration is probably wrong; the first refusal, "
+           + "on ")
         + first.queue + ": " + Statuses.describe(first.refusal));
   }
 

@@ -151,7 +151,8 @@ final class StagedCommitter implements TaskDelivery.Committer {
           expiredFailed.incrementAndGet();
           throw new IOException("staged envelope expired: queue " + settings.queue + ", origin "
               + envelope.originMillis + " ms, effective deadline " + deadline + " ms, now " + now
-              + " ms; choose an expiredEnvelopePolicy after reading docs/operations/sink-recovery.md");
+              + (" ms; choose an expiredEnvelopePolicy after reading "
+                 + "docs/operations/sink-recovery.md"));
       }
     }
 

@@ -87,7 +87,8 @@ final class StagedWriter implements TaskDelivery.Writer {
           + " of maxStagedTasks=" + settings.maxStagedTasks + ", stagedBytes=" + stagedBytes
           + " of maxStagedBytes=" + settings.maxStagedBytes + ", the next task adds " + addedBytes
           + " bytes; shorten the"
-          + " checkpoint interval, raise the cap together with the heap, or raise the parallelism");
+          + (" checkpoint interval, raise the cap together with the heap, or raise the "
+             + "parallelism"));
     }
   }
 

@@ -74,12 +74,12 @@ public final class AppEngineTargetSerializationSchema<T>
     return settings.uriFunction == null
         ? settings.uri
         : AppEngineTargetChecks.relativeUri(
-            "extracted relative URI", settings.uriFunction.apply(element));
+              "extracted relative URI", settings.uriFunction.apply(element));
   }
 
   private AppEngineRouting routingOf(T element) {
     return settings.routingFunction == null ? settings.routing
                                             : AppEngineTargetChecks.routing("extracted routing",
-                                                settings.routingFunction.apply(element));
+                                                  settings.routingFunction.apply(element));
   }
 }
