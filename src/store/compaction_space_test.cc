@@ -5,9 +5,11 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <thread>
 
 #include "env/posix/pause.h"
 #include "store/all_rows.h"
@@ -18,7 +20,7 @@ namespace sluice::store {
 namespace {
 
 constexpr std::uint64_t kBytes = 200'000;
-/// RocksDB slows writes down from 20 files in level 0 on and stops them at 36.
+/// Writes are slowed down from 20 files in level 0 on, and stop at 36.
 constexpr int kFilesToSlowDown = 20;
 constexpr int kFilesToStop = 60;
 
@@ -94,6 +96,23 @@ TEST_F(CompactionSpaceTest, WritesContinueWhileCompactionsHaveNoSpace) {
   for (int i = 0; i < kFilesToStop; ++i) {
     ASSERT_TRUE(store_->Apply(PutOne("k", std::string(kBytes, 'y'))).ok()) << i;
   }
+}
+
+TEST_F(CompactionSpaceTest, AStoppedWriteContinuesWhenItsCompactionRunsOutOfSpace) {
+  files_->is_compaction_held = true;
+  CauseCompaction();
+  WaitFor([this] { return files_->held_compactions > 0; });
+  std::atomic<int> written = 0;
+  std::jthread writer([&] {
+    for (; written < kFilesToStop; ++written) Rewrite(/*bytes=*/1000);
+  });
+  WaitFor([this] { return Tables() >= 36; });
+  FillDisk();
+  EXPECT_LT(written, kFilesToStop);
+  files_->is_compaction_held = false;
+  files_->is_compaction_held.notify_all();
+  writer.join();
+  EXPECT_GT(files_->free_space_calls, 0);
 }
 
 TEST_F(CompactionSpaceTest, AStoreIsFlushedAndClosedWhileCompactionsHaveNoSpace) {

@@ -4,10 +4,12 @@
 // Keeps the store writable while compactions find no space on the disk (compaction_space.h), which
 // may last for days.
 //
-// RocksDB slows writes down until compactions have caught up, and stops them at 36 files in level
-// 0. Here they cannot catch up, and the writes are the acknowledgements and deletions that free the
-// disk. So the limits on writes are lifted, and the small files that flushes leave are merged with
-// each other, which needs little space and keeps their number small.
+// Writes are slowed down until compactions have caught up, and stop at 36 files in level 0. The
+// stop is implemented here: from version 8 on, a write that RocksDB has stopped keeps waiting even
+// after the compaction has failed. On a full disk they cannot catch up, and the writes are the
+// acknowledgements and deletions that free the disk. So the limits on writes are lifted, and the
+// small files that flushes leave are merged with each other, which needs little space and keeps
+// their number small.
 //
 // Threading: any thread.
 // Failure: a merge that fails for another reason than space is a background error of the database.
@@ -32,7 +34,8 @@ class StalledCompactions final : public rocksdb::EventListener {
   /// `options` are those of the database, which must have this as a listener.
   explicit StalledCompactions(const rocksdb::Options& options);
 
-  /// Lifts or restores RocksDB's limits on writes. Call it before each write.
+  /// Waits while level 0 is full and compactions can empty it, then lifts or restores RocksDB's
+  /// limits on writes. Call it before each write.
   void AdjustWriteLimits(rocksdb::DB& db);
   /// Call it when RocksDB refused a write as INCOMPLETE, and repeat the write.
   void LiftWriteLimits(rocksdb::DB& db) { SetWriteLimits(db, true); }
@@ -46,11 +49,13 @@ class StalledCompactions final : public rocksdb::EventListener {
  private:
   using Settings = std::unordered_map<std::string, std::string>;
 
+  void WaitForCompactions(rocksdb::DB& db) const;
   void SetWriteLimits(rocksdb::DB& db, bool are_lifted);
 
   const Settings default_limits_;
   const std::uint64_t merged_bytes_max_;
   std::atomic<bool> is_waiting_ = false;
+  std::atomic<bool> has_failed_ = false;
   std::atomic<bool> are_limits_lifted_ = false;  // in the database's current options
   std::mutex mutex_;                             // held while they change
 };
