@@ -154,7 +154,7 @@ class BadInput(unittest.TestCase):
     def test_json_that_is_none(self):
         for body in ("", '{"name":', "hello", "[]", "null", "1", '"x"', "{}{}", "{", '{"name" "x"}',
                      "[" * 100_000, '{"task":' * 5000 + "}" * 5000,
-                     b'{"name":"\xff\xfe"}', b"\xef\xbb\xbf{}", b'{"name":"a\x00b"}',
+                     b'{"name":"\xff\xfe"}', b'{"name":"a\x00b"}',
                      '{"name":"a\\u0000b"}', '{"name":"\\ud800"}'):
             self.refused(body[:40], request("POST", QUEUES, body), 400)
 
@@ -187,6 +187,10 @@ class BadInput(unittest.TestCase):
                      f"{day}T05:34:05.0000000009Z"):
             task = json.loads(self.ask(create_task(scheduleTime=when)).body)
             self.assertEqual(task["scheduleTime"], f"{day}T05:34:05Z")
+
+    def test_a_byte_order_mark_is_ignored(self):
+        body = json.dumps({"task": {"httpRequest": {"url": URL}}}).encode("utf-8-sig")
+        self.assertEqual(self.ask(request("POST", TASKS, body)).status, 200)
 
     def test_content_types(self):
         body = json.dumps({"task": {"httpRequest": {"url": URL}}})

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "base/text_encoding.h"
 #include "front/json/json_strings.h"
 #include "front/json/json_times.h"
 
@@ -220,7 +221,10 @@ class Reader {
 }  // namespace
 
 std::optional<std::string> JsonToWire(std::string_view json, const JsonType& type, int fields_max) {
-  if (json.size() > kJsonReaderBytesMax) return std::nullopt;
+  // Only some versions of simdjson skip a byte order mark.
+  if (json.size() > kJsonReaderBytesMax || json.starts_with(kUtf8ByteOrderMark)) {
+    return std::nullopt;
+  }
   thread_local simdjson::dom::parser kept_parser;
   simdjson::dom::parser own_parser;
   simdjson::dom::parser& parser = json.size() > kKeptParserBytes ? own_parser : kept_parser;
