@@ -18,7 +18,8 @@ class Authority:
         self.folder = pathlib.Path(folder)
         self.certificate = self.folder / f"{name}.pem"
         self._key = self.folder / f"{name}.key"
-        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-keyout", self._key, "-out", self.certificate)
+        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-keyout", self._key, "-out", self.certificate,
+                 "-addext", "keyUsage=critical,keyCertSign")  # Python 3.13 requires it
 
     def sign(self, name, alternatives="DNS:localhost,IP:127.0.0.1"):
         """Creates a server certificate. Returns the paths of certificate and key."""

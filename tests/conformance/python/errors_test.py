@@ -164,7 +164,7 @@ class Errors(unittest.TestCase):
     def test_the_tests_of_the_other_cases_exist(self):
         root = PAGE.parents[2]
         text = "\n".join(path.read_text(encoding="utf-8") for folder in ("src", "tests")
-                         for path in (root / folder).rglob("*_test.*"))
+                         for path in (root / folder).rglob("*_test.*") if path.suffix != ".pyc")
         for name in ELSEWHERE.values():
             suite, _, test = name.rpartition(".")
             self.assertIn(f"({suite}, {test})" if suite else f"def {test}(", text)
