@@ -84,7 +84,7 @@ public final class SelectedDelivery implements ServiceDelivery {
     } catch (LinkageError e) {
       throw new IOException("the Java delivery is needed because " + reason
               + (", but a library is missing or has an incompatible version; add the dependencies "
-                 + "in")
+                  + "in")
               + " the sink's POM to the job: " + e,
           e);
     }

@@ -31,7 +31,7 @@ class FormatsTest {
                 + " items ARRAY<ROW<sku STRING, quantity INT>>, attributes MAP<STRING, STRING>,"
                 + " note STRING",
             "SELECT 'o-42', ROW('Alice \"A\"', '\u6771\u4eac'), ARRAY[ROW('book', 2), ROW('pen', "
-            + "1)],"
+                + "1)],"
                 + " MAP['priority', 'high'], CAST(NULL AS STRING)",
             ("{\"order_id\":\"o-42\",\"customer\":{\"name\":\"Alice \\\"A\\\"\",\"city\":"
                 + "\"\u6771\u4eac\"},\"items\":[{\"sku\":\"book\",\"quantity\":2},{\"sku\":\"pen\","

@@ -130,7 +130,7 @@ final class EagerWriter implements TaskDelivery.Writer {
     Create first = refused.element();
     return new IOException("startup guard: the service refused " + refused.size()
         + (" task(s) and created none, so the configuration is probably wrong; the first refusal, "
-           + "on ")
+            + "on ")
         + first.queue + ": " + Statuses.describe(first.refusal));
   }
 

@@ -152,7 +152,7 @@ final class StagedCommitter implements TaskDelivery.Committer {
           throw new IOException("staged envelope expired: queue " + settings.queue + ", origin "
               + envelope.originMillis + " ms, effective deadline " + deadline + " ms, now " + now
               + (" ms; choose an expiredEnvelopePolicy after reading "
-                 + "docs/operations/sink-recovery.md"));
+                  + "docs/operations/sink-recovery.md"));
       }
     }
 

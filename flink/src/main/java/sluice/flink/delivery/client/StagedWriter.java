@@ -88,7 +88,7 @@ final class StagedWriter implements TaskDelivery.Writer {
           + " of maxStagedBytes=" + settings.maxStagedBytes + ", the next task adds " + addedBytes
           + " bytes; shorten the"
           + (" checkpoint interval, raise the cap together with the heap, or raise the "
-             + "parallelism"));
+              + "parallelism"));
     }
   }
 
