@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 // Patches of a queue's target overrides, and their bounds.
 
@@ -27,7 +28,9 @@ void ExpectRefused(const TargetPatch& patch, std::string_view field) {
 TEST(TargetConfig, NothingSetIsNothingStored) {
   EXPECT_TRUE(Merge({})->empty());
   EXPECT_TRUE(
-      Merge({.host = std::nullopt, .headers = {{}}, .oidc_email = "", .service = ""})->empty());
+      Merge(
+          {.host = std::nullopt, .headers = std::vector<Header>{}, .oidc_email = "", .service = ""})
+          ->empty());
 }
 
 TEST(TargetConfig, APatchChangesOnlyWhatItNames) {
