@@ -13,6 +13,10 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(Threads REQUIRED)
 include(SluiceUnity)
+# With sanitizers, newer versions of Abseil would give hash tables another layout than the installed library has.
+if(SLUICE_SANITIZE AND absl_VERSION GREATER_EQUAL 20240722)
+  target_compile_definitions(sluice_flags INTERFACE NDEBUG_SANITIZER)
+endif()
 # With these checks, g++ cannot compile the hash tables of newer versions of Abseil (GCC bug 71962).
 if(SLUICE_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND absl_VERSION GREATER_EQUAL 20240722)
   target_compile_options(sluice_flags INTERFACE -fno-sanitize=null,nonnull-attribute,returns-nonnull-attribute)

@@ -2,6 +2,9 @@
 #include "log/format.h"
 
 #define XXH_INLINE_ALL
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define XXH_NO_INLINE_HINTS 1  // these builds use -Og, with which g++ cannot always inline
+#endif
 #include <fmt/format.h>
 #include <xxhash.h>
 
