@@ -69,9 +69,15 @@ class Release(unittest.TestCase):
     @classmethod
     def install_wheel(cls, architecture, root):
         wheel = cls.package(f"*_{MACHINES[architecture]}.whl")
-        run(sys.executable, "-m", "pip", "install", "--no-index", "--only-binary=:all:", "--target", root,
-            "--platform", wheel.stem.rpartition("-")[2], wheel)
-        return root
+        if architecture == "amd64":
+            run(sys.executable, "-m", "pip", "install", "--no-index", "--ignore-installed", "--prefix", root, wheel)
+            return root
+        with zipfile.ZipFile(wheel) as archive:  # pip installs only for its own machine
+            archive.extractall(root)
+        (data,) = root.glob("*.data")
+        (data / "scripts").rename(data / "data/bin")
+        (data / "data/bin/sluice").chmod(0o755)
+        return data / "data"
 
     @classmethod
     def install_debian(cls, architecture, root):
@@ -171,6 +177,7 @@ class Release(unittest.TestCase):
         context.load_cert_chain(bundle, key)
         receiver.socket = context.wrap_socket(receiver.socket, server_side=True)
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        self.addCleanup(receiver.server_close)
         self.addCleanup(receiver.shutdown)
 
         mounts = f"mount --make-rprivate / && mount --rbind /proc {root}/proc && mount --rbind /dev {root}/dev"
