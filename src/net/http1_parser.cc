@@ -9,6 +9,8 @@
 namespace sluice::net {
 namespace {
 
+constexpr const char* kFoldedValue = "a header value continues on the next line";
+
 constexpr std::size_t kFieldSyntaxBytes = 4;  // ": " and CR LF
 // A field takes 64 bytes however short it is.
 constexpr std::size_t kFieldsMax = 500;
@@ -130,7 +132,9 @@ HeaderFault Http1Parser::error() const {
     if (auto fault = FindHeaderFault(request_, is_http_1_0_)) return *std::move(fault);
     return {501, "this Transfer-Encoding is not supported: only chunked is"};
   }
-  return {400, fmt::format("the request is malformed: {}", reason)};
+  // Version 9 refuses a folded header before our callback sees it.
+  const bool is_folded = reason == "Unexpected whitespace after header value";
+  return {400, fmt::format("the request is malformed: {}", is_folded ? kFoldedValue : reason)};
 }
 
 void Http1Parser::DiscardBody() {
@@ -159,7 +163,7 @@ int Http1Parser::CountHeader(std::size_t bytes) {
 
 int Http1Parser::AddToValue(std::string_view part) {
   if (value_end_ != nullptr && value_end_ != part.data()) {
-    return Refuse("a header value continues on the next line");
+    return Refuse(kFoldedValue);
   }
   value_end_ = part.data() + part.size();
   if (!has_header_) request_.headers.back().value.append(part);
