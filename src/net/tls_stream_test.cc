@@ -23,6 +23,12 @@
 #include "net/tls_client_context.h"
 #include "net/tls_server_context.h"
 
+#if defined(__SANITIZE_THREAD__) && OPENSSL_VERSION_NUMBER >= 0x30200000
+// These versions order their reference counts with atomics, which the sanitizer cannot see in an
+// uninstrumented library. It would report every object that another thread frees.
+extern "C" const char* __tsan_default_suppressions() { return "called_from_lib:libcrypto.so\n"; }
+#endif
+
 namespace sluice::net {
 namespace {
 
