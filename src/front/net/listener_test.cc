@@ -80,7 +80,12 @@ class ListenerTest : public ::testing::Test {
     for (std::size_t i = 0; i < bytes.size() && listener_->stats().pending == 1; ++i) {
       const std::int64_t before = listener_->stats().wakeups;
       ASSERT_TRUE(socket.Send(bytes.substr(i, 1)));
-      ASSERT_TRUE(WaitUntil([&] { return listener_->stats().wakeups > before; })) << "byte " << i;
+      // A wakeup is counted before it is handled, so the previous byte may have been the last one.
+      ASSERT_TRUE(WaitUntil([&] {
+        const ListenerStats stats = listener_->stats();
+        return stats.wakeups > before || stats.pending == 0;
+      })) << "byte "
+          << i;
     }
   }
 
