@@ -11,11 +11,14 @@ find_package(yaml-cpp REQUIRED)
 sluice_library(sluice_admin
   SOURCES
     access_bindings.cc
+    access_option_table.cc
     access_options.cc
     attempt_log.cc
     cluster_api.cc
+    cluster_option_table.cc
     config.cc
     dead_letters.cc
+    dispatch_option_table.cc
     engine_call.cc
     explain.cc
     explain_messages.cc

@@ -7,13 +7,13 @@
 #include <limits>
 #include <utility>
 
-#include "admin/access_options.h"
+#include "admin/access_option_table.h"
+#include "admin/cluster_option_table.h"
+#include "admin/dispatch_option_table.h"
 #include "admin/limit_options.h"
 #include "admin/short_declarations.h"
 #include "base/message_names.h"
 #include "base/names.h"
-#include "dispatch/app_engine.h"
-#include "dispatch/url.h"
 
 namespace sluice::admin {
 namespace {
@@ -69,49 +69,6 @@ StatusOr<std::vector<log::Position>> ParsePositions(std::string_view text) {
   });
 }
 
-StatusOr<std::vector<std::string>> ParseAppEngineTargets(std::string_view text) {
-  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> entries, ParseList(text, AnyText));
-  SLUICE_RETURN_IF_ERROR(dispatch::MakeAppEngineTable(entries).status());
-  return entries;
-}
-
-bool IsUrlWithoutQuery(std::string_view text) {
-  return dispatch::UrlForRequest(text).ok() && text.find_first_of("?#") == std::string_view::npos;
-}
-
-StatusOr<std::string> ParseFunctionsUrl(std::string_view text) {
-  if (!text.empty() && !IsUrlWithoutQuery(text)) {
-    return InvalidArgument(
-        "\"{}\" is not where functions are: write http:// or https:// and a host, without query "
-        "and fragment",
-        text);
-  }
-  while (text.ends_with('/')) text.remove_suffix(1);
-  return std::string(text);
-}
-
-StatusOr<std::string> ParseIssuer(std::string_view text) {
-  if (!text.empty() && (!IsUrlWithoutQuery(text) || text.ends_with('/'))) {
-    return InvalidArgument(
-        "\"{}\" is not an issuer: write http:// or https:// and a host, "
-        "without query, fragment and a slash at the end",
-        text);
-  }
-  return std::string(text);
-}
-
-StatusOr<std::vector<std::string>> ParseServiceAccounts(std::string_view text) {
-  return ParseList(text, [](std::string_view email) -> StatusOr<std::string> {
-    if (email.find('@') != std::string_view::npos) return std::string(email);
-    return InvalidArgument("\"{}\" is no address of a service account", email);
-  });
-}
-
-Option NotInFile(Option option) {
-  option.is_in_file = false;
-  return option;
-}
-
 void AddListener(std::vector<Option>* table) {
   using O = ServerOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
@@ -141,37 +98,6 @@ void AddListener(std::vector<Option>* table) {
   add(NotInFile(TextOption("port_file", "FILE",
                            "Write the first listener's port here once ready, atomically.",
                            &O::port_file)));
-}
-
-StatusOr<std::vector<std::string>> ParseIssuers(std::string_view text) {
-  return ParseList(text, [](std::string_view entry) -> StatusOr<std::string> {
-    SLUICE_RETURN_IF_ERROR(ParseIssuerKeys(entry).status());
-    return std::string(entry);
-  });
-}
-
-void AddAccess(std::vector<Option>* table) {
-  using O = ServerOptions;
-  using A = AccessOptions;
-  const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(TextOption(
-      "access.tokens", "FILE",
-      "Bearer tokens of clients, as `sluice token create` prints them; read again when it "
-      "changes.",
-      &O::access, &A::tokens));
-  add(TextOption("access.client_ca", "FILE",
-                 "Issuers of client certificates (PEM), whose names become identities.", &O::access,
-                 &A::client_ca));
-  add(ListOption("access.issuers", "ISSUER=KEYS",
-                 "Issuers of JSON Web Tokens, each with the file or URL of its key set (JWKS).",
-                 ParseIssuers, &O::access, &A::issuers));
-  add(ListOption(
-      "access.audiences", "AUDIENCE",
-      "What these tokens must be for: an audience, or a scope where they have none.",
-      [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
-  add(SwitchOption("access.iam_policies",
-                   "Enforce the access policies that SetIamPolicy stores, beside access.bindings.",
-                   &O::access, &A::iam_policies));
 }
 
 void AddResources(std::vector<Option>* table) {
@@ -221,105 +147,10 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    &O::log_format));
 }
 
-StatusOr<std::string> ParseAdvertised(std::string_view text) {
-  if (!text.empty()) SLUICE_RETURN_IF_ERROR(ListenAddress::Parse(text).status());
-  return std::string(text);
-}
-
-StatusOr<std::string> ParseClusterName(std::string_view text) {
-  constexpr std::size_t kBytesMax = 100;
-  if (!text.empty() && text.size() <= kBytesMax) return std::string(text);
-  return InvalidArgument("a name has 1 to {} bytes, not {}", kBytesMax, text.size());
-}
-
-void AddClusterOptions(std::vector<Option>* table) {
-  using O = ServerOptions;
-  using C = ClusterOptions;
-  const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(TextOption("journal", "URL",
-                 "Run as a node of the cluster on this topic: kafka://HOST:PORT,.../TOPIC.",
-                 &O::cluster, &C::journal));
-  add(TextOption("journal_properties", "FILE",
-                 "Properties of librdkafka for the brokers, such as those of TLS and SASL.",
-                 &O::cluster, &C::journal_properties));
-  add(ParsedTextOption(
-      "advertise", "HOST:PORT",
-      "Where other nodes reach this one. The first address it listens on when empty.",
-      ParseAdvertised, &O::cluster, &C::advertise));
-  add(ParsedTextOption("cluster.name", "NAME",
-                       "A journal of a cluster with another name is refused.", ParseClusterName,
-                       &O::cluster, &C::name));
-  add(DurationOption("cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
-                     "How long an owner answers without its journal. A standby takes over after "
-                     "one and a half times as long.",
-                     &O::cluster, &C::lease));
-  add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
-                     "Under heavy load, how long calls may wait to share a write to the journal.",
-                     &O::cluster, &C::linger));
-  add(IntegerOption(
-      "cluster.format", 1, journal::kFormatNewest,
-      "The newest format that this node takes, and that of a cluster which it founds.", &O::cluster,
-      &C::format));
-  add(TextOption("cluster.ca", "FILE",
-                 "Issuers of the other nodes' certificates (PEM). Those of the system when empty.",
-                 &O::cluster, &C::ca));
-  add(NotInFile(SwitchOption(
-      "cluster.adopt", "Found a cluster on an empty journal with the data that this server has.",
-      &O::cluster, &C::adopt)));
-  add(NotInFile(
-      SwitchOption("cluster.detach",
-                   "Run the data of a node without a journal. They cannot return to their cluster.",
-                   &O::cluster, &C::detach)));
-}
-
-void AddDispatchOptions(std::vector<Option>* table) {
-  using O = ServerOptions;
-  using L = core::TaskLimits;
-  const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(SwitchOption("dispatch.skip_tls_verification",
-                   "Do not verify certificates of task targets. For test targets only.",
-                   &O::dispatch_skip_tls_verification));
-  add(SwitchOption("dispatch.follow_redirects",
-                   "Follow redirects of task targets; otherwise a redirect is a failed attempt.",
-                   &O::dispatch_follow_redirects));
-  add(SwitchOption("dispatch.throttle",
-                   "Slow a queue down whose target answers 429 or 503 or fails most attempts, "
-                   "and obey Retry-After.",
-                   &O::limits, &L::throttles));
-  add(SwitchOption("dispatch.empty_override_clears",
-                   "An empty path or query in a queue's uri_override clears the tasks'; otherwise "
-                   "it asks for nothing.",
-                   &O::dispatch_empty_override_clears));
-  add(ListOption("app_engine.targets", "SERVICE[/VERSION[/INSTANCE]]=URL",
-                 "Where App Engine tasks go, by the part of the application they name; *=URL for "
-                 "all others. A task that names none is for the service default.",
-                 ParseAppEngineTargets, &O::app_engine_targets));
-  add(DurationOption(
-      "app_engine.dispatch_deadline", absl::Seconds(15), absl::Hours(24) + absl::Seconds(15),
-      "Deadline of App Engine tasks that set none.", &O::app_engine_dispatch_deadline));
-  add(ParsedTextOption(
-      "firebase.functions_url", "URL",
-      "Where task queue functions run, for tasks that Firebase's libraries send without a "
-      "URL: they go to URL/PROJECT/LOCATION/FUNCTION. None are taken when empty.",
-      ParseFunctionsUrl, &O::firebase_functions_url));
-  add(ParsedTextOption(
-      "tokens.issuer", "URL",
-      "The issuer of the tokens that tasks carry: a URL at which handlers reach this server. "
-      "The first address it listens on when empty.",
-      ParseIssuer, &O::tokens_issuer));
-  add(ListOption("tokens.service_accounts", "EMAIL",
-                 "Accounts that exist: a token of another one is refused with NOT_FOUND, as by "
-                 "Google. Any may be named when empty.",
-                 ParseServiceAccounts, &O::tokens_service_accounts));
-  add(DurationOption("tokens.key_lifetime", absl::Hours(24), absl::Hours(24 * 3650),
-                     "How long one key signs tokens before the next one does.",
-                     &O::tokens_key_lifetime));
-}
-
 std::vector<Option> BuildTable() {
   std::vector<Option> table;
   AddListener(&table);
-  AddAccess(&table);
+  AddAccessOptions(&table);
   AddResources(&table);
   AddStorageAndProcess(&table);
   AddClusterOptions(&table);

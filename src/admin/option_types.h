@@ -26,6 +26,11 @@ struct Option : OptionRow<ServerOptions> {
   std::function<std::string(const ServerOptions&)> show;
 };
 
+inline Option NotInFile(Option option) {
+  option.is_in_file = false;
+  return option;
+}
+
 /// `show` writes the value as `parse` reads it.
 template <typename Parse, typename Show, typename... Path>
 Option MakeOption(std::string_view key, OptionKind kind, std::string_view form,
