@@ -18,6 +18,7 @@ sluice_library(sluice_admin
     cluster_option_table.cc
     config.cc
     dead_letters.cc
+    delivery_guard.cc
     dispatch_option_table.cc
     engine_call.cc
     explain.cc

@@ -3,7 +3,10 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "dispatch/app_engine.h"
+#include "dispatch/host_pattern.h"
+#include "dispatch/proxy_table.h"
 #include "dispatch/url.h"
 
 namespace sluice::admin {
@@ -47,12 +50,72 @@ StatusOr<std::vector<std::string>> ParseServiceAccounts(std::string_view text) {
   });
 }
 
+/// A list whose entries pass `check`. Spaces after the commas are common here.
+template <typename Check>
+StatusOr<std::vector<std::string>> ParseHosts(std::string_view text, const Check& check) {
+  return ParseList(text, [&check](std::string_view part) -> StatusOr<std::string> {
+    std::string entry(part);
+    absl::StripAsciiWhitespace(&entry);
+    SLUICE_RETURN_IF_ERROR(check(entry));
+    return entry;
+  });
+}
+
+StatusOr<std::vector<std::string>> ParseOutboundRules(std::string_view text) {
+  return ParseHosts(
+      text, [](const std::string& entry) { return dispatch::HostPattern::Parse(entry).status(); });
+}
+
+StatusOr<std::vector<std::string>> ParseProxyExceptions(std::string_view text) {
+  return ParseHosts(
+      text, [](const std::string& entry) { return dispatch::ProxyTable().AddException(entry); });
+}
+
+StatusOr<std::string> ParseProxyUrl(std::string_view text) {
+  if (!text.empty()) SLUICE_RETURN_IF_ERROR(dispatch::HttpProxy::Parse(text).status());
+  return std::string(text);
+}
+
+void AddDeliveryOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  using D = DeliveryOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(ListOption("dispatch.allow", "HOST[:PORT]",
+                 "Targets that tasks and pushes may reach despite dispatch.deny and the default "
+                 "rules: a name, *.DOMAIN, an address or a range.",
+                 ParseOutboundRules, &O::delivery, &D::allow));
+  add(ListOption("dispatch.deny", "HOST[:PORT]",
+                 "Targets that tasks and pushes must not reach; * for all that are not allowed. "
+                 "The most specific rule applies.",
+                 ParseOutboundRules, &O::delivery, &D::deny));
+  add(ParsedTextOption("dispatch.proxy", "URL",
+                       "HTTP proxy for tasks and pushes: http://[USER:PASSWORD@]HOST:PORT.",
+                       ParseProxyUrl, &O::delivery, &D::proxy));
+  add(ListOption("dispatch.no_proxy", "HOST[:PORT]",
+                 "Targets that are reached without the proxy; a name includes its subdomains.",
+                 ParseProxyExceptions, &O::delivery, &D::no_proxy));
+  add(SwitchOption("dispatch.proxy_from_environment",
+                   "Use the variables http_proxy, https_proxy, all_proxy and no_proxy for tasks "
+                   "and pushes.",
+                   &O::delivery, &D::proxy_from_environment));
+  add(TextOption("dispatch.ca", "FILE",
+                 "CA certificates (PEM) for HTTPS targets, instead of SSL_CERT_FILE or those of "
+                 "the system.",
+                 &O::delivery, &D::ca));
+  add(TextOption("dispatch.client_cert", "FILE",
+                 "Certificate chain (PEM) for targets that request one; needs dispatch.client_key.",
+                 &O::delivery, &D::client_cert));
+  add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
+                 &O::delivery, &D::client_key));
+}
+
 }  // namespace
 
 void AddDispatchOptions(std::vector<Option>* table) {
   using O = ServerOptions;
   using L = core::TaskLimits;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  AddDeliveryOptions(table);
   add(SwitchOption("dispatch.skip_tls_verification",
                    "Do not verify certificates of task targets. For test targets only.",
                    &O::dispatch_skip_tls_verification));

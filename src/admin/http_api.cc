@@ -9,6 +9,7 @@
 
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
+#include "admin/delivery_guard.h"
 #include "admin/explain.h"
 #include "admin/explain_queue.h"
 #include "admin/faults.h"
@@ -120,6 +121,7 @@ void HttpApi::Handle(Request request, HttpResponder responder) {
 }
 
 std::optional<HttpApi::Response> HttpApi::RespondAtOnce(const Request& request) {
+  if (auto denial = DenyDelivery(request, parts_.outbound_policy)) return denial;
   const std::string_view path = request.path;
   const bool is_question = path == kBackupPath || path == kPeekPath || path == kOverviewPath ||
                            path == kTaskListPath || path == kHandOverPath ||

@@ -38,6 +38,7 @@
 #include "admin/explain_messages.h"
 #include "admin/metrics.h"
 #include "admin/overview.h"
+#include "dispatch/outbound_policy.h"
 #include "env/executor.h"
 #include "front/net/http.h"
 
@@ -71,6 +72,7 @@ class HttpApi final : public front::net::HttpHandler {
     env::Executor* backup_worker = nullptr;  // blocks on disk I/O
     Logger* log = nullptr;
     const ClusterApi* cluster = nullptr;  // null: the server runs alone
+    dispatch::OutboundPolicy outbound_policy;
   };
 
   /// Requires: engine, clock and worker.

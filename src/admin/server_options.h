@@ -11,6 +11,7 @@
 
 #include "admin/access_options.h"
 #include "admin/cluster_options.h"
+#include "admin/delivery_options.h"
 #include "core/messages/machine.h"
 #include "core/tasks/types.h"
 #include "front/net/web_access.h"
@@ -66,6 +67,7 @@ struct ServerOptions {
   std::uint64_t fault_seed = 1;
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kText;
+  DeliveryOptions delivery;
   bool dispatch_skip_tls_verification = false;
   bool dispatch_follow_redirects = false;
   bool dispatch_empty_override_clears = false;

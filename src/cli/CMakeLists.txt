@@ -27,6 +27,7 @@ sluice_library(sluice_cli
     consume.cc
     data_directory.cc
     dead_letters.cc
+    delivery_settings.cc
     descriptor_limit.cc
     download.cc
     end_signals.cc

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "admin/server_options.h"
-#include "env/posix/ca_bundle.h"
+#include "dispatch/curl_trust.h"
 #include "front/errors.h"
 #include "sluice/gcp/credentials.h"
 
@@ -111,14 +111,7 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   ::curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   ::curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
   ::curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, "*");
-  // libcurl does not read this variable of OpenSSL itself.
-  if (const char* const authorities =
-          std::getenv("SSL_CERT_FILE");  // NOLINT(concurrency-mt-unsafe)
-      authorities != nullptr && *authorities != '\0') {
-    ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, authorities);
-  } else if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
-    ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, bundle);
-  }
+  dispatch::SetTrustedCertificates(curl.get());
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   if (IsLoopback(url)) ::curl_easy_setopt(curl.get(), CURLOPT_SSL_VERIFYHOST, 0L);
   ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);

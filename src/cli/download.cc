@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "env/posix/ca_bundle.h"
+#include "dispatch/curl_trust.h"
 
 namespace sluice::cli {
 namespace {
@@ -40,9 +40,7 @@ StatusOr<std::string> Download(const std::string& url, std::size_t bytes_max,
   Document document{{}, bytes_max};
   ::curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   ::curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
-  if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
-    ::curl_easy_setopt(curl.get(), CURLOPT_CAINFO, bundle);
-  }
+  dispatch::SetTrustedCertificates(curl.get());
   ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
   ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kDownloadConnectSecondsMax);
   ::curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, kSecondsMax);

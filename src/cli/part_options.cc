@@ -28,13 +28,10 @@ void SetRequestSizes(std::size_t publish_bytes_max, front::net::ServerOptions* n
 
 }  // namespace
 
-dispatch::HttpClient::Options DispatchOptions(const admin::ServerOptions& options,
+dispatch::HttpClient::Options DispatchOptions(dispatch::HttpClient::Options delivery,
                                               std::size_t in_flight_max) {
-  dispatch::HttpClient::Options dispatch;
-  dispatch.transfer.is_tls_verified = !options.dispatch_skip_tls_verification;
-  dispatch.transfer.redirects_max = options.dispatch_follow_redirects ? dispatch::kRedirectsMax : 0;
-  dispatch.in_flight_max = in_flight_max;
-  return dispatch;
+  delivery.in_flight_max = in_flight_max;
+  return delivery;
 }
 
 dispatch::TargetOptions TargetOptions(const admin::ServerOptions& options) {

@@ -16,7 +16,7 @@
 
 namespace sluice::cli {
 
-[[nodiscard]] dispatch::HttpClient::Options DispatchOptions(const admin::ServerOptions& options,
+[[nodiscard]] dispatch::HttpClient::Options DispatchOptions(dispatch::HttpClient::Options delivery,
                                                             std::size_t in_flight_max);
 [[nodiscard]] dispatch::TargetOptions TargetOptions(const admin::ServerOptions& options);
 [[nodiscard]] front::net::ServerOptions NetOptions(const admin::ServerOptions& options,

@@ -58,6 +58,7 @@ void LogApplied(const admin::ApplyReport& report, admin::Logger& log) {
 Server::Server(const Settings& settings, int connections_max, admin::Logger& log,
                env::Clock& system_clock, env::FileSystem& files)
     : options_(settings.options),
+      delivery_(settings.delivery),
       connections_max_(connections_max),
       log_(log),
       system_clock_(system_clock),
@@ -165,11 +166,11 @@ std::optional<Failure> Server::OpenEngine(NodeProcess& process) {
   }
   log_executor_ = std::make_unique<env::ThreadExecutor>("log-zeros");
   dispatcher_ = std::make_unique<dispatch::TaskDispatcher>(
-      DispatchOptions(options_, static_cast<std::size_t>(options_.limits.in_flight_max) +
-                                    core::kForcedAttemptsMax),
+      DispatchOptions(delivery_, static_cast<std::size_t>(options_.limits.in_flight_max) +
+                                     core::kForcedAttemptsMax),
       TargetOptions(options_), dispatch::DispatchTokens{issuer_.get(), token_worker_.get()});
   push_sender_ = std::make_unique<dispatch::PushSender>(
-      DispatchOptions(options_, options_.message_limits.pushes_max),
+      DispatchOptions(delivery_, options_.message_limits.pushes_max),
       dispatch::DispatchTokens{issuer_.get(), token_worker_.get()});
   dependencies.push_dispatcher = push_sender_.get();
   if (data_.has_value()) dependencies.backup_files.push_back(data_->signing_keys_path());
@@ -244,6 +245,7 @@ void Server::MakeAdminApi() {
   api.worker = worker_.get();
   api.backup_worker = backup_worker_.get();
   api.log = &log_;
+  api.outbound_policy = delivery_.policy;
   if (membership_ != nullptr) api.cluster = &membership_->api();
   api_ = std::make_unique<admin::HttpApi>(std::move(api));
 }

@@ -112,6 +112,7 @@ class Server {
   admin::MetricsInput CollectStats() const;
 
   const admin::ServerOptions options_;
+  const dispatch::HttpClient::Options delivery_;
   const int connections_max_;
   admin::Logger& log_;
   env::Clock& system_clock_;

@@ -3,6 +3,7 @@
 
 #include "admin/option_table.h"
 #include "admin/short_declarations.h"
+#include "cli/delivery_settings.h"
 #include "env/file_system.h"
 
 namespace sluice::cli {
@@ -49,6 +50,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
       admin::AddShortDeclarations(settings.options, &config.queues, &config.messaging));
   SLUICE_RETURN_IF_ERROR(admin::AddEmulatorDeclarations(read_variable, &config.messaging));
   SLUICE_RETURN_IF_ERROR(admin::CheckOptions(settings.options));
+  SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
   SLUICE_RETURN_IF_ERROR(admin::CheckQueues(settings.config, settings.options.limits));
   if (settings.is_access_controlled() && config.bindings.empty()) {
     return InvalidArgument(

@@ -13,6 +13,7 @@
 
 #include "admin/config.h"
 #include "admin/server_options.h"
+#include "dispatch/http_client.h"
 #include "sluice/status.h"
 
 namespace sluice::env {
@@ -28,6 +29,7 @@ using ReadVariable = std::function<const char*(const char*)>;
 struct Settings {
   admin::ServerOptions options;
   admin::Config config;  // of the file, and what flags and the environment declare
+  dispatch::HttpClient::Options delivery;  // from the options and the environment
 
   /// Otherwise everyone who reaches the port may do everything.
   [[nodiscard]] bool is_access_controlled() const {

@@ -6,6 +6,8 @@
 
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "env/sim/file_system.h"
 
@@ -39,6 +41,33 @@ TEST_F(SettingsTest, WithoutSettingsTheDefaultsApply) {
   const StatusOr<Settings> settings = Load();
   ASSERT_TRUE(settings.ok()) << settings.status();
   EXPECT_THAT(Differences(settings->options, admin::ServerOptions()), ElementsAre());
+}
+
+TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
+  variables_ = {{"HTTPS_PROXY", "proxy.example:3128"}, {"no_proxy", "10.*"}};
+  EXPECT_FALSE(Load()->delivery.proxies.for_https.has_value());
+  flags_["dispatch.proxy_from_environment"] = "true";
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("variable no_proxy: \"10.*\""));
+  flags_["dispatch.no_proxy"] = "10.0.0.0/8, ::1";
+  const dispatch::ProxyTable proxies = Load()->delivery.proxies;
+  EXPECT_EQ(proxies.for_https->address, "proxy.example:3128");
+  EXPECT_EQ(proxies.exceptions.size(), 2u);
+}
+
+TEST_F(SettingsTest, DeliverySettingsThatCannotWorkAreRefusedAtTheStart) {
+  const std::vector<std::pair<FlagValues, std::string>> cases = {
+      {{{"dispatch.no_proxy", "localhost"}}, "needs dispatch.proxy"},
+      {{{"dispatch.proxy", "p:1"}, {"dispatch.proxy_from_environment", "true"}}, "set either"},
+      {{{"dispatch.proxy", "socks5://p:1"}}, "only http://"},
+      {{{"dispatch.deny", "10.0.0.0/33"}}, "prefix length"},
+      {{{"dispatch.ca", "/missing.pem"}}, "/missing.pem cannot be read"},
+      {{{"dispatch.ca", "ca.pem"}, {"dispatch.skip_tls_verification", "true"}}, "no effect"},
+      {{{"dispatch.client_key", "key.pem"}}, "set both"},
+  };
+  for (const auto& [flags, message] : cases) {
+    flags_ = flags;
+    EXPECT_THAT(std::string(Message(Load().status())), HasSubstr(message));
+  }
 }
 
 TEST_F(SettingsTest, FlagsOverrideTheEnvironmentWhichOverridesTheFile) {

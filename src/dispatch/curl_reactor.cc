@@ -59,8 +59,6 @@ CURL* CurlReactor::NewHandle() {
   if (share_ == nullptr) share_ = NewShare();
   CURL* const easy = curl_easy_init();
   SLUICE_CHECK(easy != nullptr, "cannot create a libcurl easy handle");
-  curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, &OnOpen);
-  curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, this);
   curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, &OnClose);
   curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, this);
   curl_easy_setopt(easy, CURLOPT_SHARE, share_);
@@ -243,12 +241,11 @@ int CurlReactor::OnTimer(CURLM*, long millis, void* cell) {
   return 0;
 }
 
-curl_socket_t CurlReactor::OnOpen(void* reactor, curlsocktype, curl_sockaddr* address) {
-  auto* const self = static_cast<CurlReactor*>(reactor);
-  const int fd = ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+curl_socket_t CurlReactor::OpenSocket(const curl_sockaddr& address) {
+  const int fd = ::socket(address.family, address.socktype | SOCK_CLOEXEC, address.protocol);
   if (fd < 0) return CURL_SOCKET_BAD;
-  self->SlotOf(fd) = {.is_connection = true};
-  ++self->connections_opened_;
+  SlotOf(fd) = {.is_connection = true};
+  ++connections_opened_;
   return fd;
 }
 

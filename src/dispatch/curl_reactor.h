@@ -44,8 +44,10 @@ class CurlReactor {
   CurlReactor& operator=(const CurlReactor&) = delete;
 
   /// An easy handle that can run here, and belongs to the caller. The first one initialises
-  /// libcurl: until there is a request, a reactor costs nothing.
+  /// libcurl: until there is a request, a reactor costs nothing. The caller must set
+  /// CURLOPT_OPENSOCKETFUNCTION to a function that calls OpenSocket or refuses.
   [[nodiscard]] CURL* NewHandle();
+  [[nodiscard]] curl_socket_t OpenSocket(const curl_sockaddr& address);
 
   /// Starts a transfer; it moves in the next Run. Returns its cell.
   std::size_t Add(CURL* easy);
@@ -77,13 +79,12 @@ class CurlReactor {
   struct Slot {
     std::uint32_t events = 0;    // registered with epoll; zero: not registered
     bool is_wanted = false;      // libcurl waits for events
-    bool is_connection = false;  // opened by OnOpen and not closed yet
+    bool is_connection = false;  // opened by OpenSocket and not closed yet
     Cell* cell = nullptr;
   };
 
   static int OnSocket(CURL* easy, curl_socket_t fd, int what, void* cell, void* unused);
   static int OnTimer(CURLM* multi, long millis, void* cell);
-  static curl_socket_t OnOpen(void* reactor, curlsocktype purpose, curl_sockaddr* address);
   static int OnClose(void* reactor, curl_socket_t fd);
 
   std::size_t CellWithRoom();

@@ -145,6 +145,29 @@ TEST_F(DnsTest, AnUnknownHostIsAFailedConnection) {
   EXPECT_THAT(result.message, testing::HasSubstr("unknown.test"));
 }
 
+TEST_F(DnsTest, ADeniedNameIsNotLookedUp) {
+  HttpClient client({.policy = OutboundPolicy({}, {*HostPattern::Parse("*.test")})});
+  Pending pending;
+  client.Submit(std::make_unique<Get>("http://hanging.test/", kPatience, &pending));
+  EXPECT_EQ(pending.Wait().message,
+            "http://hanging.test: denied by the rule *.test in dispatch.deny");
+}
+
+TEST_F(DnsTest, ANameThatOnlyTheProxyResolvesIsCheckedByTheRulesForNames) {
+  const auto send_with = [this](std::string_view allowed) {
+    HttpClient client(
+        {.policy = OutboundPolicy({*HostPattern::Parse(allowed)}, {*HostPattern::Parse("*")}),
+         .proxies = {.for_http = *HttpProxy::Parse(target_->Url(""))}});
+    Pending pending;
+    client.Submit(std::make_unique<Get>("http://unknown.test/", kPatience, &pending));
+    return pending.Wait();
+  };
+  EXPECT_THAT(send_with("127.0.0.0/8").message, testing::HasSubstr("denied by the rule *"));
+  EXPECT_EQ(target_->request_count(), 0u);
+  EXPECT_EQ(send_with("unknown.test").http_status, 200);
+  EXPECT_EQ(target_->requests().at(0).target, "http://unknown.test/");
+}
+
 TEST_F(DnsTest, AHangingLookupDoesNotDelayOthers) {
   Pending hanging;
   Submit(kHangingName, kPatience, &hanging);

@@ -11,7 +11,10 @@
 namespace sluice::dispatch {
 
 HttpClient::HttpClient(const Options& options)
-    : options_(options), reactor_(options.reactor), thread_([this] { Run(); }) {}
+    : options_(options),
+      reactor_(options.reactor),
+      routes_(options.policy, options.proxies),
+      thread_([this] { Run(); }) {}
 
 HttpClient::~HttpClient() { Stop(absl::ZeroDuration()); }
 
@@ -93,7 +96,7 @@ void HttpClient::Start(Submitted submitted) {
     return;
   }
   if (free_.empty()) {
-    transfers_.push_back(std::make_unique<HttpTransfer>(options_.transfer, &reactor_));
+    transfers_.push_back(std::make_unique<HttpTransfer>(options_.transfer, &reactor_, &routes_));
     free_.push_back(transfers_.back().get());
   }
   HttpTransfer* const transfer = free_.back();

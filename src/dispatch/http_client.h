@@ -22,6 +22,9 @@
 #include "dispatch/curl_reactor.h"
 #include "dispatch/http_exchange.h"
 #include "dispatch/http_transfer.h"
+#include "dispatch/outbound_policy.h"
+#include "dispatch/proxy_table.h"
+#include "dispatch/route_cache.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -31,6 +34,8 @@ class HttpClient {
   struct Options {
     HttpTransferOptions transfer;
     CurlReactor::Options reactor;
+    OutboundPolicy policy;
+    ProxyTable proxies;
     /// Exchanges that are submitted and not finished. Each may need a file descriptor.
     std::size_t in_flight_max = 10'000;
   };
@@ -87,6 +92,7 @@ class HttpClient {
   std::atomic<std::uint64_t> connections_opened_ = 0;
 
   // Used by the client's thread only.
+  RouteCache routes_;
   std::vector<std::unique_ptr<HttpTransfer>> transfers_;
   std::vector<HttpTransfer*> free_;
   std::unordered_set<HttpTransfer*> busy_;

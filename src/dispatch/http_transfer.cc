@@ -4,13 +4,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "dispatch/curl_trust.h"
+#include "dispatch/delivery_marks.h"
 #include "dispatch/redirect.h"
 #include "dispatch/url.h"
-#include "env/posix/ca_bundle.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -21,6 +23,10 @@ constexpr long kKeepAliveIdleSeconds = 60;
 // time fails. libcurl counts whole seconds and still reuses a connection at this age.
 constexpr long kReuseIdleSecondsMax = 3;
 constexpr std::int32_t kFinalStatusMin = 200;
+constexpr std::int32_t kStatusForbidden = 403;
+// Behind a proxy, the local name servers may not respond for external names at all.
+constexpr Duration kLookupTimeout = absl::Seconds(5);
+constexpr auto kLookupLifetime = std::chrono::seconds(60);  // as in libcurl's DNS cache
 
 // In libcurl's notation: do not send your default for this header.
 char kNoAccept[] = "Accept:";
@@ -62,9 +68,11 @@ Duration RetryAfterOf(CURL* easy) {
 
 }  // namespace
 
-HttpTransfer::HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor)
+HttpTransfer::HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor,
+                           RouteCache* routes)
     : options_(options),
       reactor_(reactor),
+      routes_(routes),
       easy_(reactor->NewHandle()),
       parts_{.headers = headers_} {
   SetConstantOptions(options);
@@ -88,16 +96,15 @@ void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
   curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   curl_easy_setopt(easy_, CURLOPT_FOLLOWLOCATION, 0L);
   curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
-  curl_easy_setopt(easy_, CURLOPT_PROXY, options.proxy.c_str());
+  curl_easy_setopt(easy_, CURLOPT_PROXY, "");
   curl_easy_setopt(easy_, CURLOPT_NOPROXY, "");
   curl_easy_setopt(easy_, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYPEER, options.is_tls_verified ? 1L : 0L);
   curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYHOST, options.is_tls_verified ? 2L : 0L);
-  if (!options.ca_file.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_CAINFO, options.ca_file.c_str());
-    curl_easy_setopt(easy_, CURLOPT_CAPATH, nullptr);
-  } else if (const char* const bundle = env::FindSystemCaBundle(); bundle != nullptr) {
-    curl_easy_setopt(easy_, CURLOPT_CAINFO, bundle);
+  SetTrustedCertificates(easy_, options.ca_file);
+  if (!options.client_certificate_file.empty()) {
+    curl_easy_setopt(easy_, CURLOPT_SSLCERT, options.client_certificate_file.c_str());
+    curl_easy_setopt(easy_, CURLOPT_SSLKEY, options.client_key_file.c_str());
   }
   // A handler may work for half an hour without sending a byte. Keep-alive probes keep firewalls
   // and NAT from dropping the connection.
@@ -105,6 +112,8 @@ void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
   curl_easy_setopt(easy_, CURLOPT_TCP_KEEPIDLE, kKeepAliveIdleSeconds);
   curl_easy_setopt(easy_, CURLOPT_TCP_KEEPINTVL, kKeepAliveIdleSeconds);
   curl_easy_setopt(easy_, CURLOPT_MAXAGE_CONN, kReuseIdleSecondsMax);
+  curl_easy_setopt(easy_, CURLOPT_OPENSOCKETFUNCTION, &OnOpen);
+  curl_easy_setopt(easy_, CURLOPT_OPENSOCKETDATA, this);
   curl_easy_setopt(easy_, CURLOPT_PREREQFUNCTION, &OnRequest);
   curl_easy_setopt(easy_, CURLOPT_PREREQDATA, this);
   curl_easy_setopt(easy_, CURLOPT_HEADERFUNCTION, &OnHead);
@@ -121,30 +130,75 @@ bool HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
   parts_.may_redirect = true;
   const Status status = exchange_->Describe(&parts_);
   if (!status.ok()) {
-    SetFailure(Message(status));
+    result_ = {.message = Bounded(std::string(Message(status)))};
     return false;
   }
   time_left_ = parts_.deadline;
   time_used_ = absl::ZeroDuration();
   redirects_left_ = parts_.may_redirect ? std::min(options_.redirects_max, kRedirectsMax) : 0;
-  Send();
+  return StartHop();
+}
+
+bool HttpTransfer::StartHop() {
+  route_ = routes_->Find(parts_.url);
+  address_denial_.reset();
+  has_allowed_address_ = false;
+  curl_easy_setopt(easy_, CURLOPT_URL, parts_.url.c_str());
+  if (!route_->NeedsLookup()) return Send();
+  StartLookup();
   return true;
 }
 
-void HttpTransfer::Send() {
+void HttpTransfer::StartLookup() {
+  is_looking_up_ = true;
+  SetProxy(nullptr);
+  curl_easy_setopt(easy_, CURLOPT_CONNECT_ONLY, 1L);  // also prevents the reuse of a connection
+  curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Millis(time_left_));
+  curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, Millis(kLookupTimeout));
+  cell_ = reactor_->Add(easy_);
+}
+
+bool HttpTransfer::FinishLookup() {
+  is_looking_up_ = false;
+  curl_easy_setopt(easy_, CURLOPT_CONNECT_ONLY, 0L);
+  time_used_ += TotalTime(easy_);
+  time_left_ = parts_.deadline - time_used_;
+  // The proxy may choose any of the addresses, so all must be allowed. If only the proxy can
+  // resolve the name, the rules for names decide.
+  route_->failure = std::exchange(address_denial_, std::nullopt);
+  if (!route_->failure.has_value() && !has_allowed_address_) {
+    route_->failure = routes_->policy().Denial(route_->destination);
+  }
+  route_->lookup_expiry = std::chrono::steady_clock::now() + kLookupLifetime;
+  return Send();
+}
+
+bool HttpTransfer::Send() {
+  if (route_->failure.has_value()) {
+    result_ = {.latency = time_used_};
+    SetHopFailure(*route_->failure);
+    return false;
+  }
   is_sent_ = false;
   head_bytes_ = 0;
   body_bytes_ = 0;
   is_head_complete_ = false;
   is_head_too_long_ = false;
   error_[0] = '\0';
-  curl_easy_setopt(easy_, CURLOPT_URL, parts_.url.c_str());
+  SetProxy(route_->proxy);
   SetMethodAndBody();
   SetHeaders();
   curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Millis(time_left_));
   curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS,
                    Millis(std::min(options_.connect_timeout, time_left_)));
   cell_ = reactor_->Add(easy_);
+  return true;
+}
+
+void HttpTransfer::SetProxy(const HttpProxy* proxy) {
+  if (std::exchange(proxy_, proxy) == proxy) return;
+  curl_easy_setopt(easy_, CURLOPT_PROXY, proxy != nullptr ? proxy->url.c_str() : "");
+  curl_easy_setopt(easy_, CURLOPT_PROXYPORT, proxy != nullptr ? long{proxy->port} : 0L);
 }
 
 void HttpTransfer::SetMethodAndBody() {
@@ -182,6 +236,26 @@ void HttpTransfer::SetHeaders() {
   curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, header_list_.data());
 }
 
+/// After a refusal, libcurl continues with the next address of the host.
+curl_socket_t HttpTransfer::OnOpen(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
+  auto* const transfer = static_cast<HttpTransfer*>(self);
+  if (!transfer->MayConnect(&address->addr)) return CURL_SOCKET_BAD;
+  return transfer->reactor_->OpenSocket(*address);
+}
+
+bool HttpTransfer::MayConnect(const sockaddr* address) {
+  if (proxy_ != nullptr) return true;  // the proxy's own address
+  const std::optional<IpAddress> resolved = IpAddress::Of(address);
+  if (!resolved.has_value()) return false;
+  std::optional<std::string> denial = routes_->policy().Denial(route_->destination.At(*resolved));
+  if (denial.has_value()) {
+    if (!address_denial_.has_value()) address_denial_ = std::move(denial);
+    return false;
+  }
+  has_allowed_address_ = true;
+  return !is_looking_up_;
+}
+
 /// libcurl resends a request, up to five times, when a reused connection breaks before a response.
 /// The target may have processed it already, so only the caller may decide to send it again.
 int HttpTransfer::OnRequest(void* self, char* /*target_ip*/, char* /*own_ip*/, int /*target_port*/,
@@ -213,6 +287,7 @@ std::size_t HttpTransfer::OnBody(char*, std::size_t size, std::size_t count, voi
 
 bool HttpTransfer::Continue(CURLcode code) {
   reactor_->Remove(easy_, cell_);
+  if (is_looking_up_) return FinishLookup();
   SetResult(code);
   return FollowsRedirect();
 }
@@ -240,8 +315,7 @@ bool HttpTransfer::FollowsRedirect() {
     headers_.Remove("Authorization");
     headers_.Remove("Cookie");
   }
-  Send();
-  return true;
+  return StartHop();
 }
 
 void HttpTransfer::SetResult(CURLcode code) {
@@ -251,27 +325,36 @@ void HttpTransfer::SetResult(CURLcode code) {
   // the result.
   const std::int32_t status = StatusOf(easy_);
   if ((code == CURLE_OK || is_head_complete_) && status != 0) {
+    if (IsDeniedByAdminApi(status)) return SetHopFailure(AdminApiDenial(route_->destination));
     result_.kind = HttpResult::Kind::kResponse;
     result_.http_status = status;
     result_.retry_after = RetryAfterOf(easy_);
     return;
   }
-  const std::string origin = Origin(parts_.url);
   if (code == CURLE_OPERATION_TIMEDOUT && !IsConnectTimeout()) {
     result_.kind = HttpResult::Kind::kTimedOut;
-    result_.message = Bounded(fmt::format("no response from {} within the deadline of {} s", origin,
-                                          absl::ToDoubleSeconds(parts_.deadline)));
+    result_.message =
+        Bounded(fmt::format("no response from {} within the deadline of {} s", Origin(parts_.url),
+                            absl::ToDoubleSeconds(parts_.deadline)));
     return;
   }
-  const std::string_view why = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
+  if (address_denial_.has_value() && !has_allowed_address_) return SetHopFailure(*address_denial_);
   if (code == CURLE_ABORTED_BY_CALLBACK) {
-    result_.message = Bounded(fmt::format("{}: the connection closed without an answer", origin));
-  } else if (is_head_too_long_) {
-    result_.message = Bounded(fmt::format("{}: the response headers exceed {} bytes", origin,
-                                          options_.response_head_bytes_max));
-  } else {
-    result_.message = Bounded(fmt::format("{}: {}", origin, why));
+    return SetHopFailure("the connection closed without an answer");
   }
+  if (is_head_too_long_) {
+    return SetHopFailure(
+        fmt::format("the response headers exceed {} bytes", options_.response_head_bytes_max));
+  }
+  const std::string_view why = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
+  if (proxy_ == nullptr) return SetHopFailure(why);
+  SetHopFailure(fmt::format("through the proxy {}: {}", proxy_->address, why));
+}
+
+bool HttpTransfer::IsDeniedByAdminApi(std::int32_t status) const {
+  curl_header* header = nullptr;
+  return status == kStatusForbidden &&
+         curl_easy_header(easy_, kDeliveryDeniedHeader, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
 }
 
 bool HttpTransfer::IsConnectTimeout() const {
@@ -283,9 +366,8 @@ bool HttpTransfer::IsConnectTimeout() const {
          result_.latency < parts_.deadline;
 }
 
-void HttpTransfer::SetFailure(std::string_view what) {
-  result_ = {};
-  result_.message = Bounded(std::string(what));
+void HttpTransfer::SetHopFailure(std::string_view why) {
+  result_.message = Bounded(fmt::format("{}: {}", Origin(parts_.url), why));
 }
 
 HttpTransfer::Ended HttpTransfer::Take() { return {std::move(exchange_), std::move(result_)}; }

@@ -8,6 +8,10 @@
 // libcurl adds no headers, proxies, cookies or credentials of its own, and uses no other protocols:
 // a request has what the exchange specifies, and the framing.
 //
+// The outbound policy sees each address just before its socket is opened, so a name cannot change
+// its address between check and use. A proxy resolves names itself. There, a lookup precedes the
+// request: a transfer that checks every address of the name and connects to none.
+//
 // Threading: one thread. Failure: all failures of a request are its result.
 
 #include <curl/curl.h>
@@ -15,20 +19,24 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dispatch/curl_reactor.h"
 #include "dispatch/header_lines.h"
 #include "dispatch/http_exchange.h"
+#include "dispatch/route_cache.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
 
 struct HttpTransferOptions {
   bool is_tls_verified = true;
-  std::string ca_file;  // PEM; empty: the system's authorities
-  std::string proxy;    // URL; empty: none, whatever the environment says
+  std::string ca_file;                  // PEM; empty: the system's authorities
+  std::string client_certificate_file;  // PEM; empty: none
+  std::string client_key_file;
   /// For new connections; the deadline applies, too.
   Duration connect_timeout = absl::Seconds(30);
   /// Response bodies are discarded; after this many bytes the connection is closed.
@@ -41,7 +49,7 @@ inline constexpr int kRedirectsMax = 3;
 
 class HttpTransfer {
  public:
-  HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor);
+  HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor, RouteCache* routes);
   ~HttpTransfer();
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
@@ -52,8 +60,8 @@ class HttpTransfer {
   /// Starts the request of an exchange. False: it cannot be sent, and Take() has the reason.
   bool Begin(std::unique_ptr<HttpExchange> exchange);
 
-  /// Call it when the reactor has reported `code`. True: a redirect is followed, and the next
-  /// request has started. False: Take() has the result.
+  /// Call it when the reactor has reported `code`. True: the transfer continues after a lookup
+  /// or a redirect. False: Take() has the result.
   bool Continue(CURLcode code);
 
   struct Ended {
@@ -67,23 +75,33 @@ class HttpTransfer {
   void Abandon();
 
  private:
+  static curl_socket_t OnOpen(void* self, curlsocktype purpose, curl_sockaddr* address);
   static int OnRequest(void* self, char* target_ip, char* own_ip, int target_port, int own_port);
   static std::size_t OnHead(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t OnBody(char* data, std::size_t size, std::size_t count, void* self);
 
   void SetConstantOptions(const HttpTransferOptions& options);
+  void SetProxy(const HttpProxy* proxy);
   void SetMethodAndBody();
   void SetHeaders();
-  void Send();
+  // These three return false if the route has failed; `result_` then has the reason.
+  bool StartHop();
+  bool FinishLookup();
+  bool Send();
+  void StartLookup();
+  bool MayConnect(const sockaddr* address);
   bool FollowsRedirect();
   void SetResult(CURLcode code);
   [[nodiscard]] bool IsConnectTimeout() const;
-  void SetFailure(std::string_view what);
+  [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;
+  void SetHopFailure(std::string_view why);
 
   const HttpTransferOptions options_;
   CurlReactor* const reactor_;
+  RouteCache* const routes_;
   CURL* const easy_;
   std::size_t cell_ = 0;
+  const HttpProxy* proxy_ = nullptr;  // that `easy_` is set to
 
   // The request.
   std::unique_ptr<HttpExchange> exchange_;
@@ -91,9 +109,15 @@ class HttpTransfer {
   HttpRequestParts parts_;
   std::vector<curl_slist> header_list_;
   Duration time_left_;
-  Duration time_used_;  // by earlier hops
+  Duration time_used_;  // by earlier hops and lookups
   int redirects_left_ = 0;
-  bool is_sent_ = false;  // to this hop
+
+  // The current hop.
+  std::shared_ptr<Route> route_;
+  std::optional<std::string> address_denial_;  // for the first address that the policy denied
+  bool has_allowed_address_ = false;
+  bool is_looking_up_ = false;
+  bool is_sent_ = false;
 
   // The response.
   std::size_t head_bytes_ = 0;

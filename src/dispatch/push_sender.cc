@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
+#include "dispatch/delivery_marks.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::dispatch {
@@ -18,7 +19,6 @@ namespace {
 using OrderedJson = nlohmann::ordered_json;
 
 constexpr std::int32_t kAcknowledging[] = {102, 200, 201, 202, 204};
-constexpr std::string_view kPushUserAgent = "Sluice-Pubsub";
 constexpr std::string_view kContentType = "Content-Type";
 
 std::string TimeText(Time time) {

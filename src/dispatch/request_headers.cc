@@ -11,6 +11,7 @@
 
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
+#include "dispatch/delivery_marks.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -35,13 +36,18 @@ struct Family {
 };
 
 constexpr Family kHttpFamily = {
-    "X-CloudTasks-QueueName",          "X-CloudTasks-TaskName", "X-CloudTasks-TaskRetryCount",
-    "X-CloudTasks-TaskExecutionCount", "X-CloudTasks-TaskETA",  "X-CloudTasks-TaskPreviousResponse",
+    kHttpQueueHeader,
+    "X-CloudTasks-TaskName",
+    "X-CloudTasks-TaskRetryCount",
+    "X-CloudTasks-TaskExecutionCount",
+    "X-CloudTasks-TaskETA",
+    "X-CloudTasks-TaskPreviousResponse",
     "X-CloudTasks-TaskRetryReason",
 };
 constexpr Family kAppEngineFamily = {
-    "X-AppEngine-QueueName",          "X-AppEngine-TaskName", "X-AppEngine-TaskRetryCount",
-    "X-AppEngine-TaskExecutionCount", "X-AppEngine-TaskETA",  "X-AppEngine-TaskPreviousResponse",
+    kAppEngineQueueHeader,         "X-AppEngine-TaskName",
+    "X-AppEngine-TaskRetryCount",  "X-AppEngine-TaskExecutionCount",
+    "X-AppEngine-TaskETA",         "X-AppEngine-TaskPreviousResponse",
     "X-AppEngine-TaskRetryReason",
 };
 

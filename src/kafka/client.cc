@@ -2,7 +2,6 @@
 #include "kafka/client.h"
 
 #include <chrono>
-#include <cstdlib>
 #include <future>
 #include <thread>
 #include <utility>
@@ -36,13 +35,11 @@ Properties Defaults(const TopicAddress& address) {
 
 /// Names the system's CA bundle, unless the user has chosen certificates.
 void TrustSystem(Properties* properties) {
-  for (const char* const variable : {"SSL_CERT_FILE", "SSL_CERT_DIR"}) {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here changes the environment
-    if (std::getenv(variable) != nullptr) return;  // tidy: allow(banned-call) OpenSSL's own
-  }
-  const char* const bundle = env::FindSystemCaBundle();
-  if (bundle == nullptr || properties->contains("ssl.ca.pem")) return;
-  properties->try_emplace("ssl.ca.location", bundle);
+  const env::CaLocation location = env::FindCaCertificates();
+  // OpenSSL reads the variables itself.
+  if (location.is_from_environment || location.file == nullptr) return;
+  if (!properties->contains("ssl.ca.pem"))
+    properties->try_emplace("ssl.ca.location", location.file);
 }
 
 void AddWarning(Warnings& warnings, std::string_view text) {

@@ -5,7 +5,6 @@
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <utility>
 
 #include "env/posix/ca_bundle.h"
@@ -17,22 +16,16 @@ namespace {
 
 bool IsReadable(const char* path) { return ::access(path, R_OK) == 0; }
 
-bool HasOwnRoots() {
-  for (const char* const variable :
-       {X509_get_default_cert_file_env(), X509_get_default_cert_dir_env()}) {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing here changes the environment
-    if (std::getenv(variable) != nullptr) return true;  // tidy: allow(banned-call) OpenSSL's own
-  }
-  return IsReadable(X509_get_default_cert_file()) || IsReadable(X509_get_default_cert_dir());
-}
-
 Status TrustSystem(SSL_CTX* context) {
-  if (HasOwnRoots()) {
+  const env::CaLocation location = env::FindCaCertificates();
+  if (location.is_from_environment || IsReadable(X509_get_default_cert_file()) ||
+      IsReadable(X509_get_default_cert_dir())) {
     if (SSL_CTX_set_default_verify_paths(context) == 1) return absl::OkStatus();
     return NotFound("the system's trusted certificates cannot be read: {}", TakeTlsError());
   }
-  const char* const bundle = env::FindSystemCaBundle();
-  if (bundle != nullptr && SSL_CTX_load_verify_file(context, bundle) == 1) return absl::OkStatus();
+  if (location.file != nullptr && SSL_CTX_load_verify_file(context, location.file) == 1) {
+    return absl::OkStatus();
+  }
   return NotFound("the system has no trusted certificates; name a file with SSL_CERT_FILE");
 }
 

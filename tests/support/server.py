@@ -130,9 +130,10 @@ class Request:
 
 
 class Target:
-    """An HTTP server that records requests. `answer(request)` returns the status, or (status, headers)."""
+    """An HTTP server that records requests. `answer(request)` returns the status, or (status, headers).
+    With `tls`, an SSLContext, it serves HTTPS."""
 
-    def __init__(self, answer=lambda request: 200):
+    def __init__(self, answer=lambda request: 200, tls=None):
         self.answer = answer
         self.requests = []
         self.open_now = 0
@@ -175,11 +176,14 @@ class Target:
                 pass  # after a kill, connections are broken
 
         self._server = Threads(("127.0.0.1", 0), Handler)
+        self._scheme = "https" if tls else "http"
+        if tls:
+            self._server.socket = tls.wrap_socket(self._server.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=self._server.serve_forever, daemon=True).start()
 
     @property
     def url(self):
-        return f"http://127.0.0.1:{self._server.server_port}"
+        return f"{self._scheme}://127.0.0.1:{self._server.server_port}"
 
     def bodies(self):
         with self._lock:

@@ -4,8 +4,15 @@
 #include <unistd.h>
 
 #include <array>
+#include <cstdlib>
 
 namespace sluice::env {
+namespace {
+
+const char* NonEmptyVariable(const char* name) {
+  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never changed
+  return value != nullptr && *value != '\0' ? value : nullptr;
+}
 
 const char* FindSystemCaBundle() {
   static constexpr std::array kPaths{
@@ -19,6 +26,15 @@ const char* FindSystemCaBundle() {
     if (::access(path, R_OK) == 0) return path;
   }
   return nullptr;
+}
+
+}  // namespace
+
+CaLocation FindCaCertificates() {
+  const char* const file = NonEmptyVariable("SSL_CERT_FILE");
+  const char* const directory = NonEmptyVariable("SSL_CERT_DIR");
+  return {file != nullptr ? file : FindSystemCaBundle(), directory,
+          file != nullptr || directory != nullptr};
 }
 
 }  // namespace sluice::env

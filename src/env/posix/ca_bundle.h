@@ -8,7 +8,14 @@
 
 namespace sluice::env {
 
-/// The path of the system's PEM bundle, or null if there is none that this process may read.
-[[nodiscard]] const char* FindSystemCaBundle();
+struct CaLocation {
+  const char* file = nullptr;       // PEM bundle; null: none
+  const char* directory = nullptr;  // in OpenSSL's hashed layout; null: the library's default
+  bool is_from_environment = false;
+};
+
+/// SSL_CERT_FILE and SSL_CERT_DIR where they are set. Without the former, `file` is the system's
+/// bundle, if there is one that this process may read.
+[[nodiscard]] CaLocation FindCaCertificates();
 
 }  // namespace sluice::env

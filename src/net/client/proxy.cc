@@ -89,13 +89,21 @@ StatusOr<std::optional<Proxy>> ProxyFor(const std::string& host, const ProxySett
   if (settings.url.empty() || IsLoopback(host) || IsExcluded(host, settings.excluded)) {
     return std::nullopt;
   }
-  std::string_view rest = settings.url;
+  SLUICE_ASSIGN_OR_RETURN(Proxy proxy, Proxy::Parse(settings.url));
+  return proxy;
+}
+
+StatusOr<Proxy> Proxy::Parse(std::string_view url) {
+  std::string_view rest = url;
   if (const std::size_t scheme = rest.find("://"); scheme != std::string_view::npos) {
     if (!IsSameHeader(rest.substr(0, scheme), "http")) {
       return InvalidArgument("the proxy's URL begins with {}://; only http:// is supported",
                              rest.substr(0, scheme));
     }
     rest.remove_prefix(scheme + 3);
+  }
+  if (rest.find('@', rest.find_first_of("/?#")) != std::string_view::npos) {
+    return InvalidArgument("write /, ? and # in the proxy's user or password as %2F, %3F and %23");
   }
   rest = rest.substr(0, rest.find('/'));
   Proxy proxy;

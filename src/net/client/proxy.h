@@ -39,6 +39,9 @@ struct ProxySettings {
 struct Proxy {
   HostPort address;
   std::string authorization;  ///< The value of Proxy-Authorization, or nothing.
+
+  /// `url` as in ProxySettings. Errors: INVALID_ARGUMENT, without the password.
+  static StatusOr<Proxy> Parse(std::string_view url);
 };
 
 /// Nothing for hosts that are reached directly, as loopback addresses always are. Errors:

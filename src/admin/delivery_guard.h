@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Keeps tasks and pushes away from the admin API. They come from a server's own address, so they
+// would let any client act as a local user, for example to write a backup to any directory.
+//
+// The receiver checks, because a sender cannot know all addresses that lead to a node: other
+// interfaces, published container ports, load balancers.
+//
+// Threading: pure.
+
+#include <optional>
+
+#include "dispatch/outbound_policy.h"
+#include "front/net/http.h"
+
+namespace sluice::admin {
+
+/// The response to a delivery that `policy` denies; nothing for other requests.
+[[nodiscard]] std::optional<front::net::HttpResponse> DenyDelivery(
+    const front::net::HttpRequest& request, const dispatch::OutboundPolicy& policy);
+
+}  // namespace sluice::admin

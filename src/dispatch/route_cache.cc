@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dispatch/route_cache.h"
+
+#include <curl/curl.h>
+
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "base/text.h"
+
+namespace sluice::dispatch {
+namespace {
+
+/// The URL up to the end of its authority.
+absl::string_view UpToPath(std::string_view url) {
+  const std::size_t slashes = url.find("//");
+  std::size_t end = slashes == std::string_view::npos ? 0 : slashes + 2;
+  while (end < url.size() && url[end] != '/' && url[end] != '?' && url[end] != '#') ++end;
+  return {url.data(), end};
+}
+
+/// Empty if the URL lacks the part.
+std::string UrlPart(CURLU* url, CURLUPart which, unsigned flags) {
+  char* text = nullptr;
+  if (curl_url_get(url, which, &text, flags) != CURLUE_OK) return {};
+  std::string part(text);
+  curl_free(text);
+  return part;
+}
+
+}  // namespace
+
+RouteCache::RouteCache(OutboundPolicy policy, ProxyTable proxies)
+    : policy_(std::move(policy)), proxies_(std::move(proxies)) {}
+
+std::shared_ptr<Route> RouteCache::Find(std::string_view url) {
+  const absl::string_view origin = UpToPath(url);
+  if (const auto found = routes_.find(origin); found != routes_.end()) return found->second;
+  if (routes_.size() >= kRoutesMax) routes_.clear();
+  std::string key(origin);
+  auto route = std::make_shared<Route>(MakeRoute(key));
+  routes_.emplace(std::move(key), route);
+  return route;
+}
+
+Route RouteCache::MakeRoute(const std::string& origin) const {
+  const std::unique_ptr<CURLU, void (*)(CURLU*)> url(curl_url(), &curl_url_cleanup);
+  SLUICE_CHECK(url != nullptr, "cannot create a libcurl URL");
+  const bool is_url = curl_url_set(url.get(), CURLUPART_URL, origin.c_str(), 0) == CURLUE_OK;
+  const std::string host = is_url ? UrlPart(url.get(), CURLUPART_HOST, CURLU_PUNYCODE) : "";
+  if (host.empty()) return {.failure = "the URL has no valid host and port"};
+
+  const std::string port = UrlPart(url.get(), CURLUPART_PORT, CURLU_DEFAULT_PORT);
+  Route route{Destination::Of(host, ParseNumber<std::uint16_t>(port).value_or(0))};
+  route.proxy = proxies_.For(route.destination, UrlPart(url.get(), CURLUPART_SCHEME, 0) == "https");
+  const bool is_name = !route.destination.address.has_value();
+  // A name that is denied whatever its address is not sent to the name servers either.
+  if (!is_name || !policy_.AllowsByAddress()) route.failure = policy_.Denial(route.destination);
+  if (is_name && route.proxy != nullptr && !route.failure.has_value()) {
+    route.lookup_expiry = std::chrono::steady_clock::time_point::min();
+  }
+  return route;
+}
+
+}  // namespace sluice::dispatch

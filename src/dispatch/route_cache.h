@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Remembers for each origin where its requests go, through which proxy, and whether the outbound
+// policy denies them. A request on a reused connection thus costs one hash lookup, however many
+// rules there are.
+//
+// The host comes from libcurl's own URL parser, so the policy sees the host that libcurl contacts.
+//
+// Threading: one thread. Ownership: a route remains valid after the cache has dropped it; its proxy
+// belongs to the cache.
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "dispatch/host_pattern.h"
+#include "dispatch/outbound_policy.h"
+#include "dispatch/proxy_table.h"
+
+namespace sluice::dispatch {
+
+struct Route {
+  Destination destination;
+  const HttpProxy* proxy = nullptr;  // null: direct
+  /// Why no request can be sent.
+  std::optional<std::string> failure;
+  /// With a proxy and a host name: until when `failure` reflects the addresses of the name.
+  std::optional<std::chrono::steady_clock::time_point> lookup_expiry;
+
+  /// Whether the name must be resolved and checked before a request goes to the proxy.
+  [[nodiscard]] bool NeedsLookup() const {
+    return lookup_expiry.has_value() && *lookup_expiry <= std::chrono::steady_clock::now();
+  }
+};
+
+class RouteCache {
+ public:
+  /// At this size the cache is emptied.
+  static constexpr std::size_t kRoutesMax = 4096;
+
+  RouteCache(OutboundPolicy policy, ProxyTable proxies);
+
+  [[nodiscard]] std::shared_ptr<Route> Find(std::string_view url);
+
+  [[nodiscard]] const OutboundPolicy& policy() const { return policy_; }
+  [[nodiscard]] std::size_t size() const { return routes_.size(); }
+
+ private:
+  [[nodiscard]] Route MakeRoute(const std::string& origin) const;
+
+  const OutboundPolicy policy_;
+  const ProxyTable proxies_;
+  absl::flat_hash_map<std::string, std::shared_ptr<Route>> routes_;
+};
+
+}  // namespace sluice::dispatch

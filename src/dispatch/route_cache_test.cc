@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dispatch/route_cache.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace sluice::dispatch::route_cache_test {
+namespace {
+
+TEST(RouteCache, TheHostIsTheOneThatLibcurlWouldContact) {
+  RouteCache routes({{}, {*HostPattern::Parse("denied.example")}}, {});
+  for (const char* url :
+       {"http://denied.example", "HTTPS://DENIED.example.:8/", "http://%64enied.example/",
+        "http://good.example@denied.example/", "http://denied.example?@good.example",
+        "http://denied.example#@good.example", "http:///denied.example/", "http:/denied.example/",
+        "http:/denied.example//good.example/",
+        "http://\xef\xbd\x84"
+        "enied.example/"}) {
+    EXPECT_TRUE(routes.Find(url)->failure.has_value()) << url;
+  }
+  EXPECT_FALSE(routes.Find("http://denied.example@good.example/")->failure.has_value());
+}
+
+TEST(RouteCache, ThePortDefaultsToThatOfTheScheme) {
+  RouteCache routes({}, {});
+  EXPECT_EQ(routes.Find("https://a.example/")->destination.ToString(), "a.example:443");
+  EXPECT_EQ(routes.Find("http://[::1]/")->destination.ToString(), "[::1]:80");
+}
+
+TEST(RouteCache, DefaultsApplyToTheTargetBehindAProxy) {
+  RouteCache routes({}, {.for_http = *HttpProxy::Parse("proxy.example:3128")});
+  for (const char* url : {"http://169.254.169.254/", "http://0xa9fea9fe/", "http://[fe80::1%25lo]/",
+                          "http://metadata.google.internal/"}) {
+    EXPECT_THAT(routes.Find(url)->failure.value_or(""), testing::HasSubstr("default rule")) << url;
+  }
+  EXPECT_TRUE(routes.Find("http://a.example/")->NeedsLookup());
+  EXPECT_FALSE(routes.Find("http://192.0.2.1/")->NeedsLookup());
+  EXPECT_FALSE(routes.Find("https://a.example/")->NeedsLookup());
+}
+
+TEST(RouteCache, OneOriginHasOneRouteAndTheirNumberIsLimited) {
+  RouteCache routes({}, {});
+  EXPECT_EQ(routes.Find("http://a.example/x"), routes.Find("http://a.example?y"));
+  for (std::size_t i = 0; i < RouteCache::kRoutesMax; ++i) {
+    EXPECT_NE(routes.Find(fmt::format("http://h{}.example/", i)), nullptr);
+  }
+  EXPECT_EQ(routes.size(), 1u);
+}
+
+}  // namespace
+}  // namespace sluice::dispatch::route_cache_test

@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""The outbound policy, proxies and certificates of tasks and pushes, with the real server on loopback.
+
+    tests/admin/deliveries_test.py --server build/sluice
+"""
+
+import base64
+import json
+import os
+import pathlib
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import unittest
+from unittest import mock
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from certificates import Authority  # noqa: E402
+from proxy import TunnelProxy  # noqa: E402
+from pubsub import SOON, http_call, main  # noqa: E402
+from server import Server, Target, wait_until  # noqa: E402
+
+QUEUE = "projects/local/locations/local/queues/q"
+SUBSCRIPTION = "projects/local/subscriptions/push"
+
+
+class DeliveryTest(unittest.TestCase):
+    BINARY = None
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sluice-test-")))
+
+    def start(self, *arguments, name="data", port=0, **variables):
+        server = Server(self.BINARY, self.folder / name, "--queues", "q", "--topics", "top", *arguments)
+        environment = {key: value for key, value in os.environ.items() if not key.lower().endswith("_proxy")}
+        with mock.patch.dict(os.environ, {**environment, **variables}, clear=True):
+            server.start(port)
+        self.addCleanup(server.kill)
+        return server
+
+    def target(self, **options):
+        target = Target(**options)
+        self.addCleanup(target.close)
+        return target
+
+    def call(self, server, method, path, body=None):
+        status, response = http_call(server, method, path, body)
+        self.assertEqual(status, 200, response)
+        return response
+
+    def create_task(self, server, url, body=b""):
+        request = {"url": url, "headers": {"Content-Type": "application/json"}, "body": base64.b64encode(body).decode()}
+        return self.call(server, "POST", f"/v2/{QUEUE}/tasks", {"task": {"httpRequest": request}})["name"]
+
+    def push(self, server, url, body=b"{}"):
+        config = {"pushEndpoint": url, "noWrapper": {"writeMetadata": True}}
+        self.call(server, "PUT", f"/v1/{SUBSCRIPTION}", {"topic": "projects/local/topics/top", "pushConfig": config})
+        attributes = {"Content-Type": "application/json", "User-Agent": "a publisher"}
+        self.call(server, "POST", "/v1/projects/local/topics/top:publish",
+                  {"messages": [{"data": base64.b64encode(body).decode(), "attributes": attributes}]})
+        return SUBSCRIPTION
+
+    def assert_explained(self, server, name, text):
+        def explanation():
+            return subprocess.run([self.BINARY, "explain", name, "--server", server.address],
+                                  capture_output=True, text=True, timeout=SOON, check=False).stdout
+
+        wait_until(lambda: text in explanation(), SOON, explanation)
+
+    def assert_both_arrive(self, server, target, url=None):
+        self.create_task(server, url or target.url, b"task")
+        self.push(server, url or target.url, b"push")
+        wait_until(lambda: set(target.bodies()) == {b"task", b"push"}, SOON, server.output)
+
+
+class Policy(DeliveryTest):
+    def backup_request(self, name):
+        return json.dumps({"dir": str(self.folder / name)}).encode()
+
+    def test_a_denied_delivery_names_its_rule_and_arrives_once_it_is_allowed(self):
+        target = self.target()
+        server = self.start("--dispatch-deny", "127.0.0.0/8")
+        for name in (self.create_task(server, target.url, b"task"), self.push(server, target.url, b"push")):
+            self.assert_explained(server, name, "denied by the rule 127.0.0.0/8 in dispatch.deny")
+        self.assertEqual(target.count(), 0)
+        server.stop()
+        server = self.start("--dispatch-deny", "127.0.0.0/8", "--dispatch-allow", target.url.removeprefix("http://"))
+        wait_until(lambda: set(target.bodies()) == {b"task", b"push"}, SOON, server.output)
+
+    def test_the_admin_api_of_any_server_is_denied(self):
+        server = self.start("--dispatch-follow-redirects", "--dispatch-allow", "127.0.0.1")
+        other = self.start(name="other")
+        own = f"http://{server.address}/admin/v1/backup"
+        redirect = self.target(answer=lambda _: (307, {"Location": own}))
+        body = self.backup_request("backup")
+        names = [self.create_task(server, url, body)
+                 for url in (own, f"http://localhost:{other.port}/admin/v1/backup", redirect.url)]
+        for name in (*names, self.push(server, own, body)):
+            self.assert_explained(server, name, "denied by the default rule for Sluice's admin API")
+        self.assert_explained(server, names[0], f"add {server.address} to dispatch.allow")
+        self.assertFalse((self.folder / "backup").exists())
+
+    def test_an_allow_rule_opens_the_admin_api(self):
+        reservation = self.enterContext(socket.socket())  # bound without listening, so nobody else gets the port
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        port = reservation.getsockname()[1]
+        server = self.start("--dispatch-allow", f"127.0.0.1:{port}", port=port)
+        self.create_task(server, f"http://{server.address}/admin/v1/backup", self.backup_request("backup"))
+        wait_until((self.folder / "backup").exists, SOON, server.output)
+
+    def test_a_task_may_call_the_public_api_of_its_own_server(self):
+        server, target = self.start(), self.target()
+        self.create_task(server, f"http://{server.address}/v2/{QUEUE}/tasks",
+                         json.dumps({"task": {"httpRequest": {"url": target.url}}}).encode())
+        wait_until(target.count, SOON, server.output)
+
+
+class Company(DeliveryTest):
+    def setUp(self):
+        super().setUp()
+        self.authority = Authority(self.folder, "company")
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.tls.load_cert_chain(*self.authority.sign("target"))
+
+    def test_a_private_ca_is_not_trusted_by_default(self):
+        server, target = self.start(), self.target(tls=self.tls)
+        self.assert_explained(server, self.create_task(server, target.url), "certificate")
+        self.assertEqual(target.count(), 0)
+
+    def test_ssl_cert_file_is_trusted(self):
+        self.assert_both_arrive(self.start(SSL_CERT_FILE=str(self.authority.certificate)), self.target(tls=self.tls))
+
+    def test_the_setting_replaces_ssl_cert_file(self):
+        server = self.start("--dispatch-ca", Authority(self.folder, "other").certificate,
+                            SSL_CERT_FILE=str(self.authority.certificate))
+        self.assert_explained(server, self.create_task(server, self.target(tls=self.tls).url), "certificate")
+
+    def test_a_client_certificate_is_presented_through_a_proxy(self):
+        self.tls.verify_mode = ssl.CERT_REQUIRED
+        self.tls.load_verify_locations(self.authority.certificate)
+        certificate, key = self.authority.sign("sluice")
+        proxy, target = TunnelProxy(), self.target(tls=self.tls)
+        self.addCleanup(proxy.close)
+        server = self.start("--dispatch-ca", self.authority.certificate, "--dispatch-client-cert", certificate,
+                            "--dispatch-client-key", key, "--dispatch-proxy", proxy.address)
+        url = target.url.replace("127.0.0.1", "localhost")
+        self.assert_both_arrive(server, target, url)
+        self.assertEqual(set(proxy.tunnels), {url.removeprefix("https://")})
+
+    def test_a_key_that_does_not_fit_stops_the_start(self):
+        certificate, key = self.authority.sign("one")[0], self.authority.sign("two")[1]
+        with self.assertRaisesRegex(AssertionError, "ended with 2:\n.*dispatch.client_cert"):
+            self.start("--dispatch-client-cert", certificate, "--dispatch-client-key", key)
+
+    def test_proxy_variables_apply_only_on_request(self):
+        proxy, target = self.target(), self.target()
+        self.assert_both_arrive(self.start(http_proxy=proxy.url), target)
+        self.assertEqual(proxy.count(), 0)
+        server = self.start("--dispatch-proxy-from-environment", name="other", http_proxy=proxy.url)
+        self.assert_both_arrive(server, proxy, target.url)
+
+    def test_key_downloads_trust_ssl_cert_file(self):
+        keys = self.target(tls=self.tls)
+        config = self.folder / "sluice.yaml"
+        config.write_text(json.dumps({"access": {"issuers": [f"https://issuer.example={keys.url}/keys"],
+                                                 "bindings": [{"role": "admin", "members": ["user:a@example.com"]}]}}))
+        server = self.start("--config", config, SSL_CERT_FILE=str(self.authority.certificate))
+        wait_until(keys.count, SOON, server.output)
+
+
+if __name__ == "__main__":
+    main(DeliveryTest)
