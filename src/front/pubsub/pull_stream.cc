@@ -64,6 +64,11 @@ void PullStream::RepeatResponse() {
   Wake();
 }
 
+void PullStream::RecheckAccess() {
+  const std::lock_guard lock(mutex_);
+  if (phase_ == Phase::kOpen && !CheckAccess(resource_, nullptr)) Wake();
+}
+
 void PullStream::OnOver() {
   Lock lock(mutex_);
   Advance(Phase::kOver);

@@ -79,6 +79,9 @@ class PullStream final : public engine::StreamSink,
   void OnWoken();
   /// Answers a keepalive again, if the client is one that watches for the answers.
   void RepeatResponse();
+  /// Ends an open stream whose client has lost its credentials or its permission. Requests and
+  /// messages are checked anyway; this is for a stream that has neither.
+  void RecheckAccess();
   /// The call is over for the transport, although operations may be pending. Called once, also for
   /// a call that was cancelled; possibly before Begin.
   void OnOver();

@@ -31,6 +31,9 @@ constexpr std::size_t kStreamBytes = std::size_t{4} * 1024;
 // that comes in between, as one from the same machine can, and closes the stream 15 s later.
 constexpr std::chrono::seconds kRepeatResponseAfter(1);
 
+// How long an idle stream can outlive its credentials.
+constexpr std::chrono::seconds kRecheckAccessAfter(2);
+
 // As gRPC libraries write addresses.
 std::string NameOf(const transport::PeerInfo& peer) {
   return fmt::format("{}:{}", peer.address.starts_with('[') ? "ipv6" : "ipv4", peer.address);
@@ -59,11 +62,30 @@ class StreamingPull::Stream final : public StreamTransport,
     context_.BeginWork();
     call_->PauseReading();
     method_->Add(this);
+    if (method_->parts_.access != nullptr) access_timer_.Start();
     Proceed();
   }
   void EndForServer() { pull_->EndForServer(); }
 
  private:
+  class AccessTimer final : public transport::Timer {
+   public:
+    explicit AccessTimer(Stream* stream) : stream_(*stream) {}
+    ~AccessTimer() override = default;
+
+    void Start() {
+      auto& loop = *stream_.context_.loop;
+      loop.timers().Set(this, loop.now() + kRecheckAccessAfter);
+    }
+    void OnTime() override {
+      Start();
+      stream_.pull_->RecheckAccess();
+    }
+
+   private:
+    Stream& stream_;
+  };
+
   ~Stream() override = default;
 
   // --- GrpcHandler ---
@@ -134,6 +156,7 @@ class StreamingPull::Stream final : public StreamTransport,
   const std::shared_ptr<PullStream> pull_;
   const std::string peer_;
   transport::GrpcCall* call_;  // null when the call is over
+  AccessTimer access_timer_{this};
 
   Request* request_ = nullptr;  // where the next request goes, while PullStream reads
   Status read_status_;
@@ -159,6 +182,7 @@ void StreamingPull::Stream::Proceed() {
   if (!has_left_) return;
   method_->Remove(this);
   context_.loop->timers().Clear(this);
+  context_.loop->timers().Clear(&access_timer_);
   context_.EndWork();
   delete this;
 }
