@@ -19,10 +19,12 @@ absl::string_view View(std::string_view text) { return {text.data(), text.size()
 }  // namespace
 
 Authenticator::Authenticator(const std::vector<std::string>& issuers,
-                             std::vector<std::string> audiences) {
+                             std::vector<std::string> audiences, Trust trust)
+    : has_client_ca_(trust.has_client_ca) {
   auto state = std::make_shared<State>();
   for (const std::string& issuer : issuers) state->rules.issuers[issuer];
   state->rules.audiences = std::move(audiences);
+  state->rules.trusted_email_issuers = std::move(trust.email_issuers);
   state_ = std::move(state);
 }
 
@@ -101,7 +103,7 @@ void Authenticator::Cache(std::string_view key, const CallerPtr& caller) {
 Status Authenticator::Verify(const State& state, const Credentials& credentials, Time now,
                              Caller* caller) {
   if (credentials.authorization.empty()) {
-    if (!credentials.certificate.empty()) {
+    if (has_client_ca_ && !credentials.certificate.empty()) {
       caller->identity.member = MemberOf(credentials.certificate);
     }
     return absl::OkStatus();
@@ -128,6 +130,8 @@ Status Authenticator::Verify(const State& state, const Credentials& credentials,
   if (!verified.ok()) return verified.status();
   caller->identity = std::move(verified->identity);
   caller->expires = verified->expires;
+  caller->issuer = std::move(verified->issuer);
+  caller->key = std::move(verified->key);
   return absl::OkStatus();
 }
 
@@ -145,7 +149,10 @@ StatusOr<CallerPtr> Authenticator::Authenticate(const Credentials& credentials, 
   caller->grants = Grants(current->bindings, caller->identity);
   caller->version = current->version;
   if (caller->identity.is_anonymous() && caller->grants.empty()) {
-    return absl::UnauthenticatedError("there are no credentials");
+    return absl::UnauthenticatedError(
+        credentials.certificate.empty()
+            ? "there are no credentials"
+            : "another node forwarded a client certificate, but this node has no access.client_ca");
   }
   CallerPtr made = std::move(caller);
   Cache(key, made);
@@ -159,6 +166,9 @@ CallerPtr Authenticator::Renewed(const CallerPtr& caller, Time now) {
   if (!caller->token_hash.empty()) {
     const Identity* const known = current->tokens.Find(caller->token_hash);
     if (known == nullptr || *known != caller->identity) return nullptr;
+  }
+  if (!caller->issuer.empty() && !current->rules.issuers.at(caller->issuer).Has(caller->key)) {
+    return nullptr;
   }
   auto renewed = std::make_shared<Caller>(*caller);
   renewed->grants = Grants(current->bindings, caller->identity);

@@ -33,6 +33,8 @@ struct Caller {
   Identity identity;
   Grants grants;
   std::string token_hash;  // of a token of the file
+  std::string issuer;      // of a web token, with the key that signed it
+  KeySet::Key key;
   Time expires = absl::InfiniteFuture();
   std::uint64_t version = 0;  // of the authenticator, when this was found out
 };
@@ -46,10 +48,19 @@ struct Credentials {
   [[nodiscard]] bool empty() const { return authorization.empty() && certificate.empty(); }
 };
 
+/// What the operator has chosen to trust besides the issuers.
+struct Trust {
+  /// Whether this server verifies client certificates. If not, it ignores the names of
+  /// certificates, which can then only come from another node of a cluster.
+  bool has_client_ca = false;
+  std::vector<std::string> email_issuers = {};  // see TokenRules::trusted_email_issuers
+};
+
 class Authenticator {
  public:
   /// `issuers`: those whose tokens count, once their keys are set. `audiences`: see TokenRules.
-  Authenticator(const std::vector<std::string>& issuers, std::vector<std::string> audiences);
+  Authenticator(const std::vector<std::string>& issuers, std::vector<std::string> audiences,
+                Trust trust = {});
   Authenticator(const Authenticator&) = delete;
   Authenticator& operator=(const Authenticator&) = delete;
 
@@ -63,7 +74,8 @@ class Authenticator {
   StatusOr<CallerPtr> Authenticate(const Credentials& credentials, Time now);
 
   /// A caller that was authenticated before, with the rights that it has now. Null if it has
-  /// expired or its token is not in the file any more.
+  /// expired, its token is no longer in the file, or its issuer no longer has the key that signed
+  /// it.
   [[nodiscard]] CallerPtr Renewed(const CallerPtr& caller, Time now);
 
   /// Changes with each setter. A caller of an older version may have other rights now, or none.
@@ -102,6 +114,7 @@ class Authenticator {
   /// Sets all but the rights.
   Status Verify(const State& state, const Credentials& credentials, Time now, Caller* caller);
 
+  const bool has_client_ca_;
   std::mutex mutex_;  // guards the pointer
   std::shared_ptr<const State> state_;
   std::atomic<std::uint64_t> version_ = 0;

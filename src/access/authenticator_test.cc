@@ -42,7 +42,7 @@ class AuthenticatorTest : public ::testing::Test {
 
   Time now_ = absl::FromUnixSeconds(kStart);
   std::vector<Binding> bindings_;
-  Authenticator authenticator_{{kIssuer}, {"sluice"}};
+  Authenticator authenticator_{{kIssuer}, {"sluice"}, {.has_client_ca = true}};
 };
 
 TEST_F(AuthenticatorTest, TokensOfTheFileCountUntilItChanges) {
@@ -88,10 +88,51 @@ TEST_F(AuthenticatorTest, ACachedWebTokenExpires) {
   EXPECT_EQ(authenticator_.Renewed(*caller, now_), nullptr);
 }
 
+TEST_F(AuthenticatorTest, ACallerLastsOnlyAsLongAsItsKey) {
+  const testing::TokenSigner signer("ES256", "k");
+  const testing::TokenSigner same_id("ES256", "k");
+  const testing::TokenSigner other("ES256", "other");
+  const auto set_of = [](const std::vector<Json>& keys) {
+    return *KeySet::Parse(Json{{"keys", keys}}.dump());
+  };
+  authenticator_.SetKeys(kIssuer, set_of({signer.Jwk()}));
+  const std::string token =
+      "Bearer " +
+      signer.Sign({{"iss", kIssuer}, {"sub", "shop"}, {"aud", "sluice"}, {"exp", kStart + 60}});
+  const auto caller = Show(token);
+  ASSERT_TRUE(caller.ok()) << Message(caller.status());
+  authenticator_.SetKeys(kIssuer, set_of({other.Jwk(), signer.Jwk()}));
+  EXPECT_NE(authenticator_.Renewed(*caller, now_), nullptr) << "a key was added";
+
+  for (const KeySet& keys : {set_of({other.Jwk()}), set_of({same_id.Jwk()}), KeySet::Revoked()}) {
+    authenticator_.SetKeys(kIssuer, keys);
+    EXPECT_EQ(authenticator_.Renewed(*caller, now_), nullptr);
+    EXPECT_TRUE(absl::IsUnauthenticated(Show(token).status()));
+  }
+  authenticator_.SetKeys(kIssuer, {});
+  EXPECT_EQ(authenticator_.Renewed(*caller, now_), nullptr);
+  EXPECT_TRUE(absl::IsUnavailable(Show(token).status())) << "expired keys may come back";
+}
+
+TEST_F(AuthenticatorTest, AForwardedCertificateCountsOnlyWithAClientCa) {
+  Authenticator without_ca({kIssuer}, {"sluice"});
+  without_ca.SetBindings(bindings_);
+  const StatusOr<CallerPtr> refused = without_ca.Authenticate({"", "shop"}, now_);
+  EXPECT_TRUE(absl::IsUnauthenticated(refused.status()));
+  EXPECT_THAT(std::string(Message(refused.status())), HasSubstr("access.client_ca"));
+
+  Bind("reader", "allUsers");
+  without_ca.SetBindings(bindings_);
+  const StatusOr<CallerPtr> anonymous = without_ca.Authenticate({"", "shop"}, now_);
+  ASSERT_TRUE(anonymous.ok());
+  EXPECT_TRUE((*anonymous)->identity.is_anonymous());
+  EXPECT_FALSE((*anonymous)->grants.Allow(kPublish, "projects/p"));
+}
+
 TEST_F(AuthenticatorTest, AnUnknownKeyIsToldOnce) {
   const testing::TokenSigner signer("ES256");
   const std::string token = signer.Sign({{"iss", kIssuer}, {"sub", "shop"}});
-  EXPECT_THAT(Refusal("Bearer " + token), HasSubstr("could not be read yet"));
+  EXPECT_THAT(Refusal("Bearer " + token), HasSubstr("could not be read"));
   EXPECT_TRUE(authenticator_.TakeUnknownKey());
   EXPECT_FALSE(authenticator_.TakeUnknownKey());
 }

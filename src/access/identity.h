@@ -23,6 +23,8 @@ inline constexpr std::string_view kAllAuthenticatedUsers = "allAuthenticatedUser
 struct Identity {
   std::string member;               // `user:...` or `serviceAccount:...`; empty: no credentials
   std::vector<std::string> groups;  // without `group:`
+  /// The member comes from the token's `sub`, because its `email` is not verified. For messages.
+  bool has_unverified_email = false;
 
   [[nodiscard]] bool is_anonymous() const { return member.empty(); }
   friend bool operator==(const Identity&, const Identity&) = default;

@@ -148,9 +148,22 @@ StatusOr<KeySet> KeySet::Parse(std::string_view json) {
     if (std::optional<Key> key = ReadKey(each)) set.keys_.push_back(*std::move(key));
   }
   if (set.keys_.empty()) {
-    return InvalidArgument("the key set has no key for RS256 (2048 bits or more) or ES256");
+    return NotFound("the key set has no key for RS256 (2048 bits or more) or ES256");
   }
   return set;
+}
+
+KeySet KeySet::Revoked() {
+  KeySet set;
+  set.is_revoked_ = true;
+  return set;
+}
+
+bool KeySet::Has(const Key& key) const {
+  return std::ranges::any_of(keys_, [&key](const Key& each) {
+    return each.id == key.id && each.algorithm == key.algorithm &&
+           (each.key == key.key || EVP_PKEY_eq(each.key.get(), key.key.get()) == 1);
+  });
 }
 
 const KeySet::Key* KeySet::Find(std::string_view id, std::string_view algorithm) const {

@@ -5,8 +5,8 @@
 // verify: RS256 with keys of 2048 to 8192 bits, and ES256 (RFC 7518).
 //
 // Threading: immutable. The document and the signatures are untrusted.
-// Failure: keys of other types and for other uses are left out. INVALID_ARGUMENT for a document
-// without a usable key.
+// Failure: keys of other types and for other uses are left out. NOT_FOUND for a set without a
+// usable key, INVALID_ARGUMENT for another document.
 
 #include <cstddef>
 #include <memory>
@@ -26,6 +26,8 @@ inline constexpr std::size_t kKeysMax = 100;
 class KeySet {
  public:
   static StatusOr<KeySet> Parse(std::string_view json);
+  /// The set of an issuer that has withdrawn its keys. KeySet() means that they are not known.
+  static KeySet Revoked();
 
   struct Key {
     std::string id;         // may be empty
@@ -35,10 +37,14 @@ class KeySet {
   /// The key for a token with this header; null if there is none. A token without an id fits the
   /// only key of its algorithm.
   [[nodiscard]] const Key* Find(std::string_view id, std::string_view algorithm) const;
+  /// Whether it has the same public key under the same id.
+  [[nodiscard]] bool Has(const Key& key) const;
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
+  [[nodiscard]] bool is_revoked() const { return is_revoked_; }
 
  private:
   std::vector<Key> keys_;
+  bool is_revoked_ = false;
 };
 
 /// `signature` as bytes, in the form of a JSON Web Signature.

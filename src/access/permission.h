@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 71> kPermissionNames{
+inline constexpr std::array<std::string_view, 72> kPermissionNames{
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",
@@ -36,6 +36,7 @@ inline constexpr std::array<std::string_view, 71> kPermissionNames{
     "cloudtasks.tasks.get",
     "cloudtasks.tasks.list",
     "cloudtasks.tasks.run",
+    "iam.serviceAccounts.actAs",
     "pubsub.schemas.attach",
     "pubsub.schemas.commit",
     "pubsub.schemas.create",

@@ -70,11 +70,16 @@ constexpr std::array kRoles{
          kSubscriber},
     Role{"roles/pubsub.viewer", "sees topics, subscriptions, snapshots and schemas", kPubsubViewer},
 
+    Role{"roles/iam.serviceAccountUser",
+         "has tokens of service accounts sent with tasks and pushes",
+         PermissionSet{"iam.serviceAccounts.actAs"}},
+
     Role{"roles/viewer", "sees everything of both APIs", kProjectViewer},
     Role{"roles/editor", "both APIs except access policies and encryption keys",
-         PermissionSet{"cloudtasks.*", "pubsub.*"} - kPolicies -
+         PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"} - kPolicies -
              PermissionSet{"cloudtasks.cmekConfig.update"}},
-    Role{"roles/owner", "everything of both APIs", PermissionSet{"cloudtasks.*", "pubsub.*"}},
+    Role{"roles/owner", "everything of both APIs",
+         PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"}},
 };
 
 }  // namespace

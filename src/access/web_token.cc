@@ -105,16 +105,27 @@ Status CheckAudience(const Json& claims, const std::vector<std::string>& accepte
                      : absl::UnauthenticatedError("the token is for another audience");
 }
 
-StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer) {
+bool IsEmailVerified(const Json& claims, const std::string& issuer, const TokenRules& rules) {
+  const auto claim = claims.find("email_verified");
+  if (claim != claims.end()) return *claim == Json(true) || *claim == Json("true");  // or as text
+  return std::ranges::find(rules.trusted_email_issuers, issuer) !=
+         rules.trusted_email_issuers.end();
+}
+
+StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer,
+                              const TokenRules& rules) {
   Identity identity;
   if (issuer.find('@') != std::string::npos) {  // signed by the account itself
     identity.member = MemberOf(issuer);
     return identity;
   }
-  const Json is_verified = claims.value("email_verified", Json(true));  // some issuers write text
-  const bool is_email_valid = is_verified == Json(true) || is_verified == Json("true");
-  std::string name = is_email_valid ? TextIn(claims, "email") : std::string();
-  if (name.empty()) name = TextIn(claims, "sub");
+  std::string name = TextIn(claims, "email");
+  identity.has_unverified_email = !name.empty() && !IsEmailVerified(claims, issuer, rules);
+  if (name.empty() || identity.has_unverified_email) name = TextIn(claims, "sub");
+  if (name.empty() && identity.has_unverified_email) {
+    return absl::UnauthenticatedError(
+        "the token has no sub, and its email is not verified (see access.trusted_email_issuers)");
+  }
   if (name.empty() || name.size() > kNameBytesMax)
     return absl::UnauthenticatedError("the token names nobody");
   identity.member = MemberOf(name);
@@ -135,11 +146,15 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
     return absl::UnauthenticatedError("the token is of an unknown issuer");
   if (parts.header.contains("crit"))
     return absl::UnauthenticatedError("the token demands an unknown extension");
+  if (keys->second.is_revoked()) {
+    *has_unknown_key = true;
+    return absl::UnauthenticatedError(fmt::format("{} has revoked its keys", issuer));
+  }
   if (keys->second.size() == 0) {
     // Clients try again, unlike after UNAUTHENTICATED.
     *has_unknown_key = true;
     return Status(absl::StatusCode::kUnavailable,
-                  fmt::format("the keys of {} could not be read yet", issuer));
+                  fmt::format("the keys of {} could not be read", issuer));
   }
   const KeySet::Key* const key =
       keys->second.Find(TextIn(parts.header, "kid"), TextIn(parts.header, "alg"));
@@ -154,7 +169,9 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
   Verified verified;
   SLUICE_ASSIGN_OR_RETURN(verified.expires, CheckTimes(parts.claims, now));
   SLUICE_RETURN_IF_ERROR(CheckAudience(parts.claims, rules.audiences));
-  SLUICE_ASSIGN_OR_RETURN(verified.identity, IdentityIn(parts.claims, issuer));
+  SLUICE_ASSIGN_OR_RETURN(verified.identity, IdentityIn(parts.claims, issuer, rules));
+  verified.issuer = issuer;
+  verified.key = *key;
   return verified;
 }
 

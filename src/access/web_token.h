@@ -5,7 +5,7 @@
 // that Google's client libraries sign themselves with the key of a service account.
 //
 // The issuer of a self-signed token is the account, so it can speak for no other one. Any other
-// issuer is trusted for all names that it writes into `email` and `sub`.
+// issuer is trusted for all names that it writes into `sub`, and into `email` if that is verified.
 //
 // Threading: pure functions. Tokens are untrusted; nothing in one counts before its signature does.
 // Failure: UNAUTHENTICATED with the reason. It is for the log, and has nothing of the token except
@@ -30,6 +30,8 @@ inline constexpr Duration kClockSkew = absl::Minutes(1);
 struct Verified {
   Identity identity;
   Time expires;  // the clock skew included
+  std::string issuer;
+  KeySet::Key key;  // that verified the signature
 };
 
 struct TokenRules {
@@ -37,6 +39,8 @@ struct TokenRules {
   absl::flat_hash_map<std::string, KeySet> issuers;
   /// A token must have one of them as its audience, or as a scope if it has no audience.
   std::vector<std::string> audiences;
+  /// Issuers whose `email` counts as verified in a token without the claim `email_verified`.
+  std::vector<std::string> trusted_email_issuers = {};
 };
 
 /// Whether the text has the form of a JSON Web Token.

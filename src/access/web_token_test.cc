@@ -37,8 +37,9 @@ class WebTokenTest : public ::testing::Test {
   }
 
   static Json Claims(const Json& other = Json::object()) {
-    Json claims = {{"iss", kTokenIssuer}, {"aud", kAudience},   {"email", "alice@example.com"},
-                   {"iat", kNow - 10},    {"exp", kNow + 3600}, {"sub", "1234"}};
+    Json claims = {{"iss", kTokenIssuer},   {"aud", kAudience},   {"email", "alice@example.com"},
+                   {"iat", kNow - 10},      {"exp", kNow + 3600}, {"sub", "1234"},
+                   {"email_verified", true}};
     claims.update(other, /*merge_objects=*/false);
     return claims;
   }
@@ -134,6 +135,32 @@ TEST_F(WebTokenTest, AnUnverifiedEmailIsNotTheName) {
     const auto verified = Verify(rsa_->Sign(Claims({{"email_verified", value}})));
     ASSERT_TRUE(verified.ok());
     EXPECT_EQ(verified->identity.member, "serviceAccount:1234") << value;
+  }
+}
+
+TEST_F(WebTokenTest, AMissingEmailVerifiedCountsOnlyForATrustedIssuer) {
+  const auto member = [this](const Json& claims) {
+    const StatusOr<Verified> verified = Verify(rsa_->Sign(claims));
+    return verified.ok() ? verified->identity.member : std::string(Message(verified.status()));
+  };
+  Json claims = Without("email_verified");
+  rules_.trusted_email_issuers = {"https://other.example"};
+  EXPECT_EQ(member(claims), "serviceAccount:1234");
+  claims.erase("sub");
+  EXPECT_THAT(member(claims), HasSubstr("access.trusted_email_issuers"));
+  rules_.trusted_email_issuers = {kTokenIssuer};
+  EXPECT_EQ(member(claims), "user:alice@example.com");
+  EXPECT_EQ(member(Claims({{"email_verified", false}})), "serviceAccount:1234");
+}
+
+TEST_F(WebTokenTest, TokensOfGoogleServiceAccountsNeedNoSetting) {
+  Json self_signed = Claims({{"iss", kAccount}, {"sub", kAccount}, {"email", kAccount}});
+  self_signed.erase("email_verified");
+  const Json id_token = Claims({{"email", kAccount}});  // these have email_verified
+  for (const Json& claims : {self_signed, id_token}) {
+    const StatusOr<Verified> verified = Verify(rsa_->Sign(claims));
+    ASSERT_TRUE(verified.ok()) << claims;
+    EXPECT_EQ(verified->identity.member, "serviceAccount:" + std::string(kAccount));
   }
 }
 

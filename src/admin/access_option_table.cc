@@ -36,9 +36,22 @@ void AddAccessOptions(std::vector<Option>* table) {
       "access.audiences", "AUDIENCE",
       "What these tokens must be for: an audience, or a scope where they have none.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
+  add(ListOption(
+      "access.trusted_email_issuers", "ISSUER",
+      "Issuers whose email claim counts as verified when a token has no email_verified.",
+      [](std::string_view text) { return ParseList(text, AnyText); }, &O::access,
+      &A::trusted_email_issuers));
+  add(DurationOption(
+      "access.keys_max_age", absl::Seconds(1), absl::Hours(24 * 365),
+      "How long the keys of an issuer remain valid while its key set cannot be read.", &O::access,
+      &A::keys_max_age));
   add(SwitchOption("access.iam_policies",
                    "Enforce the access policies that SetIamPolicy stores, beside access.bindings.",
                    &O::access, &A::iam_policies));
+  add(SwitchOption("access.require_act_as",
+                   "Callers need iam.serviceAccounts.actAs on a service account to have its tokens "
+                   "sent with tasks and pushes.",
+                   &O::access, &A::require_act_as));
 }
 
 }  // namespace sluice::admin

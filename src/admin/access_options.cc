@@ -16,4 +16,17 @@ StatusOr<IssuerKeys> ParseIssuerKeys(std::string_view text) {
       text);
 }
 
+Status CheckAccessOptions(const AccessOptions& options) {
+  for (const std::string& trusted : options.trusted_email_issuers) {
+    const auto is_trusted = [&trusted](const std::string& entry) {
+      const StatusOr<IssuerKeys> keys = ParseIssuerKeys(entry);
+      return keys.ok() && keys->issuer == trusted;
+    };
+    if (std::ranges::any_of(options.issuers, is_trusted)) continue;
+    return InvalidArgument(
+        "access.trusted_email_issuers: \"{}\" is not an issuer in access.issuers", trusted);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace sluice::admin

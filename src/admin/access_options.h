@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::admin {
 
@@ -21,7 +22,10 @@ struct AccessOptions {
   std::vector<std::string> audiences = {"https://cloudtasks.googleapis.com/",
                                         "https://pubsub.googleapis.com/",
                                         "https://www.googleapis.com/auth/cloud-platform"};
+  std::vector<std::string> trusted_email_issuers;
+  Duration keys_max_age = absl::Hours(24);
   bool iam_policies = false;
+  bool require_act_as = false;
 
   /// Whether clients can show who they are.
   [[nodiscard]] bool has_identities() const {
@@ -39,5 +43,8 @@ struct IssuerKeys {
 };
 /// `ISSUER=KEYS`
 StatusOr<IssuerKeys> ParseIssuerKeys(std::string_view text);
+
+/// Checks the options that depend on each other.
+Status CheckAccessOptions(const AccessOptions& options);
 
 }  // namespace sluice::admin

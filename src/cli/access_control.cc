@@ -29,22 +29,37 @@ StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& se
   if (!settings.is_access_controlled()) return std::unique_ptr<AccessControl>();
   auto access = std::make_unique<AccessControl>(settings, dependencies);
   SLUICE_RETURN_IF_ERROR(access->sources_.Load());
+  if (!settings.options.access.require_act_as) {
+    dependencies.log->Warn(
+        "act_as_not_required",
+        {{"reason",
+          "whoever may create a task or a push subscription can get a token of any service "
+          "account"},
+         {"advice",
+          "bind roles/iam.serviceAccountUser on projects/-/serviceAccounts/EMAIL in "
+          "access.bindings, then set access.require_act_as: true"}});
+  }
   return access;
 }
 
 AccessControl::AccessControl(const Settings& settings, const Dependencies& dependencies)
     : warnings_("access_refused", "who", dependencies.log, dependencies.log_writer),
-      authenticator_(IssuersOf(settings.options.access), settings.options.access.audiences),
-      sources_(settings.options.access, &authenticator_, dependencies.files, dependencies.log),
+      authenticator_(IssuersOf(settings.options.access), settings.options.access.audiences,
+                     {.has_client_ca = !settings.options.access.client_ca.empty(),
+                      .email_issuers = settings.options.access.trusted_email_issuers}),
+      sources_(settings.options.access, &authenticator_, dependencies.clock, dependencies.files,
+               dependencies.log),
       refusals_([this](const front::Refusal& refusal) { Warn(refusal); }),
       policies_(PoliciesOf(settings.options.access, dependencies)),
-      calls_(&authenticator_, dependencies.clock, &refusals_, policies_.get()),
+      calls_(&authenticator_, dependencies.clock, &refusals_, policies_.get(),
+             settings.options.access.require_act_as),
       guard_({&authenticator_, dependencies.clock, &refusals_, policies_ != nullptr}) {
   authenticator_.SetBindings(settings.config.bindings);
 }
 
 void AccessControl::Reload(const Settings& settings) {
   authenticator_.SetBindings(settings.config.bindings);
+  calls_.queue_targets().Clear();  // the file may have changed queues
   sources_.Refresh();
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/access_sources.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cli/download.h"
@@ -9,16 +10,26 @@ namespace sluice::cli {
 namespace {
 
 constexpr Duration kInterval = absl::Seconds(1);
-// Between downloads, in rounds of the interval.
-constexpr int kUrlRounds = 3600;
-constexpr int kUrlRoundsMin = 60;  // after an error or a token with an unknown key
+constexpr Duration kUrlInterval = absl::Hours(1);
+/// After an error or a token with an unknown key.
+constexpr Duration kUrlRetryInterval = absl::Minutes(1);
+/// So that keys do not expire because of a single failed download.
+constexpr int kReadsPerMaxAge = 4;
+
+Status AtSource(const std::string& place, const Status& status) {
+  return {status.code(), fmt::format("{}: {}", place, Message(status))};
+}
 
 }  // namespace
 
 AccessSources::AccessSources(const admin::AccessOptions& options,
-                             access::Authenticator* authenticator, env::FileSystem* files,
-                             admin::Logger* log)
-    : authenticator_(*authenticator), files_(*files), log_(*log) {
+                             access::Authenticator* authenticator, const env::Clock* clock,
+                             env::FileSystem* files, admin::Logger* log)
+    : keys_max_age_(options.keys_max_age),
+      authenticator_(*authenticator),
+      clock_(*clock),
+      files_(*files),
+      log_(*log) {
   if (!options.tokens.empty()) sources_.push_back({"", options.tokens});
   for (const std::string& entry : options.issuers) {
     const StatusOr<admin::IssuerKeys> keys = admin::ParseIssuerKeys(entry);
@@ -38,7 +49,8 @@ Status AccessSources::Load() {
     const std::lock_guard lock(mutex_);
     for (Source& source : sources_) {
       has_urls |= source.is_url;
-      if (!source.is_url) SLUICE_RETURN_IF_ERROR(Read(&source));
+      const Status status = source.is_url ? absl::OkStatus() : Read(&source);
+      if (!status.ok()) return InvalidArgument("{}", Message(status));
     }
   }
   if (has_urls) Refresh();
@@ -66,32 +78,75 @@ void AccessSources::RefreshAll(bool is_forced) {
   for (Source& source : sources_) {
     if (is_stopping_) return;
     source.is_key_wanted |= is_key_wanted;
-    const bool is_soon = source.is_key_wanted || !source.last_error.empty();
-    if (source.is_url && !is_forced && ++source.rounds < (is_soon ? kUrlRoundsMin : kUrlRounds)) {
-      continue;
-    }
-    source.rounds = 0;
-    source.is_key_wanted = false;
-    const Status status = Read(&source);
-    std::string error = status.ok() ? std::string() : std::string(Message(status));
-    if (!error.empty() && error != source.last_error) {
-      log_.Error("access_source_refused", {{"source", source.place}, {"reason", error}});
-    }
-    source.last_error = std::move(error);
+    if (is_forced || IsDue(source)) ReadAgain(&source, is_forced);
+    ExpireIfStale(&source);
   }
+}
+
+bool AccessSources::IsDue(const Source& source) const {
+  if (!source.is_url) return true;
+  const bool is_soon = source.is_key_wanted || !source.last_error.empty();
+  const Duration interval =
+      std::min(is_soon ? kUrlRetryInterval : kUrlInterval, keys_max_age_ / kReadsPerMaxAge);
+  return clock_.Read().passed - source.tried_at >= interval;
+}
+
+void AccessSources::ReadAgain(Source* source, bool is_forced) {
+  source->is_key_wanted = false;
+  const Status status = Read(source);
+  if (is_stopping_) return;  // the download was aborted
+  const bool was_missing = std::exchange(source->is_missing, absl::IsNotFound(status));
+  // A file may be missing for a moment while an editor or a script replaces it.
+  if (source->is_missing && !was_missing && !source->is_url && !is_forced) return;
+  std::string error = status.ok() ? std::string() : std::string(Message(status));
+  if (!error.empty() && error != source->last_error) {
+    log_.Error("access_source_refused", {{"source", source->place}, {"reason", error}});
+  }
+  source->last_error = std::move(error);
+  if (source->is_missing) Revoke(source);
+}
+
+void AccessSources::Revoke(Source* source) {
+  if (source->text.empty() && !source->has_expired) return;
+  if (source->issuer.empty()) {
+    authenticator_.SetTokens({});
+  } else {
+    authenticator_.SetKeys(source->issuer, access::KeySet::Revoked());
+  }
+  source->text.clear();
+  source->has_expired = false;
+  log_.Error("access_source_revoked", {{"source", source->place}});
+}
+
+void AccessSources::ExpireIfStale(Source* source) {
+  const bool has_stale_keys =
+      !source->issuer.empty() && !source->text.empty() && !source->last_error.empty();
+  if (!has_stale_keys || clock_.Read().passed - source->read_at < keys_max_age_) return;
+  authenticator_.SetKeys(source->issuer, {});
+  source->text.clear();
+  source->has_expired = true;
+  log_.Error("access_keys_expired",
+             {{"source", source->place}, {"max_age", absl::FormatDuration(keys_max_age_)}});
 }
 
 Status AccessSources::Read(Source* source) {
   constexpr std::size_t kBytesMax = std::max(access::kTokenFileBytesMax, access::kKeySetBytesMax);
+  source->tried_at = clock_.Read().passed;
   StatusOr<std::string> text = source->is_url ? Download(source->place, kBytesMax, is_stopping_)
                                               : env::ReadFile(files_, source->place, kBytesMax);
-  if (!text.ok()) return InvalidArgument("{}: {}", source->place, Message(text.status()));
-  if (*text == source->text) return absl::OkStatus();
-  if (const Status status = Apply(*source, *text); !status.ok()) {
-    return InvalidArgument("{}: {}", source->place, Message(status));
+  if (!text.ok()) return AtSource(source->place, text.status());
+  if (text->empty() && source->is_url) return NotFound("{}: the response is empty", source->place);
+  if (*text != source->text) {
+    if (const Status status = Apply(*source, *text); !status.ok()) {
+      return AtSource(source->place, status);
+    }
+    if (!source->text.empty() || !source->last_error.empty()) {
+      log_.Info("access_source_reloaded", {{"source", source->place}});
+    }
+    source->text = *std::move(text);
+    source->has_expired = false;
   }
-  if (!source->text.empty()) log_.Info("access_source_reloaded", {{"source", source->place}});
-  source->text = *std::move(text);
+  source->read_at = source->tried_at;
   return absl::OkStatus();
 }
 
@@ -101,6 +156,7 @@ Status AccessSources::Apply(const Source& source, const std::string& text) {
     authenticator_.SetTokens(std::move(tokens));
     return absl::OkStatus();
   }
+  if (text.find_first_not_of(" \t\r\n") == std::string::npos) return NotFound("it is empty");
   SLUICE_ASSIGN_OR_RETURN(access::KeySet keys, access::KeySet::Parse(text));
   authenticator_.SetKeys(source.issuer, std::move(keys));
   return absl::OkStatus();

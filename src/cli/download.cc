@@ -13,6 +13,8 @@ namespace {
 constexpr long kDownloadConnectSecondsMax = 5;
 constexpr long kSecondsMax = 10;
 constexpr long kStatusOk = 200;
+constexpr long kStatusNotFound = 404;
+constexpr long kStatusGone = 410;
 
 struct Document {
   std::string text;
@@ -56,6 +58,9 @@ StatusOr<std::string> Download(const std::string& url, std::size_t bytes_max,
   }
   long http_status = 0;
   ::curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &http_status);
+  if (http_status == kStatusNotFound || http_status == kStatusGone) {
+    return NotFound("{}: HTTP {}", url, http_status);
+  }
   if (http_status != kStatusOk) return Unavailable("{}: HTTP {}", url, http_status);
   return std::move(document.text);
 }

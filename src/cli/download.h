@@ -3,8 +3,8 @@
 
 // Reads a small document over HTTP, such as the keys of an issuer.
 //
-// Threading: blocks the calling thread, for ten seconds at most. Failure: UNAVAILABLE with the
-// cause.
+// Threading: blocks the calling thread, for ten seconds at most. Failure: NOT_FOUND for the
+// statuses 404 and 410, otherwise UNAVAILABLE with the cause.
 
 #include <atomic>
 #include <cstddef>

@@ -53,6 +53,16 @@ void LogApplied(const admin::ApplyReport& report, admin::Logger& log) {
   }
 }
 
+/// Only a warning: the author of the file decides on both, and such files have always started.
+void WarnOfUnlistedAccounts(const admin::Config& config, const admin::ServerOptions& options,
+                            admin::Logger& log) {
+  for (const auto& [name, account] : UnlistedAccounts(config, options.tokens_service_accounts)) {
+    log.Warn(
+        "service_account_not_listed",
+        {{"name", name}, {"account", account}, {"advice", "add it to tokens.service_accounts"}});
+  }
+}
+
 }  // namespace
 
 Server::Server(const Settings& settings, int connections_max, admin::Logger& log,
@@ -81,6 +91,7 @@ std::variant<std::unique_ptr<Server>, Failure> Server::Start(
   } else if (auto failure = server->ApplyDeclaredQueues(settings.config)) {
     return *std::move(failure);
   }
+  WarnOfUnlistedAccounts(settings.config, settings.options, log);
   if (auto failure = server->OpenAccess(settings)) return *std::move(failure);
   if (auto failure = server->OpenFront()) return *std::move(failure);
   return server;
@@ -271,9 +282,9 @@ void Server::MakeServices(std::size_t request_bytes_max) {
   front::PubsubOptions pubsub = options_.pubsub;
   // Virtual time does not advance while a pull waits.
   if (options_.virtual_time) pubsub.pull_wait = absl::ZeroDuration();
-  pubsub_ = std::make_unique<front::PubsubServices>(
-      front::PubsubDependencies{engine_, clock_, schema_worker_.get(), faults_.get(),
-                                &rpc_recorder_, &*ack_ids_, pubsub, access});
+  pubsub_ = std::make_unique<front::PubsubServices>(front::PubsubDependencies{
+      engine_, clock_, schema_worker_.get(), faults_.get(), &rpc_recorder_, &*ack_ids_, pubsub,
+      access, options_.tokens_service_accounts});
   firebase_ = std::make_unique<front::FirebaseTasks>(tasks_.get(), options_.firebase_functions_url);
   issuer_api_ = std::make_unique<admin::IssuerApi>(issuer_.get(), worker_.get());
   if (options_.ui != admin::UiMode::kOff) {
@@ -372,6 +383,7 @@ void Server::Reload(const Settings& settings) {
   for (const std::string& key : Differences(options_, settings.options)) {
     log_.Warn("option_needs_restart", {{"key", key}});
   }
+  WarnOfUnlistedAccounts(settings.config, options_, log_);
   if (unapplied_.has_value()) {
     unapplied_ = settings.config;
     log_.Info("queues_reloaded", {{"summary", "they are applied when this standby takes over"}});

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/settings.h"
 
+#include <algorithm>
+
 #include "admin/option_table.h"
 #include "admin/short_declarations.h"
 #include "cli/delivery_settings.h"
@@ -51,6 +53,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_RETURN_IF_ERROR(admin::AddEmulatorDeclarations(read_variable, &config.messaging));
   SLUICE_RETURN_IF_ERROR(admin::CheckOptions(settings.options));
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
+  SLUICE_RETURN_IF_ERROR(admin::CheckAccessOptions(settings.options.access));
   SLUICE_RETURN_IF_ERROR(admin::CheckQueues(settings.config, settings.options.limits));
   if (settings.is_access_controlled() && config.bindings.empty()) {
     return InvalidArgument(
@@ -58,6 +61,25 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
         "bind at least one member to the role admin");
   }
   return settings;
+}
+
+std::map<std::string, std::string> UnlistedAccounts(const admin::Config& config,
+                                                    const std::vector<std::string>& listed) {
+  std::map<std::string, std::string> unlisted;
+  if (listed.empty()) return unlisted;
+  const auto check = [&](const auto& resource, const std::string& account) {
+    if (account.empty() || std::ranges::find(listed, account) != listed.end()) return;
+    unlisted[resource.ToString()] = account;
+  };
+  for (const admin::QueueDeclaration& queue : config.queues) {
+    if (queue.settings.targets == nullptr) continue;
+    check(queue.name, queue.settings.targets->oauth_email.value_or(""));
+    check(queue.name, queue.settings.targets->oidc_email.value_or(""));
+  }
+  for (const admin::SubscriptionDeclaration& each : config.messaging.subscriptions) {
+    if (each.config.push) check(each.name, each.config.push->service_account_email);
+  }
+  return unlisted;
 }
 
 std::vector<std::string> Differences(const admin::ServerOptions& running,

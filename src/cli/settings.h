@@ -34,13 +34,18 @@ struct Settings {
   /// Otherwise everyone who reaches the port may do everything.
   [[nodiscard]] bool is_access_controlled() const {
     return options.access.has_identities() || options.access.iam_policies ||
-           !config.bindings.empty();
+           options.access.require_act_as || !config.bindings.empty();
   }
 };
 
 /// Errors: INVALID_ARGUMENT.
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
                                 env::FileSystem& files);
+
+/// The service accounts that declared queues and subscriptions name although `listed`
+/// (tokens.service_accounts) is not empty and lacks them, by the name of the resource.
+[[nodiscard]] std::map<std::string, std::string> UnlistedAccounts(
+    const admin::Config& config, const std::vector<std::string>& listed);
 
 /// Keys of server options that differ. A reload cannot change them.
 [[nodiscard]] std::vector<std::string> Differences(const admin::ServerOptions& running,

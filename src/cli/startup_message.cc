@@ -99,6 +99,11 @@ std::string StartupMessage(const StartupInfo& input) {
                         has_tls ? "TLS" : "plain text");
   }
   text += fmt::format("  access     {}\n", AccessSentence(input));
+  if (input.is_access_controlled && !options.access.require_act_as) {
+    text +=
+        "  access     warning: senders can get tokens of any service account; set "
+        "access.require_act_as\n";
+  }
   if (options.ui != admin::UiMode::kOff) {
     text += fmt::format("  web pages  {}://{}/ui/\n", has_tls ? "https" : "http",
                         input.addresses->front());

@@ -29,7 +29,8 @@ find_package(ZLIB REQUIRED)
 find_package(simdjson REQUIRED)
 sluice_library(sluice_front
   SOURCES
-    access/call_access.cc access/entry_guard.cc access/refusals.cc access/stored_policies.cc
+    access/call_access.cc access/entry_guard.cc access/queue_target_cache.cc access/refusals.cc
+    access/stored_policies.cc
     call_gate.cc errors_grpc.cc grpc_call.cc
     json/json_reader.cc json/json_strings.cc json/json_times.cc json/json_types.cc json/json_writer.cc json/message_json.cc
     json/protobuf_json.cc json/timestamp_check.cc

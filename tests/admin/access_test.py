@@ -21,7 +21,7 @@ import grpc
 from google.api_core import exceptions
 from google.auth import crypt, jwt
 from google.auth.transport.grpc import AuthMetadataPlugin
-from google.cloud import tasks_v2
+from google.cloud import tasks_v2, tasks_v2beta3
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 from google.iam.v1 import iam_policy_pb2, policy_pb2
 from google.oauth2 import service_account
@@ -31,7 +31,8 @@ from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransp
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from certificates import Authority  # noqa: E402
-from server import Server, scratch, wait_until  # noqa: E402
+from server import Server, Target, scratch, wait_until  # noqa: E402
+from tokens import claims_of  # noqa: E402
 
 BINARY = None
 SOON = 20  # seconds; the limit for waiting
@@ -271,6 +272,30 @@ class Access(unittest.TestCase):
         self.assertIsInstance(ended[0], exceptions.ServiceUnavailable)
         self.assertEqual(len(received), count, "a message was sent to a client without a valid token")
 
+    def test_a_refusal_names_what_the_client_lacks(self):
+        with self.assertRaisesRegex(exceptions.PermissionDenied,
+                                    f"serviceAccount:shop lacks the permission pubsub.topics.delete on {TOPIC}"):
+            self.publisher("shop").delete_topic(topic=TOPIC)
+        with self.assertRaisesRegex(exceptions.Unauthenticated, "SLUICE_TOKEN_FILE.*SLUICE_CLIENT_CERTIFICATE"):
+            self.publish(self.publisher(None))
+        messages = set()
+        for token in ("sluice_wrong", self.signed(exp=1), self.signed(iss="https://unknown.example")):
+            with self.assertRaisesRegex(exceptions.Unauthenticated, "SLUICE_TOKEN_FILE") as caught:
+                self.publish(self.publisher(token))
+            messages.add(caught.exception.message)
+        self.assertEqual(len(messages), 1, "a stranger must not learn why a token was refused")
+
+    def test_a_server_without_act_as_says_how_to_turn_it_on(self):
+        output = pathlib.Path(self.data + ".out")
+        wait_until(lambda: "sluice: ready on" in output.read_text(), SOON, output.read_text)
+        self.assertRegex(output.read_text(), "access +warning: .*access.require_act_as")
+        self.assertRegex(output.read_text(), "act_as_not_required.*roles/iam.serviceAccountUser.*access.require_act_as")
+        queue = self.tasks("root").create_queue(parent=PARENT, queue={"name": f"{PARENT}/queues/paused"}).name
+        self.tasks("root").pause_queue(name=queue)
+        request = {"url": f"https://localhost:{self.server.port}/", "oidc_token": {"service_account_email": "a@b"}}
+        task = self.tasks("shop").create_task(parent=queue, task={"http_request": request})
+        self.assertEqual(task.http_request.oidc_token.service_account_email, "a@b")
+
     def test_refusals_are_counted_and_logged(self):
         self.http("/metrics")
         request = urllib.request.Request(f"https://localhost:{self.server.port}/metrics",
@@ -335,7 +360,355 @@ class RotatedKeys(unittest.TestCase):
             server.stop()
 
 
+class OwnServer(unittest.TestCase):
+    """Tests that start a plaintext server on loopback."""
+
+    def setUp(self):
+        self.data = self.enterContext(scratch())
+        self.folder = pathlib.Path(self.data).parent
+        self.config = self.folder / "config.yaml"
+        self.tokens = {}
+
+    def make_tokens(self, *names):
+        for name in names:
+            self.tokens[name] = subprocess.run([BINARY, "token", "create", name, "--file", self.folder / "tokens"],
+                                               check=True, capture_output=True, text=True).stdout.strip()
+        return str(self.folder / "tokens")
+
+    def start(self, config):
+        self.config.write_text(json.dumps(config))
+        self.server = Server(BINARY, self.data, "--config", str(self.config)).start()
+        self.addCleanup(self.server.stop)
+
+    def log(self):
+        return pathlib.Path(self.data + ".out").read_text(errors="replace")
+
+    def call(self, who, method, path, body=None):
+        """The status and the text of the response."""
+        request = urllib.request.Request(
+            f"http://{self.server.address}{path}", None if body is None else json.dumps(body).encode(),
+            {"Content-Type": "application/json", "Authorization": f"Bearer {self.tokens.get(who, who)}"}, method=method)
+        try:
+            with urllib.request.urlopen(request, timeout=SOON) as reply:
+                return reply.status, reply.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+
+    def expect(self, status, *call):
+        got, text = self.call(*call)
+        self.assertEqual(got, status, f"{call}: {text}")
+        return text
+
+    def channel(self):
+        return self.enterContext(grpc.insecure_channel(self.server.address))
+
+    def metadata(self, who):
+        return [("authorization", f"Bearer {self.tokens.get(who, who)}")]
+
+
+MINE, THEIRS, UNLISTED = "mail@shop.example", "root@bank.example", "typo@shop.example"
+QUEUES = f"{PARENT}/queues"
+SUBSCRIPTIONS = "/v1/projects/p/subscriptions"
+
+
+class ServiceAccounts(OwnServer):
+    """`shop` and `manager` may use the accounts of shop.example. Only one queue is not paused."""
+
+    def setUp(self):
+        super().setUp()
+        self.target = Target()
+        self.addCleanup(self.target.close)
+        self.port = int(self.target.url.rpartition(":")[2])
+        self.origin = {"scheme": "HTTP", "host": "127.0.0.1", "port": self.port}
+        self.settings = {
+            "tokens": {"service_accounts": [MINE, THEIRS]},
+            "topics": [{"name": TOPIC}],
+            "access": {"tokens": self.make_tokens("root", "shop", "manager", "operator"), "require_act_as": True,
+                       "bindings": [
+                {"role": "admin", "members": "serviceAccount:root"},
+                {"role": "sender", "members": "serviceAccount:shop", "resources": "projects/p"},
+                {"role": "operator", "members": "serviceAccount:operator", "resources": "projects/p"},
+                {"role": ["roles/cloudtasks.admin", "roles/pubsub.admin"], "members": "serviceAccount:manager"},
+                {"role": "roles/iam.serviceAccountUser", "members": ["serviceAccount:shop", "serviceAccount:manager"],
+                 "resources": "projects/-/serviceAccounts/*@shop.example"}]}}
+        self.start(self.settings)
+
+    def expect_denied(self, account, *call):
+        self.assertRegex(self.expect(403, *call), f"lacks the permission iam.serviceAccounts.actAs on [^ ]*{account}")
+
+    def queue(self, name, **target):
+        self.expect(200, "root", "POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/{name}", "httpTarget": target})
+        self.expect(200, "root", "POST", f"/v2/{QUEUES}/{name}:pause", {})
+        return f"{QUEUES}/{name}"
+
+    def task(self, account=None, kind="oidcToken", url=None):
+        token = {kind: {"serviceAccountEmail": account}} if account else {}
+        return {"httpRequest": {"url": url or self.target.url, **token}}
+
+    @staticmethod
+    def token(account):
+        return {"serviceAccountEmail": account, "audience": "handlers"}
+
+    def test_a_task_needs_the_permission_for_its_account(self):
+        queue = self.queue("q")
+        for prefix in ("/v2", "/v2beta3", ""):  # the last is the route of Firebase's libraries
+            for kind in ("oidcToken", "oauthToken"):
+                create = ("POST", f"{prefix}/{queue}/tasks")
+                self.expect(200, "shop", *create, {"task": self.task(MINE, kind)})
+                self.expect(404, "shop", *create, {"task": self.task(UNLISTED, kind)})
+                for who, account in (("shop", THEIRS), ("shop", "unlisted@bank.example"), ("operator", MINE)):
+                    self.expect_denied(account, who, *create, {"task": self.task(account, kind)})
+                self.expect(200, "root", *create, {"task": self.task(THEIRS, kind)})
+        for api in (tasks_v2, tasks_v2beta3):
+            transport = api.CloudTasksClient.get_transport_class("grpc")
+            client = api.CloudTasksClient(transport=transport(channel=self.channel()))
+            request = {"url": self.target.url, "oidc_token": {"service_account_email": THEIRS}}
+            with self.assertRaisesRegex(exceptions.PermissionDenied, "iam.serviceAccounts.actAs"):
+                client.create_task(parent=queue, task={"http_request": request}, metadata=self.metadata("shop"))
+        self.assertNotIn("act_as_not_required", self.log())
+
+        self.expect(404, "shop", "POST", f"/v2/{QUEUES}/missing/tasks", {"task": self.task(MINE)})
+        self.expect(200, "manager", "POST", f"/{QUEUES}/created/tasks", {"task": self.task(MINE)})
+        wait_until(self.target.count, SOON, self.log)
+        token = self.target.requests[0].header("Authorization").removeprefix("Bearer ")
+        self.assertEqual(claims_of(token, f"http://{self.server.address}")["email"], MINE)
+
+    def test_a_batch_refuses_only_the_tasks_without_the_permission(self):
+        def batch(queue, *tasks):
+            requests = [{"parent": queue, "task": task} for task in tasks]
+            return self.call("shop", "POST", f"/v2beta3/{queue}/tasks:batchCreate", {"requests": requests})[1]
+
+        def count(queue):
+            return len(json.loads(self.expect(200, "root", "GET", f"/v2/{queue}/tasks")).get("tasks", []))
+
+        plain, signed = self.queue("plain"), self.queue("signed", oidcToken=self.token(THEIRS))
+        self.assertIn("actAs", batch(plain, self.task(MINE), self.task(THEIRS), self.task()))
+        self.assertIn("actAs", batch(signed, self.task()))
+        self.assertEqual((count(plain), count(signed)), (2, 0))
+        self.assertEqual(json.loads(batch(f"{QUEUES}/missing", self.task()))["error"]["code"], 5)
+
+    def test_a_task_cannot_take_the_token_of_its_queue_elsewhere(self):
+        host = {"host": "127.0.0.1"}
+        for index, (status, override, url) in enumerate((
+                (403, {}, None),
+                (200, self.origin, None),
+                (403, self.origin | {"uriOverrideEnforceMode": "IF_NOT_EXISTS"}, None),
+                (200, host, "https://localhost/a:b"),
+                (403, host, f"https://localhost:{self.port}/"),
+                (403, host, "http://localhost/"))):
+            queue = self.queue(f"q{index}", oidcToken=self.token(THEIRS), uriOverride=override)
+            self.expect(status, "shop", "POST", f"/v2/{queue}/tasks", {"task": self.task(url=url)})
+            if override:
+                self.expect(200, "shop", "POST", f"/v2/{queue}/tasks:buffer", {})
+        own = self.queue("own", oidcToken=self.token(MINE))
+        self.expect(200, "shop", "POST", f"/v2/{own}/tasks", {"task": self.task()})
+
+    def test_a_new_token_of_a_queue_counts_at_once(self):
+        updated, declared = self.queue("updated"), self.queue("declared")
+        create = lambda queue: self.call("shop", "POST", f"/v2/{queue}/tasks", {"task": self.task()})[0]
+        target = {"oidcToken": self.token(THEIRS)}
+        self.assertEqual(create(updated), 200)
+        self.expect(200, "root", "PATCH", f"/v2/{updated}?updateMask=httpTarget", {"httpTarget": target})
+        self.assertEqual((create(updated), create(declared)), (403, 200))
+        self.config.write_text(json.dumps(self.settings | {"queues": [{"name": declared, "http_target": target}]}))
+        self.server.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: create(declared) == 403, SOON, self.log)
+
+    def test_a_queue_needs_the_permission_for_the_tokens_that_it_sends(self):
+        def update(queue, mask, **target):
+            return "PATCH", f"/v2/{queue}?updateMask={mask}", {"httpTarget": target}
+
+        for account, status in ((THEIRS, 403), (MINE, 200)):
+            target = {"oauthToken": {"serviceAccountEmail": account, "scope": "s"}}
+            self.expect(status, "manager", "POST", f"/v2beta3/{QUEUES}",
+                        {"name": f"{QUEUES}/new", "httpTarget": target})
+            self.expect(status, "manager", *update(f"{QUEUES}/upserted", "httpTarget", **target))
+
+        theirs = self.queue("theirs", oidcToken=self.token(THEIRS), uriOverride=self.origin)
+        for change in (update(theirs, "httpTarget.uriOverride.host", uriOverride={"host": "localhost"}),
+                       update(theirs, "httpTarget.uriOverride"),
+                       update(theirs, "httpTarget.oidcToken.audience", oidcToken={"audience": "other"})):
+            self.expect_denied(THEIRS, "manager", *change)
+        self.expect(200, "manager", "PATCH", f"/v2/{theirs}?updateMask=retryConfig.maxAttempts",
+                    {"retryConfig": {"maxAttempts": 3}})
+
+        mine = self.queue("mine", oidcToken=self.token(MINE), uriOverride=self.origin)
+        change = update(mine, "httpTarget.uriOverride.host", uriOverride={"host": "localhost"})
+        target = json.loads(self.expect(200, "manager", *change))["httpTarget"]
+        self.assertEqual((target["oidcToken"], target["uriOverride"]["host"], int(target["uriOverride"]["port"])),
+                         (self.token(MINE), "localhost", self.port))
+
+        # Without a token of the queue, an override gets those of the tasks.
+        plain, everyone = self.queue("plain"), r"projects/p/serviceAccounts/\*"
+        redirect = update(plain, "httpTarget.uriOverride", uriOverride=self.origin)
+        self.expect_denied(everyone, "manager", *redirect)
+        self.expect_denied(everyone, "manager", *update(mine, "httpTarget.oidcToken"))
+        self.expect_denied(everyone, "manager", "POST", f"/v2/{QUEUES}",
+                           {"name": f"{QUEUES}/routed", "httpTarget": {"uriOverride": self.origin}})
+        self.expect(200, "operator", *redirect)
+        self.assertNotIn("httpTarget", self.expect(200, "manager", *update(mine, "httpTarget")))
+
+    def test_a_push_subscription_needs_the_permission_and_a_listed_account(self):
+        def push(account):
+            return {"pushConfig": {"pushEndpoint": self.target.url, "oidcToken": self.token(account)}}
+
+        def update(name, mask, fields):
+            return "PATCH", f"{SUBSCRIPTIONS}/{name}", {"subscription": fields, "updateMask": mask}
+
+        self.expect(200, "root", "PUT", f"{SUBSCRIPTIONS}/pull", {"topic": TOPIC})
+        for account, status in ((THEIRS, 403), (UNLISTED, 404), (MINE, 200)):
+            for call in (("PUT", f"{SUBSCRIPTIONS}/new", {"topic": TOPIC, **push(account)}),
+                         ("POST", f"{SUBSCRIPTIONS}/pull:modifyPushConfig", push(account)),
+                         update("pull", "pushConfig", push(account))):
+                self.assertIn(account if status != 200 else "{", self.expect(status, "manager", *call))
+        client = SubscriberClient(transport=SubscriberGrpcTransport(channel=self.channel()))
+        config = {"push_endpoint": self.target.url, "oidc_token": {"service_account_email": THEIRS}}
+        with self.assertRaisesRegex(exceptions.PermissionDenied, "iam.serviceAccounts.actAs"):
+            client.modify_push_config(subscription="projects/p/subscriptions/pull", push_config=config,
+                                      metadata=self.metadata("manager"))
+
+        self.expect(200, "root", "PUT", f"{SUBSCRIPTIONS}/theirs", {"topic": TOPIC, **push(THEIRS)})
+        elsewhere = {"pushConfig": {"pushEndpoint": self.target.url + "/elsewhere"}}
+        self.expect_denied(THEIRS, "manager", *update("theirs", "pushConfig.pushEndpoint", elsewhere))
+        self.expect(200, "manager", *update("theirs", "labels", {"labels": {"a": "b"}}))
+        self.expect(200, "manager", "POST", f"{SUBSCRIPTIONS}/theirs:modifyPushConfig", elsewhere)  # no token
+
+
+class ListedAccounts(OwnServer):
+    def test_the_list_covers_pushes_without_access_control_and_warns_of_declarations(self):
+        target = Target()
+        self.addCleanup(target.close)
+        push = {"pushConfig": {"pushEndpoint": target.url, "oidcToken": {"serviceAccountEmail": UNLISTED}}}
+        self.start({"tokens": {"service_accounts": [MINE]}, "topics": [{"name": TOPIC}],
+                    "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC, **push}]})
+        error = self.expect(404, "", "PUT", f"{SUBSCRIPTIONS}/new", {"topic": TOPIC, **push})
+        self.assertIn("tokens.service_accounts", error)
+        self.assertRegex(self.log(), f"service_account_not_listed.*{SUBSCRIPTION}.*{UNLISTED}")
+        self.assertNotIn("act_as_not_required", self.log())
+
+
+class Revocation(OwnServer):
+    ISSUER = "https://issuer.example"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.key = openssl("genrsa", "2048").decode()
+
+    def setUp(self):
+        super().setUp()
+        self.key_file = self.folder / "keys.json"
+        Access.write_keys(self.key_file, self.key, "k1")
+        self.response = self.good = (200, self.key_file.read_bytes())
+        test = self
+
+        class Keys(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):  # noqa: N802
+                status, body = test.response
+                self.send_response(status)
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *_):
+                pass
+
+        issuer = http.server.HTTPServer(("127.0.0.1", 0), Keys)
+        threading.Thread(target=issuer.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(issuer.server_close)
+        self.addCleanup(issuer.shutdown)
+        self.url = f"http://127.0.0.1:{issuer.server_port}/keys"
+        self.tokens["alice"] = self.signed(email_verified=True)
+
+    def signed(self, **claims):
+        payload = {"iss": self.ISSUER, "sub": "17", "email": "alice@example.com",
+                   "aud": "https://pubsub.googleapis.com/", "exp": int(time.time()) + 3600}
+        return jwt.encode(crypt.RSASigner.from_string(self.key, key_id="k1"), payload | claims).decode()
+
+    def trust(self, keys, **access):
+        self.start({"topics": [{"name": TOPIC}], "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC}],
+                    "access": {"issuers": [f"{self.ISSUER}={keys}"], **access, "bindings": [
+                        {"role": "admin", "members": ["user:alice@example.com", "serviceAccount:root"]}]}})
+        self.await_status(200)
+
+    def await_status(self, status, who="alice"):
+        wait_until(lambda: self.call(who, "GET", "/admin/v1/time")[0] == status, SOON, self.log)
+
+    def publish_keys(self, response):
+        self.response = response
+        self.server.process.send_signal(signal.SIGHUP)
+
+    def test_an_email_without_email_verified_is_not_the_identity(self):
+        self.trust(self.key_file)
+        self.assertRegex(self.expect(403, self.signed(), "GET", "/metrics"),
+                         "serviceAccount:17 lacks the permission sluice.metrics.get.*access.trusted_email_issuers")
+
+    def test_an_issuer_can_be_trusted_for_its_emails(self):
+        self.trust(self.key_file, trusted_email_issuers=[self.ISSUER])
+        self.expect(200, self.signed(), "GET", "/metrics")
+        self.expect(403, self.signed(email_verified=False), "GET", "/metrics")
+
+    def test_a_key_set_that_is_gone_or_empty_revokes_its_keys(self):
+        self.trust(self.url)
+        for response in ((404, b""), (410, b""), (200, b'{"keys":[]}'), (200, b'{"keys":[{"kty":"OKP"}]}'), (200, b"")):
+            self.publish_keys(response)
+            self.await_status(401)
+            self.publish_keys(self.good)
+            self.await_status(200)
+        self.assertIn("access_source_revoked", self.log())
+
+    def test_keys_outlast_an_outage_of_their_server(self):
+        self.trust(self.url)
+        for response, reason in (((500, b""), "HTTP 500"), ((200, b"<html>"), "JSON Web Key Set")):
+            self.publish_keys(response)
+            wait_until(lambda: reason in self.log(), SOON, self.log)
+            self.expect(200, "alice", "GET", "/metrics")
+
+    def test_keys_that_cannot_be_fetched_expire_and_come_back(self):
+        self.trust(self.url, keys_max_age="1s")
+        self.response = (500, b"")
+        self.await_status(503)
+        wait_until(lambda: "access_keys_expired" in self.log(), SOON, self.log)
+        self.response = self.good
+        self.await_status(200)
+
+    def test_deleted_files_revoke_their_keys_and_tokens(self):
+        token_file = pathlib.Path(self.make_tokens("root"))
+        self.trust(self.key_file, tokens=str(token_file))
+        for file in (self.key_file, token_file):
+            file.rename(f"{file}.away")
+        for who in ("alice", "root"):
+            self.await_status(401, who)
+        for file in (self.key_file, token_file):
+            pathlib.Path(f"{file}.away").rename(file)
+        for who in ("alice", "root"):
+            self.await_status(200, who)
+
+    def test_an_idle_stream_ends_with_its_key(self):
+        self.trust(self.url)
+        done = threading.Event()
+        self.addCleanup(done.set)
+
+        def requests():
+            yield {"subscription": SUBSCRIPTION, "stream_ack_deadline_seconds": 600}
+            done.wait()
+
+        self.expect(200, "alice", "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA=="}]})
+        client = SubscriberClient(transport=SubscriberGrpcTransport(channel=self.channel()))
+        stream = client.streaming_pull(requests(), retry=None, timeout=2 * SOON, metadata=self.metadata("alice"))
+        self.assertTrue(any(response.received_messages for response in stream))
+        self.publish_keys((200, self.good[1].replace(b'"k1"', b'"k2"')))
+        with self.assertRaisesRegex(exceptions.ServiceUnavailable, "credentials"):
+            list(stream)
+
+
 class Settings(unittest.TestCase):
+    def test_settings_that_would_have_no_effect_are_refused(self):
+        for flags, message in ((["--access-require-act-as"], "access.bindings"),
+                               (["--access-trusted-email-issuers", "https://typo"], "not an issuer in access.issuers")):
+            done = subprocess.run([BINARY, "serve", "--in-memory", "--listen", "127.0.0.1:0", *flags],
+                                  capture_output=True, text=True, timeout=SOON, check=False)
+            self.assertEqual(done.returncode, 2, done.stderr)
+            self.assertIn(message, done.stderr)
+
     def test_a_start_without_bindings_is_refused(self):
         with scratch() as data:
             tokens = pathlib.Path(data).parent / "tokens"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "access/act_as.h"
 #include "front/call_gate.h"
 #include "front/rest/query_fields.h"
 #include "front/tasks/field_mask.h"
@@ -26,6 +27,9 @@ constexpr access::PermissionSet kChangesPolicies{
     "pubsub.topics.create",        "pubsub.topics.delete",        "pubsub.topics.setIamPolicy",
     "pubsub.subscriptions.create", "pubsub.subscriptions.delete", "pubsub.snapshots.create",
     "pubsub.snapshots.delete",     "pubsub.schemas.create",       "pubsub.schemas.delete"};
+
+constexpr access::PermissionSet kChangesQueueTargets{
+    "cloudtasks.queues.create", "cloudtasks.queues.delete", "cloudtasks.queues.update"};
 
 struct PolicyPermissions {
   std::string_view kind;
@@ -159,8 +163,16 @@ void CallAccess::Continue(const AccessQuestion& question, Policies loaded, Verdi
 }
 
 void CallAccess::Ended(const Method& method) {
-  if (policies_ == nullptr || method.rule == nullptr || !method.rule->permission) return;
-  if (kChangesPolicies.Has(*method.rule->permission)) policies_->Clear();
+  if (method.rule == nullptr || !method.rule->permission) return;
+  const Permission permission = *method.rule->permission;
+  if (policies_ != nullptr && kChangesPolicies.Has(permission)) policies_->Clear();
+  if (kChangesQueueTargets.Has(permission)) queue_targets_.Clear();
+}
+
+Status CallAccess::DenyActAs(const Method& method, const access::Caller* caller,
+                             std::string_view resource, std::string_view explanation) {
+  return refusals_.Denied(caller == nullptr ? access::Identity() : caller->identity,
+                          access::kActAs.name(), resource, CallName(method), explanation);
 }
 
 bool CallAccess::IsHeld(const access::Caller& caller, std::string_view permission,

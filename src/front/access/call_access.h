@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "access/authenticator.h"
 #include "access/call_rules.h"
+#include "front/access/queue_target_cache.h"
 #include "front/access/refusals.h"
 #include "front/access/stored_policies.h"
 #include "google/protobuf/message.h"
@@ -41,8 +42,12 @@ class CallAccess {
 
   /// `clock`: real time. `policies`: null if they are not enforced.
   CallAccess(access::Authenticator* authenticator, const env::Clock* clock, Refusals* refusals,
-             StoredPolicies* policies)
-      : authenticator_(*authenticator), clock_(*clock), refusals_(*refusals), policies_(policies) {}
+             StoredPolicies* policies, bool requires_act_as = false)
+      : authenticator_(*authenticator),
+        clock_(*clock),
+        refusals_(*refusals),
+        policies_(policies),
+        requires_act_as_(requires_act_as) {}
   CallAccess(const CallAccess&) = delete;
   CallAccess& operator=(const CallAccess&) = delete;
 
@@ -63,6 +68,13 @@ class CallAccess {
   /// For TestIamPermissions. `stored`: the policy of the resource.
   [[nodiscard]] bool IsHeld(const access::Caller& caller, std::string_view permission,
                             std::string_view resource, const google::iam::v1::Policy& stored) const;
+
+  // --- For ServiceAccounts, which checks the accounts that a request uses ---
+  [[nodiscard]] bool requires_act_as() const { return requires_act_as_; }
+  [[nodiscard]] QueueTargetCache& queue_targets() { return queue_targets_; }
+  /// Counts and logs a missing iam.serviceAccounts.actAs on `resource`, and returns the error.
+  Status DenyActAs(const Method& method, const access::Caller* caller, std::string_view resource,
+                   std::string_view explanation);
 
   /// Changes when a verdict may have changed, for calls that last.
   [[nodiscard]] std::uint64_t version() const {
@@ -86,6 +98,8 @@ class CallAccess {
   const env::Clock& clock_;
   Refusals& refusals_;
   StoredPolicies* const policies_;
+  const bool requires_act_as_;
+  QueueTargetCache queue_targets_;
 };
 
 }  // namespace sluice::front

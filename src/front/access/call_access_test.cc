@@ -50,7 +50,7 @@ class CallAccessTest : public PubsubTest {
   static constexpr auto kOk = absl::StatusCode::kOk;
   static constexpr auto kDenied = absl::StatusCode::kPermissionDenied;
 
-  access::Authenticator authenticator_{{}, {}};
+  access::Authenticator authenticator_{{}, {}, {.has_client_ca = true}};
   access::CallerPtr caller_;
   Refusals refusals_{{}};
   env::InlineExecutor worker_;
@@ -140,6 +140,27 @@ TEST_F(CallAccessTest, AMethodWithoutARuleIsRefused) {
   Become({{"admin", "*"}});
   constexpr Method kNew("google.pubsub.v1.Publisher", "New", nullptr);
   EXPECT_NE(Ask<pubsub::Topic>(kNew, "projects/p", ""), kOk);
+}
+
+TEST(QueueTargetCache, DropsWhatWasReadBeforeAChange) {
+  QueueTargetCache cache;
+  std::uint64_t epoch = 0;
+  EXPECT_FALSE(cache.Find("q", &epoch).has_value());
+  cache.Clear();
+  cache.Put("q", {}, epoch);
+  EXPECT_FALSE(cache.Find("q", &epoch).has_value());
+  cache.Put("q", {}, epoch);
+  EXPECT_TRUE(cache.Find("q", &epoch).has_value());
+}
+
+TEST(QueueTargetCache, IsBounded) {
+  QueueTargetCache cache;
+  std::uint64_t epoch = 0;
+  for (std::size_t i = 0; i < QueueTargetCache::kQueuesMax; ++i)
+    cache.Put(std::to_string(i), {}, epoch);
+  EXPECT_TRUE(cache.Find("0", &epoch).has_value());
+  cache.Put("one more", {}, epoch);
+  EXPECT_FALSE(cache.Find("0", &epoch).has_value());
 }
 
 }  // namespace

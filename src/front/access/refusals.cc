@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/printable.h"
 #include "front/errors.h"
 
 namespace sluice::front {
@@ -10,6 +11,40 @@ namespace {
 
 constexpr std::string_view kExpected =
     "Expected OAuth 2 access token, login cookie or other valid authentication credential.";
+
+// Both are the same for every server and every cause, so a stranger learns nothing from them.
+constexpr std::string_view kMissingAdvice =
+    "Sluice's commands and libraries send the token in the file that SLUICE_TOKEN_FILE names (over "
+    "TLS or to a loopback address), or the certificate in SLUICE_CLIENT_CERTIFICATE and "
+    "SLUICE_CLIENT_KEY (over TLS).";
+constexpr std::string_view kInvalidAdvice =
+    "Check the token, which Sluice's commands and libraries read from the file that "
+    "SLUICE_TOKEN_FILE names. The server's log has the reason (access_refused).";
+
+constexpr std::string_view kUnverifiedEmail =
+    "The token's email is ignored because it is not verified (email_verified, "
+    "access.trusted_email_issuers).";
+
+/// gRPC sends the message in a header, whose size is limited.
+std::string ShownName(std::string_view name) {
+  constexpr std::size_t kNameBytesMax = 300;
+  return Printable(name.substr(0, kNameBytesMax)) + (name.size() > kNameBytesMax ? "..." : "");
+}
+
+std::string WhatIsLacking(const access::Identity& identity, std::string_view permission,
+                          std::string_view resource, std::string_view call) {
+  if (permission.empty()) {
+    return fmt::format("No role of {} allows this call.", ShownName(identity.member));
+  }
+  std::string place;
+  if (!resource.empty()) {
+    place = fmt::format(" on {}", ShownName(resource));
+  } else if (call.starts_with('/')) {
+    place = " on the whole server (*)";
+  }
+  return fmt::format("{} lacks the permission {}{}.", ShownName(identity.member), permission,
+                     place);
+}
 
 bool IsPubsub(std::string_view call) {
   return call.starts_with("google.pubsub.") || call.starts_with("google.iam.");
@@ -21,10 +56,10 @@ Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
   unauthenticated_.fetch_add(1, std::memory_order_relaxed);
   Status status(
       absl::StatusCode::kUnauthenticated,
-      fmt::format("{} {}",
+      fmt::format("{} {} {}",
                   has_credentials ? "Request had invalid authentication credentials."
                                   : "Request is missing required authentication credential.",
-                  kExpected));
+                  kExpected, has_credentials ? kInvalidAdvice : kMissingAdvice));
   AddErrorInfo(&status, has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
                "googleapis.com", {{"method", refusal.call}});
   if (report_) report_(std::move(refusal));
@@ -32,19 +67,25 @@ Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
 }
 
 Status Refusals::Denied(const access::Identity& identity, std::string_view permission,
-                        std::string_view resource, std::string call) {
+                        std::string_view resource, std::string call, std::string_view explanation) {
   if (identity.is_anonymous()) {
     return Unauthenticated(false, {"anonymous", std::move(call), std::string(permission)});
   }
   permission_denied_.fetch_add(1, std::memory_order_relaxed);
+  std::string notes;
+  if (!explanation.empty()) notes += fmt::format(" {}", explanation);
+  if (identity.has_unverified_email) notes += fmt::format(" {}", kUnverifiedEmail);
   Status status(absl::StatusCode::kPermissionDenied,
-                IsPubsub(call) ? "User not authorized to perform this action."
-                               : "The caller does not have permission");
+                fmt::format("{} {}{}",
+                            IsPubsub(call) ? "User not authorized to perform this action."
+                                           : "The caller does not have permission.",
+                            WhatIsLacking(identity, permission, resource, call), notes));
   AddErrorInfo(&status, "IAM_PERMISSION_DENIED", "iam.googleapis.com",
                {{"permission", std::string(permission)}, {"resource", std::string(resource)}});
   if (report_) {
     report_({identity.member, std::move(call),
-             fmt::format("{} on {}", permission, resource.empty() ? "the server" : resource)});
+             fmt::format("{} on {}{}{}", permission, resource.empty() ? "the server" : resource,
+                         notes.empty() ? "" : ".", notes)});
   }
   return status;
 }

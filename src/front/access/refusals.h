@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The errors for callers who may not do something, in the words of Google's services, with their
-// number and a report of each for the log.
+// The errors for callers who may not do something, with their number and a report of each for the
+// log. A message begins with the sentence of Google's services, and goes on with what to do.
 //
 // Clients learn which permission they lack on the resource that they have named, whether it exists
 // or not, and never why a token was refused.
@@ -48,9 +48,9 @@ class Refusals {
   Status Unauthenticated(bool has_credentials, Refusal refusal);
   /// PERMISSION_DENIED, or UNAUTHENTICATED for an anonymous caller, who may have forgotten its
   /// credentials. `permission` may be empty. `call`: the name of a method with its service, or a
-  /// path.
+  /// path. `explanation`: a sentence on why the call needs the permission.
   Status Denied(const access::Identity& identity, std::string_view permission,
-                std::string_view resource, std::string call);
+                std::string_view resource, std::string call, std::string_view explanation = {});
 
   [[nodiscard]] RefusalStats stats() const {
     return {unauthenticated_.load(std::memory_order_relaxed),

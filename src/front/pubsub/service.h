@@ -40,7 +40,8 @@ struct PubsubDependencies {
   CallObserver* observer = nullptr;  // optional
   const AckIdSealer* ack_ids = nullptr;
   PubsubOptions options;
-  CallAccess* access = nullptr;  // optional; null: all callers may do everything
+  CallAccess* access = nullptr;                    // optional; null: all callers may do everything
+  std::vector<std::string> service_accounts = {};  // empty: all are accepted
 };
 
 inline constexpr std::int32_t kPubsubPageMax = 1000;

@@ -60,6 +60,13 @@ StatusOr<std::variant<Time, SnapshotName>> DecodeSeekTarget(const pubsub::SeekRe
 bool ReturnsImmediately(const pubsub::PullRequest& request) { return request.return_immediately(); }
 #pragma GCC diagnostic pop
 
+/// Not operator==: any update may fill in the version of the envelope.
+bool HasSameTokenAndEndpoint(const std::optional<core::PushTarget>& a,
+                             const std::optional<core::PushTarget>& b) {
+  return a && b && a->endpoint == b->endpoint &&
+         a->service_account_email == b->service_account_email && a->audience == b->audience;
+}
+
 auto EncodeTo(pubsub::Subscription& response) {
   return [&response](const core::Subscription& sub) { EncodeSubscription(sub, &response); };
 }
@@ -77,9 +84,21 @@ StatusOr<Name> SubscriberService::ReadNewName(std::string_view text, std::string
               fmt::format("{}-{:x}-{:x}", kind, ToMicros(parts_.clock->Now()), ++made_ids_)};
 }
 
+core::SubscriptionChange SubscriberService::WithAccountCheck(
+    const Context& context, core::SubscriptionChange change) const {
+  return [this, context, change = std::move(change)](
+             const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
+    SLUICE_ASSIGN_OR_RETURN(core::SubscriptionConfig changed, change(present));
+    if (!HasSameTokenAndEndpoint(changed.push, present.push)) {
+      SLUICE_RETURN_IF_ERROR(accounts_.Check(context, changed.push));
+    }
+    return changed;
+  };
+}
+
 void SubscriberService::CreateSubscription(pubsub::Subscription& request,
                                            pubsub::Subscription& response, Call& call) {
-  const auto decode = [this, &request]() -> StatusOr<engine::CreateSubscription> {
+  const auto decode = [this, &request, &call]() -> StatusOr<engine::CreateSubscription> {
     if (request.topic() == kDeletedTopic) return core::Missing(request.topic());
     SLUICE_ASSIGN_OR_RETURN(TopicName topic, ReadName<TopicName>(request.topic(), "topic"));
     SLUICE_ASSIGN_OR_RETURN(
@@ -87,6 +106,7 @@ void SubscriberService::CreateSubscription(pubsub::Subscription& request,
         ReadNewName<SubscriptionName>(request.name(), topic.project, "subscription"));
     SLUICE_ASSIGN_OR_RETURN(core::SubscriptionConfig config,
                             UnlessMissing(topic, DecodeSubscription(request)));
+    SLUICE_RETURN_IF_ERROR(accounts_.Check({&call, &method::kCreateSubscription, {}}, config.push));
     return engine::CreateSubscription{std::move(name), std::move(topic), std::move(config)};
   };
   Serve<core::Subscription>(method::kCreateSubscription, {kSubscriptionType, request.name()}, call,
@@ -106,10 +126,12 @@ void SubscriberService::GetSubscription(pubsub::GetSubscriptionRequest& request,
 void SubscriberService::UpdateSubscription(pubsub::UpdateSubscriptionRequest& request,
                                            pubsub::Subscription& response, Call& call) {
   const std::string& name = request.subscription().name();
-  const auto decode = [&name, &request]() -> StatusOr<engine::UpdateSubscription> {
+  const auto decode = [this, &name, &request, &call]() -> StatusOr<engine::UpdateSubscription> {
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName sub,
                             ReadName<SubscriptionName>(name, "subscription.name"));
-    return engine::UpdateSubscription{std::move(sub), DecodeSubscriptionUpdate(request)};
+    return engine::UpdateSubscription{std::move(sub),
+                                      WithAccountCheck({&call, &method::kUpdateSubscription, {}},
+                                                       DecodeSubscriptionUpdate(request))};
   };
   Serve<core::Subscription>(method::kUpdateSubscription, {kSubscriptionType, name}, call, decode,
                             EncodeTo(response));
@@ -134,10 +156,11 @@ void SubscriberService::DeleteSubscription(pubsub::DeleteSubscriptionRequest& re
 
 void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& request,
                                          Empty& /*response*/, Call& call) {
-  const auto decode = [&request]() -> StatusOr<engine::UpdateSubscription> {
+  const auto decode = [this, &request, &call]() -> StatusOr<engine::UpdateSubscription> {
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ReadSubscription(request));
-    return engine::UpdateSubscription{std::move(name),
-                                      DecodePushConfigUpdate(request.push_config())};
+    return engine::UpdateSubscription{
+        std::move(name), WithAccountCheck({&call, &method::kModifyPushConfig, {}},
+                                          DecodePushConfigUpdate(request.push_config()))};
   };
   Serve<core::Subscription>(method::kModifyPushConfig, {kSubscriptionType, request.subscription()},
                             call, decode, [](const core::Subscription&) {});

@@ -8,6 +8,7 @@
 
 #include "core/messages/machine.h"
 #include "front/pubsub/service.h"
+#include "front/tasks/service_accounts.h"
 #include "google/protobuf/empty.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
@@ -64,7 +65,12 @@ class SubscriberService : public PubsubService {
   StatusOr<std::vector<core::AckId>> OpenIds(const Request& request) const;
   /// Makes messages available again that the client has not waited for.
   void Return(std::string_view subscription, const core::PulledMessages& pulled);
+  /// `change`, followed by the check of the service account if it alters token or endpoint.
+  /// That runs on the lane, where the account of a partial update is known.
+  core::SubscriptionChange WithAccountCheck(const Context& context,
+                                            core::SubscriptionChange change) const;
 
+  const ServiceAccounts accounts_{parts_.service_accounts, parts_.access};
   std::atomic<std::uint32_t> made_ids_ = 0;
 };
 

@@ -124,6 +124,11 @@ class TasksService {
   template <typename Then>
   void WithStats(const Context& context, bool is_wanted, std::vector<QueueName> queues, Then then);
 
+  /// Calls `then(context, StatusOr<core::QueueTargets>)` for the queue that the call is about.
+  /// Requires: access control.
+  template <typename Then>
+  void WithTargets(const Context& context, QueueName queue, Then then);
+
   void SubmitForQueue(const Context& context, engine::Command command,
                       typename Api::Queue& response);
   void SubmitForTask(const Context& context, engine::Command command, TaskView view,
@@ -138,7 +143,8 @@ class TasksService {
   void SubmitNewTask(const Context& context, engine::CreateTask&& command, TaskView view,
                      typename Api::CreateTaskRequest& request, typename Api::Task& response);
   /// Checks that need neither the queue nor the lane.
-  Status CheckNewTask(const core::NewTask& task, std::string_view parent) const;
+  Status CheckNewTask(const Context& context, const core::NewTask& task,
+                      std::string_view parent) const;
 
   // The steps of the batch calls.
   struct NewBatch;
@@ -157,6 +163,7 @@ class TasksService {
   engine::Engine* const engine_;
   env::Clock* const clock_;
   CallFlow flow_;
+  CallAccess* const access_;
   const ServiceAccounts accounts_;
 };
 

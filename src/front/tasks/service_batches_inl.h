@@ -122,7 +122,27 @@ void TasksService<Api>::BatchCreateTasks(typename Api::BatchCreateTasksRequest& 
   const auto work = [this, &request, &response](const Context& context) {
     StatusOr<NewBatch> batch = DecodeBatchCreate(request);
     if (!batch.ok()) return flow_.End(context, batch.status());
-    SubmitBatch(context, *std::move(batch), request, response);
+    if (!accounts_.IsRestricted(context)) {
+      return SubmitBatch(context, *std::move(batch), request, response);
+    }
+    QueueName queue = batch->command.call.queue;
+    auto check_and_submit = [this, &request, &response, checked = *std::move(batch)](
+                                const Context& next_context,
+                                const StatusOr<core::QueueTargets>& targets) mutable {
+      // A missing queue is reported in the operation. Its tasks are refused here all the same,
+      // since the queue may be created before the batch arrives.
+      if (!targets.ok() && !absl::IsNotFound(targets.status())) {
+        return flow_.End(next_context, targets.status());
+      }
+      for (core::BatchTask& each : checked.command.tasks) {
+        if (!each.refusal.ok()) continue;
+        each.refusal = targets.ok() ? accounts_.CheckTaskInQueue(next_context, each.task.request,
+                                                                 targets->http())
+                                    : targets.status();
+      }
+      SubmitBatch(next_context, std::move(checked), request, response);
+    };
+    WithTargets(context, std::move(queue), std::move(check_and_submit));
   };
   flow_.Begin(kTasksMethods<Api>[kBatchCreateTasks], request.parent(), call, work);
 }
@@ -135,7 +155,7 @@ void TasksService<Api>::SubmitBatch(const Context& context, NewBatch batch,
   for (std::size_t i = 0; i < batch.command.tasks.size(); ++i) {
     core::BatchTask& each = batch.command.tasks[i];
     if (!each.refusal.ok()) continue;
-    each.refusal.Update(CheckNewTask(each.task, request.parent()));
+    each.refusal.Update(CheckNewTask(context, each.task, request.parent()));
     each.task.request.trace_parent = context.call->TraceParent();
     if (each.refusal.ok()) EncodeTarget(each.task.request, batch.views[i], &batch.targets[i]);
   }

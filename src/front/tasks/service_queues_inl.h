@@ -3,6 +3,8 @@
 
 // The queue methods of the task service; included by service_versions.cc only.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -99,6 +101,27 @@ void TasksService<Api>::WithStats(const Context& context, bool is_wanted,
 }
 
 template <typename Api>
+template <typename Then>
+void TasksService<Api>::WithTargets(const Context& context, QueueName queue, Then then) {
+  using Targets = StatusOr<core::QueueTargets>;
+  QueueTargetCache& cache = access_->queue_targets();
+  std::uint64_t epoch = 0;
+  if (std::optional<core::QueueTargets> cached = cache.Find(context.resource, &epoch)) {
+    return then(context, Targets(*std::move(cached)));
+  }
+  engine_->Submit(engine::GetQueue{std::move(queue)},
+                  [&cache, context, epoch, then = std::move(then)](engine::Reply reply) mutable {
+                    if (!reply.ok()) {
+                      return then(context, Targets(WithResourceInfo(reply.status(), kQueueType,
+                                                                    context.resource)));
+                    }
+                    const core::QueueTargets& targets = Expect<core::Queue>(*reply).config.targets;
+                    cache.Put(context.resource, targets, epoch);
+                    then(context, Targets(targets));
+                  });
+}
+
+template <typename Api>
 void TasksService<Api>::GetQueue(typename Api::GetQueueRequest& request,
                                  typename Api::Queue& response, Call& call) {
   flow_.Begin(kTasksMethods<Api>[kGetQueue], request.name(), call,
@@ -150,9 +173,10 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
       [this, &request, &response](const Context& context) {
         StatusOr<engine::CreateQueue> command = internal::DecodeCreateQueue<Api>(request);
         if (!command.ok()) return flow_.End(context, command.status());
-        if (Status status = accounts_.Check(command->settings.targets.get()); !status.ok()) {
-          return flow_.End(context, std::move(status));
-        }
+        auto& patch = command->settings.targets;
+        Status status = accounts_.Check(context, patch.get());
+        if (status.ok()) status = accounts_.CheckQueueChange(context, command->name, {}, &patch);
+        if (!status.ok()) return flow_.End(context, std::move(status));
         SubmitCommand(
             *engine_, flow_, context, *std::move(command),
             [&request](absl::StatusCode) { return Subject{kQueueType, request.queue().name()}; },
@@ -166,15 +190,29 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
 template <typename Api>
 void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
                                     typename Api::Queue& response, Call& call) {
-  flow_.Begin(kTasksMethods<Api>[kUpdateQueue], request.queue().name(), call,
-              [this, &request, &response](const Context& context) {
-                StatusOr<engine::UpdateQueue> command = internal::DecodeUpdateQueue<Api>(request);
-                if (!command.ok()) return flow_.End(context, command.status());
-                if (Status status = accounts_.Check(command->patch.targets.get()); !status.ok()) {
-                  return flow_.End(context, std::move(status));
-                }
-                SubmitForQueue(context, *std::move(command), response);
-              });
+  const auto work = [this, &request, &response](const Context& context) {
+    StatusOr<engine::UpdateQueue> command = internal::DecodeUpdateQueue<Api>(request);
+    if (!command.ok()) return flow_.End(context, command.status());
+    if (Status status = accounts_.Check(context, command->patch.targets.get()); !status.ok()) {
+      return flow_.End(context, std::move(status));
+    }
+    if (!SetsUriOrToken(command->patch.targets.get()) || !accounts_.IsRestricted(context)) {
+      return SubmitForQueue(context, *std::move(command), response);
+    }
+    QueueName queue = command->name;
+    auto check_and_submit = [this, &response, update = *std::move(command)](
+                                const Context& next_context,
+                                StatusOr<core::QueueTargets> present) mutable {
+      if (absl::IsNotFound(present.status())) present = core::QueueTargets();  // it is created
+      if (!present.ok()) return flow_.End(next_context, present.status());
+      Status status =
+          accounts_.CheckQueueChange(next_context, update.name, *present, &update.patch.targets);
+      if (!status.ok()) return flow_.End(next_context, std::move(status));
+      SubmitForQueue(next_context, std::move(update), response);
+    };
+    WithTargets(context, std::move(queue), std::move(check_and_submit));
+  };
+  flow_.Begin(kTasksMethods<Api>[kUpdateQueue], request.queue().name(), call, work);
 }
 
 template <typename Api>

@@ -37,13 +37,25 @@ StatusOr<NewTaskCall> DecodeCreateTask(Request& request) {
 template <typename Api>
 void TasksService<Api>::CreateTask(typename Api::CreateTaskRequest& request,
                                    typename Api::Task& response, Call& call) {
-  flow_.Begin(kTasksMethods<Api>[kCreateTask], request.parent(), call,
-              [this, &request, &response](const Context& context) {
-                StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request);
-                if (!decoded.ok()) return flow_.End(context, decoded.status());
-                SubmitNewTask(context, std::move(decoded->command), decoded->view, request,
-                              response);
-              });
+  const auto work = [this, &request, &response](const Context& context) {
+    StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request);
+    if (!decoded.ok()) return flow_.End(context, decoded.status());
+    if (!accounts_.IsRestricted(context)) {
+      return SubmitNewTask(context, std::move(decoded->command), decoded->view, request, response);
+    }
+    QueueName queue = decoded->command.queue;
+    auto check_and_submit = [this, &request, &response, task = *std::move(decoded)](
+                                const Context& next_context,
+                                const StatusOr<core::QueueTargets>& targets) mutable {
+      if (!targets.ok()) return flow_.End(next_context, targets.status());
+      Status status =
+          accounts_.CheckTaskInQueue(next_context, task.command.task.request, targets->http());
+      if (!status.ok()) return flow_.End(next_context, std::move(status));
+      SubmitNewTask(next_context, std::move(task.command), task.view, request, response);
+    };
+    WithTargets(context, std::move(queue), std::move(check_and_submit));
+  };
+  flow_.Begin(kTasksMethods<Api>[kCreateTask], request.parent(), call, work);
 }
 
 namespace internal {
@@ -89,8 +101,9 @@ void TasksService<Api>::BufferTask(typename Api::CreateTaskRequest& request,
 }
 
 template <typename Api>
-Status TasksService<Api>::CheckNewTask(const core::NewTask& task, std::string_view parent) const {
-  SLUICE_RETURN_IF_ERROR(accounts_.Check(task.request.token));
+Status TasksService<Api>::CheckNewTask(const Context& context, const core::NewTask& task,
+                                       std::string_view parent) const {
+  SLUICE_RETURN_IF_ERROR(accounts_.Check(context, task.request.token));
   if (!MayExceedTaskSize(task, parent)) return absl::OkStatus();
   return CheckTaskSize(task, parent, clock_->Now());
 }
@@ -99,7 +112,7 @@ template <typename Api>
 void TasksService<Api>::SubmitNewTask(const Context& context, engine::CreateTask&& command,
                                       TaskView view, typename Api::CreateTaskRequest& request,
                                       typename Api::Task& response) {
-  if (Status status = CheckNewTask(command.task, request.parent()); !status.ok()) {
+  if (Status status = CheckNewTask(context, command.task, request.parent()); !status.ok()) {
     return flow_.End(context, std::move(status));
   }
   command.task.request.trace_parent = context.call->TraceParent();

@@ -20,7 +20,8 @@ TasksService<Api>::TasksService(const TasksDependencies& dependencies)
     : engine_(dependencies.engine),
       clock_(dependencies.clock),
       flow_(dependencies.gate, dependencies.observer, dependencies.access),
-      accounts_(dependencies.service_accounts) {
+      access_(dependencies.access),
+      accounts_(dependencies.service_accounts, dependencies.access) {
   SLUICE_CHECK(engine_ != nullptr, "the service needs an engine");
   SLUICE_CHECK(clock_ != nullptr, "the service needs a clock");
 }
