@@ -22,6 +22,7 @@ sluice_library(sluice_cli
     access_sources.cc
     admin_client.cc
     backup.cc
+    client_token.cc
     cluster.cc
     command_line.cc
     consume.cc
@@ -101,8 +102,8 @@ endif()
 
 sluice_test(cli_test
   SOURCES
-    admin_client_test.cc data_directory_test.cc descriptor_limit_test.cc program_test.cc settings_test.cc
-    short_names_test.cc signals_test.cc startup_message_test.cc suggestion_test.cc
+    admin_client_test.cc client_token_test.cc data_directory_test.cc descriptor_limit_test.cc program_test.cc
+    settings_test.cc short_names_test.cc signals_test.cc startup_message_test.cc suggestion_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "admin/server_options.h"
+#include "cli/client_token.h"
 #include "dispatch/curl_trust.h"
 #include "front/errors.h"
 #include "sluice/gcp/credentials.h"
@@ -69,10 +70,9 @@ absl::StatusCode StatusCodeNamed(std::string_view name) {
 /// The token of SLUICE_TOKEN_FILE, which leaves this machine only over TLS.
 Status AddToken(const gcp::ClientIdentity& identity, const std::string& url, curl_slist* headers) {
   if (identity.token_file.empty()) return absl::OkStatus();
-  if (!url.starts_with("https://") && !IsLoopback(url)) {
-    return InvalidArgument("SLUICE_TOKEN_FILE is set, but {} is another machine without TLS", url);
-  }
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, gcp::ReadTokenFile(identity.token_file));
+  const bool is_private = url.starts_with("https://") || IsLoopback(url);
+  SLUICE_ASSIGN_OR_RETURN(const std::string token,
+                          ReadClientToken(identity.token_file, url, is_private));
   SLUICE_CHECK(::curl_slist_append(
                    headers, fmt::format("Authorization: Bearer {}", token).c_str()) != nullptr,
                "there is memory");

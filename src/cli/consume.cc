@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "cli/admin_client.h"
+#include "cli/client_token.h"
 #include "cli/end_signals.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
@@ -190,6 +191,7 @@ ExitCode ConsumeCommand::Run() const {
     SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
     SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
     SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
+    SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
     return RunConsumer(consumer::PubSub({.service = std::move(service)}),
                        names_.Subscription(subscription_), program, later, std::move(settings));
   };

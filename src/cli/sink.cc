@@ -13,6 +13,7 @@
 
 #include "base/http_headers.h"
 #include "base/printable.h"
+#include "cli/client_token.h"
 #include "cli/signals.h"
 #include "env/posix/file_system.h"
 #include "env/posix/steady_clock.h"
@@ -176,7 +177,17 @@ Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t rec
       options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
 }
 
+Status CheckTokenFor(const runner::ServicePlace& place) {
+  return CheckClientToken({.host_port = place.endpoint,
+                           .is_tls = place.is_tls,
+                           .tls_root_file = place.tls_root_file,
+                           .key_file = place.key_file});
+}
+
 ExitCode RunWith(const runner::RunnerOptions& options) {
+  Status token = CheckTokenFor(options.tasks_at);
+  token.Update(CheckTokenFor(options.messages_at));
+  if (!token.ok()) return FailSink(CodeOfOpening(token), token);
   env::PosixFileSystem files;
   const env::SteadyClock clock;
   const auto warn = [](std::string_view line) { PrintSinkMessage(line); };

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "cli/client_token.h"
 #include "cli/resources.h"
 #include "sluice/workqueue/worker_client.h"
 
@@ -18,7 +19,13 @@ StatusOr<WorkerClientOptions> OptionsOf(const WorkDispatchFlags& flags) {
                               .audience = flags.audience,
                               .has_id_tokens = !flags.has_no_id_tokens,
                               .tls_root_file = flags.tls_ca};
-  if (flags.has_no_id_tokens) options.identity = gcp::ClientIdentity::FromEnvironment();
+  if (flags.has_no_id_tokens) {
+    options.identity = gcp::ClientIdentity::FromEnvironment();
+    // WorkerClient reports an invalid URL.
+    if (const auto worker = gcp::ParseServiceAddress("--target", flags.target); worker.ok()) {
+      SLUICE_RETURN_IF_ERROR(CheckClientToken(*worker));
+    }
+  }
   SLUICE_ASSIGN_OR_RETURN(options.grace, ParseSpan("grace", flags.grace));
   SLUICE_ASSIGN_OR_RETURN(options.timeout, ParseSpan("timeout", flags.timeout));
   if (options.timeout == absl::ZeroDuration()) options.timeout = absl::InfiniteDuration();
@@ -36,7 +43,7 @@ void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
   command->add_option("--audience", flags->audience,
                       "The audience of ID tokens for an https target, if it is not the URL");
   command->add_flag("--no-id-tokens", flags->has_no_id_tokens,
-                    "Call an https target without an ID token, as SLUICE_TOKEN_FILE or "
+                    "Call the target without an ID token, as SLUICE_TOKEN_FILE or "
                     "SLUICE_CLIENT_CERTIFICATE say");
   command
       ->add_option("--tls-ca", flags->tls_ca,

@@ -127,6 +127,42 @@ class ClientIdentity(unittest.TestCase):
                 examples.run_program(flink, "SqlFile", classpath, str(statements))
             self.assertEqual(self.run_as("root", "tasks", "list", "mail", "--json").count(f"/{mode}/{guarantee}"), 1)
 
+    def plaintext_commands(self):
+        """One of each kind of client, for the server's loopback listener without TLS."""
+        address = self.server.address
+        records = self.folder / "one.ndjson"
+        records.write_text('{"id": "one"}\n')
+        return (["topics", "list", "--server", address],
+                ["sink", "--from", str(records), "--queue", "projects/local/locations/local/queues/mail",
+                 "--endpoint", address, "--http.url", f"http://{address}/"],
+                ["consume", "plain", "--topic", "plain", "--server", address, "--", "sh", "-c",
+                 f"cat > {self.folder}/plain"])
+
+    def test_every_command_sends_the_token_to_loopback_without_tls(self):
+        listing, sink, consume = self.plaintext_commands()
+        self.assertIn("orders", self.run_as("root", *listing))
+        self.run_as("shop", *sink)
+        self.run_as("root", "topics", "create", "plain")
+        self.run_as("root", "subscriptions", "create", "plain", "--topic", "plain")
+        self.run_as("root", "publish", "plain", "hello")
+        with subprocess.Popen([BINARY, *consume], env=self.environment("root")) as consumer:
+            try:
+                wait_until((self.folder / "plain").exists, SOON, lambda: "no message came")
+            finally:
+                consumer.terminate()
+
+    def test_every_command_names_the_variable(self):
+        commands = self.plaintext_commands()
+        for command in commands:
+            with self.subTest(command[0]):
+                self.assertIn("SLUICE_TOKEN_FILE", self.run_as({}, *command, is_allowed=False))
+        dispatch = ["work", "dispatch", "--store", str(self.folder / "keys"), "--target",
+                    f"http://{self.server.address}", "--no-id-tokens"]
+        for command in (*commands, dispatch):
+            with self.subTest(command[0]):
+                error = self.run_as({"SLUICE_TOKEN_FILE": "/nonexistent/token"}, *command, is_allowed=False)
+                self.assertRegex(error, "SLUICE_TOKEN_FILE: .*/nonexistent/token")
+
     def test_the_consumer_with_a_token(self):
         received = self.folder / "received"
         consumer = subprocess.Popen([BINARY, "consume", "worker", "--", "sh", "-c", f"cat >> {received}"],

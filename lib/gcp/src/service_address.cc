@@ -34,10 +34,8 @@ ServiceAddress AddressOf(const ServiceOptions& options, std::string_view google_
   } else {
     address.credentials.kind = is_tls ? Kind::kTls : Kind::kPlaintext;
     address.credentials.tls_root_file = options.tls_root_file;
-    if (is_tls) {
-      address.credentials.identity =
-          options.identity ? *options.identity : ClientIdentity::FromEnvironment();
-    }
+    address.credentials.identity =
+        options.identity ? *options.identity : ClientIdentity::FromEnvironment();
   }
   const bool is_contradictory =
       scheme == UrlScheme::kHttp && address.credentials.kind != Kind::kPlaintext;

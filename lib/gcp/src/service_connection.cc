@@ -6,6 +6,7 @@
 #include "credentials/default_credentials.h"
 #include "credentials/identified_client.h"
 #include "net/client/grpc_request.h"
+#include "net/client/http_url.h"
 #include "net/tls_client_context.h"
 
 namespace sluice::gcp {
@@ -13,6 +14,11 @@ namespace {
 
 // Google's service ends a stream that was silent for a minute or more.
 constexpr Duration kSilenceMax = absl::Seconds(30);
+
+bool IsLoopbackTarget(const std::string& target) {
+  const StatusOr<net::HttpUrl> url = net::HttpUrl::Parse("http://" + target);
+  return url.ok() && url->IsLoopback();
+}
 
 }  // namespace
 
@@ -30,7 +36,17 @@ StatusOr<std::unique_ptr<ServiceConnection>> ServiceConnection::Make(
   options.host.proxy = net::ProxySettings::FromEnvironment(VariableOfProcess);
   options.silence_max = kSilenceMax;
   const Credentials& credentials = address.credentials;
-  if (credentials.kind == Credentials::Kind::kPlaintext) return connection;
+  if (credentials.kind == Credentials::Kind::kPlaintext) {
+    // Without TLS, a token must not leave this machine.
+    if (credentials.identity.token_file.empty() || !IsLoopbackTarget(address.target))
+      return connection;
+    Credentials of_file = credentials;
+    of_file.kind = Credentials::Kind::kTls;  // the kind that takes its token from the file
+    SLUICE_ASSIGN_OR_RETURN(connection->tokens_,
+                            IdentifiedClient::Make(connection->thread_, nullptr, of_file, {}));
+    options.credentials = connection->tokens_->identity();
+    return connection;
+  }
 
   SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<const net::TlsClientContext> tls,
                           net::TlsClientContext::Make(credentials.tls_root_file,

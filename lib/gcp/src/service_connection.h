@@ -35,7 +35,7 @@ class ServiceConnection {
   explicit ServiceConnection(std::shared_ptr<net::LoopThread> thread);
 
   const std::shared_ptr<net::LoopThread> thread_;
-  std::unique_ptr<IdentifiedClient> tokens_;  // null without TLS
+  std::unique_ptr<IdentifiedClient> tokens_;  // null without TLS and token
   net::GrpcChannelOptions options_;
 };
 

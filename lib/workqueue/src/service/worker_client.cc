@@ -125,8 +125,8 @@ StatusOr<std::unique_ptr<WorkerClient>> WorkerClient::Make(const WorkerClientOpt
   if (url.is_tls) {
     address.credentials.kind = gcp::Credentials::Kind::kTls;
     address.credentials.tls_root_file = options.tls_root_file;
-    address.credentials.identity = options.identity;
   }
+  address.credentials.identity = options.identity;
   if (url.is_tls && options.has_id_tokens) {
     address.credentials.kind = gcp::Credentials::Kind::kApplicationDefault;
     address.credentials.id_token_audience =

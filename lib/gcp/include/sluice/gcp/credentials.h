@@ -20,7 +20,8 @@ class ChannelCredentials;
 
 namespace sluice::gcp {
 
-/// Who a client is for a Sluice server with access control. Only used over TLS.
+/// Who a client is for a Sluice server with access control. Used over TLS. The library's own gRPC
+/// channels also send the token in plaintext, but only to a loopback address.
 struct ClientIdentity {
   std::string token_file = {};        // a bearer token; changes count within a minute
   std::string certificate_file = {};  // PEM, with its chain; read once
@@ -38,7 +39,7 @@ StatusOr<std::string> ReadTokenFile(const std::string& path);
 /// Selects the transport security and the identity of a channel.
 struct Credentials {
   enum class Kind : unsigned char {
-    kPlaintext,           // no TLS, no identity
+    kPlaintext,           // no TLS; no identity, except for a token on loopback
     kTls,                 // TLS; a Sluice server with a certificate, called as `identity`
     kApplicationDefault,  // TLS; application default credentials, as in Google's clients
     kServiceAccountKey,   // TLS; signs with the key in `key_file`
@@ -50,7 +51,7 @@ struct Credentials {
   /// If not empty: ID tokens for this audience in place of access tokens, as services on Cloud Run
   /// ask for. Not for channels of gRPC C++.
   std::string id_token_audience = {};
-  ClientIdentity identity = {};  // kTls
+  ClientIdentity identity = {};  // kTls and kPlaintext
 };
 
 /// The message of every failure to load a key file.

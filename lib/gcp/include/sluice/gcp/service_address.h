@@ -32,7 +32,7 @@ struct ServiceOptions {
   bool is_tls = false;
   std::string tls_root_file;
   std::string key_file;  // service account key; empty: application default credentials
-  /// For TLS to a server that is not Google's. Unset: that of the environment.
+  /// For a server that is not Google's, see ClientIdentity. Unset: that of the environment.
   std::optional<ClientIdentity> identity = std::nullopt;
 };
 using ServicePlace = ServiceOptions;  // its name in earlier releases

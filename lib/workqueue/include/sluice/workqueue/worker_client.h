@@ -36,7 +36,7 @@ struct WorkerClientOptions {
   Duration unreachable_max = absl::Minutes(1);
   /// The store's time, from which the delays of next keys are counted.
   std::function<Time()> now;
-  gcp::ClientIdentity identity = {};  // over https without ID tokens
+  gcp::ClientIdentity identity = {};  // without ID tokens
 };
 
 class WorkerClient {

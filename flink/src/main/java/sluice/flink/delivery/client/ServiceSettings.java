@@ -10,11 +10,13 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.regex.Pattern;
 import sluice.flink.options.ServerAddress;
 
 /** The address of a service and how to authenticate, by the rules of lib/gcp's AddressOf. */
 final class ServiceSettings {
   private static final String SCOPE = "https://www.googleapis.com/auth/cloud-platform";
+  private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127\\.[0-9.]+|\\[::1\\]");
 
   final ServerAddress address;
   final boolean isEmulator;
@@ -41,6 +43,11 @@ final class ServiceSettings {
     return isTls && !isEmulator && !usesGoogleCredentials();
   }
 
+  /** Without TLS, a token must not leave this machine. */
+  private boolean maySendToken() {
+    return usesClientIdentity() || (!isEmulator && LOOPBACK.matcher(address.host()).matches());
+  }
+
   /** Null for plaintext. */
   SslContext tls(Map<String, String> environment) throws IOException {
     if (!isTls) {
@@ -58,7 +65,7 @@ final class ServiceSettings {
   Credentials credentials(Map<String, String> environment) throws IOException {
     if (!usesGoogleCredentials()) {
       String tokenFile = environment.getOrDefault("SLUICE_TOKEN_FILE", "");
-      return usesClientIdentity() && !tokenFile.isEmpty() ? new TokenFile(tokenFile) : null;
+      return maySendToken() && !tokenFile.isEmpty() ? new TokenFile(tokenFile) : null;
     }
     GoogleCredentials credentials =
         (keyFile.isEmpty() ? GoogleCredentials.getApplicationDefault() : readKey())

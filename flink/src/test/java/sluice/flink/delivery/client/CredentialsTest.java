@@ -104,11 +104,14 @@ class CredentialsTest {
   }
 
   @Test
-  void theTokenFileIsOnlyForTlsToAServerWithoutOtherCredentials() throws Exception {
+  void theTokenFileIsOnlyForTlsOrLoopbackToAServerWithoutOtherCredentials() throws Exception {
     Path file = Files.writeString(folder.resolve("token"), " secret\n");
     Map<String, String> environment = Map.of("SLUICE_TOKEN_FILE", file.toString());
     assertEquals("Bearer secret",
         authorization(credentials(Map.of("endpoint", "h:1", "tls", "true"), environment)));
+    assertEquals("Bearer secret",
+        authorization(credentials(Map.of("endpoint", "127.0.0.1:1"), environment)));
+    assertNull(credentials(Map.of("endpoint", "127.example.com:1"), environment));
     assertNull(credentials(Map.of("endpoint", "h:1"), environment));
     assertNull(credentials(Map.of("emulator-endpoint", "https://h:1"), environment));
   }
