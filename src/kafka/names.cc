@@ -73,4 +73,11 @@ StatusOr<TopicAddress> ParseUrl(std::string_view url) {
   return address;
 }
 
+bool IsLoopbackBroker(std::string_view broker) {
+  const std::string_view host = broker.substr(0, broker.rfind(':'));
+  // 127.example.com is a name, and may resolve to any address.
+  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return host == "localhost" || host == "[::1]" || (is_ipv4 && host.starts_with("127."));
+}
+
 }  // namespace sluice::kafka

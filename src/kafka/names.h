@@ -22,4 +22,7 @@ StatusOr<std::string> ParseTopic(std::string_view text);
 /// kafka://HOST:PORT,.../TOPIC
 StatusOr<TopicAddress> ParseUrl(std::string_view url);
 
+/// Whether the broker at HOST:PORT is on this machine, by its address or as `localhost`.
+[[nodiscard]] bool IsLoopbackBroker(std::string_view broker);
+
 }  // namespace sluice::kafka

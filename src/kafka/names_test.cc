@@ -32,5 +32,14 @@ TEST(KafkaNames, CredentialsAreRefusedAndNotShown) {
   }
 }
 
+TEST(KafkaNames, OnlyLoopbackAddressesAreOnThisMachine) {
+  for (const char* broker : {"localhost:1", "127.0.0.1:9092", "127.8.8.8:1", "[::1]:1"}) {
+    EXPECT_TRUE(IsLoopbackBroker(broker)) << broker;
+  }
+  for (const char* broker : {"kafka:9092", "10.0.0.1:1", "127.example.com:1", "[::2]:1"}) {
+    EXPECT_FALSE(IsLoopbackBroker(broker)) << broker;
+  }
+}
+
 }  // namespace
 }  // namespace sluice::kafka

@@ -2,10 +2,12 @@
 #include "kafka/queries.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <string_view>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 #include "env/posix/pause.h"
 #include "env/posix/steady_clock.h"
 
@@ -33,8 +35,50 @@ std::string ClusterId(const Client& client) {
   return id;
 }
 
+Leadership LeadershipIn(const rd_kafka_metadata_t& metadata) {
+  const rd_kafka_metadata_partition_t& partition = *metadata.topics->partitions;
+  Leadership leadership{.leader = partition.leader};
+  leadership.replicas.assign(partition.replicas, partition.replicas + partition.replica_cnt);
+  leadership.in_sync.assign(partition.isrs, partition.isrs + partition.isr_cnt);
+  for (const rd_kafka_metadata_broker_t& broker :
+       std::span(metadata.brokers, static_cast<std::size_t>(metadata.broker_cnt))) {
+    leadership.addresses[broker.id] = absl::StrContains(broker.host, ':')
+                                          ? fmt::format("[{}]:{}", broker.host, broker.port)
+                                          : fmt::format("{}:{}", broker.host, broker.port);
+  }
+  return leadership;
+}
+
+bool UsesTls(const Client& client) {
+  std::array<char, 32> protocol{};
+  std::size_t size = protocol.size();
+  rd_kafka_conf_get(rd_kafka_conf(client.handle()), "security.protocol", protocol.data(), &size);
+  return absl::EndsWithIgnoreCase(protocol.data(), "ssl");
+}
+
+/// The brokers that the user names may be local and still advertise others that are not.
+void WarnOfPlaintext(const Client& client, const Leadership& leadership) {
+  std::vector<std::string> brokers = absl::StrSplit(client.address().brokers, ',');
+  for (const auto& [id, address] : leadership.addresses) brokers.push_back(address);
+  const auto remote = std::ranges::find_if_not(brokers, IsLoopbackBroker);
+  if (remote == brokers.end() || UsesTls(client)) return;
+  client.Warn(fmt::format(
+      "the connection to the broker {} is not encrypted, so anyone on the network can read and "
+      "alter the records of the topic {}; set security.protocol=SSL or SASL_SSL in the properties",
+      *remote, client.address().topic));
+}
+
+Status DescribeConfigsStatus(const Client& client, rd_kafka_resp_err_t error) {
+  const bool is_refused = error == RD_KAFKA_RESP_ERR__UNSUPPORTED_FEATURE ||
+                          error == RD_KAFKA_RESP_ERR_UNSUPPORTED_VERSION ||
+                          error == RD_KAFKA_RESP_ERR_INVALID_REQUEST ||
+                          error == RD_KAFKA_RESP_ERR_POLICY_VIOLATION ||
+                          error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED;
+  if (is_refused) return Unimplemented("{}", rd_kafka_err2str(error));
+  return ToStatus(client, error, "DescribeConfigs");
+}
+
 StatusOr<Properties> QuerySettings(const Client& client, Duration wait) {
-  constexpr std::string_view kOperation = "DescribeConfigs";
   const Owned<rd_kafka_ConfigResource_t, rd_kafka_ConfigResource_destroy> topic(
       rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, client.address().topic.c_str()));
   const Owned<rd_kafka_AdminOptions_t, rd_kafka_AdminOptions_destroy> options(
@@ -47,15 +91,14 @@ StatusOr<Properties> QuerySettings(const Client& client, Duration wait) {
   rd_kafka_DescribeConfigs(client.handle(), &asked, 1, options.get(), answers.get());
   // The time-out of the request comes first, as an answer.
   const Event answer(rd_kafka_queue_poll(answers.get(), Milliseconds(2 * wait)));
-  SLUICE_RETURN_IF_ERROR(
-      ToStatus(client, answer ? rd_kafka_event_error(answer.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT,
-               kOperation));
+  SLUICE_RETURN_IF_ERROR(DescribeConfigsStatus(
+      client, answer ? rd_kafka_event_error(answer.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT));
 
   std::size_t count = 0;
   const auto* const resources = rd_kafka_DescribeConfigs_result_resources(
       rd_kafka_event_DescribeConfigs_result(answer.get()), &count);
   if (count != 1) return Unavailable("the answer has the settings of {} topics", count);
-  SLUICE_RETURN_IF_ERROR(ToStatus(client, rd_kafka_ConfigResource_error(*resources), kOperation));
+  SLUICE_RETURN_IF_ERROR(DescribeConfigsStatus(client, rd_kafka_ConfigResource_error(*resources)));
   const auto* const entries = rd_kafka_ConfigResource_configs(*resources, &count);
   Properties settings;
   for (const rd_kafka_ConfigEntry_t* entry : std::span(entries, count)) {
@@ -126,7 +169,8 @@ StatusOr<TopicLayout> QueryLayout(const Client& client, Duration wait) {
   if (topic.partition_cnt < 1) return Unavailable("the topic has no partitions yet");
   return TopicLayout{.cluster_id = ClusterId(client),
                      .partitions = static_cast<std::size_t>(topic.partition_cnt),
-                     .replicas = topic.partitions->replica_cnt};
+                     .replicas = topic.partitions->replica_cnt,
+                     .leadership = LeadershipIn(*metadata)};
 }
 
 StartQueries::StartQueries(const Client& client, Duration patience)
@@ -163,11 +207,20 @@ Status StartQueries::TakeConnectionErrors() {
 }
 
 StatusOr<TopicLayout> StartQueries::Layout() {
-  return Repeat([this](Duration wait) { return QueryLayout(client_, wait); });
+  StatusOr<TopicLayout> layout =
+      Repeat([this](Duration wait) { return QueryLayout(client_, wait); });
+  if (layout.ok()) WarnOfPlaintext(client_, layout->leadership);
+  return layout;
 }
 
 StatusOr<Properties> StartQueries::Settings() {
-  return Repeat([this](Duration wait) { return QuerySettings(client_, wait); });
+  StatusOr<Properties> settings =
+      Repeat([this](Duration wait) { return QuerySettings(client_, wait); });
+  // Some brokers ignore a request that they do not know, or close the connection.
+  if (absl::IsUnavailable(settings.status()) && QueryLayout(client_, kAttemptWaitMax).ok()) {
+    return Unimplemented("no result within {}", absl::FormatDuration(patience_));
+  }
+  return settings;
 }
 
 StatusOr<std::vector<OffsetRange>> StartQueries::Ranges(std::size_t partitions) {

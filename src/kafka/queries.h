@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "kafka/client.h"
+#include "kafka/leadership.h"
 #include "kafka/properties.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/status.h"
@@ -23,7 +24,8 @@ namespace sluice::kafka {
 struct TopicLayout {
   std::string cluster_id;
   std::size_t partitions = 0;
-  int replicas = 0;  // of the first partition
+  int replicas = 0;            // of the first partition
+  Leadership leadership = {};  // of the first partition
 };
 
 /// A partition has the offsets from `first` to before `end`.
@@ -41,8 +43,10 @@ class StartQueries {
  public:
   StartQueries(const Client& client, Duration patience);
 
+  /// Warns if the client uses brokers on other machines without TLS.
   StatusOr<TopicLayout> Layout();
-  /// The settings of the topic, including those that it has from the brokers.
+  /// The settings of the topic, including those that it has from the brokers. Errors: also
+  /// UNIMPLEMENTED, with the reason, for brokers that are reachable but do not report settings.
   StatusOr<Properties> Settings();
   /// By partition. An end never goes back: a new leader does not answer before it knows what its
   /// predecessor may have confirmed (KIP-207).

@@ -13,9 +13,10 @@ constexpr std::size_t kAheadRecordsMax = 100'000;
 constexpr std::size_t kFetchBytesMax = 4 << 20;
 constexpr std::chrono::milliseconds kRetryPause{200};
 
-Properties ConsumerProperties() {
+Properties ConsumerProperties(Isolation isolation) {
   return {
-      {"isolation.level", "read_committed"},
+      {"isolation.level",
+       isolation == Isolation::kReadCommitted ? "read_committed" : "read_uncommitted"},
       {"auto.offset.reset", "error"},
       {"enable.auto.offset.store", "false"},
       {"enable.partition.eof", "true"},
@@ -74,9 +75,9 @@ std::map<std::string, std::string> Fetched::headers() const {
   return values;
 }
 
-StatusOr<std::unique_ptr<Reader>> Reader::Make(ClientOptions options) {
-  SLUICE_ASSIGN_OR_RETURN(
-      auto client, Client::Make(RD_KAFKA_CONSUMER, std::move(options), ConsumerProperties()));
+StatusOr<std::unique_ptr<Reader>> Reader::Make(ClientOptions options, Isolation isolation) {
+  SLUICE_ASSIGN_OR_RETURN(auto client, Client::Make(RD_KAFKA_CONSUMER, std::move(options),
+                                                    ConsumerProperties(isolation)));
   return std::unique_ptr<Reader>(new Reader(std::move(client)));
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the committed records of a topic's partitions from given offsets. It joins no consumer
-// group, stores no offsets, and never skips to another offset. It reads about 32 MiB ahead.
+// Reads the records of a topic's partitions from given offsets. It joins no consumer group, stores
+// no offsets, and never skips to another offset. It reads about 32 MiB ahead.
 //
 // Threading: one thread.
 // Failure: brokers that are away are waited for. Errors of Next are permanent.
@@ -51,13 +51,22 @@ class Fetched {
   std::int64_t offset_;
 };
 
+/// How a reader treats the records of transactions.
+enum class Isolation : std::uint8_t {
+  kReadCommitted,    // skips aborted ones, and waits at an open transaction until it ends
+  kReadUncommitted,  // reads them like any other
+};
+
 class Reader {
  public:
   /// Errors: those of Client.
-  static StatusOr<std::unique_ptr<Reader>> Make(ClientOptions options);
+  static StatusOr<std::unique_ptr<Reader>> Make(ClientOptions options,
+                                                Isolation isolation = Isolation::kReadCommitted);
   ~Reader();
 
   [[nodiscard]] const Client& client() const { return *client_; }
+  /// Whether a broker has just refused the next offset of a partition, which is being retried.
+  [[nodiscard]] bool is_halted() const { return retry_at_.has_value(); }
 
   /// Both drop what was read ahead in the partition.
   void Start(std::int32_t partition, std::int64_t offset);

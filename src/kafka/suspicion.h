@@ -20,16 +20,23 @@ class Suspicion {
   static constexpr std::chrono::seconds kDuration{5};
   static constexpr std::chrono::seconds kGapMax{3};
 
+  Suspicion() = default;
+  /// For another symptom that counts only when it persists.
+  Suspicion(std::chrono::milliseconds duration, std::chrono::milliseconds gap_max)
+      : duration_(duration), gap_max_(gap_max) {}
+
   /// Notes a denial, and returns whether to believe it.
   [[nodiscard]] bool Confirm(env::MonotonicTime now) {
-    if (!last_ || now - *last_ > kGapMax) first_ = now;
+    if (!last_ || now - *last_ > gap_max_) first_ = now;
     last_ = now;
-    return now - first_ >= kDuration;
+    return now - first_ >= duration_;
   }
 
   void Clear() { last_.reset(); }
 
  private:
+  std::chrono::milliseconds duration_ = kDuration;
+  std::chrono::milliseconds gap_max_ = kGapMax;
   env::MonotonicTime first_;
   std::optional<env::MonotonicTime> last_;
 };
