@@ -52,6 +52,10 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(TextOption("cluster.ca", "FILE",
                  "Issuers of the other nodes' certificates (PEM). Those of the system when empty.",
                  &O::cluster, &C::ca));
+  add(SwitchOption("cluster.skip_topic_check",
+                   "Do not check the settings and the replication factor of the topic, for brokers "
+                   "that do not report them.",
+                   &O::cluster, &C::skip_topic_check));
   add(NotInFile(SwitchOption(
       "cluster.adopt", "Found a cluster on an empty journal with the data that this server has.",
       &O::cluster, &C::adopt)));

@@ -20,6 +20,7 @@ struct ClusterOptions {
   Duration linger = journal::MemberOptions().linger;
   std::uint32_t format = journal::kFormatNewest;
   std::string ca;
+  bool skip_topic_check = false;
   bool adopt = false;
   bool detach = false;
 

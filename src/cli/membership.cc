@@ -61,6 +61,7 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   if (!loop.ok()) return SettingsFailure(loop.status());
   auto journal = journal::OpenKafkaJournal({.url = options_.cluster.journal,
                                             .properties_file = options_.cluster.journal_properties,
+                                            .skips_topic_check = options_.cluster.skip_topic_check,
                                             .warn = [parts = parts_](std::string_view text) {
                                               parts.log_writer->Post(
                                                   [log = parts.log, warning = std::string(text)] {

@@ -14,7 +14,7 @@ endif()
 
 # The journal in a Kafka topic. tests/cluster/journal_test.py tests it with real brokers, through the driver.
 sluice_library(sluice_journal_kafka
-  SOURCES kafka_journal.cc kafka_topic_rules.cc
+  SOURCES kafka_inspection.cc kafka_journal.cc kafka_topic_rules.cc
   DEPS sluice_kafka)
 
 sluice_test(journal_kafka_test

@@ -6,7 +6,8 @@
 //
 // Little is asked of it. An append may be delayed for any time, overtake another, be stored twice,
 // or be stored although it is reported as failed. But all readers see the same record at an offset,
-// and only records that survive the loss of a machine.
+// and a confirmed append survives the loss of a machine, with all records before it. A record that
+// was only read may not: Kafka before 3.7 serves records that a single broker has.
 //
 // Threading: see each method. None but Poll waits.
 
@@ -36,7 +37,8 @@ class JournalListener {
   /// The result of Append, once for each. UNAVAILABLE: the record may or may not be stored, now or
   /// later. Any other error: sending it again would not help.
   virtual void OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) = 0;
-  /// The next record, valid until the call returns.
+  /// The next record, valid until the call returns. The last of a run of offsets without records,
+  /// such as the markers of Kafka's transactions, is passed as an empty record.
   virtual void OnRecord(Offset offset, std::string_view record) = 0;
   /// Reading has ended for good. OUT_OF_RANGE: the journal does not have the next offset.
   virtual void OnReadFailed(const Status& status) = 0;

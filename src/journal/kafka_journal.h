@@ -4,7 +4,8 @@
 // The journal in the only partition of a Kafka topic, over librdkafka.
 //
 // Threading: as PolledJournal.
-// Failure: brokers that are away are waited for, except while the journal is opened.
+// Failure: brokers that are away are waited for, except while the journal is opened. If it stalls
+// at a former leader, it reconnects; appends in flight then fail with UNAVAILABLE.
 
 #include <functional>
 #include <memory>
@@ -21,6 +22,8 @@ struct KafkaJournalOptions {
   std::string url;  // kafka://HOST:PORT,.../TOPIC
   /// The path of a file with properties of librdkafka, for TLS and SASL. Empty: there is none.
   std::string properties_file;
+  /// The operator vouches for the settings and the replication factor of the topic.
+  bool skips_topic_check = false;
   Duration open_deadline = absl::Seconds(30);
   /// Gets what the operator should know about brokers, from any thread. May be empty.
   std::function<void(std::string_view)> warn;

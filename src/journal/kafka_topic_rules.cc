@@ -64,19 +64,23 @@ std::string CreateTopicCommand(const kafka::TopicAddress& address) {
       address.brokers, address.topic, kReplicasMin, kInSync, kInSyncMin);
 }
 
+Status CheckPartitions(const kafka::TopicAddress& address, const kafka::TopicLayout& layout) {
+  if (layout.partitions == 1) return {};
+  return FailedPrecondition(
+      "the topic {} has {} partitions, but a journal is one sequence. Create another topic: {}",
+      address.topic, layout.partitions,
+      CreateTopicCommand({.brokers = address.brokers, .topic = "NAME"}));
+}
+
 Status CheckTopic(const kafka::TopicAddress& address, const kafka::TopicLayout& layout,
                   const kafka::Properties& settings) {
-  const std::string create = CreateTopicCommand({.brokers = address.brokers, .topic = "NAME"});
-  if (layout.partitions != 1) {
-    return FailedPrecondition(
-        "the topic {} has {} partitions, but a journal is one sequence. Create another topic: {}",
-        address.topic, layout.partitions, create);
-  }
+  SLUICE_RETURN_IF_ERROR(CheckPartitions(address, layout));
   if (layout.replicas < kReplicasMin) {
     return FailedPrecondition(
         "the topic {} has a replication factor of {}, but needs {} to outlive a broker. Add "
         "replicas, or create another topic: {}",
-        address.topic, layout.replicas, kReplicasMin, create);
+        address.topic, layout.replicas, kReplicasMin,
+        CreateTopicCommand({.brokers = address.brokers, .topic = "NAME"}));
   }
   return CheckSettings(address, layout.replicas, settings);
 }

@@ -17,7 +17,10 @@ namespace sluice::journal {
 /// The command that creates a topic which keeps the rules.
 [[nodiscard]] std::string CreateTopicCommand(const kafka::TopicAddress& address);
 
-/// A setting that the brokers do not report is taken to be right.
+/// The only rule that holds for every kind of broker.
+Status CheckPartitions(const kafka::TopicAddress& address, const kafka::TopicLayout& layout);
+
+/// All rules. A setting that the brokers do not report is taken to be right.
 Status CheckTopic(const kafka::TopicAddress& address, const kafka::TopicLayout& layout,
                   const kafka::Properties& settings);
 
