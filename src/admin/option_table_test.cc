@@ -131,13 +131,18 @@ constexpr const char* kJournal = "kafka://127.0.0.1:1/t";
 
 TEST(ServerOptions, SettingsOfANodeNeedAJournal) {
   const std::map<std::string, std::string> settings = {
-      {"journal_properties", "p"}, {"advertise", "localhost:1"}, {"cluster.name", "n"},
-      {"cluster.lease", "200ms"},  {"cluster.format", "1"},      {"cluster.adopt", "true"},
-      {"cluster.linger", "0s"}};
+      {"journal_properties", "p"}, {"advertise", "localhost:1"},
+      {"cluster.name", "n"},       {"cluster.lease", "200ms"},
+      {"cluster.format", "1"},     {"cluster.adopt", "true"},
+      {"cluster.linger", "0s"},    {"cluster.skip_topic_check", "true"}};
   for (const auto& [key, value] : settings) {
     EXPECT_THAT(RefusalOf({{key, value}}), HasSubstr(key + " is for a node"));
     EXPECT_EQ(RefusalOf({{key, value}, {"journal", kJournal}}), "");
   }
+}
+
+TEST(ServerOptions, TheDefaultFormatOfAnEarlierReleaseNeedsNoJournal) {
+  EXPECT_EQ(RefusalOf({{"cluster.format", "2"}}), "");
 }
 
 TEST(ServerOptions, AJournalRefusesWhatWouldHaveNoEffect) {

@@ -11,14 +11,16 @@ namespace {
 Status CheckAlone(const ServerOptions& options) {
   const ClusterOptions& cluster = options.cluster;
   const ClusterOptions defaults;
+  constexpr std::uint32_t kFirstDefaultFormat = 2;  // a file may list the defaults of any release
   const std::pair<bool, std::string_view> of_nodes[] = {
       {!cluster.journal_properties.empty(), "journal_properties"},
       {!cluster.advertise.empty(), "advertise"},
       {cluster.name != defaults.name, "cluster.name"},
       {cluster.lease != defaults.lease, "cluster.lease"},
       {cluster.linger != defaults.linger, "cluster.linger"},
-      {cluster.format != defaults.format, "cluster.format"},
+      {cluster.format < kFirstDefaultFormat, "cluster.format"},
       {!cluster.ca.empty(), "cluster.ca"},
+      {cluster.skip_topic_check, "cluster.skip_topic_check"},
       {cluster.adopt, "cluster.adopt"}};
   for (const auto& [is_set, key] : of_nodes) {
     if (is_set) return InvalidArgument("{} is for a node of a cluster; set journal, too", key);

@@ -14,7 +14,8 @@
 namespace sluice::engine {
 
 inline constexpr std::uint32_t kFormatWithTraces = 2;
-static_assert(kFormatWithTraces == journal::kFormatNewest);
+// The newest format changes only the journal.
+static_assert(journal::kFormatWithSecretPerOwner == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.
 inline void FitToFormat(std::uint32_t format, Command* command) {

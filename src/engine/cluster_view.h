@@ -14,6 +14,7 @@ namespace sluice::engine {
 /// What a node knows of its cluster.
 struct ClusterView {
   /// 32 random bytes that only readers of the journal know. Empty before the first claim is read.
+  /// It changes only together with `epoch`.
   std::string secret;
   std::uint32_t format = 0;
   std::uint64_t epoch = 0;  // counts the owners

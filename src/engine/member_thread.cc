@@ -166,7 +166,7 @@ Status MemberThread::RaiseFormat(std::uint32_t format) {
   SLUICE_RETURN_IF_ERROR(member_.RaiseFormat(format));
   member_.Tick();
   if (changed_.wait_for(lock, absl::ToChronoSeconds(kJournalWaitMax),
-                        [&] { return view().format >= format; })) {
+                        [&] { return format_ >= format && view().format >= format; })) {
     return absl::OkStatus();
   }
   return Unavailable("the journal is away; the format may be raised when it is back");

@@ -97,9 +97,12 @@ Terms Member::TermsOf(Kind kind) {
   Terms terms = end().terms;
   if (end().is_beginning()) {
     terms = {.format = options_.format_max, .cluster = options_.cluster, .is_adopted = has_data_};
+  }
+  if (kind == Kind::kClaim) {
+    ++terms.epoch;
+    if (terms.format >= kFormatWithSecretPerOwner) terms.secret.clear();
     while (terms.secret.size() < kSecretBytes) ByteWriter(&terms.secret).U64(deps_.random.Bits());
   }
-  if (kind == Kind::kClaim) ++terms.epoch;
   terms.format = std::max(terms.format, next_format_);
   terms.lease = options_.lease;
   terms.owner = kind == Kind::kLeave ? "" : options_.address;
@@ -125,7 +128,7 @@ void Member::BeginLink(Kind kind) {
 }
 
 void Member::OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) {
-  if (!outgoing_ || !outgoing_->HasTag(tag)) return;  // reading has decided already
+  if (!outgoing_ || !outgoing_->HasTag(tag)) return;  // it is void, a probe or a leave
   if (offset.ok()) return FailIfError(OnStored(*offset));
   if (!absl::IsUnavailable(offset.status())) return FailIfError(offset.status());
   outgoing_->OnFailed(tag, Now());
@@ -133,9 +136,16 @@ void Member::OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) {
 }
 
 Status Member::OnStored(Offset offset) {
-  if (offset <= end().link.offset) return refusal::TailLost(end().link.offset);
+  const Offset predecessor = outgoing_->header().predecessor.offset;
+  if (offset <= predecessor) return refusal::TailLost(predecessor);
   outgoing_->OnStored(offset);
   if (!outgoing_->is_stored()) return absl::OkStatus();
+  if (IsReadBack()) {
+    // No copy of a part precedes the one that was read, so the confirmations cover the whole link.
+    if (outgoing_->last_offset() < end().link.offset) return refusal::TailLost(end().link.offset);
+    OnOwnLink();
+    return absl::OkStatus();
+  }
   // Without a gap nothing can have come first. Without the lease that is not enough: another owner
   // may have filled a journal that lost its tail up to the same offset.
   if (!outgoing_->follows_without_gap() || Now() >= lease_end()) {
@@ -147,6 +157,8 @@ Status Member::OnStored(Offset offset) {
   OnOwnLink();
   return absl::OkStatus();
 }
+
+bool Member::IsReadBack() const { return outgoing_ && outgoing_->header().id == end().link.id; }
 
 // Goes on for a while, since records of others tend to come together.
 void Member::ReadBack() {
@@ -202,7 +214,9 @@ Status Member::Read(Offset offset, std::string_view bytes) {
   const bool is_own = outgoing_ && outgoing_->header().id == record->header.id;
   if (verdict == Chain::Verdict::kAccepted) {
     if (!is_own) return OnOtherLink(record->header);
-    OnOwnLink();
+    // A record can be readable while only one broker has it. A leave acknowledges nothing, and the
+    // successor's claim may arrive before its confirmation.
+    if (outgoing_->is_stored() || record->header.kind == Kind::kLeave) OnOwnLink();
   } else if (verdict == Chain::Verdict::kPart && !is_own) {
     WaitForOwner();
   } else if (record->header.kind == Kind::kProbe && is_own) {

@@ -29,7 +29,7 @@ class MemberHost {
  public:
   /// An accepted frame of another node. An error ends the member.
   virtual Status OnFrame(std::string_view frame) = 0;
-  /// A link of this node is accepted.
+  /// A link of this node is accepted and, unless it is a leave, confirmed by the journal.
   virtual void OnAccepted(Kind kind) = 0;
   /// ABORTED: another node has taken over. Else an error of refusals.h, the journal or OnFrame.
   virtual void OnFailed(const Status& status) = 0;
@@ -98,6 +98,8 @@ class Member final : public JournalListener {
   [[nodiscard]] Terms TermsOf(Kind kind);
   void BeginLink(Kind kind);
   Status OnStored(Offset offset);
+  /// Whether the outgoing link is the end of the chain already, and only lacks its confirmation.
+  [[nodiscard]] bool IsReadBack() const;
   void ReadBack();
 
   Status Read(Offset offset, std::string_view bytes);

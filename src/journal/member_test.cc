@@ -25,6 +25,7 @@ struct Topic : env::Random {
   env::VirtualClock clock{absl::UnixEpoch()};
   std::vector<std::string> records;
   Offset first = 0;
+  bool has_one_replica = false;  // appends fail but can be read, as in Kafka before 3.7
   std::uint64_t ids = 0;
 };
 
@@ -40,7 +41,11 @@ struct Node final : Journal, MemberHost {
     if (is_cut_off) return;
     for (auto& [tag, record] : std::exchange(unsent, {})) {
       topic.records.push_back(record);
-      member.OnAppended(tag, std::ssize(topic.records) - 1);
+      if (topic.has_one_replica) {
+        member.OnAppended(tag, Unavailable("not enough replicas after append"));
+      } else {
+        member.OnAppended(tag, std::ssize(topic.records) - 1);
+      }
     }
     while (next && *next < std::ssize(topic.records)) {
       const Offset offset = (*next)++;
@@ -186,6 +191,86 @@ TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
   EXPECT_THAT(old.failure, HasSubstr("writes format 2"));
   EXPECT_THAT(old.frames, ElementsAre("frame"));
   EXPECT_TRUE(absl::IsInvalidArgument(upgraded.member.RaiseFormat(1)));
+}
+
+TEST_F(MemberTest, EachOwnerHasANewSecretOnceTheFormatIsRaised) {
+  Node& founder = Start({.format_max = 2});
+  Node& second = Start();
+  Node& third = Start();
+  const Node& fourth = Start();
+  const std::string first_secret = founder.member.end().terms.secret;
+  founder.member.Leave("node1");
+  Run(1000);
+  ASSERT_TRUE(second.member.RaiseFormat(kFormatWithSecretPerOwner).ok());
+  Run(1000);
+  EXPECT_EQ(second.member.end().terms.secret, first_secret);
+
+  second.member.Leave("node2");
+  Run(50);
+  const std::string third_secret = third.member.end().terms.secret;
+  EXPECT_NE(third_secret, first_secret);
+  EXPECT_EQ(third_secret.size(), 32u);
+  Run(5000);
+  EXPECT_EQ(fourth.member.end().terms.secret, third_secret);
+
+  third.is_cut_off = true;
+  Run(5000);
+  ASSERT_TRUE(fourth.is_owner());
+  EXPECT_THAT(fourth.member.end().terms.secret,
+              testing::Not(testing::AnyOf(first_secret, third_secret)));
+}
+
+TEST_F(MemberTest, FrameThatIsReadBackIsAcknowledgedOnlyWhenTheJournalConfirmsIt) {
+  Node& owner = Start({.part_bytes_max = 2});
+  const Node& standby = Start();
+  topic_.has_one_replica = true;
+  Write(owner, "frame");
+  Run(500);
+  EXPECT_THAT(standby.frames, ElementsAre("frame"));
+  EXPECT_TRUE(owner.data.is_empty);
+  topic_.has_one_replica = false;
+  Run(100);
+  EXPECT_EQ(owner.data.position, standby.data.position);
+  Write(owner, "next");
+  EXPECT_THAT(standby.frames, ElementsAre("frame", "next"));
+}
+
+TEST_F(MemberTest, UnconfirmedLinksGiveNeitherLeaseNorOwnership) {
+  Node& owner = Start();
+  topic_.has_one_replica = true;
+  Run(3000);
+  EXPECT_FALSE(owner.has_lease());
+  owner.is_cut_off = true;
+  const Node& standby = Start();
+  Run(10'000);
+  EXPECT_EQ(standby.member.end().terms.owner, "node1");
+  EXPECT_FALSE(standby.is_owner());
+  topic_.has_one_replica = false;
+  Run(100);
+  EXPECT_TRUE(standby.has_lease());
+}
+
+TEST_F(MemberTest, LeaveNeedsNoConfirmation) {
+  Node& owner = Start();
+  Start();
+  topic_.has_one_replica = true;
+  owner.member.Leave("node1");
+  Run(100);
+  EXPECT_EQ(owner.member.role(), Member::Role::kEnded);
+  EXPECT_EQ(owner.failure, "");
+}
+
+TEST_F(MemberTest, ConfirmationBelowTheRecordThatWasReadBackIsALostTail) {
+  Node& owner = Start();
+  topic_.records.emplace_back("foreign");
+  topic_.has_one_replica = true;
+  owner.member.AppendFrame("frame");
+  Run(10);
+  topic_.records.resize(topic_.records.size() - 2);
+  topic_.has_one_replica = false;
+  Run(100);
+  EXPECT_THAT(owner.failure, HasSubstr("lost its tail"));
+  EXPECT_TRUE(owner.data.is_empty);
 }
 
 TEST_F(MemberTest, ForeignRecordIsSkippedInAClusterButRefusedBeforeOne) {

@@ -318,7 +318,7 @@ class Changes(ClusterTest):
         old.stop()
         del old.arguments[-2:]
         old.start()
-        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 2\n")
+        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 3\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.sluice(old, "cluster", "raise-format", "1", code=2)
 

@@ -44,11 +44,12 @@ StatusOr<transport::PeerInfo> CheckProof(const ProofKey& key, std::string_view p
   }
   const std::string text = bytes.substr(kMacBytes);
   wire::Voucher voucher;
-  if (CRYPTO_memcmp(MacOf(key.secret, text).data(), bytes.data(), kMacBytes) != 0 ||
-      !voucher.ParseFromString(text) || voucher.path() != path) {
+  if (!voucher.ParseFromString(text) || voucher.path() != path) return Unproven();
+  // Before the MAC: another epoch may have another secret, and a standby's client should retry.
+  if (voucher.epoch() != key.epoch) return Unavailable("the owner of the cluster has changed");
+  if (CRYPTO_memcmp(MacOf(key.secret, text).data(), bytes.data(), kMacBytes) != 0) {
     return Unproven();
   }
-  if (voucher.epoch() != key.epoch) return Unavailable("the owner of the cluster has changed");
   return transport::PeerInfo{.address = voucher.client_address(),
                              .certificate_name = voucher.client_certificate_name()};
 }

@@ -7,6 +7,9 @@
 // A proof holds for one method and one epoch. Within these it can be used again, so it needs the
 // same protection on the network as a bearer token.
 //
+// The client's address is only a label for logs and explanations, and must not grant anything. The
+// certificate name is an identity only on a node that accepts client certificates itself.
+//
 // Pure functions; any thread.
 
 #include <cstdint>

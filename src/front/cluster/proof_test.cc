@@ -28,6 +28,12 @@ TEST_F(ProofTest, HoldsForOneClusterMethodAndEpoch) {
   EXPECT_TRUE(absl::IsUnavailable(CheckProof({"secret", 8}, "/s/M", proof_).status()));
 }
 
+TEST_F(ProofTest, AStandbyWithTheSecretOfTheFormerOwnerIsToldToRetry) {
+  EXPECT_TRUE(absl::IsUnavailable(CheckProof({"next", 8}, "/s/M", proof_).status()));
+  const std::string guessed = MakeProof({key_.secret, 8}, "/s/M", {});
+  EXPECT_EQ(CheckProof({"next", 8}, "/s/M", guessed).status(), Unproven());
+}
+
 TEST_F(ProofTest, NothingIsProvenBeforeTheSecretIsKnown) {
   EXPECT_FALSE(CheckProof({}, "/s/M", MakeProof({}, "/s/M", {})).ok());
 }
@@ -39,7 +45,7 @@ TEST_F(ProofTest, EachChangeAndEachCutIsNoticed) {
     std::string changed = bytes;
     changed[i] ^= 1;
     for (const std::string& each : {changed, bytes.substr(0, i)}) {
-      EXPECT_EQ(CheckProof(key_, "/s/M", absl::Base64Escape(each)).status(), Unproven()) << i;
+      EXPECT_FALSE(CheckProof(key_, "/s/M", absl::Base64Escape(each)).ok()) << i;
     }
   }
 }
