@@ -349,6 +349,16 @@ sluice_binary_test(cluster
   LABELS crash TIMEOUT 3600)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
+# One has brokers of its own and a time limit; the other may compile the previous release.
+foreach(name partition upgrade)
+  sluice_binary_test(cluster_${name}
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/cluster/soak/${name}_test.py" -v
+    ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>"
+      "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support:${CMAKE_CURRENT_SOURCE_DIR}/cluster"
+    LABELS soak-only TIMEOUT 7200 SKIP 77)
+  set_tests_properties(cluster_${name} PROPERTIES RUN_SERIAL ON)
+endforeach()
+
 # The libraries in a project of somebody else. Compiling them there takes minutes, so only `make soak` does it.
 foreach(run "installed;package" "fetched_headers;package" "fetched;soak-only")
   list(GET run 0 way)

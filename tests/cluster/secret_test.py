@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the secret of the nodes gives to someone who has read it in the topic or in a backup."""
+
+import base64
+import hmac
+import json
+import os
+import pathlib
+import re
+import subprocess
+import unittest
+
+import grpc
+from cluster import Cluster
+from kafka_fake import FakeBrokers
+from server import READY_SECONDS, wait_until
+
+REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
+LIST_TOPICS = "/google.pubsub.v1.Publisher/ListTopics"
+SECRET_IN_TERMS = re.compile(rb"[\x01-\x03]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
+
+
+def message(**fields):
+    """A protocol buffer with fields named _1, _2, ...: small numbers, and bytes of any length below 16 KiB."""
+
+    def field(number, value):
+        if isinstance(value, int):
+            return bytes([number << 3, value])
+        return bytes([number << 3 | 2, len(value) & 0x7F | 0x80, len(value) >> 7]) + value.encode()
+
+    return b"".join(field(int(name[1:]), value) for name, value in fields.items())
+
+
+class SecretTest(unittest.TestCase):
+    def setUp(self):
+        self.binary = os.environ["SLUICE_BINARY"]
+        self.brokers = FakeBrokers()
+        self.addCleanup(self.brokers.close)
+        self.cluster = Cluster(self.binary, self.brokers.url(), size=0)
+        self.addCleanup(self.cluster.close)
+        self.folder = pathlib.Path(self.cluster.folder)
+
+    def sluice(self, *arguments):
+        return subprocess.run([self.binary, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+    def first_secret(self):
+        return SECRET_IN_TERMS.search(self.brokers.batches[0][1])[1]
+
+    def call_as_node(self, secret, path, request=b"", certificate_name=""):
+        """Returns the code and the response of the owner, for a client on its loopback interface."""
+        outcomes = []
+
+        def is_answered():
+            owner = self.cluster.owner()
+            voucher = message(_1=owner.status()["epoch"], _2=path, _3="127.0.0.1:1", _4=certificate_name)
+            proof = base64.b64encode(hmac.digest(secret, voucher, "sha256") + voucher).decode()
+            with grpc.insecure_channel(owner.address) as channel:
+                try:
+                    response = channel.unary_unary(path)(request, metadata=[("sluice-forwarded", proof)])
+                    outcomes.append((grpc.StatusCode.OK, response))
+                except grpc.RpcError as error:
+                    outcomes.append((error.code(), b""))
+            return outcomes[-1][0] != grpc.StatusCode.UNAVAILABLE
+
+        wait_until(is_answered, READY_SECONDS, self.cluster.output)
+        return outcomes[-1]
+
+    def restart_owner(self):
+        self.cluster.owner().stop()
+        self.cluster.start()
+
+    def test_secret_of_a_backup_ends_with_its_owner_once_the_format_is_raised(self):
+        founder = self.cluster.add("--cluster-format", "2")
+        self.cluster.start()
+        self.sluice("backup", "--server", founder.address, self.folder / "backup")
+        secret = self.first_secret()
+        self.assertTrue(any(secret in file.read_bytes() for file in self.folder.glob("backup/**/*") if file.is_file()))
+        del founder.arguments[-2:]
+        self.restart_owner()
+        self.assertEqual(self.call_as_node(secret, REPORT)[0], grpc.StatusCode.OK)
+
+        wait_until(lambda: founder.http("POST", "/admin/v1/cluster:raise-format", {})[0] == 200, READY_SECONDS,
+                   founder.output)
+        self.restart_owner()
+        self.assertEqual(self.call_as_node(secret, REPORT)[0], grpc.StatusCode.PERMISSION_DENIED)
+
+        restored = self.cluster.add()
+        (self.folder / "backup").rename(restored.data_dir)
+        self.cluster.start()
+        wait_until(lambda: restored.http("GET", "/v1/projects/p/topics")[0] == 200, READY_SECONDS, restored.output)
+
+    def test_secret_gives_no_certificate_name_without_a_client_ca(self):
+        self.cluster.token = self.sluice("token", "create", "root", "--file", self.folder / "tokens")
+        config = self.folder / "config.yaml"
+        config.write_text("access: {bindings: [{role: admin, members: ['serviceAccount:root']}]}")
+        self.cluster.add("--access-tokens", self.folder / "tokens", "--config", config)
+        self.cluster.start()
+        secret = self.first_secret()
+        self.assertEqual(self.call_as_node(secret, LIST_TOPICS, message(_1="projects/p"), "root")[0],
+                         grpc.StatusCode.UNAUTHENTICATED)
+        _, response = self.call_as_node(secret, FORWARD, message(_1="GET", _2="/admin/v1/cluster"), "root")
+        self.assertIn(b"UNAUTHENTICATED", response)
+
+    def test_vouched_loopback_address_gives_no_backup(self):
+        self.cluster.add()
+        self.cluster.start()
+        request = message(_1="POST", _2="/admin/v1/backup", _5=json.dumps({"dir": str(self.folder / "backup")}))
+        self.assertIn(b"not answered for another node", self.call_as_node(self.first_secret(), FORWARD, request)[1])
+        self.assertFalse((self.folder / "backup").exists())

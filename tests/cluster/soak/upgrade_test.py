@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes of the previous release and of this build run together during a rolling upgrade.
+
+SLUICE_PREVIOUS_BINARY names the server of that release. Without it, the test builds one from the git history, in the
+folder of this build, and is skipped if the clone lacks that commit.
+"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+
+from cluster_case import QUEUE, ClusterCase, NodeClients
+
+PREVIOUS, PREVIOUS_FORMAT = "c7461c8", 2
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+
+
+def build_previous():
+    folder = pathlib.Path(os.environ["SLUICE_BINARY"]).resolve().parent / f"release-{PREVIOUS}"
+    if not (folder / ".deps").exists():
+        archive = subprocess.run(["git", "-C", ROOT, "archive", PREVIOUS], stdout=subprocess.PIPE)
+        if archive.returncode != 0:
+            print(f"skipped: this clone lacks {PREVIOUS}; set SLUICE_PREVIOUS_BINARY")
+            sys.exit(77)
+        folder.mkdir(exist_ok=True)
+        subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+        (folder / ".deps").symlink_to(ROOT / ".deps")
+    subprocess.run(["cmake", "--preset", "server"], cwd=folder, check=True)
+    subprocess.run(["cmake", "--build", "build", "--target", "sluice", "-j", str(os.cpu_count())], cwd=folder, check=True)
+    return str(folder / "build/sluice")
+
+
+class UpgradeTest(ClusterCase):
+    def restart(self, node, binary):
+        node.stop()
+        node.binary = binary
+        self.cluster.start()
+        self.check_every_node()
+
+    def command(self, *arguments):
+        return subprocess.run([self.binary, "cluster", *arguments, "--server", self.cluster.owner().address],
+                              capture_output=True, text=True, timeout=90)
+
+    def hand_over(self, node):
+        done = self.command("hand-over", "--to", node.address)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.cluster.settle()
+        self.check_every_node()
+
+    def check_every_node(self):
+        """Each node forwards or serves gRPC and REST, and nothing is missing."""
+        for node in self.cluster.nodes:
+            self.bodies.append(b"%04d" % len(self.bodies))
+            clients = NodeClients(node)
+            clients.create_task(self.bodies[-1])
+            self.assertEqual(clients.task_bodies(), self.bodies)
+            self.assertEqual(node.http("GET", f"/v2/{QUEUE}")[0], 200)
+
+    def test_upgrade_with_a_way_back(self):
+        new, old = self.binary, os.environ["SLUICE_PREVIOUS_BINARY"]
+        self.cluster, self.bodies = self.start_cluster(0), []
+        for _ in range(3):
+            self.cluster.add().binary = old
+        first, (second, third) = self.cluster.start().owner(), self.cluster.standbys()
+        NodeClients(first).create_paused_queue()
+        self.check_every_node()
+
+        self.restart(second, new)
+        self.hand_over(second)
+        NodeClients(third).tasks.purge_queue(name=QUEUE)
+        self.bodies.clear()
+        self.check_every_node()
+        self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {PREVIOUS_FORMAT}")
+        second.kill()  # a node of the previous release continues what the new one wrote
+        self.cluster.owner()
+        self.cluster.start()
+        self.check_every_node()
+        self.restart(second, old)
+
+        for node in (*self.cluster.standbys(), self.cluster.owner()):
+            self.restart(node, new)
+        self.assertEqual(self.cluster.status()["format"], PREVIOUS_FORMAT)
+        self.assertEqual(self.command("raise-format").returncode, 0)
+        self.hand_over(self.cluster.standbys()[0])
+
+        late = self.cluster.standbys()[0]
+        late.stop()
+        self.binary = old
+        self.assert_refused(late, f"reads formats up to {PREVIOUS_FORMAT}")
+        self.cluster.start()
+        self.check_every_node()
+
+
+if __name__ == "__main__":
+    if "SLUICE_PREVIOUS_BINARY" not in os.environ:
+        os.environ["SLUICE_PREVIOUS_BINARY"] = build_previous()
+    unittest.main()
