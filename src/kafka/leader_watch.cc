@@ -13,6 +13,7 @@ namespace sluice::kafka {
 namespace {
 
 constexpr Duration kSurveyTimeout = absl::Seconds(2);
+constexpr int kFirstSurveyAttempts = 4;
 constexpr std::chrono::milliseconds kSurveyInterval{500};
 /// Gives new clients time to connect over a slow network.
 constexpr std::chrono::seconds kReconnectIntervalMin{10};
@@ -50,7 +51,13 @@ LeaderWatch::LeaderWatch(ClientOptions options) : options_(std::move(options)) {
 
 std::string LeaderWatch::Start(const Leadership& known) {
   Learn({&known, 1});
-  Reports reports = Survey(options_, SurveyAddresses());
+  const std::vector<std::string> addresses = SurveyAddresses();
+  Reports reports;
+  // A former leader must not win only because the others were slow.
+  for (int i = 0; i < kFirstSurveyAttempts && 2 * reports.size() <= addresses.size(); ++i) {
+    Reports latest = Survey(options_, addresses);
+    if (latest.size() >= reports.size()) reports = std::move(latest);
+  }
   if (reports.empty()) reports.push_back(known);
   Learn(reports);
   const Leadership& current = Prevailing(reports);
@@ -96,7 +103,7 @@ void LeaderWatch::Learn(std::span<const Leadership> reports) {
 
 std::optional<std::string> LeaderWatch::Decide(const Reports& reports, env::MonotonicTime now) {
   if (reports.empty()) {
-    Warn("no broker responds", now);
+    Warn("no broker reports on it", now);
     return std::nullopt;
   }
   const Leadership& current = Prevailing(reports);

@@ -30,8 +30,9 @@ class LeaderWatch {
   /// `options.warnings` must not be shared with a client.
   explicit LeaderWatch(ClientOptions options);
 
-  /// Surveys the replicas in `known`, which may be stale, and blocks for up to 3 s. Returns the
-  /// brokers through which the first clients should connect, as HOST:PORT,...
+  /// Surveys the replicas in `known`, which may be stale. Blocks until most have responded, or
+  /// for about 10 s. Returns the brokers through which the first clients should connect, as
+  /// HOST:PORT,...
   [[nodiscard]] std::string Start(const Leadership& known);
 
   /// To be called several times a second. Does not block. Returns brokers if the clients should be

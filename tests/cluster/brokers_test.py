@@ -55,7 +55,6 @@ class BrokersTest(unittest.TestCase):
             brokers.elect()
             self.create(cluster, name)
             brokers.heal()
-        wait_until(lambda: "is its leader now" in log_of(*cluster.nodes), READY_SECONDS, cluster.output)
         cluster.owner().kill()
         for name in ("before", "first", "second"):
             wait_until(lambda: cluster.owner().http("GET", f"{TOPICS}/{name}")[0] == 200, READY_SECONDS, cluster.output)
