@@ -65,6 +65,8 @@ class Messages {
 
   [[nodiscard]] ProtoMessage* request() const { return request_; }
   [[nodiscard]] ProtoMessage* response() { return response_; }
+  /// What the arena has allocated. The text of long strings and unknown fields are outside it.
+  [[nodiscard]] std::size_t added_bytes() const { return arena_.SpaceAllocated() - kBlockBytes; }
 
  private:
   /// Enough for a task with some headers; the arena grows for larger ones.
@@ -102,6 +104,7 @@ class UnaryCall final : public Call, public transport::GrpcUnaryCall {
     messages_ = std::make_unique<Messages>(method_);
     return ToGrpcStatus(ParseRequest(bytes, messages_->request()));
   }
+  [[nodiscard]] std::size_t ParsedBytes() const override { return messages_->added_bytes(); }
   void Work() override { method_.Run(*messages_->request(), *messages_->response(), *this); }
   void Answer(transport::GrpcCall* call) override {
     if (IsDropCall(status_)) return call->Abort();

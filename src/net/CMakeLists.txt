@@ -31,7 +31,7 @@ sluice_library(sluice_net
   SOURCES
     acceptor.cc byte_stream.cc certificate_name.cc connection.cc event_loop.cc grpc_call.cc grpc_framing.cc
     grpc_unary_call.cc grpc_wire.cc gzip.cc http.cc http1_parser.cc http1_response.cc
-    http1_session.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
+    http1_session.cc http2_allocator.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
     http_answers.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc
     read_gate.cc server.cc socket_address.cc timer_heap.cc tls_client_context.cc tls_context.cc
     tls_error.cc tls_server_context.cc tls_socket.cc tls_stream.cc worker.cc
@@ -78,8 +78,8 @@ sluice_test(net_test
 
 # Measures the process, so it is one of its own, and sanitizers change what it measures.
 sluice_test(net_memory_test OPTIMISED
-  SOURCES server_memory_test.cc
-  DEPS sluice_net sluice_net_testing ZLIB::ZLIB)
+  SOURCES hidden_memory_test.cc server_memory_test.cc
+  DEPS sluice_net sluice_net_client sluice_net_testing ZLIB::ZLIB)
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_test(net_grpc_test

@@ -176,7 +176,7 @@ void GrpcCall::ResumeReading() {
     if (is_settled_) return;
     unread_begin_ = unread_.size() - rest.size();
     if (rest.empty()) {
-      unread_ = std::string();
+      std::string().swap(unread_);
       unread_begin_ = 0;
     }
     AccountForRequest();

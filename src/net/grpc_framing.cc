@@ -7,7 +7,8 @@ namespace sluice::net {
 namespace {
 
 // Room is made for what came, not for what a prefix promises: that costs the peer nothing.
-constexpr std::size_t kRoomAtFirst = std::size_t{64} * 1024;
+// The buffer quadruples up to the size of a frame, and doubles from there on.
+constexpr std::size_t kFastGrowthBytesMax = std::size_t{16} * 1024;
 
 }  // namespace
 
@@ -31,7 +32,7 @@ Payload ToGrpcPayload(std::span<const std::string_view> parts) {
 GrpcMessageReader::Result GrpcMessageReader::Next(std::string_view* input) {
   if (is_given_out_) {
     is_given_out_ = false;
-    held_ = std::string();
+    std::string().swap(held_);  // assigning would keep the buffer
   }
   if (held_.empty() && input->size() >= kGrpcPrefixBytes) {
     const Result result = ReadPrefix(input->data());
@@ -54,7 +55,8 @@ GrpcMessageReader::Result GrpcMessageReader::Next(std::string_view* input) {
   const std::size_t size = kGrpcPrefixBytes + message_bytes_;
   const std::size_t part = std::min(size - held_.size(), input->size());
   if (held_.size() + part > held_.capacity()) {
-    held_.reserve(std::min(size, std::max(kRoomAtFirst, 2 * (held_.size() + part))));
+    const std::size_t received = held_.size() + part;
+    held_.reserve(std::min(size, (received <= kFastGrowthBytesMax ? 4 : 2) * received));
   }
   held_.append(input->substr(0, part));
   input->remove_prefix(part);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/grpc_unary_call.h"
 
+#include <algorithm>
+
 namespace sluice::net {
 namespace {
 
@@ -25,7 +27,7 @@ void GrpcUnaryCall::OnMessage(std::string_view message) {
     delete this;
     return;
   }
-  request_bytes_ = kCallWorkBytes + message.size();
+  request_bytes_ = kCallWorkBytes + std::max(message.size(), ParsedBytes());
   call_->HoldRequest(request_bytes_);
 }
 

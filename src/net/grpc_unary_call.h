@@ -31,6 +31,8 @@ class GrpcUnaryCall : public GrpcHandler, private LoopTask {
 
   /// Keeps what it needs of the request. Anything but OK ends the call.
   virtual GrpcStatus Parse(std::string_view request) = 0;
+  /// The memory that Parse has kept, if that can be more than the size of the request.
+  [[nodiscard]] virtual std::size_t ParsedBytes() const { return 0; }
   /// Does the work, which leads to exactly one Done.
   virtual void Work() = 0;
   /// Nobody waits for the response of the work under way any more. It still leads to Done.

@@ -139,7 +139,7 @@ HeaderFault Http1Parser::error() const {
 
 void Http1Parser::DiscardBody() {
   is_body_discarded_ = true;
-  request_.body = {};
+  std::string().swap(request_.body);
 }
 
 std::size_t Http1Parser::held_bytes() const {

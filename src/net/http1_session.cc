@@ -185,7 +185,7 @@ void Http1Session::ReadLater() {
   Read(&rest);
   later_at_ = later_.size() - rest.size();
   if (!rest.empty() && !is_last_) return;
-  later_ = std::string();
+  std::string().swap(later_);
   later_at_ = 0;
 }
 

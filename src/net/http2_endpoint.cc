@@ -52,8 +52,24 @@ Http2Endpoint::~Http2Endpoint() {
 void Http2Endpoint::Receive(std::string_view bytes) {
   if (is_broken_) return;
   const auto* const data = reinterpret_cast<const std::uint8_t*>(bytes.data());
-  // Fails on a peer that speaks no HTTP/2 or floods us; other mistakes are answered by frames.
+  accounted_bytes_ = held_bytes();
+  // Fails on a peer that speaks no HTTP/2, or floods us with pings or settings; other mistakes are
+  // answered by frames.
   if (nghttp2_session_mem_recv(nghttp2, data, bytes.size()) < 0) is_broken_ = true;
+  if (HasTooManyQueuedFrames()) {
+    is_broken_ = true;
+    EndConnection();  // without GOAWAY, which the peer would not read
+  }
+}
+
+// libnghttp2 limits only the acknowledgements in its queue. Resets, and responses for streams that
+// the peer has reset, accumulate for as long as the peer sends and does not read.
+bool Http2Endpoint::HasTooManyQueuedFrames() const {
+  constexpr std::size_t kFramesPerStream = 4;  // header, trailers, window update, reset
+  // More than a single read can provoke, so a peer that reads its input stays below.
+  constexpr std::size_t kOtherFramesMax = 65'536;
+  return nghttp2_session_get_outbound_queue_size(nghttp2) >
+         kOtherFramesMax + kFramesPerStream * stream_count_;
 }
 
 void Http2Endpoint::Produce(Output* to) {
@@ -86,11 +102,17 @@ bool Http2Endpoint::AddField(std::string_view name, std::string_view value) {
   return true;
 }
 
-void Http2Endpoint::ClearHeaders() {
-  constexpr std::size_t kKeptBytesMax = std::size_t{64} * 1024;
-  if (header_bytes_ > kKeptBytesMax) headers_ = {};
+void Http2Endpoint::BeginHeaders() {
+  constexpr std::size_t kKeptBytesMax = std::size_t{8} * 1024;
+  if (header_bytes_ > kKeptBytesMax) std::exchange(headers_, {});  // assigning keeps the buffer
   headers_.Clear();
   header_bytes_ = 0;
+  // Compressed headers expand a thousandfold, so one read can bring more than the whole budget.
+  constexpr std::size_t kUnaccountedBytesMax = std::size_t{256} * 1024;
+  if (held_bytes() > accounted_bytes_ + kUnaccountedBytesMax) {
+    accounted_bytes_ = held_bytes();
+    AccountNow();
+  }
 }
 
 void Http2Endpoint::Add(std::unique_ptr<Http2Stream> stream, std::int32_t id) {
@@ -100,6 +122,7 @@ void Http2Endpoint::Add(std::unique_ptr<Http2Stream> stream, std::int32_t id) {
   added->next_ = streams_;
   if (streams_ != nullptr) streams_->previous_ = added;
   streams_ = added;
+  ++stream_count_;
   stream_bytes += kStreamBytes;
 }
 
@@ -117,7 +140,8 @@ void Http2Endpoint::StopStreams() {
 }
 
 void Http2Endpoint::Delete(Http2Stream* stream) {
-  stream_bytes -= kStreamBytes + stream->held_bytes_ + stream->queue_.size();
+  --stream_count_;
+  stream_bytes -= kStreamBytes + stream->held_bytes_ + stream->queue_.held_bytes();
   if (stream->next_ != nullptr) stream->next_->previous_ = stream->previous_;
   (stream->previous_ != nullptr ? stream->previous_->next_ : streams_) = stream->next_;
   delete stream;

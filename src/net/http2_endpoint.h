@@ -15,7 +15,8 @@
 //
 // Threading: the thread of the connection's loop.
 // Ownership: owns its streams.
-// Failure: a peer that breaks the protocol is told so, and the session is over.
+// Failure: a peer that breaks the protocol is told so, and the session is over. One that provokes
+// frames without reading them is disconnected.
 
 #include <nghttp2/nghttp2.h>
 
@@ -25,6 +26,7 @@
 #include <string_view>
 
 #include "net/header_block.h"
+#include "net/http2_allocator.h"
 #include "net/http2_link.h"
 #include "net/http2_options.h"
 #include "net/http2_stream.h"
@@ -40,7 +42,9 @@ class Http2Endpoint : public Session, protected Http2Link {
   void Produce(Output* output) final;
   void Ping() final;
   [[nodiscard]] bool IsOver() const final;
-  [[nodiscard]] std::size_t held_bytes() const final { return stream_bytes; }
+  [[nodiscard]] std::size_t held_bytes() const final {
+    return stream_bytes + allocator_.bytes() + header_bytes_;
+  }
 
  protected:
   explicit Http2Endpoint(const Http2Options& options) : options_(options) {}
@@ -58,7 +62,8 @@ class Http2Endpoint : public Session, protected Http2Link {
 
   /// Adds a field to `headers_`. False when the header is larger than allowed.
   [[nodiscard]] bool AddField(std::string_view name, std::string_view value);
-  void ClearHeaders();
+  /// Call it before each header that is received.
+  void BeginHeaders();
   /// Takes a stream that is the user data of libnghttp2's.
   void Add(std::unique_ptr<Http2Stream> stream, std::int32_t id);
   static nghttp2_data_provider BodyOf(Http2Stream* stream) { return stream->Body(); }
@@ -71,19 +76,23 @@ class Http2Endpoint : public Session, protected Http2Link {
   virtual void OnStreamGone() {}
 
   const Http2Options options_;
-  HeaderBlock headers_;  // the header that is being read
+  Http2Allocator allocator_;  // of `nghttp2`
+  HeaderBlock headers_;       // the header that is being read
 
  private:
   struct Callbacks;
 
-  /// What a stream holds at least, here and in libnghttp2.
-  static constexpr std::size_t kStreamBytes = 1024;
+  /// What a stream and its handler hold at least.
+  static constexpr std::size_t kStreamBytes = 768;
 
   void SendSoon() final { WantOutput(); }
   void Account() final { AccountNow(); }
   void Delete(Http2Stream* stream);
+  [[nodiscard]] bool HasTooManyQueuedFrames() const;
 
-  std::size_t header_bytes_ = 0;  // of `headers_`, as the protocol counts them
+  std::size_t header_bytes_ = 0;     // of `headers_`, as the protocol counts them
+  std::size_t accounted_bytes_ = 0;  // held_bytes() when the budget last saw it, during Receive
+  std::size_t stream_count_ = 0;
   Http2Stream* streams_ = nullptr;
   bool is_broken_ = false;
 };

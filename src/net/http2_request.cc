@@ -75,6 +75,8 @@ void Http2Request::OnHeaders(const HeaderBlock& headers) {
     return Respond(BodyTooLarge(context_->options));
   }
   if (has_peer_ended()) return;
+  head_bytes_ = HeadBytesOf(request_);
+  SetHeldBytes(head_bytes_);
   SetTimer(context_->options.body_deadline);
 }
 
@@ -84,7 +86,7 @@ void Http2Request::OnData(std::string_view bytes) {
     return Respond(BodyTooLarge(context_->options));
   }
   request_.body.append(bytes);
-  SetHeldBytes(request_.body.size());
+  SetHeldBytes(head_bytes_ + request_.body.size());
   shut_bytes_ += bytes.size();
   if (request_.body.size() > kSmallBodyBytes && IsMemoryTight()) {
     if (!context_->gate.MayRead(this)) {
@@ -136,7 +138,7 @@ void Http2Request::EndReading() {
 
 void Http2Request::Respond(HttpResponse response) {
   EndReading();
-  request_ = {};
+  std::exchange(request_, {});  // assigning would keep the buffers
   SetHeldBytes(0);
   if (response.headers.size() + kOwnFields > kHeaderFieldsMax) {
     response = ErrorResponse(500, "the response has too many headers");

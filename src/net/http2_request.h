@@ -55,6 +55,7 @@ class Http2Request final : public Http2Stream,
   HttpRequest request_;
   std::optional<HttpResponse> refusal_;     // decided before the stream began
   std::shared_ptr<HttpExchange> exchange_;  // while the handler works
+  std::size_t head_bytes_ = 0;              // of `request_`
   std::size_t shut_bytes_ = 0;              // for which the window is still to be opened
   bool has_waited_ = false;                 // for memory
   bool is_head_ = false;

@@ -21,7 +21,7 @@ struct Http2Session::Callbacks {
   static int OnBegin(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     if (!IsRequest(frame)) return 0;
     Http2Session& self = Self(user);
-    self.ClearHeaders();
+    self.BeginHeaders();
     self.is_refusing_ = self.IsMemoryTight();
     if (self.is_refusing_) {
       // The client knows that nothing was done and that the call may be tried again.
@@ -42,7 +42,10 @@ struct Http2Session::Callbacks {
 
   static int OnFrame(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2Session& self = Self(user);
-    if (frame->hd.type == NGHTTP2_SETTINGS) self.has_begun_ = true;
+    // libnghttp2 accepts an acknowledgement only after the peer's own settings.
+    if (frame->hd.type == NGHTTP2_SETTINGS && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
+      self.has_begun_ = true;
+    }
     if (frame->hd.type == NGHTTP2_PING) self.OnPing(frame->ping);
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
     if (IsRequest(frame) && !self.is_refusing_) {
@@ -112,9 +115,10 @@ Http2Session::Http2Session(const Http2Options& options, const MemoryBudget* budg
                            Factory* factory)
     : Http2Endpoint(options), budget_(budget), factory_(factory) {
   SLUICE_CHECK(
-      nghttp2_session_server_new2(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
-                                  Callbacks::Options()) == 0,
+      nghttp2_session_server_new3(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
+                                  Callbacks::Options(), allocator_.functions()) == 0,
       "there is memory");
+  allocator_.SetBaseline();
   const std::array<nghttp2_settings_entry, 3> settings{{
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, options.streams_max},
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,

@@ -48,7 +48,7 @@ class Http2Session final : public Http2Endpoint {
 
   const MemoryBudget* const budget_;
   Factory* const factory_;
-  bool has_begun_ = false;    // the peer has sent its settings
+  bool has_begun_ = false;    // the peer has sent its settings and acknowledged ours
   bool is_refusing_ = false;  // the request that is being read
   bool is_ending_ = false;
   bool has_named_last_ = false;

@@ -73,8 +73,9 @@ int Http2Stream::SendBody(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
   Http2Stream& stream = *static_cast<Http2Stream*>(source->ptr);
   const std::size_t before = stream.queue_.size();
   stream.link_->output->Add({reinterpret_cast<const char*>(head), kFrameHeadBytes});
+  const std::size_t held_before = stream.queue_.held_bytes();
   stream.queue_.MoveTo(stream.link_->output, size);
-  stream.link_->stream_bytes -= size;
+  stream.link_->stream_bytes -= held_before - stream.queue_.held_bytes();
   if (before >= kQueueHighBytes && stream.queue_.size() < kQueueHighBytes) stream.OnDrained();
   return 0;
 }

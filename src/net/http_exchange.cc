@@ -12,15 +12,6 @@ namespace {
 // What a handler needs for any request: parsed messages, a command, a place in a queue.
 constexpr std::size_t kRequestWorkBytes = 4096;
 
-std::size_t BytesOf(const HttpRequest& request) {
-  std::size_t bytes =
-      kRequestWorkBytes + request.body.size() + request.path.size() + request.query.size();
-  for (const HttpHeader& header : request.headers) {
-    bytes += sizeof header + header.name.size() + header.value.size();
-  }
-  return bytes;
-}
-
 bool IsValid(const HttpResponse& response) {
   return IsValidHeaderValue(response.content_type) &&
          std::all_of(response.headers.begin(), response.headers.end(), [](const HttpHeader& h) {
@@ -30,9 +21,18 @@ bool IsValid(const HttpResponse& response) {
 
 }  // namespace
 
+std::size_t HeadBytesOf(const HttpRequest& request) {
+  std::size_t bytes = request.method.size() + request.path.size() + request.query.size();
+  for (const HttpHeader& header : request.headers) {
+    bytes += sizeof header + header.name.size() + header.value.size();
+  }
+  return bytes;
+}
+
 std::shared_ptr<HttpExchange> HttpExchange::Begin(const HttpContext& context, HttpRequest request,
                                                   HttpResponseReceiver* client) {
-  auto exchange = std::make_shared<HttpExchange>(context.answers, BytesOf(request), client);
+  const std::size_t bytes = kRequestWorkBytes + HeadBytesOf(request) + request.body.size();
+  auto exchange = std::make_shared<HttpExchange>(context.answers, bytes, client);
   context.handler->Handle(std::move(request), HttpResponder(exchange));
   return exchange;
 }

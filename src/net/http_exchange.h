@@ -16,6 +16,9 @@
 
 namespace sluice::net {
 
+/// The memory of a request without its body.
+[[nodiscard]] std::size_t HeadBytesOf(const HttpRequest& request);
+
 class HttpExchange final : public HttpResponder::Target,
                            public HttpResponseReceiver,
                            public std::enable_shared_from_this<HttpExchange> {

@@ -12,6 +12,10 @@ namespace sluice::net {
 
 void Output::Add(std::string_view bytes) {
   if (bytes.empty()) return;
+  const std::size_t needed = copied_.size() + bytes.size();
+  if (needed > copied_.capacity() && needed > kIdleBytesMax / 2) {
+    copied_.reserve(std::max(needed, kBusyBytesMin));
+  }
   copied_.append(bytes);
   if (pieces_.empty() || pieces_.back().owner != nullptr) pieces_.emplace_back();
   pieces_.back().size += bytes.size();
@@ -75,11 +79,22 @@ void Output::Drop(std::size_t size) {
       ++first_;
     }
   }
-  if (first_ < pieces_.size()) return;
+  if (first_ < pieces_.size()) return Compact();
   pieces_.clear();
   copied_.clear();
-  if (copied_.capacity() > kIdleBytesMax) copied_ = std::string();
+  if (copied_.capacity() > kIdleBytesMax) std::string().swap(copied_);
   first_ = copied_at_ = 0;
+}
+
+// The output for a slow reader may never be empty. No more is moved than was sent.
+void Output::Compact() {
+  if (copied_at_ >= kBusyBytesMin && 2 * copied_at_ >= copied_.size()) {
+    copied_.substr(std::exchange(copied_at_, 0)).swap(copied_);
+  }
+  if (2 * first_ >= pieces_.size()) {
+    pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_));
+    first_ = 0;
+  }
 }
 
 }  // namespace sluice::net

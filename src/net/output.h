@@ -47,6 +47,8 @@ class Output {
   static constexpr std::size_t kCopyBytesMax = 4096;
   /// An idle connection keeps no more.
   static constexpr std::size_t kIdleBytesMax = 4096;
+  /// A buffer that outgrows that takes this size at once.
+  static constexpr std::size_t kBusyBytesMin = std::size_t{32} * 1024;
 
   struct Piece {
     std::shared_ptr<char[]> owner;  // null: the bytes lie in `copied_`
@@ -56,6 +58,8 @@ class Output {
 
   /// The bytes of a piece. `copied_at` is where the copied ones begin, and moves behind them.
   [[nodiscard]] std::string_view View(const Piece& piece, std::size_t* copied_at) const;
+  /// Frees what was sent, while more is waiting.
+  void Compact();
 
   std::vector<Piece> pieces_;
   std::string copied_;

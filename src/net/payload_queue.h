@@ -19,6 +19,8 @@ namespace sluice::net {
 class PayloadQueue {
  public:
   [[nodiscard]] std::size_t size() const { return size_; }
+  /// A payload stays in memory as a whole until its last byte is taken.
+  [[nodiscard]] std::size_t held_bytes() const { return size_ + offset_; }
 
   void Push(Payload payload) {
     if (payload.size == 0) return;

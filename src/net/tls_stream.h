@@ -46,9 +46,13 @@ class TlsStream final : public ByteStream {
   IoResult Outcome(int result);
   [[nodiscard]] Status Explain(int ssl_error) const;
 
+  /// What OpenSSL keeps of a client's handshake messages, beyond the usual.
+  [[nodiscard]] std::size_t ClientHandshakeBytes() const;
+
   TlsSocket socket_;
   const SslPtr ssl_;
   const bool needs_http2_;
+  std::size_t client_handshake_bytes_ = 0;
   bool is_open_ = false;  // the handshake is done
   bool has_ended_ = false;
   bool has_more_ = false;

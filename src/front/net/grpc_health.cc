@@ -19,6 +19,7 @@ namespace health = grpc::health::v1;
 namespace transport = sluice::net;
 using HealthAnswer = health::HealthCheckResponse;
 using transport::GrpcStatus;
+using transport::kSmallRequestBytesMax;
 
 // Of a name that is not known, in an error.
 constexpr std::size_t kNameBytesShown = 100;
@@ -78,7 +79,7 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
  private:
   void OnMessage(std::string_view message) override {
     health::HealthCheckRequest request;
-    GrpcStatus status = transport::ParseGrpcMessage(message, &request);
+    GrpcStatus status = transport::ParseGrpcMessage(message, &request, kSmallRequestBytesMax);
     if (has_request_) status = {absl::StatusCode::kUnimplemented, "Watch takes one request"};
     if (status.code != absl::StatusCode::kOk) return End(status);
     has_request_ = true;
@@ -159,19 +160,19 @@ GrpcHealth::~GrpcHealth() = default;
 void GrpcHealth::AddTo(sluice::net::GrpcMethods* methods) {
   State* const state = state_.get();
   using Check = transport::GrpcFunction<health::HealthCheckRequest, HealthAnswer>;
-  methods->Add(
-      "/grpc.health.v1.Health/Check",
-      std::make_unique<Check>([state](const auto& request, HealthAnswer* answer) -> GrpcStatus {
-        if (!request.service().empty()) return UnknownService(request.service());
-        answer->set_status(state->Status());
-        return {};
-      }));
+  const auto check = [state](const auto& request, HealthAnswer* answer) -> GrpcStatus {
+    if (!request.service().empty()) return UnknownService(request.service());
+    answer->set_status(state->Status());
+    return {};
+  };
+  methods->Add("/grpc.health.v1.Health/Check",
+               std::make_unique<Check>(check, kSmallRequestBytesMax));
   using List = transport::GrpcFunction<health::HealthListRequest, health::HealthListResponse>;
-  methods->Add("/grpc.health.v1.Health/List",
-               std::make_unique<List>([state](const auto& /*request*/, auto* answer) -> GrpcStatus {
-                 (*answer->mutable_statuses())[""].set_status(state->Status());
-                 return {};
-               }));
+  const auto list = [state](const auto& /*request*/, auto* answer) -> GrpcStatus {
+    (*answer->mutable_statuses())[""].set_status(state->Status());
+    return {};
+  };
+  methods->Add("/grpc.health.v1.Health/List", std::make_unique<List>(list, kSmallRequestBytesMax));
   methods->Add("/grpc.health.v1.Health/Watch", std::make_unique<WatchMethod>(state));
 }
 

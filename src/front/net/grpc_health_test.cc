@@ -11,6 +11,7 @@
 
 #include "net/grpc_message.h"
 #include "net/testing/raw_client.h"
+#include "net/testing/socket_client.h"
 #include "net/testing/test_server.h"
 
 namespace sluice::front::net {
@@ -119,6 +120,24 @@ TEST_F(GrpcHealthTest, WatchEndsAtTheDrainAfterTheLastChange) {
   EXPECT_EQ(answer.fields["grpc-status"], "14");
   client_.reset();
   stopping.join();
+}
+
+TEST_F(GrpcHealthTest, LargeRequestsAreRefusedUnparsed) {
+  constexpr std::size_t kNameBytesMax = 16 * 1024 - 3;  // after its tag and length
+  EXPECT_EQ(Call("Check", std::string(kNameBytesMax, 'n')).fields["grpc-status"], "5");
+  for (const char* method : {"Check", "List", "Watch"}) {
+    EXPECT_EQ(Call(method, std::string(kNameBytesMax + 1, 'n')).fields["grpc-status"], "3");
+  }
+}
+
+TEST_F(GrpcHealthTest, AParsedRequestCountsAgainstTheBudget) {
+  constexpr std::size_t kFields = 8000;
+  std::string unknown_fields;
+  for (std::size_t i = 0; i < kFields; ++i) unknown_fields.append("\x12\0", 2);
+  client_->Open(1, "/grpc.health.v1.Health/Check");
+  client_->Data(1, sluice::net::ToGrpcPayload(std::string_view(unknown_fields)).view(), false);
+  EXPECT_TRUE(sluice::net::testing::WaitUntil(
+      [this] { return server_.server().memory_bytes() > 32 * kFields; }));
 }
 
 TEST_F(GrpcHealthTest, WatchTakesOneRequest) {

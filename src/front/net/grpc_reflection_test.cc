@@ -205,6 +205,10 @@ TEST_F(GrpcReflectionTest, TooManyWaitingRequestsEndTheCall) {
   EXPECT_EQ(client_->ReadAnswer(1).fields["grpc-status"], "8");
 }
 
+TEST_F(GrpcReflectionTest, ALargeRequestIsRefusedUnparsed) {
+  EXPECT_EQ(Call({ForSymbol(std::string(17'000, 's'))}).fields["grpc-status"], "3");
+}
+
 // The server relies on it.
 TEST(GrpcReflection, BothVersionsAreTheSameOnTheWire) {
   namespace v1 = grpc::reflection::v1;

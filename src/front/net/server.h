@@ -52,7 +52,8 @@ struct GrpcOptions {
   /// Concurrent calls and streams of one connection. Clients of streaming pull open one stream for
   /// each subscription on the same connection.
   int streams_max = 10'000;
-  /// From the first bytes to the end of the TLS and HTTP/2 handshakes.
+  /// From the first bytes to the end of the TLS and HTTP/2 handshakes, which includes the client's
+  /// acknowledgement of the settings.
   Duration handshake_deadline = absl::Seconds(10);
   /// A connection without traffic for this time is pinged, and closed if there is no response
   /// within the timeout. This detects clients that disappeared.

@@ -529,6 +529,15 @@ TEST_F(ServerTest, GrpcHandshakeThatStopsIsClosedAtItsDeadline) {
   EXPECT_TRUE(WaitUntil([this] { return server_->stats().open == 0; }));
 }
 
+TEST_F(ServerTest, ClientThatDoesNotAcknowledgeTheSettingsIsClosedAtTheDeadline) {
+  ServerOptions options = Loopback();
+  options.grpc.handshake_deadline = kSoon;
+  StartServer(options);
+  TestSocket client(server_->port());
+  ASSERT_TRUE(client.Send(std::string(kPreface) + kSettings + kPing));
+  EXPECT_TRUE(client.IsClosedByPeer());
+}
+
 TEST_F(ServerTest, TlsHandshakeThatStopsIsClosedAtItsDeadlineForBothProtocols) {
   const TestCertificate certificate;
   ServerOptions options = WithTls(certificate);

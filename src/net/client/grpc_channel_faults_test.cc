@@ -80,6 +80,21 @@ TEST(GrpcChannelFaults, AServerThatNeverSpeaksIsGivenUp) {
   ExpectOutcome(outcome, StatusCode::kUnavailable, "did not answer in time");
 }
 
+TEST(GrpcChannelFaults, AServerThatDoesNotAcknowledgeTheSettingsIsDisconnected) {
+  RawServer server([](RawConnection& connection) {
+    connection.WriteFrame(NGHTTP2_SETTINGS, NGHTTP2_FLAG_NONE, 0, "");
+    while (!connection.ReadSome().empty()) {
+    }
+  });
+  GrpcChannelOptions options;
+  options.connect_timeout = absl::Milliseconds(100);
+  // On a busy machine, an attempt may time out before the server has sent anything.
+  EXPECT_TRUE(WaitUntil([&] {
+    const Outcome outcome = ChannelClient(server.port(), options).Call("/test/Get", "");
+    return outcome.status.message.ends_with("did not acknowledge the HTTP/2 settings");
+  }));
+}
+
 TEST(GrpcChannelFaults, AfterAFailureCallsFailAtOnceUntilTheNextAttempt) {
   RawServer server([](RawConnection& connection) {
     if (connection.number() == 0) return;

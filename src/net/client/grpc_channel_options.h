@@ -32,7 +32,8 @@ struct GrpcChannelOptions {
   /// Error details list failed acknowledgements by id, possibly thousands.
   Http2Options http2 = {.header_bytes_max = 4 << 20};
 
-  /// From the name lookup to the server's first frame.
+  /// From the name lookup to the server's first frame, and again from there to its acknowledgement
+  /// of our settings.
   Duration connect_timeout = absl::Seconds(20);
   BackoffOptions backoff = {};
   /// A server that sends nothing for this time is asked for a sign of life while there are calls,

@@ -60,7 +60,10 @@ Http2ClientSession* GrpcConnection::Use() {
 }
 
 void GrpcConnection::OnRoom() {
-  if (session_->is_ready() && !std::exchange(was_ready_, true)) {
+  if (session_->is_ready() && !std::exchange(was_ready_, true) && !is_too_heavy_) {
+    loop_->timers().Set(this, env::After(loop_->now(), options_->connect_timeout));
+  }
+  if (session_->HasBegun() && !std::exchange(had_begun_, true) && !is_too_heavy_) {
     loop_->timers().Set(this, env::After(loop_->now(), options_->silence_max));
   }
   owner_->OnRoom();
@@ -93,6 +96,7 @@ void GrpcConnection::OnMemoryExceeded() {
 void GrpcConnection::OnTime() {
   if (is_too_heavy_) return End(fmt::format("the client has no memory for what {} sends", to_));
   if (!is_ready()) return End(fmt::format("{} accepted, but did not answer in time", to_));
+  if (!had_begun_) return End(fmt::format("{} did not acknowledge the HTTP/2 settings", to_));
   if (session_->TakeMessage()) pings_ = 0;
   Duration next = options_->silence_max;
   if (session_->TakeHeard()) {

@@ -80,7 +80,8 @@ class GrpcConnection final : private Connection::Owner,
   int pings_ = 0;                           // since the last message
   bool is_asked_ = false;                   // for a sign of life
   bool is_used_ = false;
-  bool was_ready_ = false;  // the timer is the one for silence
+  bool was_ready_ = false;  // the timer is the one for the acknowledgement of our settings
+  bool had_begun_ = false;  // the timer is the one for silence
   bool is_too_heavy_ = false;
 };
 

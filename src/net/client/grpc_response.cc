@@ -87,7 +87,7 @@ bool GrpcResponse::Next(std::string_view* bytes, std::string_view* message) {
     status_ = {StatusCode::kInternal, "the response's body is not cut into messages"};
   }
   is_broken_ = is_broken_ || result != GrpcMessageReader::Result::kNeedMore;
-  kept_ = std::string();
+  std::string().swap(kept_);
   kept_at_ = 0;
   *bytes = {};
   return false;

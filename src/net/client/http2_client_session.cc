@@ -16,7 +16,7 @@ struct Http2ClientSession::Callbacks {
   }
 
   static int OnBegin(nghttp2_session* /*session*/, const nghttp2_frame* /*frame*/, void* user) {
-    Self(user).ClearHeaders();
+    Self(user).BeginHeaders();
     return 0;
   }
 
@@ -34,8 +34,9 @@ struct Http2ClientSession::Callbacks {
   static int OnFrame(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2ClientSession& self = Self(user);
     self.is_heard_ = true;
-    if (frame->hd.type == NGHTTP2_SETTINGS && (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
+    if (frame->hd.type == NGHTTP2_SETTINGS) {
       self.is_ready_ = true;
+      if ((frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) self.are_settings_acknowledged_ = true;
       self.owner_->OnRoom();
     }
     if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
@@ -73,9 +74,10 @@ struct Http2ClientSession::Callbacks {
 Http2ClientSession::Http2ClientSession(const Http2Options& options, Owner* owner)
     : Http2Endpoint(options), owner_(owner) {
   SLUICE_CHECK(
-      nghttp2_session_client_new2(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
-                                  Callbacks::Options()) == 0,
+      nghttp2_session_client_new3(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
+                                  Callbacks::Options(), allocator_.functions()) == 0,
       "there is memory");
+  allocator_.SetBaseline();
   const std::array<nghttp2_settings_entry, 3> settings{{
       {NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,

@@ -26,7 +26,7 @@ class Http2ClientSession final : public Http2Endpoint {
  public:
   class Owner {
    public:
-    /// The server's limits arrived, for the first time or anew, or a stream has ended.
+    /// The server has sent its settings or acknowledged ours, or a stream has ended.
     virtual void OnRoom() = 0;
     virtual void OnPingAnswered() = 0;
 
@@ -48,7 +48,7 @@ class Http2ClientSession final : public Http2Endpoint {
 
   /// Sends a request whose body is up to the stream. Requires: not is_closing().
   void Open(std::unique_ptr<Http2Stream> stream, HeaderFields fields);
-  [[nodiscard]] bool HasBegun() const override { return is_ready_; }
+  [[nodiscard]] bool HasBegun() const override { return are_settings_acknowledged_; }
   /// Its connection pings, as often as servers like.
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
   /// Ends when the last stream has ended.
@@ -73,6 +73,7 @@ class Http2ClientSession final : public Http2Endpoint {
   std::size_t streams_open_ = 0;
   std::string closing_reason_;
   bool is_ready_ = false;
+  bool are_settings_acknowledged_ = false;  // ours
   bool is_heard_ = false;
   bool has_message_ = false;
 };
