@@ -176,6 +176,15 @@ sluice_binary_test(full_disk
     --server "$<TARGET_FILE:sluice>"
   LABELS crash TIMEOUT 300 SKIP 77)
 
+sluice_binary_test(disk_space
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/disk_space_test.py"
+    --server "$<TARGET_FILE:sluice>" --tasks 10000 DiskSpace.test_a_deleted_queue_frees_space_after_a_restart
+  LABELS crash TIMEOUT 300)
+sluice_binary_test(disk_space_soak
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/disk_space_test.py"
+    --server "$<TARGET_FILE:sluice>"
+  LABELS soak-only TIMEOUT 3600)
+
 sluice_binary_test(log_loss
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/log_loss_test.py"
     --server "$<TARGET_FILE:sluice>"

@@ -4,6 +4,7 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 
+#include <limits>
 #include <mutex>
 #include <string>
 #include <unordered_set>
@@ -16,6 +17,7 @@ namespace {
 constexpr std::uint64_t kStrideBytes = 4u << 20;
 
 thread_local bool is_small_compaction = false;
+thread_local bool is_shrinking_compaction = false;
 
 std::uint64_t FreeBytesMinOnThisThread(std::uint64_t free_bytes_min) {
   return is_small_compaction ? free_bytes_min / 4 : free_bytes_min;
@@ -113,6 +115,10 @@ class LimitedFileSystem final : public rocksdb::FileSystemWrapper {
   /// number, it would retry at once and fail again at the same limit.
   rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options,
                                  std::uint64_t* free, rocksdb::IODebugContext* dbg) override {
+    if (is_shrinking_compaction) {  // LimitedFile checks what it actually writes
+      *free = std::numeric_limits<std::int64_t>::max();
+      return rocksdb::IOStatus::OK();
+    }
     rocksdb::IOStatus status = target()->GetFreeSpace(path, options, free, dbg);
     const std::uint64_t reserved = FreeBytesMinOnThisThread(free_bytes_min_) + kStrideBytes;
     if (status.ok()) *free = *free > reserved ? *free - reserved : 0;
@@ -138,5 +144,9 @@ std::unique_ptr<rocksdb::Env> LimitCompactionSpace(std::uint64_t free_bytes_min,
 
 SmallCompaction::SmallCompaction() { is_small_compaction = true; }
 SmallCompaction::~SmallCompaction() { is_small_compaction = false; }
+
+ShrinkingCompaction::ShrinkingCompaction() { is_shrinking_compaction = true; }
+ShrinkingCompaction::~ShrinkingCompaction() { is_shrinking_compaction = false; }
+bool ShrinkingCompaction::IsOnThisThread() { return is_shrinking_compaction; }
 
 }  // namespace sluice::store

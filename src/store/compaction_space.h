@@ -34,4 +34,19 @@ class SmallCompaction {
   ~SmallCompaction();
 };
 
+/// The same for compactions whose output is much smaller than their input. They start even if the
+/// disk has no space for a copy of the input.
+class ShrinkingCompaction {
+ public:
+  ShrinkingCompaction();
+  ShrinkingCompaction(const ShrinkingCompaction&) = delete;
+  ShrinkingCompaction& operator=(const ShrinkingCompaction&) = delete;
+  ~ShrinkingCompaction();
+
+  [[nodiscard]] static bool IsOnThisThread();
+
+ private:
+  const SmallCompaction small_;
+};
+
 }  // namespace sluice::store

@@ -58,6 +58,7 @@ class FaultyFiles final : public rocksdb::FileSystemWrapper {
 
   std::atomic<std::uint64_t> free_bytes = 0;  // zero: the real number
   std::atomic<int> free_space_calls = 0;
+  std::atomic<std::uint64_t> written_bytes = 0;  // to tables
   std::atomic<int> urgent_writes = 0;            // of tables, while RocksDB slows writes down
   std::atomic<bool> is_compaction_held = false;  // notify when it ends
   std::atomic<int> held_compactions = 0;
@@ -80,12 +81,14 @@ class FaultyFiles final : public rocksdb::FileSystemWrapper {
       }
       if (options.rate_limiter_priority == rocksdb::Env::IO_USER) ++owner_->urgent_writes;
       if (owner_->is_full) return rocksdb::IOStatus::NoSpace("injected");
+      owner_->written_bytes += data.size();
       return FSWritableFileOwnerWrapper::Append(data, options, dbg);
     }
     rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                              const rocksdb::DataVerificationInfo& info,
                              rocksdb::IODebugContext* dbg) override {
       if (owner_->is_full) return rocksdb::IOStatus::NoSpace("injected");
+      owner_->written_bytes += data.size();
       return FSWritableFileOwnerWrapper::Append(data, options, info, dbg);
     }
     rocksdb::IOStatus Sync(const rocksdb::IOOptions& options,

@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <string>
 
+#include "sluice/time.h"
+
 namespace rocksdb {
 class Env;
 struct Options;
@@ -27,6 +29,8 @@ struct RocksDbOptions {
   /// Compactions fail rather than leave less of the disk free. They are retried when there is
   /// space.
   std::uint64_t free_bytes_min = 128u << 20;
+  /// A bulk deletion, which suspends compactions, is over after this time without deletions.
+  Duration bulk_deletion_gap_max = absl::Seconds(5);
   /// The file system; null: the real one. Tests inject faults here.
   rocksdb::Env* env = nullptr;
 };

@@ -4,7 +4,7 @@
 // The store in RocksDB: one column family and no write-ahead log, since the server's log replays
 // what a crash loses. rocksdb_options.h has the settings.
 //
-// Threading: as `Store`; RocksDB adds two background threads.
+// Threading: as `Store`; RocksDB adds two background threads, and space_reclaimer.h one.
 // Ownership: the folder is locked while the store exists.
 // Failure: final, as in `Store`. So is RESOURCE_EXHAUSTED for a full disk: callers must refuse work
 // before the disk is full.
