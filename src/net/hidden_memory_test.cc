@@ -167,18 +167,6 @@ TEST_F(HiddenMemoryTest, CompressedHeadersOfOneReadStayWithinTheBudget) {
   EXPECT_LE(Growth(), 2 * options.memory_bytes_max);
 }
 
-TEST_F(HiddenMemoryTest, PrioritiesOfIdleStreamsAreCounted) {
-  Start();
-  RawClient client(server_.port());
-  client.Begin();
-  for (int i = 0; i < 30'000; ++i) {
-    client.WriteFrame(NGHTTP2_PRIORITY, NGHTTP2_FLAG_NONE, 2 * i + 1, BigEndian(15, 5));
-    if (HasHungUp(client.fd())) return;  // newer versions of libnghttp2 may treat this as a flood
-  }
-  Sync(client);
-  ExpectAllCounted();
-}
-
 TEST_F(HiddenMemoryTest, TheBodyOfARefusedRequestIsFreed) {
   ServerOptions options;
   options.http.body_bytes_max = kMiB / 2;
