@@ -6,6 +6,7 @@
 // Constant data; any thread.
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -13,6 +14,9 @@
 #include "access/permission.h"
 
 namespace sluice::access {
+
+/// The largest body that these routes accept. A larger one names no resource.
+inline constexpr std::size_t kRouteBodyBytesMax = std::size_t{64} * 1024;
 
 struct RouteRule {
   /// Where the resource is that the call is about.

@@ -10,12 +10,13 @@
 #include <string>
 #include <string_view>
 
+#include "access/route_rules.h"
 #include "front/net/http.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
 
-inline constexpr std::size_t kAdminBodyBytesMax = std::size_t{64} * 1024;
+inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
 
 [[nodiscard]] front::net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
 /// The status code determines HTTP status and name.

@@ -411,6 +411,17 @@ QUEUES = f"{PARENT}/queues"
 SUBSCRIPTIONS = "/v1/projects/p/subscriptions"
 
 
+class LargeBodies(OwnServer):
+    def test_an_oversized_body_is_not_parsed_for_its_resource(self):
+        self.start({"access": {"tokens": self.make_tokens("root", "team"), "bindings": [
+            {"role": "admin", "members": ["serviceAccount:root"]},
+            {"role": "reader", "members": ["serviceAccount:team"], "resources": ["projects/p"]}]}})
+        large = {"project": "p", "padding": [0] * 65536}
+        self.expect(200, "team", "POST", "/admin/v1/overview", {"project": "p"})
+        self.expect(403, "team", "POST", "/admin/v1/overview", large)
+        self.expect(413, "root", "POST", "/admin/v1/overview", large)
+
+
 class ServiceAccounts(OwnServer):
     """`shop` and `manager` may use the accounts of shop.example. Only one queue is not paused."""
 

@@ -21,6 +21,8 @@ using access::RouteRule;
 std::string HostOf(std::string_view peer) { return std::string(peer.substr(0, peer.rfind(':'))); }
 
 std::string TextIn(std::string_view body, std::string_view field) {
+  // The caller has shown no permission yet, and parsed JSON is many times larger than its text.
+  if (body.size() > access::kRouteBodyBytesMax) return {};
   const auto json = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object()) return {};
   const auto found = json.find(std::string(field));
