@@ -145,6 +145,16 @@ class ThreeNodes(ClusterTest):
         self.sluice(self.standby, "backup", f"{self.cluster.folder}/backup")
         self.assertIn("backup_written", self.standby.output())
 
+    def test_a_task_does_not_reach_the_admin_api_of_a_standby_or_through_it(self):
+        tasks = tasks_on(self.clients(self.owner).channel)
+        for path in ("backup", "cluster:hand-over"):
+            request = {"url": f"http://{self.standby.address}/admin/v1/{path}", "body": b"{}",
+                       "headers": {"Content-Type": "application/json"}}
+            name = tasks.create_task(parent=QUEUE, task={"http_request": request}).name
+            wait_until(lambda name=name: "default rule" in tasks.get_task(name=name).last_attempt.response_status.message,
+                       SOON, self.owner.output)
+            tasks.delete_task(name=name)
+
     def test_the_command_shows_all_nodes(self):
         shown = json.loads(self.sluice(self.standby, "cluster", "--json"))
         self.assertEqual({node["address"]: node["state"] for node in shown["nodes"]},
