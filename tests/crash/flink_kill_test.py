@@ -94,8 +94,10 @@ def job(cluster):
 
 def newest_logs(cluster):
     """The ends of the logs of the job manager and the last task manager, which are deleted with the test's folder."""
-    files = sorted(pathlib.Path(cluster.environment["FLINK_LOG_DIR"]).glob("*.log"), key=lambda file: file.stat().st_mtime)
-    return "".join(f"\n{file.name}:\n{file.read_text()[-LOG_CHARACTERS:]}" for file in files[-2:])
+    folder = pathlib.Path(cluster.environment["FLINK_LOG_DIR"])
+    files = [max(folder.glob(f"*{process}*.{kind}"), key=lambda file: file.stat().st_mtime)
+             for process in ("standalonesession", "taskexecutor") for kind in ("log", "out")]
+    return "".join(f"\n{file.name}:\n{file.read_text()[-LOG_CHARACTERS:]}" for file in files)
 
 
 def count_tasks(server, queue):
@@ -114,11 +116,11 @@ def run(flink, cluster, server, folder, rounds, delivery, random_time):
     cluster.run("start-cluster.sh")
     cluster.run("sql-client.sh", "--jar", str(flink.jar(is_sql=True)), "--file", str(statements))
     helpers = 0
-    for is_last in [False] * rounds + [True]:
+    for kills in range(rounds + 1):
         created = count_tasks(server, queue)
         wait_until(lambda: count_tasks(server, queue) > created, SECONDS,
-                   lambda: f"the job is {job(cluster)[1]} and creates no tasks{newest_logs(cluster)}")
-        if not is_last:
+                   lambda kills=kills: f"the job creates no tasks after {kills} kills{newest_logs(cluster)}")
+        if kills < rounds:
             time.sleep(random_time.uniform(0, KILL_SECONDS))
             helpers += TaskManager(cluster).kill()
             cluster.run("taskmanager.sh", "start")
