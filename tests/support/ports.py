@@ -5,10 +5,17 @@ from __future__ import annotations
 
 import socket
 
+_reservations: list[socket.socket] = []
+
 
 def free_ports(count: int) -> list[int]:
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [int(each.getsockname()[1]) for each in sockets]
-    for each in sockets:
-        each.close()
+    """The ports stay bound without listening, so the system gives them to nobody else, however long the program
+    takes to start. The program must set SO_REUSEADDR, as servers do."""
+    ports = []
+    for _ in range(count):
+        reservation = socket.socket()
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        _reservations.append(reservation)
+        ports.append(int(reservation.getsockname()[1]))
     return ports
