@@ -354,7 +354,7 @@ sluice_test_code(
 sluice_binary_test(cluster
   COMMAND "${SLUICE_PYTHON}" -m unittest discover -v -s "${CMAKE_CURRENT_SOURCE_DIR}/cluster" -p "*_test.py"
   ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support"
-    "SLUICE_CLOCK_SHIFT_LIBRARY=$<TARGET_FILE:clock_shift>"
+    "SLUICE_CLOCK_SHIFT_LIBRARY=$<TARGET_FILE:clock_shift>" "SLUICE_JOURNAL_DRIVER=$<TARGET_FILE:kafka_journal_driver>"
   LABELS crash TIMEOUT 3600)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 

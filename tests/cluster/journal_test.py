@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import pathlib
 import select
 import signal
 import subprocess
@@ -17,7 +16,7 @@ RECORD_BYTES_MAX = 900_000
 
 class Driver:
     def __init__(self, *arguments):
-        program = pathlib.Path(os.environ["SLUICE_BINARY"]).parent / "src/journal/kafka_journal_driver"
+        program = os.environ["SLUICE_JOURNAL_DRIVER"]
         self.process = subprocess.Popen([program, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.bounds = self.answer()
 
