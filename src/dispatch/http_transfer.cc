@@ -105,6 +105,8 @@ void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
   if (!options.client_certificate_file.empty()) {
     curl_easy_setopt(easy_, CURLOPT_SSLCERT, options.client_certificate_file.c_str());
     curl_easy_setopt(easy_, CURLOPT_SSLKEY, options.client_key_file.c_str());
+    // A resumed session would keep the old certificate after a renewal.
+    curl_easy_setopt(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
   }
   // A handler may work for half an hour without sending a byte. Keep-alive probes keep firewalls
   // and NAT from dropping the connection.

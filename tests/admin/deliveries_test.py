@@ -151,6 +151,19 @@ class Company(DeliveryTest):
         self.assert_both_arrive(server, target, url)
         self.assertEqual(set(proxy.tunnels), {url.removeprefix("https://")})
 
+    def test_a_new_connection_presents_the_current_client_certificate(self):
+        self.tls.verify_mode = ssl.CERT_REQUIRED
+        self.tls.load_verify_locations(self.authority.certificate)
+        certificate, key = self.authority.sign("sluice")
+        target = self.target(tls=self.tls, answer=lambda _: (200, {"Connection": "close"}))
+        server = self.start("--dispatch-ca", self.authority.certificate, "--dispatch-client-cert", certificate,
+                            "--dispatch-client-key", key)
+        self.create_task(server, target.url)
+        wait_until(target.count, SOON, server.output)
+        Authority(self.folder, "untrusted").sign("sluice")  # replaces both files
+        self.assert_explained(server, self.create_task(server, target.url), target.url)
+        self.assertEqual(target.count(), 1)
+
     def test_a_key_that_does_not_fit_stops_the_start(self):
         certificate, key = self.authority.sign("one")[0], self.authority.sign("two")[1]
         with self.assertRaisesRegex(AssertionError, "ended with 2:\n.*dispatch.client_cert"):
