@@ -9,7 +9,6 @@ import base64
 import json
 import os
 import pathlib
-import socket
 import ssl
 import subprocess
 import sys
@@ -19,6 +18,7 @@ from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from certificates import Authority  # noqa: E402
+from ports import free_ports  # noqa: E402
 from proxy import TunnelProxy  # noqa: E402
 from pubsub import SOON, http_call, main  # noqa: E402
 from server import Server, Target, wait_until  # noqa: E402
@@ -104,10 +104,7 @@ class Policy(DeliveryTest):
         self.assertFalse((self.folder / "backup").exists())
 
     def test_an_allow_rule_opens_the_admin_api(self):
-        reservation = self.enterContext(socket.socket())  # bound without listening, so nobody else gets the port
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reservation.bind(("127.0.0.1", 0))
-        port = reservation.getsockname()[1]
+        [port] = free_ports(1)
         server = self.start("--dispatch-allow", f"127.0.0.1:{port}", port=port)
         self.create_task(server, f"http://{server.address}/admin/v1/backup", self.backup_request("backup"))
         wait_until((self.folder / "backup").exists, SOON, server.output)
