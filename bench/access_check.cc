@@ -12,9 +12,9 @@
 
 #include "access/roles.h"
 #include "access/testing/token_signer.h"
-#include "env/posix/clock.h"
 #include "front/access/call_access.h"
 #include "front/pubsub/methods.h"
+#include "sluice/env/system.h"
 
 namespace sluice {
 namespace {

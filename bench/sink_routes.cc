@@ -14,9 +14,7 @@
 #include <vector>
 
 #include "bench/cpu_time.h"
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/cloud_tasks_sink.h"
 #include "sluice/sink/http_target.h"
 

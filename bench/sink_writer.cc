@@ -12,9 +12,7 @@
 #include <fstream>
 #include <string>
 
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/cloud_tasks_sink.h"
 #include "sluice/sink/http_target.h"
 

@@ -16,9 +16,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "env/posix/clock.h"
-#include "env/posix/pause.h"
-#include "env/posix/system_random.h"
+#include "env/sleep.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/dispatcher.h"
 #include "sluice/workqueue/folder_store.h"
 

@@ -11,9 +11,7 @@
 #include "bridge/counted_calls.h"
 #include "bridge/metrics_report.h"
 #include "bridge/sink_options.h"
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/host.h"
 

@@ -15,12 +15,12 @@
 #include <string_view>
 #include <utility>
 
-#include "env/posix/steady_clock.h"
 #include "kafka/queries.h"
 #include "kafka/reader.h"
 #include "runner/options.h"
 #include "runner/record_source.h"
 #include "runner/topic_position.h"
+#include "sluice/env/system.h"
 
 namespace sluice::runner {
 

@@ -18,9 +18,9 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/clock.h"
 #include "runner/record_source.h"
 #include "runner/taken_messages.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/subscriber.h"
 
 namespace sluice::runner {

@@ -7,15 +7,13 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
 #include "runner/create_results.h"
 #include "runner/dead_letter_file.h"
 #include "runner/failure_policies.h"
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/failed_task_handler.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "admin/server_options.h"
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::admin {
 namespace {

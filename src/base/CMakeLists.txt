@@ -1,8 +1,9 @@
 set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_base
   SOURCES
-    codec.cc crc32c.cc duration_text.cc http_headers.cc message_names.cc name_pattern.cc names.cc nearest.cc
-    operation_name.cc printable.cc server_address.cc status.cc text.cc text_encoding.cc time.cc trace_parent.cc
+    codec.cc crc32c.cc duration_text.cc http_headers.cc message_names.cc metrics_text.cc name_pattern.cc names.cc
+    nearest.cc operation_name.cc printable.cc server_address.cc status.cc text.cc text_encoding.cc time.cc
+    trace_parent.cc
   DEPS absl::status absl::statusor absl::strings absl::time fmt::fmt)
 
 # Apart, since most of what uses base needs no OpenSSL.
@@ -12,6 +13,6 @@ sluice_package_libraries(sluice_base sluice_rs256)
 sluice_package_headers("${PROJECT_SOURCE_DIR}/src")
 
 sluice_test(base_test
-  SOURCES codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc names_test.cc
-    printable_test.cc text_encoding_test.cc text_test.cc trace_parent_test.cc
+  SOURCES codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc
+    metrics_text_test.cc names_test.cc printable_test.cc text_encoding_test.cc text_test.cc trace_parent_test.cc
   DEPS sluice_base)

@@ -22,7 +22,7 @@
 #include "admin/logging.h"
 #include "admin/real_timer.h"
 #include "env/file_system.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "sluice/env/clock.h"
 #include "sluice/status.h"
 
@@ -75,7 +75,7 @@ class AccessSources {
   std::mutex mutex_;  // guards the ones below, also while files are read
   std::vector<Source> sources_;
   admin::RealTimer timer_;
-  env::ThreadExecutor reader_{"access"};  // last: its jobs use the others
+  env::ThreadPool reader_{{.name = "access"}};  // last: its jobs use the others
 };
 
 }  // namespace sluice::cli

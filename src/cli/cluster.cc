@@ -10,7 +10,7 @@
 #include "cli/admin_client.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 
 namespace sluice::cli {
 namespace {
@@ -31,7 +31,7 @@ StatusOr<Json> RepeatWhileUnavailable(std::chrono::seconds wait_max,
     if (!absl::IsUnavailable(answer.status()) || std::chrono::steady_clock::now() > end) {
       return answer;
     }
-    env::Pause(kClusterPollInterval);
+    env::SleepFor(kClusterPollInterval);
   }
 }
 

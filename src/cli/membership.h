@@ -21,8 +21,8 @@
 #include "cli/readiness.h"
 #include "engine/cluster_node.h"
 #include "env/executor.h"
-#include "env/posix/system_random.h"
 #include "front/cluster/router.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 

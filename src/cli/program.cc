@@ -20,7 +20,7 @@
 
 #include "cli/group_watchdog.h"
 #include "env/posix/program_arguments.h"
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {

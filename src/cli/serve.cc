@@ -19,8 +19,8 @@
 #include "cli/signals.h"
 #include "cli/startup_message.h"
 #include "cli/version.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {

@@ -142,7 +142,7 @@ std::optional<Failure> Server::OpenTokens() {
   keys_ = ring->get();
   issuer_ = std::make_unique<dispatch::TokenIssuer>(
       dispatch::TokenIssuer::Dependencies{*std::move(ring), &system_clock_});
-  token_worker_ = std::make_unique<env::ThreadExecutor>("tokens");
+  token_worker_ = std::make_unique<env::ThreadPool>(env::ThreadPool::Options{.name = "tokens"});
   // The first job blocks the others until the issuer's address is known.
   token_worker_->Post([known = issuer_known_.get_future().share()] { known.wait(); });
   return std::nullopt;
@@ -175,7 +175,7 @@ std::optional<Failure> Server::OpenEngine(NodeProcess& process) {
     virtual_clock_ = std::make_unique<env::VirtualClock>(start_time_);
     clock_ = virtual_clock_.get();
   }
-  log_executor_ = std::make_unique<env::ThreadExecutor>("log-zeros");
+  log_executor_ = std::make_unique<env::ThreadPool>(env::ThreadPool::Options{.name = "log-zeros"});
   dispatcher_ = std::make_unique<dispatch::TaskDispatcher>(
       DispatchOptions(delivery_, static_cast<std::size_t>(options_.limits.in_flight_max) +
                                      core::kForcedAttemptsMax),
@@ -186,7 +186,7 @@ std::optional<Failure> Server::OpenEngine(NodeProcess& process) {
   dependencies.push_dispatcher = push_sender_.get();
   if (data_.has_value()) dependencies.backup_files.push_back(data_->signing_keys_path());
   dependencies.clock = clock_;
-  log_writer_ = std::make_unique<env::ThreadExecutor>("log-writer");
+  log_writer_ = std::make_unique<env::ThreadPool>(env::ThreadPool::Options{.name = "log-writer"});
   readiness_ = std::make_unique<Readiness>(log_, *log_writer_);
   dependencies.listener = readiness_.get();
   attempt_log_ = std::make_unique<admin::AttemptLog>(dispatcher_.get(), log_writer_.get(), &log_);
@@ -242,8 +242,8 @@ void Server::MakeAdminApi() {
     faults_ =
         std::make_unique<admin::FaultInjector>(clock_, options_.fault_seed, FaultMethodNames());
   }
-  schema_worker_ = std::make_unique<env::ThreadExecutor>("schemas");
-  backup_worker_ = std::make_unique<env::ThreadExecutor>("backup");
+  schema_worker_ = std::make_unique<env::ThreadPool>(env::ThreadPool::Options{.name = "schemas"});
+  backup_worker_ = std::make_unique<env::ThreadPool>(env::ThreadPool::Options{.name = "backup"});
 
   history_ = std::make_unique<admin::History>(*engine_, system_clock_);
   admin::HttpApi::Dependencies api;
@@ -262,7 +262,8 @@ void Server::MakeAdminApi() {
 }
 
 std::optional<Failure> Server::OpenAccess(const Settings& settings) {
-  worker_ = std::make_unique<env::ThreadExecutor>("worker");  // of all services
+  worker_ = std::make_unique<env::ThreadPool>(
+      env::ThreadPool::Options{.name = "worker"});  // of all services
   StatusOr<std::unique_ptr<AccessControl>> access = AccessControl::Start(
       settings, {engine_, &system_clock_, &files_, &log_, log_writer_.get(), worker_.get()});
   if (!access.ok()) return Failure{ExitCode::kUsage, std::string(Message(access.status()))};

@@ -33,7 +33,7 @@
 #include "dispatch/tokens/token_issuer.h"
 #include "engine/engine.h"
 #include "env/posix/file_system.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "env/virtual_clock.h"
 #include "front/net/server.h"
 #include "front/pubsub/grpc.h"
@@ -128,8 +128,8 @@ class Server {
   std::optional<DataDirectory> data_;                    // without
   std::unique_ptr<env::VirtualClock> virtual_clock_;     // with virtual_time
   env::Clock* clock_;                                    // of the engine and the front
-  std::unique_ptr<env::ThreadExecutor> log_executor_;
-  std::unique_ptr<env::ThreadExecutor> log_writer_;
+  std::unique_ptr<env::ThreadPool> log_executor_;
+  std::unique_ptr<env::ThreadPool> log_writer_;
   std::unique_ptr<Readiness> readiness_;
   std::unique_ptr<dispatch::TokenIssuer> issuer_;
   dispatch::KeyRing* keys_ = nullptr;  // of the issuer
@@ -137,7 +137,7 @@ class Server {
   bool is_issuer_known_ = false;
   std::unique_ptr<dispatch::TaskDispatcher> dispatcher_;
   std::unique_ptr<dispatch::PushSender> push_sender_;
-  std::unique_ptr<env::ThreadExecutor> token_worker_;
+  std::unique_ptr<env::ThreadPool> token_worker_;
   std::unique_ptr<admin::AttemptLog> attempt_log_;
   std::unique_ptr<Membership> membership_;      // with a journal
   std::unique_ptr<engine::Engine> own_engine_;  // without
@@ -145,9 +145,9 @@ class Server {
   env::VirtualClock::Registration clock_registration_;
   std::unique_ptr<admin::FaultInjector> faults_;
   admin::RpcRecorder rpc_recorder_;
-  std::unique_ptr<env::ThreadExecutor> worker_;
-  std::unique_ptr<env::ThreadExecutor> schema_worker_;  // a large publish takes seconds
-  std::unique_ptr<env::ThreadExecutor> backup_worker_;
+  std::unique_ptr<env::ThreadPool> worker_;
+  std::unique_ptr<env::ThreadPool> schema_worker_;  // a large publish takes seconds
+  std::unique_ptr<env::ThreadPool> backup_worker_;
   std::unique_ptr<admin::History> history_;
   std::unique_ptr<admin::HttpApi> api_;
   std::unique_ptr<AccessControl> access_;  // null: everyone may do everything

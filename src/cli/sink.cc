@@ -16,7 +16,6 @@
 #include "cli/client_token.h"
 #include "cli/signals.h"
 #include "env/posix/file_system.h"
-#include "env/posix/steady_clock.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
 #include "runner/host.h"
@@ -26,6 +25,7 @@
 #include "runner/progress.h"
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
-#include "env/posix/clock.h"
 #include "front/errors.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {

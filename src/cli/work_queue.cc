@@ -8,7 +8,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "sluice/workqueue/cloud_transport.h"
 #include "sluice/workqueue/repeating_store.h"
 #include "sluice/workqueue/sharded_store.h"

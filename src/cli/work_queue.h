@@ -10,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/folder_store.h"
 #include "sluice/workqueue/metrics.h"

@@ -12,7 +12,7 @@
 #include "engine/lane.h"
 #include "engine/member_thread.h"
 #include "engine/threaded_engine.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 
 namespace sluice::engine {
 namespace {
@@ -85,7 +85,7 @@ class ThreadedNode final : public ClusterNode {
       lane.HoldDispatch();
       answer->set_value(lane.in_flight() > 0);
     };
-    while (AskLane(hold) && Now() < end) env::Pause(kOpenAttemptsPollInterval);
+    while (AskLane(hold) && Now() < end) env::SleepFor(kOpenAttemptsPollInterval);
   }
 
   Status RaiseFormat(std::uint32_t format) override { return member_->RaiseFormat(format); }

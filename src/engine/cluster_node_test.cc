@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "engine/committer.h"
-#include "env/posix/pause.h"
-#include "env/posix/system_random.h"
 #include "env/sim/file_system.h"
+#include "env/sleep.h"
 #include "env/virtual_clock.h"
+#include "sluice/env/system.h"
 #include "store/model_store.h"
 
 namespace sluice::engine {
@@ -50,7 +50,7 @@ class MemoryJournal final : public journal::PolledJournal {
   void StopReading() override { next_.reset(); }
   void Wake() override {}
   void Poll(Duration /*wait*/, journal::JournalListener& listener) override {
-    env::Pause(absl::Milliseconds(1));
+    env::SleepFor(absl::Milliseconds(1));
     std::unique_lock lock(topic_.mutex);
     if (topic_.is_away) return;
     const auto appended = std::exchange(appended_, {});
@@ -74,7 +74,7 @@ void AwaitCondition(const std::function<bool()>& condition) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   while (!condition()) {
     SLUICE_CHECK(std::chrono::steady_clock::now() < end, "the condition comes true");
-    env::Pause(absl::Milliseconds(1));
+    env::SleepFor(absl::Milliseconds(1));
   }
 }
 

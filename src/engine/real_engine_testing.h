@@ -18,8 +18,8 @@
 
 #include "engine/backup.h"
 #include "engine/engine.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
+#include "sluice/env/system.h"
 #include "store/rocksdb_store.h"
 
 namespace sluice::engine {

@@ -13,7 +13,7 @@
 
 #include "engine/engine.h"
 #include "engine/replica.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::engine {
@@ -40,7 +40,7 @@ class Standby {
   Duration flushed_at_;
   std::uint64_t bytes_since_flush_ = 0;
   std::atomic<bool> is_flushing_ = false;
-  env::ThreadExecutor flusher_{"store-flush"};
+  env::ThreadPool flusher_{{.name = "store-flush"}};
 };
 
 }  // namespace sluice::engine

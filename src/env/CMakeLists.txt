@@ -1,10 +1,10 @@
 # The outside world as interfaces, the real ones, and the simulated disk of the tests.
 sluice_library(sluice_env
   SOURCES
-    file_system.cc virtual_clock.cc
+    backoff.cc file_system.cc thread_pool.cc virtual_clock.cc
     memory/file_system.cc memory/sparse_bytes.cc
     posix/ca_bundle.cc posix/clock.cc posix/file_system.cc posix/owner_rights.cc posix/program_arguments.cc
-    posix/system_random.cc posix/thread_executor.cc
+    posix/system_random.cc
   DEPS sluice_base Threads::Threads)
 sluice_package_libraries(sluice_env)
 
@@ -13,5 +13,6 @@ sluice_test_library(sluice_env_sim
   DEPS sluice_env)
 
 sluice_test(env_test
-  SOURCES file_system_test.cc virtual_clock_test.cc memory/sparse_bytes_test.cc sim/file_system_test.cc
+  SOURCES backoff_test.cc file_system_test.cc thread_pool_test.cc virtual_clock_test.cc
+    memory/sparse_bytes_test.cc sim/file_system_test.cc
   DEPS sluice_env sluice_env_sim)

@@ -8,7 +8,7 @@
 #include <atomic>
 #include <thread>
 
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::env {
 namespace {

@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/steady_clock.h"
 #include "journal/kafka_inspection.h"
 #include "kafka/leader_watch.h"
 #include "kafka/queries.h"
 #include "kafka/reader.h"
 #include "kafka/suspicion.h"
 #include "kafka/writer.h"
+#include "sluice/env/system.h"
 
 namespace sluice::journal {
 namespace {

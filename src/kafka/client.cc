@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "env/posix/ca_bundle.h"
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::kafka {
 namespace {

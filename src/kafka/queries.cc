@@ -8,8 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
-#include "env/posix/pause.h"
-#include "env/posix/steady_clock.h"
+#include "env/sleep.h"
+#include "sluice/env/system.h"
 
 namespace sluice::kafka {
 namespace {
@@ -181,7 +181,7 @@ StartQueries::StartQueries(const Client& client, Duration patience)
 template <typename Query>
 auto StartQueries::Repeat(Query query) -> decltype(query(Duration())) {
   const auto left = [this] { return absl::FromChrono(deadline_ - env::SteadyClock().Now()); };
-  for (int not_found = 0;; env::Pause(kAttemptPause)) {
+  for (int not_found = 0;; env::SleepFor(kAttemptPause)) {
     auto answer = query(std::clamp(left(), kAttemptPause, kAttemptWaitMax));
     if (absl::IsNotFound(answer.status()) && ++not_found < kNotFoundAttempts) continue;
     if (!absl::IsUnavailable(answer.status())) return answer;

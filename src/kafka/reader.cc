@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::kafka {
 namespace {

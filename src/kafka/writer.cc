@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::kafka {
 namespace {

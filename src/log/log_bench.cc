@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "env/posix/file_system.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "log/log.h"
 
 namespace sluice::log {
@@ -43,7 +43,7 @@ void Fail(const Status& status) {
 }
 
 void Measure(env::FileSystem& fs, const std::string& dir, std::size_t batch, double seconds) {
-  env::ThreadExecutor executor;
+  env::ThreadPool executor({});
   Options options;
   options.executor = &executor;
   options.new_log_id = 1;

@@ -12,7 +12,7 @@
 
 #include "env/executor.h"
 #include "env/posix/file_system.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "env/virtual_clock.h"
 #include "log/log_testing.h"
 
@@ -327,7 +327,7 @@ TEST(LogPosix, RealFilesAndTheZeroingThreadKeepEveryFrame) {
   options.segment_bytes = 64u << 10;
   options.reserve_segments = 2;
   for (int life = 0; life < 3; ++life) {
-    env::ThreadExecutor executor;
+    env::ThreadPool executor({});
     options.executor = &executor;
     Opened opened = OpenLog(fs, kBeginning, options, root);
     ASSERT_TRUE(opened.status.ok()) << opened.status;

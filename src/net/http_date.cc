@@ -2,7 +2,7 @@
 #include "net/http_date.h"
 
 #include "absl/time/time.h"
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::net {
 

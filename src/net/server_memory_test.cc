@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "base/testing/rounds.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "net/server.h"
 #include "net/testing/framed.h"
 #include "net/testing/raw_client.h"
@@ -83,7 +83,7 @@ class ServerMemoryTest : public ::testing::Test {
       while (!is_over_) {
         held_max_ = std::max(held_max_, server_.server().memory_bytes());
         resident_max_ = std::max(resident_max_, ResidentBytes());
-        env::Pause(absl::Milliseconds(1));
+        env::SleepFor(absl::Milliseconds(1));
       }
     });
   }

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string_view>
 
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::net {
 namespace {

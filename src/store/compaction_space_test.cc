@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "store/all_rows.h"
 #include "store/faulty_files_testing.h"
 #include "store/rocksdb_options.h"
@@ -26,7 +26,7 @@ constexpr int kFilesToStop = 60;
 
 /// The test's time limit ends a wait that never succeeds.
 void WaitFor(const std::function<bool()>& is_done) {
-  while (!is_done()) env::Pause(absl::Milliseconds(1));
+  while (!is_done()) env::SleepFor(absl::Milliseconds(1));
 }
 
 class CompactionSpaceTest : public RocksDbFaults {

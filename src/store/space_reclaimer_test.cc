@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "store/all_rows.h"
 #include "store/faulty_files_testing.h"
 #include "store/keys.h"
@@ -35,7 +35,7 @@ constexpr std::uint64_t kTablesPerCompaction = 8;
 constexpr std::uint64_t kBulkTasks = 3 * kTableTasks;
 
 bool Eventually(const std::function<bool()>& is_done) {
-  for (int i = 0; i < 6000 && !is_done(); ++i) env::Pause(absl::Milliseconds(10));
+  for (int i = 0; i < 6000 && !is_done(); ++i) env::SleepFor(absl::Milliseconds(10));
   return is_done();
 }
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "store/compaction_space.h"
 
 namespace sluice::store {
@@ -56,7 +56,7 @@ void StalledCompactions::WaitForCompactions(rocksdb::DB& db) const {
   // The count also grows when a compaction is not even started for lack of space.
   const std::int64_t errors = Property(db, Names::kBackgroundErrors);
   while (must_wait() && Property(db, Names::kBackgroundErrors) == errors) {
-    env::Pause(absl::Milliseconds(1));
+    env::SleepFor(absl::Milliseconds(1));
   }
 }
 

@@ -11,7 +11,7 @@
 #include <memory>
 #include <random>
 
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 #include "workqueue/cloud_endpoint.h"
 
 namespace sluice::workqueue {

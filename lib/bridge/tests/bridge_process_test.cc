@@ -13,8 +13,8 @@
 #include <set>
 
 #include "base/codec.h"
-#include "env/posix/steady_clock.h"
 #include "net/testing/test_server.h"
+#include "sluice/env/system.h"
 
 namespace sluice::bridge::testing {
 namespace {

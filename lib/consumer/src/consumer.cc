@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "context.h"
-#include "env/posix/steady_clock.h"
 #include "log_limit.h"
 #include "runner.h"
 #include "schema_reader.h"
+#include "sluice/env/system.h"
 #include "stats.h"
 #include "stop_signals.h"
 #include "thread_pool.h"

@@ -4,9 +4,9 @@
 #include <mutex>
 #include <utility>
 
-#include "env/posix/clock.h"
 #include "local/local_receiver.h"
 #include "local/local_timers.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 

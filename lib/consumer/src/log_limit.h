@@ -13,7 +13,7 @@
 #include <mutex>
 #include <string_view>
 
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 

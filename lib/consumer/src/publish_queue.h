@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "net/client/backoff.h"
+#include "env/backoff.h"
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/future.h"
 #include "sluice/consumer/publisher_options.h"
@@ -50,7 +50,7 @@ struct Request {
   bool is_due = false;  // it leaves as soon as its lane allows, although it is not full
   std::optional<env::MonotonicTime> deadline = std::nullopt;  // from the first attempt on
   Duration patience = absl::Seconds(15);                      // for the answer to one attempt
-  net::Backoff backoff{{.first = absl::Milliseconds(100), .max = absl::Seconds(10)}};
+  env::Backoff backoff{{.initial = absl::Milliseconds(100), .max = absl::Seconds(10)}};
   std::list<std::shared_ptr<Request>>::iterator place;
 };
 

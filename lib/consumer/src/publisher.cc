@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/system_random.h"
 #include "publish_limits.h"
 #include "publish_queue.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/transient.h"
 
 namespace sluice::consumer {

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "base/google_host.h"
-#include "env/posix/pause.h"
-#include "env/posix/system_random.h"
-#include "net/client/backoff.h"
+#include "env/backoff.h"
+#include "env/sleep.h"
 #include "net/event_loop.h"
 #include "pubsub_place.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/gcp/subscriber.h"
 #include "sluice/gcp/transient.h"
@@ -195,7 +195,7 @@ class PubSubBroker final : public Broker {
     Connection* const connection = this->connection();
     if (connection == nullptr) return NotConnected();
     env::SystemRandom random;
-    net::Backoff backoff{net::BackoffOptions{}};
+    env::Backoff backoff;
     const env::MonotonicTime end = env::After(timers_.Now(), retry_max_);
     for (;;) {
       StatusOr<Response> response =
@@ -203,7 +203,7 @@ class PubSubBroker final : public Broker {
       const Duration wait = backoff.Next(random);
       const bool is_final = response.ok() || !gcp::IsTransient(response.status().code());
       if (is_final || env::After(timers_.Now(), wait) >= end) return response;
-      env::Pause(wait);
+      env::SleepFor(wait);
     }
   }
 

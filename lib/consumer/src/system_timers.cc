@@ -7,7 +7,7 @@
 #include <thread>
 #include <utility>
 
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 

@@ -8,9 +8,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/trace_parent.h"
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
 #include "sluice/consumer/middlewares.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 namespace {

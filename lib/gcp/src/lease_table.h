@@ -36,8 +36,8 @@
 #include "absl/functional/any_invocable.h"
 #include "ack_ids.h"
 #include "ack_response.h"
+#include "env/backoff.h"
 #include "lease_store.h"
-#include "net/client/backoff.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/random.h"
 #include "sluice/gcp/delivery.h"
@@ -248,7 +248,7 @@ class LeaseTable {
   When acknowledge_at_;     // earliest time of the next request
   std::deque<Id> retries_;  // acknowledgements to retry
   When retry_at_;
-  net::Backoff backoff_{net::BackoffOptions{}};  // after consecutive failures of entire requests
+  env::Backoff backoff_;  // after consecutive failures of entire requests
   std::deque<Id> to_return_;
   When return_at_;  // earliest time of the next request
   bool are_returns_deferred_ = false;

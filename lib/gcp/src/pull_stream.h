@@ -14,9 +14,8 @@
 #include <string>
 #include <string_view>
 
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
 #include "net/client/grpc_channel.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/gcp/subscriber_settings.h"
 #include "sluice/status.h"

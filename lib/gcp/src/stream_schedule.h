@@ -10,7 +10,7 @@
 
 #include <algorithm>
 
-#include "net/client/backoff.h"
+#include "env/backoff.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/random.h"
 #include "sluice/time.h"
@@ -64,7 +64,7 @@ class StreamSchedule {
   When heartbeat_at_;
   bool has_answered_ = false;
   int failures_ = 0;  // consecutive streams that did not work
-  net::Backoff backoff_{{.first = absl::Milliseconds(100), .max = absl::Seconds(10)}};
+  env::Backoff backoff_{{.initial = absl::Milliseconds(100), .max = absl::Seconds(10)}};
 };
 
 }  // namespace sluice::gcp

@@ -8,10 +8,9 @@
 #include <mutex>
 #include <utility>
 
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
 #include "lease_table.h"
 #include "pull_stream.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/unary_client.h"
 #include "subscriber_state.h"
 

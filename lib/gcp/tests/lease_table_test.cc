@@ -12,7 +12,7 @@
 #include <set>
 
 #include "ack_response.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "wire.h"
 
 namespace sluice::gcp {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 namespace {

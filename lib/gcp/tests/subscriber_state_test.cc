@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp::subscriber_state_test {
 namespace {

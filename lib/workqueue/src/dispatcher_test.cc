@@ -5,9 +5,9 @@
 #include <atomic>
 #include <thread>
 
-#include "env/posix/clock.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "outcome.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/sharded_store.h"
 #include "testing/dispatcher_test_base.h"
 #include "wait.h"
@@ -55,7 +55,7 @@ TEST_F(DispatcherTest, FirstRunWaitsForTheFirstPage) {
   MustEnqueue("urgent", {.priority = 5});
   constexpr int kListingsOfAPass = 3;
   for (int i = 0; i < kListingsOfAPass; ++i) store_.Pass(StoreCall::kList);
-  store_.Before(StoreCall::kList, [] { env::Pause(absl::Milliseconds(50)); });  // a slow store
+  store_.Before(StoreCall::kList, [] { env::SleepFor(absl::Milliseconds(50)); });  // a slow store
   MakeDispatcher({.concurrency = 1, .runs_max = 1})->Run({});
   EXPECT_THAT(runs_, ElementsAre(Field(&workqueue::Run::key, "urgent")));
 }
@@ -383,7 +383,7 @@ TEST_F(DispatcherTest, DelayedBacklogIsNotReadAgainAndAgain) {
   store_.ResetCounts();
   std::jthread running([&] { dispatcher->Run(stop.get_token()); });
   while (passes < 3) {  // each pass lists in-progress/ once
-    env::Pause(absl::Milliseconds(1));
+    env::SleepFor(absl::Milliseconds(1));
     passes = static_cast<int>(std::ranges::count(store_.listed(), "in-progress/"));
     clock_.Advance(absl::Milliseconds(10));
   }
@@ -425,7 +425,7 @@ TEST(DispatcherRun, IdleDispatcherSendsLessThanOneRequestPerIntervalAndStillFind
                           {.runs_max = 2, .pass_interval = kInterval});
     const Duration begin = clock.Read().passed;
     std::jthread running([&] { dispatcher.Run({}); });
-    while (requests() < 60 + kRequestsOfTheStart * shard_count) env::Pause(kInterval);
+    while (requests() < 60 + kRequestsOfTheStart * shard_count) env::SleepFor(kInterval);
     EXPECT_GE(clock.Read().passed - begin, 60 * kInterval);
     EXPECT_TRUE(bucket.Create("queued/new", {}).ok());
     EXPECT_TRUE(bucket.Create("in-progress/orphan", {}).ok());

@@ -5,7 +5,7 @@
 #include <mutex>
 
 #include "env/posix/file_system.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -236,7 +236,7 @@ FolderDatabase::Freed FolderDatabase::FreeSpace(int retry) {
   const bool may_release = use_ != Use::kAdd;
   // Refusals must be cheap, or they hold up the commits that would free space.
   if (IsLogTruncated()) return may_release && reserve_.Release() ? Freed::kAll : Freed::kNothing;
-  if (retry >= kNewObjectRetries) env::Pause(kReaderWait * retry);
+  if (retry >= kNewObjectRetries) env::SleepFor(kReaderWait * retry);
   const bool is_log_empty = Checkpoint().value_or(false);
   if (retry == 0 || !is_log_empty) return Freed::kSome;
   if (may_release) reserve_.Release();
@@ -260,7 +260,7 @@ void FolderDatabase::ShrinkIfSparse() {
     const StatusOr<bool> is_complete = Checkpoint();  // shortens the file
     if (!is_complete.ok()) return;
     if (*is_complete) return TruncateLog();
-    env::Pause(kReaderWait);
+    env::SleepFor(kReaderWait);
   }
 }
 

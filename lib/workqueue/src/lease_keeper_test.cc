@@ -7,7 +7,7 @@
 #include <latch>
 #include <thread>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "testing/queue_test_base.h"
 
 namespace sluice::workqueue {
@@ -160,7 +160,7 @@ TEST_F(LeaseKeeperTest, AllRunsCanEndBeforeTheirLeasesWhileEveryRefreshHangs) {
                    clock_.Now());  // a second to stop, and slack
     const auto is_told = [](const Claim& claim) { return claim.ownership().stop_requested(); };
     for (int waits = 0; waits < 10'000 && !std::ranges::all_of(claims, is_told); ++waits) {
-      env::Pause(absl::Milliseconds(1));
+      env::SleepFor(absl::Milliseconds(1));
     }
     EXPECT_TRUE(std::ranges::all_of(claims, is_told)) << seconds;
     EXPECT_TRUE(absl::IsDeadlineExceeded(claims.back().LeaseStatus()));

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <chrono>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -18,7 +18,7 @@ constexpr Duration kLongestLockPause = absl::Milliseconds(2);
 /// Sleeps before the next try to get a lock. False once kLockWaitMax has passed since `begin`.
 bool PauseForLock(std::chrono::steady_clock::time_point begin, int tries) {
   if (absl::FromChrono(std::chrono::steady_clock::now() - begin) >= kLockWaitMax) return false;
-  env::Pause(std::min(kFirstLockPause * (tries + 1), kLongestLockPause));
+  env::SleepFor(std::min(kFirstLockPause * (tries + 1), kLongestLockPause));
   return true;
 }
 

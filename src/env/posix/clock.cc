@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 #include <time.h>
 

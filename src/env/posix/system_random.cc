@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 
 #include <sys/random.h>
 

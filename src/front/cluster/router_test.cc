@@ -7,7 +7,7 @@
 #include <functional>
 #include <future>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "net/testing/channel_client.h"
 #include "net/testing/test_server.h"
 
@@ -22,7 +22,7 @@ constexpr std::size_t kChunkBytes = std::size_t{64} * 1024;
 constexpr int kChunks = 1000;
 
 bool Eventually(const std::function<bool()>& condition) {
-  for (int i = 0; i < 20'000 && !condition(); ++i) env::Pause(absl::Milliseconds(1));
+  for (int i = 0; i < 20'000 && !condition(); ++i) env::SleepFor(absl::Milliseconds(1));
   return condition();
 }
 

@@ -28,14 +28,14 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
-#include "env/posix/system_random.h"
-#include "net/client/backoff.h"
+#include "env/backoff.h"
 #include "net/client/grpc_channel_options.h"
 #include "net/client/grpc_client_call.h"
 #include "net/client/grpc_connection.h"
 #include "net/client/loop_thread.h"
 #include "net/memory_budget.h"
 #include "net/payload.h"
+#include "sluice/env/system.h"
 #include "sluice/status.h"
 
 namespace sluice::net {
@@ -105,7 +105,7 @@ class GrpcChannel final : private GrpcClientCall::Channel,
   MemoryShare waiting_share_;  // the requests of those that wait
   std::vector<std::unique_ptr<GrpcConnection>> connections_;
   env::SystemRandom random_;
-  Backoff backoff_;
+  env::Backoff backoff_;
   env::MonotonicTime connect_after_;  // the end of the backoff
   Status last_error_;
   bool is_running_soon_ = false;

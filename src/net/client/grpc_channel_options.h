@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
+#include "env/backoff.h"
 #include "net/byte_stream.h"
-#include "net/client/backoff.h"
 #include "net/client/call_credentials.h"
 #include "net/client/host_connector.h"
 #include "net/http2_options.h"
@@ -35,7 +35,7 @@ struct GrpcChannelOptions {
   /// From the name lookup to the server's first frame, and again from there to its acknowledgement
   /// of our settings.
   Duration connect_timeout = absl::Seconds(20);
-  BackoffOptions backoff = {};
+  env::BackoffPolicy backoff = {};
   /// A server that sends nothing for this time is asked for a sign of life while there are calls,
   /// and the connection is closed if there is none in time. It is asked twice at most until another
   /// message is sent.

@@ -5,11 +5,11 @@
 
 #include <utility>
 
-#include "env/posix/clock.h"
 #include "net/client/clock_difference.h"
 #include "net/client/grpc_client_wire.h"
 #include "net/client/quote.h"
 #include "net/gzip.h"
+#include "sluice/env/system.h"
 
 namespace sluice::net {
 

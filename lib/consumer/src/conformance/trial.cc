@@ -5,7 +5,7 @@
 #include <iterator>
 #include <optional>
 
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 

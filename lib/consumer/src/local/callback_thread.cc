@@ -9,9 +9,9 @@
 #include <thread>
 #include <utility>
 
-#include "env/posix/steady_clock.h"
 #include "env/thread_name.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 

@@ -4,9 +4,9 @@
 #include "absl/strings/ascii.h"
 #include "base/google_host.h"
 #include "base/printable.h"
-#include "env/posix/system_random.h"
 #include "metadata_server.h"
 #include "net/client/http_url.h"
+#include "sluice/env/system.h"
 #include "token_of_file.h"
 
 namespace sluice::gcp {

@@ -4,10 +4,10 @@
 #include <future>
 #include <utility>
 
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "net/client/http_host_connector.h"
 #include "program_runner.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 

@@ -7,8 +7,8 @@
 #include "base/http_headers.h"
 #include "base/printable.h"
 #include "base/text.h"
-#include "env/posix/clock.h"
 #include "net/client/clock_difference.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 namespace {

@@ -10,7 +10,7 @@ namespace {
 // The metadata server returns the same token until five minutes before its expiry. An earlier
 // renewal would be in vain.
 constexpr Duration kRenewAhead = absl::Seconds(225);
-constexpr net::BackoffOptions kBackoff{.first = absl::Seconds(1), .max = absl::Seconds(60)};
+constexpr env::BackoffPolicy kBackoff{.initial = absl::Seconds(1), .max = absl::Seconds(60)};
 constexpr std::size_t kWaitingMax = 100'000;
 // Corrections of the wall clock that are no reason for a new token.
 constexpr Duration kClockStep = absl::Minutes(1);

@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/client/backoff.h"
+#include "env/backoff.h"
 #include "net/event_loop.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/random.h"
@@ -59,7 +59,7 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
   env::ClockReading asked_;                            // when the token was asked for
   Status error_;                                       // of the last renewal
   Duration next_renewal_ = -absl::InfiniteDuration();  // in ClockReading::passed
-  net::Backoff backoff_;
+  env::Backoff backoff_;
   bool is_renewing_ = false;
   std::vector<Done> waiting_;  // for the renewal
 };

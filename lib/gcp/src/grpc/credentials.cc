@@ -8,8 +8,8 @@
 
 #include "credentials/json_fields.h"
 #include "credentials/service_account.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/codec.h"
 #include "base/printable.h"
 #include "client/client_address.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "sluice/gcp/queue_reader.h"
 #include "sluice/gcp/unary_client.h"
 
@@ -103,7 +103,7 @@ class GrpcRetentionReader : public QueueRetentionReader {
       if (info.ok()) return info->tombstone_ttl;
       Failure failure(info.status());
       if (!failure.transient() || now() + wait >= end) return failure;
-      env::Pause(wait);
+      env::SleepFor(wait);
     }
   }
   Status Close() override { return {}; }  // the pool is shared with the creator

@@ -13,9 +13,7 @@
 #include <set>
 
 #include "client/client_address.h"
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/credentials.h"
 #include "sluice/sink/app_engine_target.h"
 #include "sluice/sink/cloud_tasks_sink.h"

@@ -18,9 +18,7 @@
 #include <string_view>
 #include <vector>
 
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/unary_client.h"
 #include "sluice/sink/pubsub_dead_letter_queue.h"
 #include "sluice/sink/retry_schedule.h"

@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "base/text.h"
-#include "env/posix/steady_clock.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/credentials.h"
 #include "sluice/sink/serializer.h"
 #include "testing/fails_with.h"

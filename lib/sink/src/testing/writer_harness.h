@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "../eager_writer.h"
-#include "env/posix/clock.h"
 #include "fails_with.h"
+#include "sluice/env/system.h"
 
 namespace sluice::sink::testing {
 

@@ -10,9 +10,8 @@
 #include <utility>
 
 #include "base/text.h"
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
 #include "service/timed_threads.h"
+#include "sluice/env/system.h"
 
 namespace sluice::workqueue {
 namespace {

@@ -13,11 +13,10 @@
 #include <set>
 #include <stop_token>
 
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
 #include "service/outcome_wire.h"
 #include "service/timed_threads.h"
 #include "service/unary_method.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/handler.h"
 
 namespace sluice::workqueue {

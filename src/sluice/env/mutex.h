@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// A mutex and a condition variable for Clang's thread safety analysis. Mark the data with
+// ABSL_GUARDED_BY, and functions and lambdas that need the lock with ABSL_EXCLUSIVE_LOCKS_REQUIRED.
+//
+// They wrap the standard types instead of absl::Mutex, which measures timeouts on the wall clock in
+// Debian 12's version, and which the thread sanitizer cannot see in an uninstrumented library.
+
+#include <condition_variable>
+#include <mutex>
+
+#include "absl/base/thread_annotations.h"  // IWYU pragma: export
+#include "sluice/env/monotonic_clock.h"
+
+namespace sluice::env {
+
+/// Not recursive. Also works with std::condition_variable_any, for waits with a stop token.
+class ABSL_LOCKABLE Mutex {
+ public:
+  void lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() { mutex_.lock(); }
+  void unlock() ABSL_UNLOCK_FUNCTION() { mutex_.unlock(); }
+
+  /// Tells the analysis that the lock is held, in a callback where it cannot know. Checks nothing.
+  void AssumeHeld() const ABSL_ASSERT_EXCLUSIVE_LOCK() {}
+
+ private:
+  friend class CondVar;
+  std::mutex mutex_;
+};
+
+/// Holds a mutex until the end of the scope, except between Unlock and Lock.
+class ABSL_SCOPED_LOCKABLE MutexLock {
+ public:
+  explicit MutexLock(Mutex& mutex) ABSL_EXCLUSIVE_LOCK_FUNCTION(mutex) : lock_(mutex) {}
+  ~MutexLock() ABSL_UNLOCK_FUNCTION() {}  // NOLINT(modernize-use-equals-default): annotated
+
+  void Unlock() ABSL_UNLOCK_FUNCTION() { lock_.unlock(); }
+  void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() { lock_.lock(); }
+
+ private:
+  std::unique_lock<Mutex> lock_;
+};
+
+/// Releases a held mutex until the end of the scope.
+class ABSL_SCOPED_LOCKABLE MutexUnlock {
+ public:
+#if defined(__clang__)
+  __attribute__((release_capability(mutex)))  // the analysis ignores ABSL_UNLOCK_FUNCTION here
+#endif
+  explicit MutexUnlock(Mutex& mutex)
+      : mutex_(mutex) {
+    mutex.unlock();
+  }
+  MutexUnlock(const MutexUnlock&) = delete;
+  MutexUnlock& operator=(const MutexUnlock&) = delete;
+  ~MutexUnlock() ABSL_UNLOCK_FUNCTION() { mutex_.lock(); }
+
+ private:
+  Mutex& mutex_;
+};
+
+class CondVar {
+ public:
+  void NotifyOne() { variable_.notify_one(); }
+  void NotifyAll() { variable_.notify_all(); }
+
+  /// May return without a notification.
+  void Wait(Mutex& mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    std::unique_lock lock(mutex.mutex_, std::adopt_lock);
+    variable_.wait(lock);
+    lock.release();
+  }
+
+  /// Returns false if the deadline has passed. May return true without a notification.
+  bool WaitUntil(Mutex& mutex, MonotonicTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    std::unique_lock lock(mutex.mutex_, std::adopt_lock);
+    const std::cv_status status = variable_.wait_until(lock, deadline);
+    lock.release();
+    return status == std::cv_status::no_timeout;
+  }
+
+  template <typename Predicate>
+  void Wait(Mutex& mutex, Predicate is_done)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    while (!is_done()) Wait(mutex);
+  }
+
+  /// Returns the last result of `is_done`.
+  template <typename Predicate>
+  bool WaitUntil(Mutex& mutex, MonotonicTime deadline, Predicate is_done)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    while (!is_done()) {
+      if (!WaitUntil(mutex, deadline)) return is_done();
+    }
+    return true;
+  }
+
+  template <typename Predicate>
+  bool WaitFor(Mutex& mutex, Duration timeout, Predicate is_done)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
+    return WaitUntil(mutex, After(std::chrono::steady_clock::now(), timeout), is_done);
+  }
+
+ private:
+  std::condition_variable variable_;
+};
+
+}  // namespace sluice::env
