@@ -20,9 +20,9 @@ if(NOT areas)
   set(areas proto src/base src/env src/net)
   if(SLUICE_SERVER)
     list(APPEND areas src/log src/store src/core src/kafka src/journal src/engine src/dispatch src/access
-      src/front src/admin src/pages)
+      src/api src/listener src/front src/admin src/pages)
   else()
-    list(APPEND areas src/core src/front)  # for workers of the work queue, and for consumers and their tests
+    list(APPEND areas src/core src/api src/listener)  # for workers of the work queue, and for consumers and their tests
   endif()
   if(SLUICE_SERVER)
     # Ahead of the libraries that it uses: Ninja follows this order, and the longest step would run last and alone.

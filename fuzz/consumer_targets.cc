@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "front/pubsub/schemas/avro_types.h"
+#include "api/schemas/avro_types.h"
 #include "sluice/consumer/json.h"
 #include "sluice/status.h"
 
@@ -43,15 +43,15 @@ void FuzzConsumerJson(std::string_view input) {
 }
 
 void FuzzAvro(std::string_view input) {
-  static const StatusOr<front::AvroTypes> types = front::ReadAvroTypes(R"(
+  static const StatusOr<api::AvroTypes> types = api::ReadAvroTypes(R"(
       {"type":"record","name":"R","fields":[
         {"name":"union","type":["null","boolean","int","long","float","double","bytes","string","R",
           {"type":"enum","name":"E","symbols":["A","B"]},{"type":"fixed","name":"F","size":3}]},
         {"name":"array","type":{"type":"array","items":"string"}},
         {"name":"map","type":{"type":"map","values":["null","R"]}}]})");
   SLUICE_CHECK(types.ok(), Message(types.status()));
-  const StatusOr<nlohmann::json> value = front::ReadAvroBinary(*types, input);
-  SLUICE_CHECK(value.ok() == front::ValidateAvroBinary(*types, input).ok(),
+  const StatusOr<nlohmann::json> value = api::ReadAvroBinary(*types, input);
+  SLUICE_CHECK(value.ok() == api::ValidateAvroBinary(*types, input).ok(),
                "valid messages, and only they, must be readable");
   if (value.ok()) static_cast<void>(value->dump());
 }

@@ -16,15 +16,15 @@
 #include "base/codec.h"
 #include "base/text.h"
 #include "front/json/testing.h"
-#include "front/net/connection_peek.h"
-#include "front/net/web_access.h"
+#include "listener/connection_peek.h"
+#include "listener/web_access.h"
 #include "front/pubsub/rest.h"
 #include "front/pubsub/testing/message_engine.h"
 #include "front/pubsub/testing/pubsub_fixture.h"
 #include "front/rest/firebase_rest.h"
 #include "front/rest/json_text.h"
 #include "front/rest/tasks_rest.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/page_token.h"
 #include "front/tasks/testing/service_fixture.h"
@@ -38,10 +38,10 @@ namespace {
 
 namespace v2 = google::cloud::tasks::v2;
 
-class Answered final : public front::net::HttpResponder::Target {
+class Answered final : public net::HttpResponder::Target {
  public:
-  void Answer(front::net::HttpResponse response) override { answer = std::move(response); }
-  std::optional<front::net::HttpResponse> answer;
+  void Answer(net::HttpResponse response) override { answer = std::move(response); }
+  std::optional<net::HttpResponse> answer;
 };
 
 // One service for all inputs, so that its state accumulates.
@@ -74,7 +74,7 @@ class PubsubRest {
   front::testing::MessageEngine engine_;
   front::testing::WorldClock clock_{engine_};
   env::InlineExecutor worker_;
-  front::AckIdSealer ack_ids_{1};
+  api::AckIdSealer ack_ids_{1};
   front::PubsubServices services_{{&engine_,
                                    &clock_,
                                    &worker_,
@@ -93,8 +93,8 @@ std::string_view TakeUntil(std::string_view* rest, char end) {
 }
 
 // "METHOD path?query" LF, "Name: value" LF ..., LF, body.
-front::net::HttpRequest ReadRequest(std::string_view input) {
-  front::net::HttpRequest request;
+net::HttpRequest ReadRequest(std::string_view input) {
+  net::HttpRequest request;
   std::string_view line = TakeUntil(&input, '\n');
   request.method = TakeUntil(&line, ' ');
   request.path = TakeUntil(&line, '?');
@@ -111,15 +111,15 @@ front::net::HttpRequest ReadRequest(std::string_view input) {
 
 // Every request must get a response, and every error must have Google's format.
 void Ask(front::RestApi& api, std::string_view input) {
-  front::net::HttpRequest request = ReadRequest(input);
+  net::HttpRequest request = ReadRequest(input);
   if (net::FindHeaderFault(request, false)) return;
-  static const front::net::WebAccess access({.hosts = {"*.example"}, .origins = {"http://h:*"}});
+  static const listener::WebAccess access({.hosts = {"*.example"}, .origins = {"http://h:*"}});
   request.is_loopback_listener = true;
-  const std::optional<front::net::HttpResponse> refusal = access.Answer(request);
+  const std::optional<net::HttpResponse> refusal = access.Answer(request);
   SLUICE_CHECK(!refusal || refusal->status == 200 || refusal->status == 403,
                "an early response must be a preflight response or a refusal");
   auto target = std::make_shared<Answered>();
-  api.Handle(std::move(request), front::net::HttpResponder(target));
+  api.Handle(std::move(request), net::HttpResponder(target));
   SLUICE_CHECK(target->answer.has_value(), "every request must get a response");
   const int status = target->answer->status;
   SLUICE_CHECK(status != 500, target->answer->body);
@@ -131,10 +131,10 @@ void Ask(front::RestApi& api, std::string_view input) {
 }  // namespace
 
 void FuzzPeek(std::string_view input) {
-  using front::net::ClassifyConnection;
-  using front::net::PeekResult;
+  using listener::ClassifyConnection;
+  using listener::PeekResult;
   const PeekResult verdict = ClassifyConnection(input);
-  SLUICE_CHECK(verdict != PeekResult::kNeedMore || input.size() < front::net::kPeekBytesMax,
+  SLUICE_CHECK(verdict != PeekResult::kNeedMore || input.size() < listener::kPeekBytesMax,
                "the result must be known after kPeekBytesMax bytes");
   // More bytes must not change the result.
   for (std::size_t size = input.size() / 2; size < input.size(); size = size * 2 + 1) {
@@ -154,7 +154,7 @@ void FuzzPubsub(std::string_view input) {
 }
 
 void FuzzAckId(std::string_view input) {
-  static const front::AckIdSealer ids(7);
+  static const api::AckIdSealer ids(7);
   const auto opens_as = [](std::string_view text, const core::AckId& id) {
     const auto opened = ids.Open(text);
     return opened.ok() && opened->subscription == id.subscription && opened->token == id.token;
@@ -204,7 +204,7 @@ void FuzzFieldMask(std::string_view input) {
   google::protobuf::FieldMask mask;
   while (!input.empty()) mask.add_paths(std::string(TakeUntil(&input, ',')));
   const auto selection =
-      front::FieldSelection::Resolve(mask, *v2::Queue::descriptor(), "update_mask");
+      api::FieldSelection::Resolve(mask, *v2::Queue::descriptor(), "update_mask");
   if (!selection.ok()) return;
   v2::Queue queue;
   queue.mutable_rate_limits()->set_max_dispatches_per_second(1);

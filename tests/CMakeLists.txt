@@ -101,7 +101,7 @@ sluice_binary_test(burn_in_demands
 sluice_executable(sluice_interop_server
   SOURCES conformance/interop/server.cc conformance/interop/test_service.cc
   # All of the last: a file that has only services is else not linked, nor known to reflection.
-  DEPS sluice_front_net_services sluice_net_testing
+  DEPS sluice_listener_services sluice_net_testing
        "$<LINK_LIBRARY:WHOLE_ARCHIVE,sluice_proto_interop_messages>")
 sluice_binary_test(conformance_http2
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/http2/http2_test.py"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "front/pubsub/message_codec.h"
+#include "api/pubsub/message_codec.h"
 #include "wire.h"
 
 namespace sluice::sim::consumers {
@@ -37,7 +37,7 @@ class Service::Stream final : public consumer::Puller {
     properties.set_message_ordering_enabled(pulled.properties.is_ordered);
     for (const core::DeliveredMessage& each : pulled.messages) {
       pubsub::ReceivedMessage& received = *response.add_received_messages();
-      front::EncodeMessage(each, received.mutable_message());
+      api::EncodeMessage(each, received.mutable_message());
       const std::size_t number = NumberOf(received.message());
       const std::string id = fmt::format("m{}/{}", number, each.token.generation);
       received.set_ack_id(id);

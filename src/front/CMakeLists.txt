@@ -1,30 +1,9 @@
 set(SLUICE_SPEAKS_API ON)
-add_subdirectory(net)
-
-# Everything below needs protobuf.
-if(NOT SLUICE_HAS_MESSAGES)
+if(SLUICE_CORE_ONLY)
   return()
 endif()
 
-# Errors, and fields that both APIs have.
-sluice_library(sluice_front_fields
-  SOURCES errors.cc tasks/field_mask.cc tasks/http_rules.cc tasks/time_codec.cc
-  DEPS sluice_proto_messages sluice_core sluice_base absl::cord)
-
-add_subdirectory(pubsub/schemas)
-
-# Checks the requests of Pub/Sub and converts them for the core. The broker for tests of consumers
-# (lib/consumer) uses it without the server.
 find_package(OpenSSL REQUIRED)
-sluice_library(sluice_pubsub_codecs
-  SOURCES
-    pubsub/ack_id_sealer.cc pubsub/fields.cc pubsub/message_codec.cc pubsub/schema_cache.cc
-    pubsub/schema_codec.cc pubsub/subscription_codec.cc pubsub/topic_codec.cc
-  DEPS sluice_front_fields sluice_schemas sluice_core sluice_proto_pubsub_messages OpenSSL::Crypto)
-if(NOT SLUICE_SERVER OR SLUICE_CORE_ONLY)
-  return()
-endif()
-
 find_package(ZLIB REQUIRED)
 find_package(simdjson REQUIRED)
 sluice_library(sluice_front
@@ -41,7 +20,7 @@ sluice_library(sluice_front
     tasks/service_accounts.cc tasks/service_versions.cc
     tasks/target_codec.cc tasks/task_codec.cc
   DEPS
-    sluice_access sluice_front_fields sluice_proto_messages sluice_front_net sluice_net sluice_commands sluice_core sluice_env
+    sluice_access sluice_api sluice_proto_messages sluice_listener sluice_net sluice_commands sluice_core sluice_env
     sluice_base nlohmann_json::nlohmann_json
     absl::any_invocable absl::cord absl::flat_hash_map absl::strings simdjson::simdjson
     ZLIB::ZLIB)
@@ -59,7 +38,7 @@ sluice_library(sluice_front_pubsub
     pubsub/ack_failure.cc pubsub/grpc.cc pubsub/iam.cc pubsub/publisher.cc pubsub/pull_stream.cc
     pubsub/rest.cc pubsub/schema_service.cc pubsub/service.cc pubsub/stream_outbox.cc
     pubsub/stream_requests.cc pubsub/streaming_pull.cc pubsub/subscriber.cc pubsub/unless_missing.cc
-  DEPS sluice_front sluice_pubsub_codecs sluice_proto_pubsub_messages sluice_engine)
+  DEPS sluice_front sluice_api_pubsub sluice_proto_pubsub_messages sluice_engine)
 
 # Fake engines, and messages with random or all fields.
 sluice_test_library(sluice_front_testing
@@ -75,8 +54,8 @@ sluice_test(front_test
   SOURCES
     errors_test.cc cluster/proof_test.cc cluster/roster_test.cc cluster/router_test.cc json/message_json_test.cc
     rest/firebase_rest_test.cc rest/gzip_test.cc rest/path_template_test.cc rest/query_fields_test.cc
-    rest/rest_api_test.cc tasks/field_mask_test.cc tasks/fields_test.cc tasks/filter_test.cc tasks/grpc_v2_test.cc
-    tasks/http_rules_test.cc tasks/locations_test.cc tasks/page_token_test.cc tasks/queue_codec_test.cc
+    rest/rest_api_test.cc tasks/fields_test.cc tasks/filter_test.cc tasks/grpc_v2_test.cc
+    tasks/locations_test.cc tasks/page_token_test.cc tasks/queue_codec_test.cc
     tasks/service_batches_test.cc tasks/service_policy_test.cc tasks/service_v2_calls_test.cc
     tasks/service_v2_queues_test.cc tasks/service_v2_tasks_test.cc tasks/service_v2beta3_test.cc
     tasks/target_codec_test.cc tasks/task_codec_test.cc
@@ -84,9 +63,8 @@ sluice_test(front_test
 
 sluice_test(front_pubsub_test
   SOURCES
-    access/call_access_test.cc pubsub/ack_id_sealer_test.cc pubsub/fields_walk_test.cc pubsub/grpc_test.cc
-    pubsub/message_codec_test.cc pubsub/publisher_test.cc pubsub/pull_stream_test.cc pubsub/schema_service_test.cc
+    access/call_access_test.cc pubsub/fields_walk_test.cc pubsub/grpc_test.cc
+    pubsub/publisher_test.cc pubsub/pull_stream_test.cc pubsub/schema_service_test.cc
     pubsub/stream_outbox_test.cc pubsub/stream_requests_test.cc pubsub/streaming_pull_test.cc
-    pubsub/subscriber_test.cc pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc
-    pubsub/unless_missing_test.cc
+    pubsub/subscriber_test.cc  pubsub/unless_missing_test.cc
   DEPS sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)

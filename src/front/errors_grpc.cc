@@ -4,13 +4,13 @@
 #include <string>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front {
 
-sluice::net::GrpcStatus ToGrpcStatus(const Status& status) {
+net::GrpcStatus ToGrpcStatus(const Status& status) {
   if (status.ok()) return {};
-  google::rpc::Status shown = ToRpcStatus(status);
+  google::rpc::Status shown = api::ToRpcStatus(status);
   std::string details;
   if (!shown.details().empty()) details = shown.SerializeAsString();
   return {status.code(), std::move(*shown.mutable_message()), std::move(details)};

@@ -12,6 +12,6 @@
 namespace sluice::front {
 
 /// The trailer with google.rpc.Status is only sent if there are error details.
-[[nodiscard]] sluice::net::GrpcStatus ToGrpcStatus(const Status& status);
+[[nodiscard]] net::GrpcStatus ToGrpcStatus(const Status& status);
 
 }  // namespace sluice::front

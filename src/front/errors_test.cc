@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "front/errors.h"
+#include "api/errors.h"
 
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ namespace {
 template <typename Detail>
 Detail DetailOf(const Status& status) {
   Detail detail;
-  const google::rpc::Status shown = ToRpcStatus(status);
+  const google::rpc::Status shown = api::ToRpcStatus(status);
   for (const google::protobuf::Any& any : shown.details()) {
     if (any.Is<Detail>()) any.UnpackTo(&detail);
   }
@@ -49,23 +49,23 @@ TEST(Errors, EveryCodeHasItsPublishedNameAndHttpStatus) {
   ASSERT_EQ(static_cast<std::size_t>(published.value_count()), expected.size());
   for (int i = 0; i < published.value_count(); ++i) {
     const auto code = static_cast<absl::StatusCode>(published.value(i)->number());
-    EXPECT_EQ(NameOf(code), published.value(i)->name());
-    EXPECT_EQ(HttpStatusOf(code), expected.at(published.value(i)->name()));
+    EXPECT_EQ(api::NameOf(code), published.value(i)->name());
+    EXPECT_EQ(api::HttpStatusOf(code), expected.at(published.value(i)->name()));
   }
 }
 
 TEST(Errors, UnknownCodesMapToUnknown) {
   const auto code = static_cast<absl::StatusCode>(4711);
-  EXPECT_EQ(NameOf(code), "UNKNOWN");
-  EXPECT_EQ(HttpStatusOf(code), 500);
+  EXPECT_EQ(api::NameOf(code), "UNKNOWN");
+  EXPECT_EQ(api::HttpStatusOf(code), 500);
 }
 
 TEST(Errors, DetailsArePayloadsOfTheStatus) {
   Status status = NotFound("queue {} does not exist", "q");
-  AddResourceInfo(&status, "cloudtasks.googleapis.com/Queue", "q");
-  AddErrorInfo(&status, "QUEUE_MISSING", "sluice");
-  AddHelp(&status, "Definition of queue name", "https://example.com/name");
-  const google::rpc::Status shown = ToRpcStatus(status);
+  api::AddResourceInfo(&status, "cloudtasks.googleapis.com/Queue", "q");
+  api::AddErrorInfo(&status, "QUEUE_MISSING", "sluice");
+  api::AddHelp(&status, "Definition of queue name", "https://example.com/name");
+  const google::rpc::Status shown = api::ToRpcStatus(status);
   EXPECT_EQ(shown.code(), google::rpc::NOT_FOUND);
   EXPECT_EQ(shown.message(), "queue q does not exist");
   ASSERT_EQ(shown.details_size(), 3);
@@ -79,8 +79,8 @@ TEST(Errors, DetailsArePayloadsOfTheStatus) {
 }
 
 TEST(Errors, FieldViolationsAreAdded) {
-  Status status = AtField("task.name", InvalidArgument("the name is bad"));
-  AddFieldViolation(&status, "task.http_request.url", "so is the URL");
+  Status status = api::AtField("task.name", InvalidArgument("the name is bad"));
+  api::AddFieldViolation(&status, "task.http_request.url", "so is the URL");
   const auto bad_request = DetailOf<google::rpc::BadRequest>(status);
   ASSERT_EQ(bad_request.field_violations_size(), 2);
   EXPECT_EQ(bad_request.field_violations(0).field(), "task.name");
@@ -90,28 +90,28 @@ TEST(Errors, FieldViolationsAreAdded) {
 
 TEST(Errors, OkHasNoDetails) {
   Status status;
-  AddHelp(&status, "help", "https://example.com");
+  api::AddHelp(&status, "help", "https://example.com");
   EXPECT_TRUE(status.ok());
-  EXPECT_EQ(ToRpcStatus(status).details_size(), 0);
+  EXPECT_EQ(api::ToRpcStatus(status).details_size(), 0);
 }
 
 TEST(Errors, LongMessagesAreTruncated) {
   const Status status = InvalidArgument("{}", std::string(100'000, 'x'));
-  EXPECT_EQ(ToRpcStatus(status).message().size(), kErrorMessageBytesMax);
+  EXPECT_EQ(api::ToRpcStatus(status).message().size(), api::kErrorMessageBytesMax);
 }
 
 TEST(Errors, MessagesAreAlwaysValidUtf8) {
-  EXPECT_EQ(ClientMessage(InvalidArgument("caf\u00e9 \u20ac \U0001F600")),
+  EXPECT_EQ(api::ClientMessage(InvalidArgument("caf\u00e9 \u20ac \U0001F600")),
             "caf\u00e9 \u20ac \U0001F600");
-  EXPECT_EQ(ClientMessage(InvalidArgument("cut \xE2\x82")), "cut ??");
-  EXPECT_EQ(ClientMessage(InvalidArgument("overlong \xC0\xAF")), "overlong ??");
-  EXPECT_EQ(ClientMessage(InvalidArgument("surrogate \xED\xA0\x80")), "surrogate ???");
-  EXPECT_EQ(ClientMessage(InvalidArgument("beyond \xF4\x90\x80\x80")), "beyond ????");
+  EXPECT_EQ(api::ClientMessage(InvalidArgument("cut \xE2\x82")), "cut ??");
+  EXPECT_EQ(api::ClientMessage(InvalidArgument("overlong \xC0\xAF")), "overlong ??");
+  EXPECT_EQ(api::ClientMessage(InvalidArgument("surrogate \xED\xA0\x80")), "surrogate ???");
+  EXPECT_EQ(api::ClientMessage(InvalidArgument("beyond \xF4\x90\x80\x80")), "beyond ????");
 }
 
 TEST(Errors, GrpcSendsDetailsInTheTrailer) {
-  const Status status = AtField("name", InvalidArgument("bad"));
-  const sluice::net::GrpcStatus shown = ToGrpcStatus(status);
+  const Status status = api::AtField("name", InvalidArgument("bad"));
+  const net::GrpcStatus shown = ToGrpcStatus(status);
   EXPECT_EQ(shown.code, absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(shown.message, "bad");
   google::rpc::Status trailer;
@@ -123,7 +123,7 @@ TEST(Errors, GrpcSendsDetailsInTheTrailer) {
 
 TEST(Errors, GrpcSendsNoTrailerWithoutDetails) {
   EXPECT_EQ(ToGrpcStatus(absl::OkStatus()).code, absl::StatusCode::kOk);
-  const sluice::net::GrpcStatus shown = ToGrpcStatus(Unavailable("stopping"));
+  const net::GrpcStatus shown = ToGrpcStatus(Unavailable("stopping"));
   EXPECT_EQ(shown.code, absl::StatusCode::kUnavailable);
   EXPECT_EQ(shown.details, "");
 }

@@ -17,7 +17,7 @@
 #include "base/trace_parent.h"
 #include "front/access/entry_guard.h"
 #include "front/errors_grpc.h"
-#include "front/net/request_fields.h"
+#include "listener/request_fields.h"
 #include "net/grpc_message.h"
 #include "net/grpc_unary_call.h"
 
@@ -28,7 +28,7 @@ using ProtoMessage = google::protobuf::Message;
 namespace transport = sluice::net;  // `net` is the front's own
 
 // A field takes at least two bytes, so smaller requests cannot have too many.
-constexpr std::size_t kUncountedBytesMax = std::size_t{2} * net::kRequestFieldsMax;
+constexpr std::size_t kUncountedBytesMax = std::size_t{2} * listener::kRequestFieldsMax;
 
 using RunFunction = absl::AnyInvocable<void(ProtoMessage&, ProtoMessage&, Call&) const>;
 
@@ -132,7 +132,7 @@ Status ParseRequest(std::string_view bytes, ProtoMessage* request) {
   const google::protobuf::Descriptor& type = *request->GetDescriptor();
   if (bytes.size() > kUncountedBytesMax) {
     google::protobuf::io::ArrayInputStream in(bytes.data(), size);
-    SLUICE_RETURN_IF_ERROR(net::CheckFieldCount(type, &in));
+    SLUICE_RETURN_IF_ERROR(listener::CheckFieldCount(type, &in));
   }
   if (request->ParseFromArray(bytes.data(), size)) return absl::OkStatus();
   return InvalidArgument("the request is not a valid {}", type.full_name());

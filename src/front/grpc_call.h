@@ -34,7 +34,7 @@ namespace sluice::front {
 class GrpcService {
  public:
   /// `name`: the full name of the service in its definition, a constant.
-  GrpcService(std::string_view name, sluice::net::GrpcMethods* methods)
+  GrpcService(std::string_view name, net::GrpcMethods* methods)
       : name_(name), methods_(methods) {}
 
   /// Serves the method `name` by calling `run` on `object`.
@@ -51,7 +51,7 @@ class GrpcService {
   }
 
   /// Serves a method of any kind.
-  void Add(std::string_view name, std::unique_ptr<sluice::net::GrpcMethod> method);
+  void Add(std::string_view name, std::unique_ptr<net::GrpcMethod> method);
 
  private:
   using Run =
@@ -61,7 +61,7 @@ class GrpcService {
                 const google::protobuf::Message& response, Run run);
 
   const std::string_view name_;
-  sluice::net::GrpcMethods* const methods_;
+  net::GrpcMethods* const methods_;
 };
 
 }  // namespace sluice::front

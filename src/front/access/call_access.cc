@@ -7,7 +7,7 @@
 #include "access/act_as.h"
 #include "front/call_gate.h"
 #include "front/rest/query_fields.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "google/protobuf/field_mask.pb.h"
 
 namespace sluice::front {
@@ -74,8 +74,8 @@ bool IsLeftAlone(const ProtoMessage& request, std::string_view path) {
   const std::size_t dot = path.find('.');
   const FieldDescriptor* const resource =
       request.GetDescriptor()->FindFieldByName(std::string(path.substr(0, dot)));
-  const StatusOr<FieldSelection> changed =
-      FieldSelection::Resolve(mask, *resource->message_type(), "update_mask");
+  const StatusOr<api::FieldSelection> changed =
+      api::FieldSelection::Resolve(mask, *resource->message_type(), "update_mask");
   path.remove_prefix(dot + 1);
   return changed.ok() && !changed->Overlaps(path.substr(0, path.find('.')));
 }

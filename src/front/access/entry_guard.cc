@@ -73,7 +73,7 @@ Status EntryGuard::Unknown(const Status& cause, const access::Credentials& crede
       !credentials.empty(), {HostOf(peer), std::move(call), std::string(Message(cause))});
 }
 
-bool EntryGuard::Admit(std::string_view path, sluice::net::GrpcCall* call) {
+bool EntryGuard::Admit(std::string_view path, net::GrpcCall* call) {
   const auto found = rules_.find(absl::string_view(path.data(), path.size()));
   const CallRule* const rule = found == rules_.end() ? nullptr : found->second;
   if (rule != nullptr && rule->need == CallRule::Need::kNothing) return true;

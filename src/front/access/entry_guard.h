@@ -16,13 +16,13 @@
 #include "access/authenticator.h"
 #include "access/call_rules.h"
 #include "front/access/refusals.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "net/grpc_handler.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::front {
 
-class EntryGuard final : public sluice::net::GrpcGuard {
+class EntryGuard final : public net::GrpcGuard {
  public:
   struct Dependencies {
     access::Authenticator* authenticator = nullptr;
@@ -33,7 +33,7 @@ class EntryGuard final : public sluice::net::GrpcGuard {
   explicit EntryGuard(const Dependencies& dependencies);
 
   /// Sets the caller of the call, an access::Caller.
-  bool Admit(std::string_view path, sluice::net::GrpcCall* call) override;
+  bool Admit(std::string_view path, net::GrpcCall* call) override;
 
   /// The refusal of a request, if it must not reach its handler. Otherwise sets `request->caller`.
   /// `is_api`: it is for the REST APIs, whose calls are decided on later.

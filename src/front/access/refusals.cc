@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/printable.h"
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -60,7 +60,7 @@ Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
                   has_credentials ? "Request had invalid authentication credentials."
                                   : "Request is missing required authentication credential.",
                   kExpected, has_credentials ? kInvalidAdvice : kMissingAdvice));
-  AddErrorInfo(&status, has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
+  api::AddErrorInfo(&status, has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
                "googleapis.com", {{"method", refusal.call}});
   if (report_) report_(std::move(refusal));
   return status;
@@ -80,7 +80,7 @@ Status Refusals::Denied(const access::Identity& identity, std::string_view permi
                             IsPubsub(call) ? "User not authorized to perform this action."
                                            : "The caller does not have permission.",
                             WhatIsLacking(identity, permission, resource, call), notes));
-  AddErrorInfo(&status, "IAM_PERMISSION_DENIED", "iam.googleapis.com",
+  api::AddErrorInfo(&status, "IAM_PERMISSION_DENIED", "iam.googleapis.com",
                {{"permission", std::string(permission)}, {"resource", std::string(resource)}});
   if (report_) {
     report_({identity.member, std::move(call),

@@ -8,7 +8,7 @@
 #include "front/json/json_types.h"
 #include "front/json/protobuf_json.h"
 #include "front/json/timestamp_check.h"
-#include "front/net/request_fields.h"
+#include "listener/request_fields.h"
 
 namespace sluice::front {
 
@@ -16,7 +16,7 @@ Status ParseJson(std::string_view json, google::protobuf::Message* message) {
   const google::protobuf::Descriptor& type = *message->GetDescriptor();
   const JsonType* const table = FindJsonType(type);
   const std::optional<std::string> wire =
-      table == nullptr ? std::nullopt : JsonToWire(json, *table, net::kRequestFieldsMax);
+      table == nullptr ? std::nullopt : JsonToWire(json, *table, listener::kRequestFieldsMax);
   if (!wire) {
     SLUICE_RETURN_IF_ERROR(ParseProtobufJson(json, message));
     return table == nullptr ? absl::OkStatus() : CheckJsonTimestamps(json, *table);

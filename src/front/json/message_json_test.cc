@@ -14,7 +14,7 @@
 #include "front/json/json_reader.h"
 #include "front/json/random_message.h"
 #include "front/json/testing.h"
-#include "front/net/request_fields.h"
+#include "listener/request_fields.h"
 #include "google/cloud/location/locations.pb.h"
 #include "google/cloud/tasks/v2/cloudtasks.pb.h"
 #include "google/cloud/tasks/v2beta3/cloudtasks.pb.h"
@@ -259,7 +259,7 @@ TEST_F(MessageJson, DurationsAtAndBeyondTheirLimitsArePrintedLikeProtobufDoes) {
 TEST_F(MessageJson, TheLimitOfFieldsIsTheSame) {
   std::string many = R"({"permissions":[""})";
   many.pop_back();
-  for (int i = 1; i < net::kRequestFieldsMax; ++i) many += R"(,"")";
+  for (int i = 1; i < listener::kRequestFieldsMax; ++i) many += R"(,"")";
   const google::iam::v1::TestIamPermissionsRequest request;
   EXPECT_EQ(ParseDifference(request, many + "]}"), "");
   EXPECT_EQ(ParseDifference(request, many + R"(,""]})"), "");
@@ -269,7 +269,7 @@ TEST_F(MessageJson, TheLimitOfFieldsIsTheSame) {
 TEST_F(MessageJson, CommonRequestsAreNotLeftToProtobuf) {
   const auto is_read = [](const Descriptor& type, const std::string& json) {
     const JsonType* const table = FindJsonType(type);
-    return table != nullptr && JsonToWire(json, *table, net::kRequestFieldsMax).has_value();
+    return table != nullptr && JsonToWire(json, *table, listener::kRequestFieldsMax).has_value();
   };
   EXPECT_TRUE(is_read(*v2::CreateTaskRequest::descriptor(), R"({"task": {
       "httpRequest": {"url": "http://h/", "httpMethod": "POST", "headers": {"A": "b", "C": "\u00e4"},

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -16,10 +16,10 @@ constexpr std::string_view kUnordered = "TRANSIENT_FAILURE_UNORDERED_ACK_ID";
 
 }  // namespace
 
-Status AckFailure(const PubsubOptions& options, const core::AckReport& report,
+Status AckFailure(const api::PubsubOptions& options, const core::AckReport& report,
                   const google::protobuf::RepeatedPtrField<std::string>& ids) {
   if (!report.properties.is_exactly_once) return absl::OkStatus();
-  ErrorMetadata failed;
+  api::ErrorMetadata failed;
   for (std::size_t i = 0; i < report.outcomes.size(); ++i) {
     if (report.outcomes[i] == core::AckOutcome::kDone) continue;
     const bool is_unordered = report.outcomes[i] == core::AckOutcome::kUnordered;
@@ -37,8 +37,8 @@ Status AckFailure(const PubsubOptions& options, const core::AckReport& report,
       fmt::format("{} of {} acknowledgement ids are not those of running leases, or came "
                   "before an earlier message of their key; the details name them",
                   failed.size(), report.outcomes.size()));
-  AddErrorInfo(&status, is_googles ? kFailureReason : kind, kErrorDomain, failed);
-  AddSecondErrorInfo(&status, is_googles ? kind : kFailureReason, kErrorDomain, failed);
+  api::AddErrorInfo(&status, is_googles ? kFailureReason : kind, kErrorDomain, failed);
+  api::AddSecondErrorInfo(&status, is_googles ? kind : kFailureReason, kErrorDomain, failed);
   return status;
 }
 

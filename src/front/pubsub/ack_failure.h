@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/messages/delivery_types.h"
-#include "front/pubsub/options.h"
+#include "api/pubsub/options.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "sluice/status.h"
 
@@ -16,7 +16,7 @@ namespace sluice::front {
 
 /// The status of an acknowledgement or a change of deadlines with exactly-once delivery. The error
 /// details contain each failed id. `ids`: as in the request.
-Status AckFailure(const PubsubOptions& options, const core::AckReport& report,
+Status AckFailure(const api::PubsubOptions& options, const core::AckReport& report,
                   const google::protobuf::RepeatedPtrField<std::string>& ids);
 
 }  // namespace sluice::front

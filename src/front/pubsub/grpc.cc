@@ -10,7 +10,7 @@
 namespace sluice::front {
 namespace {
 
-using sluice::net::GrpcMethods;
+using net::GrpcMethods;
 
 void AddPublisher(PublisherService* service, GrpcMethods* methods) {
   GrpcService publisher(method::kPublisher, methods);

@@ -29,6 +29,6 @@ struct PubsubServices {
   PubsubIamService iam;
 };
 
-void AddPubsub(PubsubServices* services, sluice::net::GrpcMethods* methods);
+void AddPubsub(PubsubServices* services, net::GrpcMethods* methods);
 
 }  // namespace sluice::front

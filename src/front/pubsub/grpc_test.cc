@@ -11,7 +11,7 @@ namespace sluice::front::testing {
 namespace {
 
 TEST_F(PubsubGrpcTest, EveryMethodOfTheDefinitionsIsServed) {
-  sluice::net::GrpcMethods methods;
+  net::GrpcMethods methods;
   AddPubsub(services_.get(), &methods);
   for (const char* name : {"google.pubsub.v1.Publisher", "google.pubsub.v1.Subscriber",
                            "google.pubsub.v1.SchemaService", "google.iam.v1.IAMPolicy"}) {

@@ -14,7 +14,7 @@ constexpr std::string_view kPermissionPrefix = "pubsub.";
 
 StatusOr<core::MessageResource> ReadResource(std::string_view text) {
   const auto read = [&](auto name) -> StatusOr<core::MessageResource> {
-    SLUICE_ASSIGN_OR_RETURN(name, ReadName<decltype(name)>(text, "resource"));
+    SLUICE_ASSIGN_OR_RETURN(name, api::ReadName<decltype(name)>(text, "resource"));
     return core::MessageResource(std::move(name));
   };
   if (text.find("/subscriptions/") != std::string_view::npos) return read(SubscriptionName());
@@ -72,7 +72,7 @@ void PubsubIamService::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& reques
   const auto decode = [&request]() -> StatusOr<core::MessageResource> {
     SLUICE_ASSIGN_OR_RETURN(core::MessageResource resource, ReadResource(request.resource()));
     if (request.has_policy()) return resource;
-    return UnlessMissing(resource, AtField("policy", InvalidArgument("policy is required")));
+    return UnlessMissing(resource, api::AtField("policy", InvalidArgument("policy is required")));
   };
   // Reads the policy first, since the mask may exclude parts of it. The revision detects a
   // concurrent change.
@@ -101,7 +101,7 @@ void PubsubIamService::TestIamPermissions(google::iam::v1::TestIamPermissionsReq
     SLUICE_ASSIGN_OR_RETURN(core::MessageResource resource, ReadResource(request.resource()));
     for (const std::string& permission : request.permissions()) {
       if (permission.find('*') == std::string::npos) continue;
-      return AtField("permissions",
+      return api::AtField("permissions",
                      InvalidArgument("permissions: \"{}\" has a wildcard", permission));
     }
     return engine::GetMessagePolicy{std::move(resource)};

@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "front/pubsub/message_codec.h"
+#include "api/pubsub/message_codec.h"
 #include "front/pubsub/methods.h"
-#include "front/pubsub/topic_codec.h"
+#include "api/pubsub/topic_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -15,18 +15,18 @@ constexpr int kSchemaTriesMax = 5;
 constexpr std::size_t kCheckedHereBytesMax = std::size_t{64} << 10;
 
 auto EncodeTopicTo(pubsub::Topic& response) {
-  return [&response](const core::Topic& topic) { EncodeTopic(topic, &response); };
+  return [&response](const core::Topic& topic) { api::EncodeTopic(topic, &response); };
 }
 
 }  // namespace
 
 void PublisherService::CreateTopic(pubsub::Topic& request, pubsub::Topic& response, Call& call) {
   const auto decode = [&request]() -> StatusOr<engine::CreateTopic> {
-    SLUICE_ASSIGN_OR_RETURN(TopicName name, ReadName<TopicName>(request.name(), "name"));
-    SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, DecodeTopic(request));
+    SLUICE_ASSIGN_OR_RETURN(TopicName name, api::ReadName<TopicName>(request.name(), "name"));
+    SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, api::DecodeTopic(request));
     return engine::CreateTopic{std::move(name), std::move(config)};
   };
-  Serve<core::Topic>(method::kCreateTopic, {kTopicType, request.name()}, call, decode,
+  Serve<core::Topic>(method::kCreateTopic, {api::kTopicType, request.name()}, call, decode,
                      EncodeTopicTo(response));
 }
 
@@ -34,17 +34,17 @@ void PublisherService::UpdateTopic(pubsub::UpdateTopicRequest& request, pubsub::
                                    Call& call) {
   const auto decode = [&request]() -> StatusOr<engine::UpdateTopic> {
     SLUICE_ASSIGN_OR_RETURN(TopicName name,
-                            ReadName<TopicName>(request.topic().name(), "topic.name"));
-    return engine::UpdateTopic{std::move(name), DecodeTopicUpdate(request)};
+                            api::ReadName<TopicName>(request.topic().name(), "topic.name"));
+    return engine::UpdateTopic{std::move(name), api::DecodeTopicUpdate(request)};
   };
-  Serve<core::Topic>(method::kUpdateTopic, {kTopicType, request.topic().name()}, call, decode,
+  Serve<core::Topic>(method::kUpdateTopic, {api::kTopicType, request.topic().name()}, call, decode,
                      EncodeTopicTo(response));
 }
 
 void PublisherService::GetTopic(pubsub::GetTopicRequest& request, pubsub::Topic& response,
                                 Call& call) {
   Serve<core::Topic>(
-      method::kGetTopic, {kTopicType, request.topic()}, call,
+      method::kGetTopic, {api::kTopicType, request.topic()}, call,
       [&request] { return DecodeName<engine::GetTopic>(request.topic(), "topic"); },
       EncodeTopicTo(response));
 }
@@ -52,17 +52,17 @@ void PublisherService::GetTopic(pubsub::GetTopicRequest& request, pubsub::Topic&
 void PublisherService::ListTopics(pubsub::ListTopicsRequest& request,
                                   pubsub::ListTopicsResponse& response, Call& call) {
   ServeList<engine::ListTopics, core::Topic>(
-      method::kListTopics, {kProjectType, request.project()}, request, response, call,
-      [&request] { return ReadProject(request.project(), "project"); },
-      [&response](const core::Topic& topic) { EncodeTopic(topic, response.add_topics()); });
+      method::kListTopics, {api::kProjectType, request.project()}, request, response, call,
+      [&request] { return api::ReadProject(request.project(), "project"); },
+      [&response](const core::Topic& topic) { api::EncodeTopic(topic, response.add_topics()); });
 }
 
 void PublisherService::ListTopicSubscriptions(pubsub::ListTopicSubscriptionsRequest& request,
                                               pubsub::ListTopicSubscriptionsResponse& response,
                                               Call& call) {
   ServeList<engine::ListTopicSubscriptions, std::string>(
-      method::kListTopicSubscriptions, {kTopicType, request.topic()}, request, response, call,
-      [&request] { return ReadName<TopicName>(request.topic(), "topic"); },
+      method::kListTopicSubscriptions, {api::kTopicType, request.topic()}, request, response, call,
+      [&request] { return api::ReadName<TopicName>(request.topic(), "topic"); },
       [&response](std::string& name) { response.add_subscriptions(std::move(name)); });
 }
 
@@ -70,21 +70,21 @@ void PublisherService::ListTopicSnapshots(pubsub::ListTopicSnapshotsRequest& req
                                           pubsub::ListTopicSnapshotsResponse& response,
                                           Call& call) {
   ServeList<engine::ListTopicSnapshots, std::string>(
-      method::kListTopicSnapshots, {kTopicType, request.topic()}, request, response, call,
-      [&request] { return ReadName<TopicName>(request.topic(), "topic"); },
+      method::kListTopicSnapshots, {api::kTopicType, request.topic()}, request, response, call,
+      [&request] { return api::ReadName<TopicName>(request.topic(), "topic"); },
       [&response](std::string& name) { response.add_snapshots(std::move(name)); });
 }
 
 void PublisherService::DeleteTopic(pubsub::DeleteTopicRequest& request, Empty& /*response*/,
                                    Call& call) {
-  Serve(method::kDeleteTopic, {kTopicType, request.topic()}, call,
+  Serve(method::kDeleteTopic, {api::kTopicType, request.topic()}, call,
         [&request] { return DecodeName<engine::DeleteTopic>(request.topic(), "topic"); });
 }
 
 void PublisherService::DetachSubscription(pubsub::DetachSubscriptionRequest& request,
                                           pubsub::DetachSubscriptionResponse& /*response*/,
                                           Call& call) {
-  Serve(method::kDetachSubscription, {kSubscriptionType, request.subscription()}, call, [&request] {
+  Serve(method::kDetachSubscription, {api::kSubscriptionType, request.subscription()}, call, [&request] {
     return DecodeName<engine::DetachSubscription>(request.subscription(), "subscription");
   });
 }
@@ -94,9 +94,9 @@ void PublisherService::DetachSubscription(pubsub::DetachSubscriptionRequest& req
 void PublisherService::Publish(pubsub::PublishRequest& request, pubsub::PublishResponse& response,
                                Call& call) {
   const auto decode = [this, &request]() -> StatusOr<TopicName> {
-    SLUICE_ASSIGN_OR_RETURN(TopicName topic, ReadName<TopicName>(request.topic(), "topic"));
+    SLUICE_ASSIGN_OR_RETURN(TopicName topic, api::ReadName<TopicName>(request.topic(), "topic"));
     SLUICE_RETURN_IF_ERROR(
-        UnlessMissing(topic, CheckMessages(request.messages(), parts_.options.publish_bytes_max)));
+        UnlessMissing(topic, api::CheckMessages(request.messages(), parts_.options.publish_bytes_max)));
     return topic;
   };
   Begin(method::kPublish, request.topic(), call, decode,
@@ -115,17 +115,17 @@ void PublisherService::Publish(pubsub::PublishRequest& request, pubsub::PublishR
 void PublisherService::CheckAndSend(const Context& context, const TopicName& topic, int tries,
                                     pubsub::PublishRequest& request,
                                     pubsub::PublishResponse& response) {
-  const std::shared_ptr<const TopicSchemas> accepted = schema_cache_.Find(request.topic());
+  const std::shared_ptr<const api::TopicSchemas> accepted = schema_cache_.Find(request.topic());
   const StatusOr<std::vector<std::string>> revisions =
-      ValidateMessages(*accepted, request.messages());
+      api::ValidateMessages(*accepted, request.messages());
   // The first try may have used an outdated schema; the next one is decisive.
   if (!revisions.ok() && tries > 0) return End(context, revisions.status());
   engine::Publish command{topic, nullptr, {}};
   if (revisions.ok()) {
-    command.messages = StoredMessages(request.messages(), accepted->stamp, *revisions);
+    command.messages = api::StoredMessages(request.messages(), accepted->stamp, *revisions);
     command.checked = accepted->stamp;
   } else {
-    command.messages = StoredMessages(request.messages(), {}, {});
+    command.messages = api::StoredMessages(request.messages(), {}, {});
     // Not a valid schema name, so that the reply contains the schema.
     command.checked.schema.assign(1, '?');
   }
@@ -135,7 +135,7 @@ void PublisherService::CheckAndSend(const Context& context, const TopicName& top
     if (const auto* published = std::get_if<core::Published>(&outcome)) {
       response.mutable_message_ids()->Reserve(static_cast<int>(published->count));
       for (std::size_t i = 0; i < published->count; ++i) {
-        response.add_message_ids(MessageId(published->first + i));
+        response.add_message_ids(api::MessageId(published->first + i));
       }
       return End(next_context);
     }
@@ -146,14 +146,14 @@ void PublisherService::CheckAndSend(const Context& context, const TopicName& top
     // Parsing schemas and validating messages takes too long for the lane.
     parts_.worker->Post([this, next_context, topic, tries, &request, &response,
                          needs = std::move(Expect<core::SchemaCheckNeeded>(outcome))] {
-      auto made = ParseTopicSchemas(needs);
+      auto made = api::ParseTopicSchemas(needs);
       if (!made.ok()) return End(next_context, made.status());
       schema_cache_.Set(request.topic(), *std::move(made));
       CheckAndSend(next_context, topic, tries + 1, request, response);
     });
   };
   SubmitCommand(*parts_.engine, flow_, context,
-                engine::Command(engine::MessageCommand(std::move(command))), kTopicType, then);
+                engine::Command(engine::MessageCommand(std::move(command))), api::kTopicType, then);
 }
 
 }  // namespace sluice::front

@@ -4,7 +4,7 @@
 // google.pubsub.v1.Publisher. See service.h.
 
 #include "core/messages/machine.h"
-#include "front/pubsub/schema_cache.h"
+#include "api/pubsub/schema_cache.h"
 #include "front/pubsub/service.h"
 #include "google/protobuf/empty.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"
@@ -41,7 +41,7 @@ class PublisherService : public PubsubService {
                     google::pubsub::v1::PublishRequest& request,
                     google::pubsub::v1::PublishResponse& response);
 
-  SchemaCache schema_cache_;
+  api::SchemaCache schema_cache_;
 };
 
 }  // namespace sluice::front

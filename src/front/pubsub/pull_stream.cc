@@ -216,7 +216,7 @@ void PullStream::Open() {
   to_open_->sink = shared_from_this();
   Send(*std::exchange(to_open_, std::nullopt), [](PullStream& self, const engine::Reply& reply) {
     if (!reply.ok()) {
-      return self.End(WithResourceInfo(reply.status(), kSubscriptionType, self.resource_),
+      return self.End(WithResourceInfo(reply.status(), api::kSubscriptionType, self.resource_),
                       Phase::kEnding);
     }
     const auto& opened = std::get<core::StreamOpened>(std::get<engine::MessageResult>(*reply));

@@ -129,7 +129,7 @@ class PullStreamTest : public ::testing::Test {
 
   HeldTransport transport_;
   HeldEngine engine_;
-  const AckIdSealer ids_{1};
+  const api::AckIdSealer ids_{1};
   PubsubDependencies parts_{.engine = &engine_, .ack_ids = &ids_, .options = {}};
   const std::shared_ptr<PullStream> stream_ = std::make_shared<PullStream>(parts_, &transport_);
 };

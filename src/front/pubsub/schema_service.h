@@ -5,7 +5,7 @@
 // may take long.
 
 #include "core/messages/machine.h"
-#include "front/pubsub/schema_codec.h"
+#include "api/pubsub/schema_codec.h"
 #include "front/pubsub/service.h"
 #include "google/protobuf/empty.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
@@ -42,7 +42,7 @@ class SchemaService : public PubsubService {
   /// ValidateMessage with a stored schema.
   void ValidateByName(const Context& context,
                       const google::pubsub::v1::ValidateMessageRequest& request,
-                      SchemaEncoding encoding);
+                      api::SchemaEncoding encoding);
 };
 
 }  // namespace sluice::front

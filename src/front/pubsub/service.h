@@ -22,9 +22,10 @@
 #include "engine/message_commands.h"
 #include "env/executor.h"
 #include "front/call_flow.h"
-#include "front/pubsub/ack_id_sealer.h"
-#include "front/pubsub/fields.h"
-#include "front/pubsub/options.h"
+#include "google/pubsub/v1/pubsub.pb.h"
+#include "api/pubsub/ack_id_sealer.h"
+#include "api/pubsub/fields.h"
+#include "api/pubsub/options.h"
 #include "front/pubsub/unless_missing.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/page_token.h"
@@ -32,14 +33,16 @@
 
 namespace sluice::front {
 
+namespace pubsub = google::pubsub::v1;
+
 struct PubsubDependencies {
   engine::Engine* engine = nullptr;
   env::Clock* clock = nullptr;
   env::Executor* worker = nullptr;   // for long operations: parsing schemas and validating messages
   CallGate* gate = nullptr;          // optional
   CallObserver* observer = nullptr;  // optional
-  const AckIdSealer* ack_ids = nullptr;
-  PubsubOptions options;
+  const api::AckIdSealer* ack_ids = nullptr;
+  api::PubsubOptions options;
   CallAccess* access = nullptr;                    // optional; null: all callers may do everything
   std::vector<std::string> service_accounts = {};  // empty: all are accepted
 };
@@ -49,7 +52,7 @@ inline constexpr std::int32_t kPubsubPageMax = 1000;
 /// Decodes a command that consists of a resource name.
 template <typename Command>
 StatusOr<Command> DecodeName(std::string_view text, std::string_view field) {
-  SLUICE_ASSIGN_OR_RETURN(auto name, ReadName<decltype(Command::name)>(text, field));
+  SLUICE_ASSIGN_OR_RETURN(auto name, api::ReadName<decltype(Command::name)>(text, field));
   return Command{std::move(name)};
 }
 
@@ -183,7 +186,7 @@ class PubsubService {
     SLUICE_ASSIGN_OR_RETURN(page.size, PageSize(request.page_size(), kPubsubPageMax));
     StatusOr<std::string> after =
         ReadPageToken({method, parent, ""}, request.page_token(), parts_.clock->Now());
-    if (!after.ok()) return AtField("page_token", after.status());
+    if (!after.ok()) return api::AtField("page_token", after.status());
     page.after = *std::move(after);
     return page;
   }

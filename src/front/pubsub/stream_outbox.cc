@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "front/pubsub/message_codec.h"
+#include "api/pubsub/message_codec.h"
 
 namespace sluice::front {
 
@@ -50,7 +50,7 @@ std::size_t StreamOutbox::TakeResponse(Response* response) {
     properties_ = messages.properties;
     for (const core::DeliveredMessage& message : messages.messages) {
       bytes += message.batch.payload->SizeOf(message.token.sequence - message.batch.first);
-      EncodeReceived(*ids_, messages.subscription, message, response->add_received_messages());
+      api::EncodeReceived(*ids_, messages.subscription, message, response->add_received_messages());
     }
   }
   if (acknowledged_.ByteSizeLong() > 0) {

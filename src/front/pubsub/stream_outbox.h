@@ -14,7 +14,7 @@
 #include <deque>
 
 #include "core/messages/delivery_types.h"
-#include "front/pubsub/ack_id_sealer.h"
+#include "api/pubsub/ack_id_sealer.h"
 #include "front/pubsub/stream_requests.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
@@ -24,7 +24,7 @@ class StreamOutbox {
  public:
   using Response = google::pubsub::v1::StreamingPullResponse;
 
-  explicit StreamOutbox(const AckIdSealer* ids) : ids_(ids) {}
+  explicit StreamOutbox(const api::AckIdSealer* ids) : ids_(ids) {}
 
   /// Sets the properties, which each response contains. Nothing is sent before the first call,
   /// which causes the first response.
@@ -48,7 +48,7 @@ class StreamOutbox {
   std::deque<core::PulledMessages> TakeMessages() { return std::exchange(messages_, {}); }
 
  private:
-  const AckIdSealer* const ids_;
+  const api::AckIdSealer* const ids_;
   bool has_properties_ = false;
   bool owes_response_ = false;
   core::DeliveryProperties properties_;

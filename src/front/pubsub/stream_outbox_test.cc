@@ -24,7 +24,7 @@ class StreamOutboxTest : public ::testing::Test {
     return response;
   }
 
-  const AckIdSealer ids_{1};
+  const api::AckIdSealer ids_{1};
   StreamOutbox outbox_{&ids_};
   std::size_t bytes_ = 0;
 };

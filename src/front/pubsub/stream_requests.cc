@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "front/pubsub/fields.h"
+#include "api/pubsub/fields.h"
 #include "front/pubsub/unless_missing.h"
 
 namespace sluice::front {
@@ -21,13 +21,13 @@ bool IsLease(std::int32_t seconds) { return seconds >= kLeaseMin && seconds <= k
 
 Status CheckStart(const PullRequest& request) {
   if (!IsLease(request.stream_ack_deadline_seconds())) {
-    return AtField(
+    return api::AtField(
         "stream_ack_deadline_seconds",
         InvalidArgument("stream_ack_deadline_seconds is {}; it must lie between {} and {}",
                         request.stream_ack_deadline_seconds(), kLeaseMin, kLeaseMax));
   }
   if (request.client_id().size() > kClientIdBytesMax) {
-    return AtField("client_id", InvalidArgument("client_id has {} bytes; the limit is {}",
+    return api::AtField("client_id", InvalidArgument("client_id has {} bytes; the limit is {}",
                                                 request.client_id().size(), kClientIdBytesMax));
   }
   return absl::OkStatus();
@@ -42,7 +42,7 @@ std::vector<std::string> CopyOf(const google::protobuf::RepeatedPtrField<std::st
 StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request) {
   engine::OpenStream open;
   SLUICE_ASSIGN_OR_RETURN(open.name,
-                          ReadName<SubscriptionName>(request.subscription(), "subscription"));
+                          api::ReadName<SubscriptionName>(request.subscription(), "subscription"));
   SLUICE_RETURN_IF_ERROR(UnlessMissing(open.name, CheckStart(request)));
   open.request.lease = absl::Seconds(request.stream_ack_deadline_seconds());
   open.request.outstanding_max = std::max<std::int64_t>(request.max_outstanding_messages(), 0);
@@ -53,16 +53,16 @@ StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request) {
 
 Status CheckLaterRequest(const PullRequest& request) {
   if (!request.subscription().empty()) {
-    return AtField("subscription",
+    return api::AtField("subscription",
                    InvalidArgument("subscription may stand in the first request only"));
   }
   if (request.max_outstanding_messages() != 0 || request.max_outstanding_bytes() != 0) {
-    return AtField("max_outstanding_messages",
+    return api::AtField("max_outstanding_messages",
                    InvalidArgument("max_outstanding_messages and max_outstanding_bytes may stand "
                                    "in the first request only"));
   }
   if (request.protocol_version() != 0) {
-    return AtField("protocol_version",
+    return api::AtField("protocol_version",
                    InvalidArgument("protocol_version may stand in the first request only"));
   }
   return absl::OkStatus();
@@ -75,9 +75,9 @@ std::optional<Duration> NewLeaseIn(const PullRequest& request) {
 }
 
 Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subscription,
-                        const AckIdSealer& ids, std::vector<StreamAcks>* acks) {
+                        const api::AckIdSealer& ids, std::vector<StreamAcks>* acks) {
   if (request.modify_deadline_seconds_size() != request.modify_deadline_ack_ids_size()) {
-    return AtField(
+    return api::AtField(
         "modify_deadline_seconds",
         InvalidArgument("modify_deadline_seconds has {} entries, modify_deadline_ack_ids {}",
                         request.modify_deadline_seconds_size(),
@@ -92,7 +92,7 @@ Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subs
         subscription, ids.OpenAll(request.modify_deadline_ack_ids()), {}};
     for (const std::int32_t seconds : request.modify_deadline_seconds()) {
       if (seconds < 0) {
-        return AtField("modify_deadline_seconds",
+        return api::AtField("modify_deadline_seconds",
                        InvalidArgument("modify_deadline_seconds: {} is below zero", seconds));
       }
       modify.extensions.push_back(absl::Seconds(std::min(seconds, kLeaseMax)));

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "engine/message_commands.h"
-#include "front/pubsub/ack_id_sealer.h"
+#include "api/pubsub/ack_id_sealer.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
 namespace sluice::front {
@@ -41,7 +41,7 @@ Status CheckLaterRequest(const google::pubsub::v1::StreamingPullRequest& request
 /// Adds the acknowledgements and changes of deadlines of a request to `acks`. After an error,
 /// `acks` has those before the invalid part, which take effect.
 Status DecodeStreamAcks(const google::pubsub::v1::StreamingPullRequest& request,
-                        const SubscriptionName& subscription, const AckIdSealer& ids,
+                        const SubscriptionName& subscription, const api::AckIdSealer& ids,
                         std::vector<StreamAcks>* acks);
 
 }  // namespace sluice::front

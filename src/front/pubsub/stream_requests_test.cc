@@ -89,7 +89,7 @@ TEST(StreamRequests, ALaterLeaseOutOfRangeIsIgnored) {
 }
 
 TEST(StreamRequests, AcknowledgementsAndDeadlinesAreCommands) {
-  const AckIdSealer ids(1);
+  const api::AckIdSealer ids(1);
   const std::string valid = ids.Seal({7, {1, 1}});
   std::vector<StreamAcks> acks;
   ASSERT_TRUE(DecodeStreamAcks(ReadRequest("ack_ids: ['" + valid +
@@ -110,7 +110,7 @@ TEST(StreamRequests, AcknowledgementsAndDeadlinesAreCommands) {
 }
 
 TEST(StreamRequests, AcknowledgementsBeforeAnInvalidDeadlineTakeEffect) {
-  const AckIdSealer ids(1);
+  const api::AckIdSealer ids(1);
   std::vector<StreamAcks> acks;
   ExpectRefused(DecodeStreamAcks(ReadRequest("ack_ids: 'x' modify_deadline_ack_ids: 'y' "
                                              "modify_deadline_seconds: -1"),

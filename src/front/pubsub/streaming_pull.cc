@@ -35,7 +35,7 @@ constexpr std::chrono::seconds kRepeatResponseAfter(1);
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
 
 // As gRPC libraries write addresses.
-std::string NameOf(const transport::PeerInfo& peer) {
+std::string api::NameOf(const transport::PeerInfo& peer) {
   return fmt::format("{}:{}", peer.address.starts_with('[') ? "ipv6" : "ipv4", peer.address);
 }
 
@@ -55,7 +55,7 @@ class StreamingPull::Stream final : public StreamTransport,
       : method_(method),
         context_(call->context()),
         pull_(std::make_shared<PullStream>(method->parts_, this, CallerFrom(call->caller()))),
-        peer_(NameOf(call->peer())),
+        peer_(api::NameOf(call->peer())),
         call_(call) {}
 
   void Begin() {

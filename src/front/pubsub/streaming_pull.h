@@ -16,11 +16,11 @@
 
 namespace sluice::front {
 
-class StreamingPull final : public sluice::net::GrpcMethod {
+class StreamingPull final : public net::GrpcMethod {
  public:
   explicit StreamingPull(const PubsubDependencies* dependencies) : parts_(*dependencies) {}
 
-  sluice::net::GrpcHandler* Begin(sluice::net::GrpcCall* call) override;
+  net::GrpcHandler* Begin(net::GrpcCall* call) override;
   /// Ends all streams with UNAVAILABLE after their current write, and new ones immediately.
   void BeginDrain() override;
 

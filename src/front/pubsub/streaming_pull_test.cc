@@ -122,10 +122,10 @@ TEST_F(StreamingPullTest, AClientThatDoesNotReadIsSentNothingMore) {
   constexpr std::size_t kMessageBytes = 1'000'000;
   constexpr int kMessages = 60;
   Subscribe("sub");
-  sluice::net::testing::RawClient idle(server_.port());
+  net::testing::RawClient idle(server_.port());
   idle.Begin();
   idle.Open(1, kPath);
-  idle.Data(1, sluice::net::ToGrpcPayload(FirstRequest(SubscriptionPath("sub"))).view(), false);
+  idle.Data(1, net::ToGrpcPayload(FirstRequest(SubscriptionPath("sub"))).view(), false);
   for (int i = 0; i < kMessages; ++i) Publish({std::string(kMessageBytes, 'x')});
   // The engine gives a stream some megabytes before they are written; others get the rest.
   Client client(subscriber_.get(), SubscriptionPath("sub"));
@@ -179,10 +179,10 @@ TEST_F(StreamingPullTest, RefusalsNameTheirReason) {
   Client invalid(subscriber_.get(), "none");
   EXPECT_EQ(invalid.Finish().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
 
-  sluice::net::testing::RawClient raw(server_.port());
+  net::testing::RawClient raw(server_.port());
   raw.Begin();
   raw.Open(1, kPath);
-  raw.Data(1, sluice::net::ToGrpcPayload("\xff").view(), false);
+  raw.Data(1, net::ToGrpcPayload("\xff").view(), false);
   auto fields = raw.ReadAnswer(1).fields;
   EXPECT_EQ(fields["grpc-status"], "3");
   EXPECT_THAT(fields["grpc-message"], ::testing::HasSubstr("StreamingPullRequest"));

@@ -7,10 +7,10 @@
 
 #include "core/messages/missing.h"
 #include "front/pubsub/ack_failure.h"
-#include "front/pubsub/message_codec.h"
+#include "api/pubsub/message_codec.h"
 #include "front/pubsub/methods.h"
-#include "front/pubsub/subscription_codec.h"
-#include "front/tasks/time_codec.h"
+#include "api/pubsub/subscription_codec.h"
+#include "api/time_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -23,13 +23,13 @@ constexpr Duration kPullMargin = absl::Seconds(1);
 
 template <typename Request>
 StatusOr<SubscriptionName> ReadSubscription(const Request& request) {
-  return ReadName<SubscriptionName>(request.subscription(), "subscription");
+  return api::ReadName<SubscriptionName>(request.subscription(), "subscription");
 }
 
 StatusOr<Duration> DecodeExtension(std::int32_t seconds, bool is_range_strict) {
   const bool is_too_short = is_range_strict && seconds > 0 && seconds < kStrictExtensionMin;
   if (seconds >= 0 && seconds <= kExtensionMax && !is_too_short) return absl::Seconds(seconds);
-  return AtField(
+  return api::AtField(
       "ack_deadline_seconds",
       InvalidArgument("ack_deadline_seconds is {}; it must be 0 or lie between {} and {}", seconds,
                       is_range_strict ? kStrictExtensionMin : 1, kExtensionMax));
@@ -37,21 +37,21 @@ StatusOr<Duration> DecodeExtension(std::int32_t seconds, bool is_range_strict) {
 
 StatusOr<std::size_t> DecodeMessagesMax(std::int32_t count) {
   if (count > 0) return static_cast<std::size_t>(std::min(count, kPullMessagesMax));
-  return AtField("max_messages",
+  return api::AtField("max_messages",
                  InvalidArgument("max_messages is {}; it must be at least 1", count));
 }
 
 StatusOr<std::variant<Time, SnapshotName>> DecodeSeekTarget(const pubsub::SeekRequest& request) {
   if (request.has_time()) {
-    SLUICE_ASSIGN_OR_RETURN(const Time time, DecodeTime(request.time(), "time"));
+    SLUICE_ASSIGN_OR_RETURN(const Time time, api::DecodeTime(request.time(), "time"));
     return time;
   }
   if (request.has_snapshot()) {
     SLUICE_ASSIGN_OR_RETURN(SnapshotName snapshot,
-                            ReadName<SnapshotName>(request.snapshot(), "snapshot"));
+                            api::ReadName<SnapshotName>(request.snapshot(), "snapshot"));
     return snapshot;
   }
-  return AtField("target", InvalidArgument("either time or snapshot must be set"));
+  return api::AtField("target", InvalidArgument("either time or snapshot must be set"));
 }
 
 // The field is deprecated, but clients still send it.
@@ -68,10 +68,10 @@ bool HasSameTokenAndEndpoint(const std::optional<core::PushTarget>& a,
 }
 
 auto EncodeTo(pubsub::Subscription& response) {
-  return [&response](const core::Subscription& sub) { EncodeSubscription(sub, &response); };
+  return [&response](const core::Subscription& sub) { api::EncodeSubscription(sub, &response); };
 }
 auto EncodeTo(pubsub::Snapshot& response) {
-  return [&response](const core::Snapshot& snapshot) { EncodeSnapshot(snapshot, &response); };
+  return [&response](const core::Snapshot& snapshot) { api::EncodeSnapshot(snapshot, &response); };
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ auto EncodeTo(pubsub::Snapshot& response) {
 template <typename Name>
 StatusOr<Name> SubscriberService::ReadNewName(std::string_view text, std::string_view project,
                                               std::string_view kind) {
-  if (!text.empty()) return ReadName<Name>(text, "name");
+  if (!text.empty()) return api::ReadName<Name>(text, "name");
   return Name{std::string(project),
               fmt::format("{}-{:x}-{:x}", kind, ToMicros(parts_.clock->Now()), ++made_ids_)};
 }
@@ -100,23 +100,23 @@ void SubscriberService::CreateSubscription(pubsub::Subscription& request,
                                            pubsub::Subscription& response, Call& call) {
   const auto decode = [this, &request, &call]() -> StatusOr<engine::CreateSubscription> {
     if (request.topic() == kDeletedTopic) return core::Missing(request.topic());
-    SLUICE_ASSIGN_OR_RETURN(TopicName topic, ReadName<TopicName>(request.topic(), "topic"));
+    SLUICE_ASSIGN_OR_RETURN(TopicName topic, api::ReadName<TopicName>(request.topic(), "topic"));
     SLUICE_ASSIGN_OR_RETURN(
         SubscriptionName name,
         ReadNewName<SubscriptionName>(request.name(), topic.project, "subscription"));
     SLUICE_ASSIGN_OR_RETURN(core::SubscriptionConfig config,
-                            UnlessMissing(topic, DecodeSubscription(request)));
+                            UnlessMissing(topic, api::DecodeSubscription(request)));
     SLUICE_RETURN_IF_ERROR(accounts_.Check({&call, &method::kCreateSubscription, {}}, config.push));
     return engine::CreateSubscription{std::move(name), std::move(topic), std::move(config)};
   };
-  Serve<core::Subscription>(method::kCreateSubscription, {kSubscriptionType, request.name()}, call,
+  Serve<core::Subscription>(method::kCreateSubscription, {api::kSubscriptionType, request.name()}, call,
                             decode, EncodeTo(response));
 }
 
 void SubscriberService::GetSubscription(pubsub::GetSubscriptionRequest& request,
                                         pubsub::Subscription& response, Call& call) {
   Serve<core::Subscription>(
-      method::kGetSubscription, {kSubscriptionType, request.subscription()}, call,
+      method::kGetSubscription, {api::kSubscriptionType, request.subscription()}, call,
       [&request] {
         return DecodeName<engine::GetSubscription>(request.subscription(), "subscription");
       },
@@ -128,28 +128,28 @@ void SubscriberService::UpdateSubscription(pubsub::UpdateSubscriptionRequest& re
   const std::string& name = request.subscription().name();
   const auto decode = [this, &name, &request, &call]() -> StatusOr<engine::UpdateSubscription> {
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName sub,
-                            ReadName<SubscriptionName>(name, "subscription.name"));
+                            api::ReadName<SubscriptionName>(name, "subscription.name"));
     return engine::UpdateSubscription{std::move(sub),
                                       WithAccountCheck({&call, &method::kUpdateSubscription, {}},
-                                                       DecodeSubscriptionUpdate(request))};
+                                                       api::DecodeSubscriptionUpdate(request))};
   };
-  Serve<core::Subscription>(method::kUpdateSubscription, {kSubscriptionType, name}, call, decode,
+  Serve<core::Subscription>(method::kUpdateSubscription, {api::kSubscriptionType, name}, call, decode,
                             EncodeTo(response));
 }
 
 void SubscriberService::ListSubscriptions(pubsub::ListSubscriptionsRequest& request,
                                           pubsub::ListSubscriptionsResponse& response, Call& call) {
   ServeList<engine::ListSubscriptions, core::Subscription>(
-      method::kListSubscriptions, {kProjectType, request.project()}, request, response, call,
-      [&request] { return ReadProject(request.project(), "project"); },
+      method::kListSubscriptions, {api::kProjectType, request.project()}, request, response, call,
+      [&request] { return api::ReadProject(request.project(), "project"); },
       [&response](const core::Subscription& sub) {
-        EncodeSubscription(sub, response.add_subscriptions());
+        api::EncodeSubscription(sub, response.add_subscriptions());
       });
 }
 
 void SubscriberService::DeleteSubscription(pubsub::DeleteSubscriptionRequest& request,
                                            Empty& /*response*/, Call& call) {
-  Serve(method::kDeleteSubscription, {kSubscriptionType, request.subscription()}, call, [&request] {
+  Serve(method::kDeleteSubscription, {api::kSubscriptionType, request.subscription()}, call, [&request] {
     return DecodeName<engine::DeleteSubscription>(request.subscription(), "subscription");
   });
 }
@@ -160,9 +160,9 @@ void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& reques
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ReadSubscription(request));
     return engine::UpdateSubscription{
         std::move(name), WithAccountCheck({&call, &method::kModifyPushConfig, {}},
-                                          DecodePushConfigUpdate(request.push_config()))};
+                                          api::DecodePushConfigUpdate(request.push_config()))};
   };
-  Serve<core::Subscription>(method::kModifyPushConfig, {kSubscriptionType, request.subscription()},
+  Serve<core::Subscription>(method::kModifyPushConfig, {api::kSubscriptionType, request.subscription()},
                             call, decode, [](const core::Subscription&) {});
 }
 
@@ -171,9 +171,9 @@ void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& reques
 template <typename Request>
 StatusOr<std::vector<core::AckId>> SubscriberService::OpenIds(const Request& request) const {
   const auto& ids = request.ack_ids();
-  if (ids.empty()) return AtField("ack_ids", InvalidArgument("ack_ids is empty"));
+  if (ids.empty()) return api::AtField("ack_ids", InvalidArgument("ack_ids is empty"));
   if (const std::size_t bytes = request.ByteSizeLong(); bytes > kAckRequestBytesMax) {
-    return AtField("ack_ids", InvalidArgument("Request payload size exceeds the limit: {} bytes. "
+    return api::AtField("ack_ids", InvalidArgument("Request payload size exceeds the limit: {} bytes. "
                                               "It has {} bytes with {} ids; send them in several",
                                               kAckRequestBytesMax, bytes, ids.size()));
   }
@@ -187,7 +187,7 @@ void SubscriberService::Acknowledge(pubsub::AcknowledgeRequest& request, Empty& 
     SLUICE_ASSIGN_OR_RETURN(std::vector<core::AckId> ids, UnlessMissing(name, OpenIds(request)));
     return engine::Acknowledge{std::move(name), std::move(ids)};
   };
-  Serve<core::AckReport>(method::kAcknowledge, {kSubscriptionType, request.subscription()}, call,
+  Serve<core::AckReport>(method::kAcknowledge, {api::kSubscriptionType, request.subscription()}, call,
                          decode, [this, &request](const core::AckReport& report) {
                            return AckFailure(parts_.options, report, request.ack_ids());
                          });
@@ -204,7 +204,7 @@ void SubscriberService::ModifyAckDeadline(pubsub::ModifyAckDeadlineRequest& requ
     SLUICE_ASSIGN_OR_RETURN(std::vector<core::AckId> ids, UnlessMissing(name, OpenIds(request)));
     return engine::ModifyAckDeadlines{std::move(name), std::move(ids), {extension}};
   };
-  Serve<core::AckReport>(method::kModifyAckDeadline, {kSubscriptionType, request.subscription()},
+  Serve<core::AckReport>(method::kModifyAckDeadline, {api::kSubscriptionType, request.subscription()},
                          call, decode, [this, &request](const core::AckReport& report) {
                            return AckFailure(parts_.options, report, request.ack_ids());
                          });
@@ -224,11 +224,11 @@ void SubscriberService::Pull(pubsub::PullRequest& request, pubsub::PullResponse&
     return engine::Pull{std::move(name), messages_max, wait};
   };
   Serve<core::PulledMessages>(
-      method::kPull, {kSubscriptionType, request.subscription()}, call, decode,
+      method::kPull, {api::kSubscriptionType, request.subscription()}, call, decode,
       [this, &request, &response, &call](const core::PulledMessages& pulled) {
         if (call.IsCancelled()) Return(request.subscription(), pulled);
         for (const core::DeliveredMessage& message : pulled.messages) {
-          EncodeReceived(*parts_.ack_ids, pulled.subscription, message,
+          api::EncodeReceived(*parts_.ack_ids, pulled.subscription, message,
                          response.add_received_messages());
         }
       });
@@ -250,10 +250,10 @@ void SubscriberService::CreateSnapshot(pubsub::CreateSnapshotRequest& request,
     SLUICE_ASSIGN_OR_RETURN(SnapshotName name,
                             ReadNewName<SnapshotName>(request.name(), source.project, "snapshot"));
     SLUICE_ASSIGN_OR_RETURN(std::string shown,
-                            UnlessMissing(source, DecodeSnapshotLabels(request.labels())));
+                            UnlessMissing(source, api::DecodeSnapshotLabels(request.labels())));
     return engine::CreateSnapshot{std::move(name), std::move(source), std::move(shown)};
   };
-  Serve<core::Snapshot>(method::kCreateSnapshot, {kSnapshotType, request.name()}, call, decode,
+  Serve<core::Snapshot>(method::kCreateSnapshot, {api::kSnapshotType, request.name()}, call, decode,
                         EncodeTo(response));
 }
 
@@ -261,18 +261,18 @@ void SubscriberService::UpdateSnapshot(pubsub::UpdateSnapshotRequest& request,
                                        pubsub::Snapshot& response, Call& call) {
   const auto decode = [this, &request]() -> StatusOr<engine::UpdateSnapshot> {
     SLUICE_ASSIGN_OR_RETURN(SnapshotName name,
-                            ReadName<SnapshotName>(request.snapshot().name(), "snapshot.name"));
+                            api::ReadName<SnapshotName>(request.snapshot().name(), "snapshot.name"));
     return engine::UpdateSnapshot{std::move(name),
-                                  DecodeSnapshotUpdate(request, parts_.clock->Now())};
+                                  api::DecodeSnapshotUpdate(request, parts_.clock->Now())};
   };
-  Serve<core::Snapshot>(method::kUpdateSnapshot, {kSnapshotType, request.snapshot().name()}, call,
+  Serve<core::Snapshot>(method::kUpdateSnapshot, {api::kSnapshotType, request.snapshot().name()}, call,
                         decode, EncodeTo(response));
 }
 
 void SubscriberService::GetSnapshot(pubsub::GetSnapshotRequest& request, pubsub::Snapshot& response,
                                     Call& call) {
   Serve<core::Snapshot>(
-      method::kGetSnapshot, {kSnapshotType, request.snapshot()}, call,
+      method::kGetSnapshot, {api::kSnapshotType, request.snapshot()}, call,
       [&request] { return DecodeName<engine::GetSnapshot>(request.snapshot(), "snapshot"); },
       EncodeTo(response));
 }
@@ -280,20 +280,20 @@ void SubscriberService::GetSnapshot(pubsub::GetSnapshotRequest& request, pubsub:
 void SubscriberService::ListSnapshots(pubsub::ListSnapshotsRequest& request,
                                       pubsub::ListSnapshotsResponse& response, Call& call) {
   ServeList<engine::ListSnapshots, core::Snapshot>(
-      method::kListSnapshots, {kProjectType, request.project()}, request, response, call,
-      [&request] { return ReadProject(request.project(), "project"); },
-      [&response](const core::Snapshot& each) { EncodeSnapshot(each, response.add_snapshots()); });
+      method::kListSnapshots, {api::kProjectType, request.project()}, request, response, call,
+      [&request] { return api::ReadProject(request.project(), "project"); },
+      [&response](const core::Snapshot& each) { api::EncodeSnapshot(each, response.add_snapshots()); });
 }
 
 void SubscriberService::DeleteSnapshot(pubsub::DeleteSnapshotRequest& request, Empty& /*response*/,
                                        Call& call) {
-  Serve(method::kDeleteSnapshot, {kSnapshotType, request.snapshot()}, call,
+  Serve(method::kDeleteSnapshot, {api::kSnapshotType, request.snapshot()}, call,
         [&request] { return DecodeName<engine::DeleteSnapshot>(request.snapshot(), "snapshot"); });
 }
 
 void SubscriberService::Seek(pubsub::SeekRequest& request, pubsub::SeekResponse& /*response*/,
                              Call& call) {
-  Serve(method::kSeek, {kSubscriptionType, request.subscription()}, call,
+  Serve(method::kSeek, {api::kSubscriptionType, request.subscription()}, call,
         [&request]() -> StatusOr<engine::Seek> {
           SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ReadSubscription(request));
           SLUICE_ASSIGN_OR_RETURN(auto target, UnlessMissing(name, DecodeSeekTarget(request)));

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/pubsub/ack_failure.h"
 #include "front/pubsub/testing/pubsub_fixture.h"
 #include "google/rpc/error_details.pb.h"
@@ -29,7 +29,7 @@ constexpr const char* kSub = "subscription: 'projects/p/subscriptions/sub' ";
 
 class SubscriberTest : public PubsubTest {
  protected:
-  explicit SubscriberTest(const PubsubOptions& options = {}) : PubsubTest(options) {
+  explicit SubscriberTest(const api::PubsubOptions& options = {}) : PubsubTest(options) {
     EXPECT_TRUE(CreateTopic("top").ok());
   }
   void Subscribe(const std::string& rest = {}) {
@@ -419,10 +419,10 @@ TEST(AckFailure, HasTheReasonOfItsStatusFirst) {
   google::protobuf::RepeatedPtrField<std::string> ids;
   for (const char* id : {"early", "stale"}) *ids.Add() = id;
   using Reasons = std::vector<std::string>;
-  const auto reasons = [&](const PubsubOptions& options, std::vector<core::AckOutcome> outcomes) {
+  const auto reasons = [&](const api::PubsubOptions& options, std::vector<core::AckOutcome> outcomes) {
     Reasons found;
     const core::AckReport report{{.is_exactly_once = true}, std::move(outcomes)};
-    const google::rpc::Status shown = ToRpcStatus(AckFailure(options, report, ids));
+    const google::rpc::Status shown = api::ToRpcStatus(AckFailure(options, report, ids));
     for (const google::protobuf::Any& detail : shown.details()) {
       google::rpc::ErrorInfo info;
       EXPECT_TRUE(detail.UnpackTo(&info));

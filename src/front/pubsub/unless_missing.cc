@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "absl/strings/cord.h"
-#include "front/pubsub/fields.h"
+#include "api/pubsub/fields.h"
 #include "front/tasks/names.h"
 
 namespace sluice::front {
@@ -31,8 +31,8 @@ core::MessageResource Parse(std::string_view text) {
 }  // namespace
 
 std::string_view TypeOf(const core::MessageResource& resource) {
-  static constexpr std::string_view kTypes[] = {kTopicType, kSubscriptionType, kSnapshotType,
-                                                kSchemaType};
+  static constexpr std::string_view kTypes[] = {api::kTopicType, api::kSubscriptionType, api::kSnapshotType,
+                                                api::kSchemaType};
   return kTypes[resource.index()];
 }
 

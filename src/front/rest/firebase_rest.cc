@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/names.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/names.h"
 #include "google/rpc/error_details.pb.h"
 
@@ -29,7 +29,7 @@ void FillQueue(const std::string& name, ApiV2::CreateQueueRequest* request) {
 
 bool IsQueueMissing(const Status& status) {
   if (!absl::IsNotFound(status)) return false;
-  const google::rpc::Status rpc = ToRpcStatus(status);
+  const google::rpc::Status rpc = api::ToRpcStatus(status);
   for (const google::protobuf::Any& detail : rpc.details()) {
     google::rpc::ResourceInfo info;
     if (detail.UnpackTo(&info)) return info.resource_type() == kQueueType;

@@ -7,13 +7,13 @@ namespace sluice::front {
 
 StatusOr<std::string> Gunzip(std::string_view bytes, std::size_t bytes_max) {
   std::string text;
-  switch (sluice::net::Gunzip(bytes, bytes_max, &text)) {
-    case sluice::net::GunzipResult::kDone:
+  switch (net::Gunzip(bytes, bytes_max, &text)) {
+    case net::GunzipResult::kDone:
       return text;
-    case sluice::net::GunzipResult::kInvalid:
+    case net::GunzipResult::kInvalid:
       return InvalidArgument(
           "Content-Encoding gzip: the body is not gzip, is cut short, or goes on after its end");
-    case sluice::net::GunzipResult::kTooLarge:
+    case net::GunzipResult::kTooLarge:
       break;
   }
   return InvalidArgument("Content-Encoding gzip: the body unpacks to more than {} bytes",

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "front/access/refusals.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::front {
@@ -50,18 +50,18 @@ net::HttpResponse JsonResponse(const google::protobuf::Message& message, const J
 }
 
 net::HttpResponse JsonError(const Status& status, const JsonStyle& style) {
-  const google::rpc::Status rpc = ToRpcStatus(status);
+  const google::rpc::Status rpc = api::ToRpcStatus(status);
   nlohmann::ordered_json error;
-  error["code"] = HttpStatusOf(status.code());
+  error["code"] = api::HttpStatusOf(status.code());
   error["message"] = rpc.message();
-  error["status"] = NameOf(status.code());
+  error["status"] = api::NameOf(status.code());
   for (const google::protobuf::Any& detail : rpc.details()) {
     const StatusOr<std::string> text = PrintJson(detail, {.is_pretty = false});
     if (!text.ok()) continue;  // a detail of an unknown type
     error["details"].push_back(nlohmann::ordered_json::parse(*text));
   }
   net::HttpResponse response;
-  response.status = HttpStatusOf(status.code());
+  response.status = api::HttpStatusOf(status.code());
   if (absl::IsUnauthenticated(status)) {
     response.headers.push_back(
         {std::string(kAuthenticateHeader), std::string(kAuthenticateBearer)});

@@ -7,7 +7,7 @@
 // Threading: thread-safe. Failure: INVALID_ARGUMENT for invalid input.
 
 #include "front/json/message_json.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "front/rest/query_fields.h"
 #include "google/protobuf/message.h"
 #include "sluice/status.h"

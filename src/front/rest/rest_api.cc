@@ -12,7 +12,7 @@
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
 #include "front/access/entry_guard.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/rest/gzip.h"
 #include "front/rest/json_text.h"
 #include "front/rest/query_fields.h"
@@ -134,7 +134,7 @@ Status FillRequest(const net::HttpRequest& http, const std::string& body_field,
   for (const PathBinding& binding : bindings) {
     const std::string told = body_field.empty() ? "" : GetFieldText(*message, binding.field);
     if (!told.empty() && told != binding.value) {
-      return AtField(binding.field,
+      return api::AtField(binding.field,
                      InvalidArgument("{} is {} in the body or a parameter and {} in the path",
                                      binding.field, told, binding.value));
     }

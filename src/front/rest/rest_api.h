@@ -22,7 +22,7 @@
 
 #include "env/executor.h"
 #include "front/call_gate.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "front/rest/path_template.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"

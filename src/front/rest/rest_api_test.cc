@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "front/net/request_fields.h"
+#include "listener/request_fields.h"
 #include "front/rest/tasks_rest.h"
 #include "front/rest/testing.h"
 #include "front/tasks/testing/service_fixture.h"
@@ -249,7 +249,7 @@ TEST_F(RestApiTest, OnlyGzipIsSupportedAsContentEncoding) {
 
 TEST_F(RestApiTest, ABodyOfTooManyFieldsIsRefused) {
   std::string permissions = R"("")";
-  for (int i = 0; i < net::kRequestFieldsMax; ++i) permissions += R"(,"")";
+  for (int i = 0; i < listener::kRequestFieldsMax; ++i) permissions += R"(,"")";
   const Reply refused =
       Send("POST", kQueuePath + ":testIamPermissions", R"({"permissions": [)" + permissions + "]}");
   EXPECT_EQ(refused.status, 400);

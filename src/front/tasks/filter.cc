@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/filter_condition.h"
 
 namespace sluice::front {
@@ -44,7 +44,7 @@ bool IsWordEnd(char c) {
 
 // `position` counts bytes from 1.
 Status SyntaxError(std::size_t position, std::string_view what) {
-  return AtField(kFilterField,
+  return api::AtField(kFilterField,
                  InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
 }
 
@@ -269,7 +269,7 @@ Filter& Filter::operator=(Filter&&) noexcept = default;
 
 StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message) {
   if (text.size() > kFilterBytesMax) {
-    return AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}", kFilterField,
+    return api::AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}", kFilterField,
                                                  text.size(), kFilterBytesMax));
   }
   Filter filter;

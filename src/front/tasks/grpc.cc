@@ -7,7 +7,7 @@ namespace sluice::front {
 namespace {
 
 template <typename Api>
-void AddMethods(TasksService<Api>* service, sluice::net::GrpcMethods* methods) {
+void AddMethods(TasksService<Api>* service, net::GrpcMethods* methods) {
   GrpcService tasks(Api::kService, methods);
 #define SLUICE_RPC(method) tasks.Add(#method, service, &TasksService<Api>::method)
   SLUICE_RPC(ListQueues);
@@ -35,21 +35,21 @@ void AddMethods(TasksService<Api>* service, sluice::net::GrpcMethods* methods) {
 
 }  // namespace
 
-void AddTasks(TasksServiceV2* service, sluice::net::GrpcMethods* methods) {
+void AddTasks(TasksServiceV2* service, net::GrpcMethods* methods) {
   AddMethods(service, methods);
 }
 
-void AddTasks(TasksServiceV2Beta3* service, sluice::net::GrpcMethods* methods) {
+void AddTasks(TasksServiceV2Beta3* service, net::GrpcMethods* methods) {
   AddMethods(service, methods);
 }
 
-void AddLocations(LocationsService* service, sluice::net::GrpcMethods* methods) {
+void AddLocations(LocationsService* service, net::GrpcMethods* methods) {
   GrpcService locations("google.cloud.location.Locations", methods);
   locations.Add("ListLocations", service, &LocationsService::ListLocations);
   locations.Add("GetLocation", service, &LocationsService::GetLocation);
 }
 
-void AddOperations(OperationsService* service, sluice::net::GrpcMethods* methods) {
+void AddOperations(OperationsService* service, net::GrpcMethods* methods) {
   GrpcService operations("google.longrunning.Operations", methods);
   operations.Add("GetOperation", service, &OperationsService::GetOperation);
   operations.Add("ListOperations", service, &OperationsService::ListOperations);

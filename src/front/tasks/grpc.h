@@ -12,9 +12,9 @@
 
 namespace sluice::front {
 
-void AddTasks(TasksServiceV2* service, sluice::net::GrpcMethods* methods);
-void AddTasks(TasksServiceV2Beta3* service, sluice::net::GrpcMethods* methods);
-void AddLocations(LocationsService* service, sluice::net::GrpcMethods* methods);
-void AddOperations(OperationsService* service, sluice::net::GrpcMethods* methods);
+void AddTasks(TasksServiceV2* service, net::GrpcMethods* methods);
+void AddTasks(TasksServiceV2Beta3* service, net::GrpcMethods* methods);
+void AddLocations(LocationsService* service, net::GrpcMethods* methods);
+void AddOperations(OperationsService* service, net::GrpcMethods* methods);
 
 }  // namespace sluice::front

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "front/net/request_fields.h"
+#include "listener/request_fields.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "google/cloud/tasks/v2/cloudtasks.grpc.pb.h"
 #include "google/rpc/error_details.pb.h"
@@ -43,7 +43,7 @@ class GrpcV2 : public ::testing::Test {
     service_ =
         std::make_unique<TasksServiceV2>(TasksDependencies{&engine_, &clock_, gate, nullptr});
     AddTasks(service_.get(), server_.methods());
-    sluice::net::ServerOptions options;
+    net::ServerOptions options;
     options.threads = kServerThreads;
     server_.Start(options);
     stub_ = Connect();
@@ -94,7 +94,7 @@ class GrpcV2 : public ::testing::Test {
   MachineEngine engine_;
   HarnessClock clock_{engine_};
   std::unique_ptr<TasksServiceV2> service_;
-  sluice::net::testing::TestServer server_;
+  net::testing::TestServer server_;
   std::unique_ptr<v2::CloudTasks::Stub> stub_;
 };
 
@@ -132,7 +132,7 @@ TEST_F(GrpcV2, MalformedRequestsAreRefusedWithAReason) {
   EXPECT_NE(status.error_message().find("GetQueueRequest"), std::string::npos);
 
   google::iam::v1::TestIamPermissionsRequest too_many;
-  for (int i = 0; i <= net::kRequestFieldsMax; ++i) too_many.add_permissions("");
+  for (int i = 0; i <= listener::kRequestFieldsMax; ++i) too_many.add_permissions("");
   google::iam::v1::TestIamPermissionsResponse response;
   grpc::ClientContext second;
   const grpc::Status refused = stub_->TestIamPermissions(&second, too_many, &response);
@@ -224,7 +224,7 @@ TEST(TasksGrpc, EveryMethodOfTheDefinitionsIsServed) {
   TasksServiceV2Beta3 tasks_beta(parts);
   LocationsService locations(parts, {});
   OperationsService operations(parts);
-  sluice::net::GrpcMethods methods;
+  net::GrpcMethods methods;
   AddTasks(&tasks, &methods);
   AddTasks(&tasks_beta, &methods);
   AddLocations(&locations, &methods);

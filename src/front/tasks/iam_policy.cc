@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "front/errors.h"
-#include "front/tasks/field_mask.h"
+#include "api/errors.h"
+#include "api/field_mask.h"
 
 namespace sluice::front {
 namespace {
@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 16> kPermissions{
 
 Status CheckVersion(int version, std::string_view field) {
   if (version == 0 || version == 1 || version == 3) return absl::OkStatus();
-  return AtField(field, InvalidArgument("{} is {}; there are 0, 1 and 3", field, version));
+  return api::AtField(field, InvalidArgument("{} is {}; there are 0, 1 and 3", field, version));
 }
 
 bool HasConditions(const Policy& policy) {
@@ -40,23 +40,23 @@ Status CheckPolicy(const Policy& policy) {
   int members = 0;
   for (const Binding& binding : policy.bindings()) {
     if (binding.role().empty() || binding.members().empty()) {
-      return AtField("policy.bindings",
+      return api::AtField("policy.bindings",
                      InvalidArgument("policy.bindings: a binding needs a role and a member"));
     }
     members += binding.members_size();
   }
   if (members > kPolicyMembersMax) {
-    return AtField("policy.bindings",
+    return api::AtField("policy.bindings",
                    InvalidArgument("policy.bindings have {} members; allowed are {}", members,
                                    kPolicyMembersMax));
   }
   if (HasConditions(policy) && policy.version() != 3) {
-    return AtField("policy.version",
+    return api::AtField("policy.version",
                    InvalidArgument("policy.version is {}; a binding with a condition needs 3",
                                    policy.version()));
   }
   if (const std::size_t bytes = policy.ByteSizeLong(); bytes > kPolicyBytesMax) {
-    return AtField(
+    return api::AtField(
         "policy", InvalidArgument("policy takes {} bytes; allowed are {}", bytes, kPolicyBytesMax));
   }
   return absl::OkStatus();
@@ -66,15 +66,15 @@ Status CheckRequestedVersion(int version, const Policy& policy) {
   constexpr std::string_view kField = "options.requested_policy_version";
   SLUICE_RETURN_IF_ERROR(CheckVersion(version, kField));
   if (version == 3 || !HasConditions(policy)) return absl::OkStatus();
-  return AtField(kField, InvalidArgument("{} is {}; the policy has conditions, which need 3",
+  return api::AtField(kField, InvalidArgument("{} is {}; the policy has conditions, which need 3",
                                          kField, version));
 }
 
 StatusOr<Policy> MergePolicy(const Policy& stored,
                              const google::iam::v1::SetIamPolicyRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(
-      const FieldSelection named,
-      FieldSelection::Resolve(request.update_mask(), *Policy::descriptor(), "update_mask"));
+      const api::FieldSelection named,
+      api::FieldSelection::Resolve(request.update_mask(), *Policy::descriptor(), "update_mask"));
   const Policy& given = request.policy();
   const bool has_mask = request.update_mask().paths_size() > 0;
   Policy merged = stored;

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/page_token.h"
@@ -41,16 +41,16 @@ Listing ListingOf(const location::ListLocationsRequest& request) {
 }
 
 // The project of `projects/{project}`.
-StatusOr<std::string> ReadProject(const std::string& name) {
+StatusOr<std::string> api::ReadProject(const std::string& name) {
   StatusOr<LocationName> as_location = LocationName::Parse(name + "/locations/l");
   if (as_location.ok()) return std::move(as_location->project);
-  return AtField("name",
+  return api::AtField("name",
                  InvalidArgument("name \"{}\" does not have the form projects/PROJECT", name));
 }
 
 StatusOr<LocationListing> Decode(const location::ListLocationsRequest& request, Time now) {
   LocationListing listing;
-  SLUICE_ASSIGN_OR_RETURN(listing.project, ReadProject(request.name()));
+  SLUICE_ASSIGN_OR_RETURN(listing.project, api::ReadProject(request.name()));
   SLUICE_ASSIGN_OR_RETURN(listing.page_size, PageSize(request.page_size(), kLocationsPageMax));
   SLUICE_ASSIGN_OR_RETURN(listing.filter,
                           Filter::Parse(request.filter(), *location::Location::descriptor()));

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/tasks/error_field.h"
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -22,8 +22,8 @@ StatusOr<Name> Read(std::string_view name, std::string_view field, std::string_v
                     std::string_view help_url) {
   StatusOr<Name> parsed = Name::Parse(name);
   if (parsed.ok()) return parsed;
-  Status status = AtField(field, parsed.status());
-  if (!help.empty()) AddHelp(&status, help, help_url);
+  Status status = api::AtField(field, parsed.status());
+  if (!help.empty()) api::AddHelp(&status, help, help_url);
   return status;
 }
 
@@ -44,7 +44,7 @@ StatusOr<TaskName> ReadTaskName(std::string_view name, std::string_view field) {
 StatusOr<LocationName> ReadCmekConfigName(std::string_view name, std::string_view field) {
   constexpr std::string_view kSuffix = "/cmekConfig";
   if (!name.ends_with(kSuffix)) {
-    return AtField(field, InvalidArgument("{} \"{}\" does not have the form "
+    return api::AtField(field, InvalidArgument("{} \"{}\" does not have the form "
                                           "projects/PROJECT/locations/LOCATION/cmekConfig",
                                           field, name));
   }
@@ -54,13 +54,13 @@ StatusOr<LocationName> ReadCmekConfigName(std::string_view name, std::string_vie
 
 Status WithResourceInfo(Status status, std::string_view type, std::string_view name) {
   if (const std::string field = core::TakeField(&status); !field.empty()) {
-    return AtField(field, std::move(status));
+    return api::AtField(field, std::move(status));
   }
   switch (status.code()) {
     case absl::StatusCode::kNotFound:
     case absl::StatusCode::kAlreadyExists:
     case absl::StatusCode::kFailedPrecondition:
-      AddResourceInfo(&status, type, name);
+      api::AddResourceInfo(&status, type, name);
       break;
     default:
       break;

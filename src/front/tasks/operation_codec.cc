@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/task_codec.h"
-#include "front/tasks/time_codec.h"
+#include "api/time_codec.h"
 #include "google/protobuf/empty.pb.h"
 
 namespace sluice::front {
@@ -18,7 +18,7 @@ constexpr std::string_view kNoneDeleted =
     "individual error details";
 
 google::rpc::Status EncodeFailure(const core::Operation::Failure& failure) {
-  return ToRpcStatus(Status(static_cast<absl::StatusCode>(failure.code), failure.message));
+  return api::ToRpcStatus(Status(static_cast<absl::StatusCode>(failure.code), failure.message));
 }
 
 bool HasFailed(const core::Operation& operation) {
@@ -28,8 +28,8 @@ bool HasFailed(const core::Operation& operation) {
 template <typename Metadata>
 void EncodeMetadata(const core::Operation& operation, google::protobuf::Any* out) {
   Metadata metadata;
-  EncodeTime(operation.start_time, metadata.mutable_start_time());
-  EncodeTime(operation.end_time, metadata.mutable_end_time());
+  api::EncodeTime(operation.start_time, metadata.mutable_start_time());
+  api::EncodeTime(operation.end_time, metadata.mutable_end_time());
   metadata.set_state(operation.failures.empty() ? Metadata::SUCCEEDED
                      : HasFailed(operation)     ? Metadata::FAILED
                                                 : Metadata::PARTIALLY_SUCCEEDED);
@@ -50,8 +50,8 @@ void EncodeCreated(const core::Operation& operation, std::vector<typename Api::T
     for (const core::Operation::Created& known : operation.created) {
       auto* task = response.add_tasks();
       task->set_name(FullTaskName(queue_name, known.task_id));
-      EncodeTime(known.schedule_time, task->mutable_schedule_time());
-      EncodeTime(FloorToSeconds(known.create_time), task->mutable_create_time());
+      api::EncodeTime(known.schedule_time, task->mutable_schedule_time());
+      api::EncodeTime(FloorToSeconds(known.create_time), task->mutable_create_time());
       task->set_view(Api::Task::BASIC);
     }
   }

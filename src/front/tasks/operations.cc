@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/names.h"
 #include "front/tasks/operation_codec.h"
@@ -32,7 +32,7 @@ void OperationsService::GetOperation(longrunning::GetOperationRequest& request,
                                      longrunning::Operation& response, Call& call) {
   const auto work = [this, &request, &response](const CallFlow::Context& context) {
     StatusOr<OperationName> name = OperationName::Parse(request.name());
-    if (!name.ok()) return flow_.End(context, AtField("name", name.status()));
+    if (!name.ok()) return flow_.End(context, api::AtField("name", name.status()));
     SubmitCommand(*engine_, flow_, context, engine::GetOperation{*std::move(name)}, kOperationType,
                   [this, &response](const CallFlow::Context& last_context, engine::Result& result) {
                     EncodeOperation(Expect<core::Operation>(result), &response);

@@ -6,7 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/codec.h"
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -45,14 +45,14 @@ std::uint64_t ChecksumOf(std::string_view bytes) {
 }  // namespace
 
 Status InvalidPageToken() {
-  return AtField(kTokenField, InvalidArgument("{} is not a token of this service; pass back "
+  return api::AtField(kTokenField, InvalidArgument("{} is not a token of this service; pass back "
                                               "next_page_token unchanged",
                                               kTokenField));
 }
 
 StatusOr<std::size_t> PageSize(std::int32_t asked, std::int32_t limit) {
   if (asked < 0) {
-    return AtField("page_size", InvalidArgument("page_size is {}; it cannot be negative", asked));
+    return api::AtField("page_size", InvalidArgument("page_size is {}; it cannot be negative", asked));
   }
   return static_cast<std::size_t>(asked == 0 ? limit : std::min(asked, limit));
 }
@@ -87,13 +87,13 @@ StatusOr<std::string> ReadPageToken(const Listing& listing, std::string_view tok
     return InvalidPageToken();
   }
   if (listing_hash != HashOf(listing)) {
-    return AtField(kTokenField, InvalidArgument("{} belongs to another listing: method, parent and "
+    return api::AtField(kTokenField, InvalidArgument("{} belongs to another listing: method, parent and "
                                                 "filter must stay the same from page to page",
                                                 kTokenField));
   }
   // A token from the future is valid: the clock of the server was set back.
   if (now - issued > kPageTokenTtl) {
-    return AtField(kTokenField,
+    return api::AtField(kTokenField,
                    InvalidArgument("{} was issued at {}; tokens are valid for {}", kTokenField,
                                    absl::FormatTime(issued, absl::UTCTimeZone()),
                                    absl::FormatDuration(kPageTokenTtl)));

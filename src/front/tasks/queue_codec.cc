@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/target_codec.h"
-#include "front/tasks/time_codec.h"
+#include "api/time_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -26,9 +26,9 @@ Duration Truncate(Duration span, Precision precision) {
 StatusOr<std::optional<Duration>> ReadSpan(bool is_set, const google::protobuf::Duration& in,
                                            Precision precision, std::string_view field) {
   if (!is_set) return std::optional<Duration>();
-  SLUICE_ASSIGN_OR_RETURN(const Duration span, DecodeSpan(in, field));
+  SLUICE_ASSIGN_OR_RETURN(const Duration span, api::DecodeSpan(in, field));
   if (span < absl::ZeroDuration()) {
-    return AtField(field, InvalidArgument("{} is {}; it cannot be negative", field,
+    return api::AtField(field, InvalidArgument("{} is {}; it cannot be negative", field,
                                           absl::FormatDuration(span)));
   }
   const Duration kept = Truncate(span, precision);
@@ -59,10 +59,10 @@ StatusOr<RetrySpans> ReadSpans(const RetryConfig& in, std::string_view parent) {
 Status CheckType(tasks_v2beta3::Queue::Type type) {
   constexpr std::string_view kField = "queue.type";
   if (!tasks_v2beta3::Queue::Type_IsValid(type)) {
-    return AtField(kField, InvalidArgument("{}: {} names no type", kField, static_cast<int>(type)));
+    return api::AtField(kField, InvalidArgument("{}: {} names no type", kField, static_cast<int>(type)));
   }
   if (type != tasks_v2beta3::Queue::PULL) return absl::OkStatus();
-  return AtField(kField, Unimplemented("{} is PULL; this server has PUSH queues only", kField));
+  return api::AtField(kField, Unimplemented("{} is PULL; this server has PUSH queues only", kField));
 }
 
 template <typename T>
@@ -71,7 +71,7 @@ T OrDefault(T value, T unset_default) {
 }
 
 // Fields that only exist in v2beta3. An update with v2 does not change them.
-Status DecodeBetaSettings(const tasks_v2beta3::Queue& queue, const FieldSelection& selection,
+Status DecodeBetaSettings(const tasks_v2beta3::Queue& queue, const api::FieldSelection& selection,
                           core::QueuePatch* patch) {
   static const core::QueueConfig kDefaults;
   if (selection.Includes("type")) SLUICE_RETURN_IF_ERROR(CheckType(queue.type()));
@@ -98,7 +98,7 @@ Status DecodeBetaSettings(const tasks_v2beta3::Queue& queue, const FieldSelectio
 
 template <typename Queue>
 StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
-                                               const FieldSelection& selection) {
+                                               const api::FieldSelection& selection) {
   static const core::QueueConfig kDefaults;
   core::QueuePatch patch;
   SLUICE_ASSIGN_OR_RETURN(patch.targets, DecodeQueueTargets(queue, selection));
@@ -106,7 +106,7 @@ StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
   const auto& rate = queue.rate_limits();
   if (selection.Includes("rate_limits.max_dispatches_per_second")) {
     if (!std::isfinite(rate.max_dispatches_per_second())) {
-      return AtField("queue.rate_limits.max_dispatches_per_second",
+      return api::AtField("queue.rate_limits.max_dispatches_per_second",
                      InvalidArgument("queue.rate_limits.max_dispatches_per_second is {}; it must "
                                      "be a finite number",
                                      rate.max_dispatches_per_second()));
@@ -141,7 +141,7 @@ StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
   if (selection.Includes("stackdriver_logging_config.sampling_ratio")) {
     const double ratio = queue.stackdriver_logging_config().sampling_ratio();
     if (!(ratio >= 0 && ratio <= 1)) {
-      return AtField("queue.stackdriver_logging_config.sampling_ratio",
+      return api::AtField("queue.stackdriver_logging_config.sampling_ratio",
                      InvalidArgument("queue.stackdriver_logging_config.sampling_ratio is {}; "
                                      "allowed are 0 to 1",
                                      ratio));
@@ -164,15 +164,15 @@ void EncodeQueue(const core::Queue& queue, Queue* out) {
   EncodeRetry(queue.config.retry, out->mutable_retry_config());
   // The core uses the numbers of the API.
   out->set_state(static_cast<typename Queue::State>(queue.state));
-  if (queue.purge_time) EncodeTime(*queue.purge_time, out->mutable_purge_time());
+  if (queue.purge_time) api::EncodeTime(*queue.purge_time, out->mutable_purge_time());
   if (queue.config.log_sampling_ratio != 0) {
     out->mutable_stackdriver_logging_config()->set_sampling_ratio(queue.config.log_sampling_ratio);
   }
   EncodeQueueTargets(queue.config.targets, out);
   if constexpr (kIsBeta<Queue>) {
     out->set_type(Queue::PUSH);
-    EncodeSpan(queue.config.task_ttl, out->mutable_task_ttl());
-    EncodeSpan(queue.config.tombstone_ttl, out->mutable_tombstone_ttl());
+    api::EncodeSpan(queue.config.task_ttl, out->mutable_task_ttl());
+    api::EncodeSpan(queue.config.tombstone_ttl, out->mutable_tombstone_ttl());
   }
 }
 
@@ -182,7 +182,7 @@ void EncodeQueueStats(const core::QueueStats& stats, Queue* out) {
     auto* shown = out->mutable_stats();
     shown->set_tasks_count(static_cast<std::int64_t>(stats.task_count));
     if (stats.next_schedule_time) {
-      EncodeTime(*stats.next_schedule_time, shown->mutable_oldest_estimated_arrival_time());
+      api::EncodeTime(*stats.next_schedule_time, shown->mutable_oldest_estimated_arrival_time());
     }
     shown->set_executed_last_minute_count(static_cast<std::int64_t>(stats.executed_last_minute));
     shown->set_concurrent_dispatches_count(stats.in_flight);
@@ -194,12 +194,12 @@ template <typename RetryConfig>
 StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_view field) {
   const auto path = [field](std::string_view leaf) { return fmt::format("{}.{}", field, leaf); };
   if (in.max_attempts() < -1) {
-    return AtField(path("max_attempts"),
+    return api::AtField(path("max_attempts"),
                    InvalidArgument("{}.max_attempts is {}; the least is -1, for no limit", field,
                                    in.max_attempts()));
   }
   if (in.max_doublings() < 0) {
-    return AtField(path("max_doublings"), InvalidArgument("{}.max_doublings is {}; it cannot be "
+    return api::AtField(path("max_doublings"), InvalidArgument("{}.max_doublings is {}; it cannot be "
                                                           "negative",
                                                           field, in.max_doublings()));
   }
@@ -218,22 +218,22 @@ void EncodeRetry(const core::RetryConfig& retry, RetryConfig* out) {
   out->set_max_attempts(retry.max_attempts);
   // Zero means unlimited, which is an unset field in this API.
   if (retry.max_retry_duration != absl::ZeroDuration()) {
-    EncodeSpan(retry.max_retry_duration, out->mutable_max_retry_duration());
+    api::EncodeSpan(retry.max_retry_duration, out->mutable_max_retry_duration());
   }
-  EncodeSpan(retry.min_backoff, out->mutable_min_backoff());
-  EncodeSpan(retry.max_backoff, out->mutable_max_backoff());
+  api::EncodeSpan(retry.min_backoff, out->mutable_min_backoff());
+  api::EncodeSpan(retry.max_backoff, out->mutable_max_backoff());
   out->set_max_doublings(retry.max_doublings);
 }
 
 template StatusOr<core::QueuePatch> DecodeQueueSettings(const tasks_v2::Queue&,
-                                                        const FieldSelection&);
+                                                        const api::FieldSelection&);
 template void EncodeQueue(const core::Queue&, tasks_v2::Queue*);
 template void EncodeQueueStats(const core::QueueStats&, tasks_v2::Queue*);
 template StatusOr<core::RetryPatch> DecodeTaskRetry(const tasks_v2::RetryConfig&, std::string_view);
 template void EncodeRetry(const core::RetryConfig&, tasks_v2::RetryConfig*);
 
 template StatusOr<core::QueuePatch> DecodeQueueSettings(const tasks_v2beta3::Queue&,
-                                                        const FieldSelection&);
+                                                        const api::FieldSelection&);
 template void EncodeQueue(const core::Queue&, tasks_v2beta3::Queue*);
 template void EncodeQueueStats(const core::QueueStats&, tasks_v2beta3::Queue*);
 template StatusOr<core::RetryPatch> DecodeTaskRetry(const tasks_v2beta3::RetryConfig&,

@@ -20,10 +20,10 @@ v2::Queue QueueOf(const std::string& text) {
   return queue;
 }
 
-FieldSelection Select(std::initializer_list<std::string> paths) {
+api::FieldSelection Select(std::initializer_list<std::string> paths) {
   google::protobuf::FieldMask mask;
   for (const std::string& path : paths) mask.add_paths(path);
-  return FieldSelection::Resolve(mask, *v2::Queue::descriptor(), "update_mask").value();
+  return api::FieldSelection::Resolve(mask, *v2::Queue::descriptor(), "update_mask").value();
 }
 
 TEST(QueueCodec, UnsetFieldsGetTheDefaults) {

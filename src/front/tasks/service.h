@@ -8,7 +8,7 @@
 // engine's lane, so as much as possible is prepared before.
 // Ownership: request, response and call are owned by the transport and live until Call::Finish.
 // Methods move strings out of the request.
-// Failure: errors name the resource, the limit and the value, with details as in front/errors.h.
+// Failure: errors name the resource, the limit and the value, with details as in api/errors.h.
 // docs/reference/fields-tasks.md lists what is UNIMPLEMENTED.
 
 #include <cstddef>
@@ -23,7 +23,7 @@
 #include "front/call_flow.h"
 #include "front/call_gate.h"
 #include "front/tasks/api.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "front/tasks/service_accounts.h"
 #include "front/tasks/task_codec.h"
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -37,7 +37,7 @@ inline StatusOr<std::string> ReadRequestId(std::string_view text) {
     id.push_back(static_cast<char>(std::tolower(c)));
   }
   if (is_uuid) return id;
-  return AtField("request_id", InvalidArgument("request_id \"{}\" is no UUID of the form {}",
+  return api::AtField("request_id", InvalidArgument("request_id \"{}\" is no UUID of the form {}",
                                                text.substr(0, 2 * kForm.size()), kForm));
 }
 
@@ -58,14 +58,14 @@ StatusOr<core::Operation> DecodeBatch(const Request& request, core::Operation::K
 /// Errors: INVALID_ARGUMENT for an empty batch and for too many entries.
 inline Status CheckBatchSize(int count, int count_max, std::string_view field) {
   if (count > 0 && count <= count_max) return absl::OkStatus();
-  return AtField(
+  return api::AtField(
       field, InvalidArgument("{} has {} entries; allowed are 1 to {}", field, count, count_max));
 }
 
 /// Errors: INVALID_ARGUMENT if `earlier`, which has the same request id, was a different call.
 inline Status CheckSameRequest(const core::Operation& earlier, const core::Operation& call) {
   if (earlier.queue == call.queue && earlier.kind == call.kind) return absl::OkStatus();
-  return AtField(
+  return api::AtField(
       "request_id",
       InvalidArgument("request_id {} is that of an earlier call, which was not {} queue "
                       "{}",
@@ -98,7 +98,7 @@ auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest&
       internal::CheckBatchSize(request.requests_size(), kBatchCreatesMax, "requests"));
   for (const auto& each : request.requests()) {
     if (each.parent() != request.parent()) {
-      return AtField("requests.parent",
+      return api::AtField("requests.parent",
                      InvalidArgument("requests.parent is \"{}\"; it must be the parent of the "
                                      "batch, \"{}\"",
                                      each.parent(), request.parent()));
@@ -213,7 +213,7 @@ auto TasksService<Api>::DecodeBatchDelete(const typename Api::BatchDeleteTasksRe
   for (const std::string& text : request.names()) {
     SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(text, "names"));
     if (name.queue != deletion->call.queue) {
-      return AtField("names", InvalidArgument("names: \"{}\" is no task of the parent, \"{}\"",
+      return api::AtField("names", InvalidArgument("names: \"{}\" is no task of the parent, \"{}\"",
                                               text, request.parent()));
     }
     deletion->names.push_back(std::move(name));

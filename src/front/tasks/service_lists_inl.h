@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/methods.h"

@@ -5,9 +5,9 @@
 
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "front/tasks/iam_policy.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -66,7 +66,7 @@ void TasksService<Api>::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& reque
     StatusOr<QueueName> name = ReadQueueName(request.resource(), "resource");
     if (!name.ok()) return flow_.End(context, name.status());
     if (!request.has_policy()) {
-      return flow_.End(context, AtField("policy", InvalidArgument("policy is required")));
+      return flow_.End(context, api::AtField("policy", InvalidArgument("policy is required")));
     }
     auto change = [this, &request, &response](const Context& next_context, engine::Result& result) {
       auto command = internal::DecodeSetPolicy(Expect<core::Queue>(result), request);
@@ -95,7 +95,7 @@ void TasksService<Api>::TestIamPermissions(google::iam::v1::TestIamPermissionsRe
     for (const std::string& permission : request.permissions()) {
       if (permission.find('*') == std::string::npos) continue;
       return flow_.End(context,
-                       AtField("permissions",
+                       api::AtField("permissions",
                                InvalidArgument("permissions: \"{}\" has a wildcard", permission)));
     }
     engine_->Submit(engine::GetQueue{*std::move(name)}, [this, context, &request,
@@ -135,13 +135,13 @@ void TasksService<Api>::UpdateCmekConfig(typename Api::UpdateCmekConfigRequest& 
   const auto decode = [&request]() -> Status {
     const auto location = ReadCmekConfigName(request.cmek_config().name(), "cmek_config.name");
     SLUICE_RETURN_IF_ERROR(location.status());
-    SLUICE_ASSIGN_OR_RETURN(const FieldSelection named,
-                            FieldSelection::Resolve(request.update_mask(),
+    SLUICE_ASSIGN_OR_RETURN(const api::FieldSelection named,
+                            api::FieldSelection::Resolve(request.update_mask(),
                                                     *Api::CmekConfig::descriptor(), "update_mask"));
     if (!named.Includes("kms_key") || request.cmek_config().kms_key().empty()) {
       return absl::OkStatus();
     }
-    return AtField("cmek_config.kms_key",
+    return api::AtField("cmek_config.kms_key",
                    Unimplemented("cmek_config.kms_key: this server does not encrypt tasks with a "
                                  "key of yours"));
   };

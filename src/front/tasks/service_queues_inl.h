@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
@@ -21,7 +21,7 @@ namespace internal {
 
 /// The fields of a queue that a response includes.
 struct ShownFields {
-  FieldSelection mask;
+  api::FieldSelection mask;
   bool has_stats = false;  // only if the mask names them
 };
 
@@ -32,7 +32,7 @@ StatusOr<ShownFields> DecodeReadMask(const Request& request) {
   if constexpr (requires { request.read_mask(); }) {
     SLUICE_ASSIGN_OR_RETURN(
         shown.mask,
-        FieldSelection::Resolve(request.read_mask(), *Api::Queue::descriptor(), "read_mask"));
+        api::FieldSelection::Resolve(request.read_mask(), *Api::Queue::descriptor(), "read_mask"));
     shown.has_stats = request.read_mask().paths_size() > 0 && shown.mask.Overlaps("stats");
   }
   return shown;
@@ -41,11 +41,11 @@ StatusOr<ShownFields> DecodeReadMask(const Request& request) {
 template <typename Api>
 StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const LocationName parent, ReadLocationName(request.parent(), "parent"));
-  if (!request.has_queue()) return AtField("queue", InvalidArgument("queue is required"));
+  if (!request.has_queue()) return api::AtField("queue", InvalidArgument("queue is required"));
   engine::CreateQueue command;
   SLUICE_ASSIGN_OR_RETURN(command.name, ReadQueueName(request.queue().name(), "queue.name"));
   if (command.name.location != parent) {
-    return AtField("queue.name", InvalidArgument("queue.name: the location of the request (\"{}\") "
+    return api::AtField("queue.name", InvalidArgument("queue.name: the location of the request (\"{}\") "
                                                  "is not the location in the queue's name (\"{}\")",
                                                  request.parent(), request.queue().name()));
   }
@@ -55,12 +55,12 @@ StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueR
 
 template <typename Api>
 StatusOr<engine::UpdateQueue> DecodeUpdateQueue(const typename Api::UpdateQueueRequest& request) {
-  if (!request.has_queue()) return AtField("queue", InvalidArgument("queue is required"));
+  if (!request.has_queue()) return api::AtField("queue", InvalidArgument("queue is required"));
   engine::UpdateQueue command;
   SLUICE_ASSIGN_OR_RETURN(command.name, ReadQueueName(request.queue().name(), "queue.name"));
   SLUICE_ASSIGN_OR_RETURN(
-      const FieldSelection selection,
-      FieldSelection::Resolve(request.update_mask(), *Api::Queue::descriptor(), "update_mask"));
+      const api::FieldSelection selection,
+      api::FieldSelection::Resolve(request.update_mask(), *Api::Queue::descriptor(), "update_mask"));
   SLUICE_ASSIGN_OR_RETURN(command.patch, DecodeQueueSettings(request.queue(), selection));
   return command;
 }

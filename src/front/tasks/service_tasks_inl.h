@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -26,7 +26,7 @@ StatusOr<NewTaskCall> DecodeCreateTask(Request& request) {
   NewTaskCall call;
   SLUICE_ASSIGN_OR_RETURN(call.command.queue, ReadQueueName(request.parent(), "parent"));
   SLUICE_ASSIGN_OR_RETURN(call.view, DecodeView(request.response_view()));
-  if (!request.has_task()) return AtField("task", InvalidArgument("task is required"));
+  if (!request.has_task()) return api::AtField("task", InvalidArgument("task is required"));
   SLUICE_ASSIGN_OR_RETURN(call.command.task, DecodeNewTask(*request.mutable_task(),
                                                            call.command.queue, request.parent()));
   return call;

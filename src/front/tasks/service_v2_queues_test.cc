@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "google/rpc/error_details.pb.h"
 
@@ -58,8 +58,8 @@ TEST_F(ServiceV2Queues, NamesAreUnique) {
   const auto again = CreateQueue("q");
   EXPECT_TRUE(absl::IsAlreadyExists(again.status));
   google::rpc::ResourceInfo info;
-  ASSERT_EQ(ToRpcStatus(again.status).details_size(), 1);
-  ASSERT_TRUE(ToRpcStatus(again.status).details(0).UnpackTo(&info));
+  ASSERT_EQ(api::ToRpcStatus(again.status).details_size(), 1);
+  ASSERT_TRUE(api::ToRpcStatus(again.status).details(0).UnpackTo(&info));
   EXPECT_EQ(info.resource_type(), "cloudtasks.googleapis.com/Queue");
   EXPECT_EQ(info.resource_name(), kQueue);
 }
@@ -88,7 +88,7 @@ TEST_F(ServiceV2Queues, InvalidNamesAreRefused) {
 }
 
 TEST_F(ServiceV2Queues, AnInvalidNameHasAHelpLink) {
-  const google::rpc::Status status = ToRpcStatus(CreateQueue("a_b").status);
+  const google::rpc::Status status = api::ToRpcStatus(CreateQueue("a_b").status);
   google::rpc::Help help;
   google::rpc::BadRequest bad_request;
   ASSERT_EQ(status.details_size(), 2);

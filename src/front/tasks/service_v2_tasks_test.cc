@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/page_token.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "google/rpc/error_details.pb.h"
@@ -29,7 +29,7 @@ class ServiceV2Tasks : public ServiceV2Test {
 
   static google::rpc::ResourceInfo ResourceOf(const Status& status) {
     google::rpc::ResourceInfo info;
-    const google::rpc::Status shown = ToRpcStatus(status);
+    const google::rpc::Status shown = api::ToRpcStatus(status);
     for (const google::protobuf::Any& detail : shown.details()) {
       if (detail.Is<google::rpc::ResourceInfo>()) detail.UnpackTo(&info);
     }
@@ -84,7 +84,7 @@ TEST_F(ServiceV2Tasks, InvalidNamesHaveAHelpLink) {
     const auto task = CreateTask(fmt::format("name: '{}'", name));
     EXPECT_TRUE(absl::IsInvalidArgument(task.status)) << name;
     google::rpc::Help help;
-    ASSERT_TRUE(ToRpcStatus(task.status).details(1).UnpackTo(&help)) << name;
+    ASSERT_TRUE(api::ToRpcStatus(task.status).details(1).UnpackTo(&help)) << name;
     EXPECT_NE(help.links(0).url().find("Task.FIELDS.name"), std::string::npos);
   }
   EXPECT_TRUE(absl::IsInvalidArgument(
@@ -328,7 +328,7 @@ TEST_F(ServiceV2Tasks, ABackoffAboveTheQueuesMaximumIsRefused) {
   ASSERT_TRUE(absl::IsInvalidArgument(task.status));
   EXPECT_EQ(Message(task.status),
             "task.retry_config.min_backoff is 2h; it must not exceed max_backoff, which is 1h");
-  const google::rpc::Status shown = ToRpcStatus(task.status);
+  const google::rpc::Status shown = api::ToRpcStatus(task.status);
   ASSERT_EQ(shown.details_size(), 1);
   EXPECT_NE(shown.details(0).value().find("task.retry_config.min_backoff"), std::string::npos);
 }

@@ -3,7 +3,7 @@
 // Instantiates TasksService for both versions of the API. The *_inl.h files include service.h, so
 // this file is not called service.cc: that would be a cycle of includes.
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/service.h"
 #include "front/tasks/service_batches_inl.h"

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/tasks/target_config.h"
-#include "front/errors.h"
-#include "front/tasks/http_rules.h"
+#include "api/errors.h"
+#include "api/http_rules.h"
 
 namespace sluice::front {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 StatusOr<std::optional<core::HttpMethod>> ReadMethod(int method, std::string_view field) {
   if (method == tasks_v2::HTTP_METHOD_UNSPECIFIED) return std::optional<core::HttpMethod>();
   if (!tasks_v2::HttpMethod_IsValid(method)) {
-    return AtField(field, InvalidArgument("{}: {} names no method", field, method));
+    return api::AtField(field, InvalidArgument("{}: {} names no method", field, method));
   }
   return static_cast<core::HttpMethod>(method);
 }
@@ -29,7 +29,7 @@ StatusOr<core::HttpMethod> MethodOrPost(int method, std::string_view field) {
 // --- A queue's HTTP target ---
 
 template <typename Uri>
-Status DecodeUri(const Uri& uri, const FieldSelection& selection, core::TargetPatch* patch) {
+Status DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::TargetPatch* patch) {
   const auto includes = [&selection](std::string_view leaf) {
     return selection.Includes(fmt::format("http_target.uri_override.{}", leaf));
   };
@@ -38,7 +38,7 @@ Status DecodeUri(const Uri& uri, const FieldSelection& selection, core::TargetPa
     if (uri.has_scheme()) {
       if (!Uri::Scheme_IsValid(uri.scheme())) {
         constexpr std::string_view kField = "queue.http_target.uri_override.scheme";
-        return AtField(kField, InvalidArgument("{}: {} names no scheme", kField,
+        return api::AtField(kField, InvalidArgument("{}: {} names no scheme", kField,
                                                static_cast<int>(uri.scheme())));
       }
       patch->scheme->emplace(static_cast<core::UriScheme>(uri.scheme()));
@@ -65,7 +65,7 @@ Status DecodeUri(const Uri& uri, const FieldSelection& selection, core::TargetPa
     if (!Uri::UriOverrideEnforceMode_IsValid(mode)) {
       constexpr std::string_view kField =
           "queue.http_target.uri_override.uri_override_enforce_mode";
-      return AtField(kField,
+      return api::AtField(kField,
                      InvalidArgument("{}: {} names no mode", kField, static_cast<int>(mode)));
     }
     patch->mode = static_cast<core::UriEnforceMode>(mode);
@@ -74,15 +74,15 @@ Status DecodeUri(const Uri& uri, const FieldSelection& selection, core::TargetPa
 }
 
 // An empty token is only valid if the mask names its fields, to clear them.
-Status CheckTokenHasParts(bool is_set, bool has_parts, const FieldSelection& selection,
+Status CheckTokenHasParts(bool is_set, bool has_parts, const api::FieldSelection& selection,
                           std::string_view path) {
   if (!is_set || has_parts || !selection.Includes(path)) return absl::OkStatus();
   const std::string field = fmt::format("queue.{}.service_account_email", path);
-  return AtField(field, InvalidArgument("{} is required", field));
+  return api::AtField(field, InvalidArgument("{} is required", field));
 }
 
 template <typename Target>
-Status DecodeQueueTokens(const Target& target, const FieldSelection& selection,
+Status DecodeQueueTokens(const Target& target, const api::FieldSelection& selection,
                          core::TargetPatch* patch) {
   const auto& oauth = target.oauth_token();
   const auto& oidc = target.oidc_token();
@@ -104,7 +104,7 @@ Status DecodeQueueTokens(const Target& target, const FieldSelection& selection,
 }
 
 template <typename Target>
-Status DecodeHttpTarget(const Target& target, const FieldSelection& selection,
+Status DecodeHttpTarget(const Target& target, const api::FieldSelection& selection,
                         core::TargetPatch* patch) {
   SLUICE_RETURN_IF_ERROR(DecodeUri(target.uri_override(), selection, patch));
   if (selection.Includes("http_target.http_method")) {
@@ -168,7 +168,7 @@ void EncodeRouting(const core::AppEngineRouting& routing, Routing* out) {
 
 Status CheckTokenEmail(std::string_view email, std::string_view field) {
   if (!email.empty()) return absl::OkStatus();
-  return AtField(field, InvalidArgument("{} is required", field));
+  return api::AtField(field, InvalidArgument("{} is required", field));
 }
 
 template <typename HttpRequest>
@@ -191,12 +191,12 @@ StatusOr<core::Token> DecodeTaskToken(const HttpRequest& in) {
 template <typename HttpRequest>
 StatusOr<core::HttpRequest> DecodeHttp(HttpRequest& in) {
   core::HttpRequest out;
-  SLUICE_RETURN_IF_ERROR(CheckUrl(in.url(), "task.http_request.url"));
+  SLUICE_RETURN_IF_ERROR(api::CheckUrl(in.url(), "task.http_request.url"));
   SLUICE_ASSIGN_OR_RETURN(out.method,
                           MethodOrPost(in.http_method(), "task.http_request.http_method"));
-  SLUICE_RETURN_IF_ERROR(CheckBody(out.method, in.body().size(), "task.http_request.body"));
+  SLUICE_RETURN_IF_ERROR(api::CheckBody(out.method, in.body().size(), "task.http_request.body"));
   SLUICE_ASSIGN_OR_RETURN(out.headers,
-                          StoredHeaders(*in.mutable_headers(), "task.http_request.headers"));
+                          api::StoredHeaders(*in.mutable_headers(), "task.http_request.headers"));
   SLUICE_ASSIGN_OR_RETURN(out.token, DecodeTaskToken(in));
   out.url = std::move(*in.mutable_url());
   out.body = std::move(*in.mutable_body());
@@ -207,13 +207,13 @@ template <typename AppEngineRequest>
 StatusOr<core::HttpRequest> DecodeAppEngine(AppEngineRequest& in, const LocationName& location) {
   core::HttpRequest out;
   constexpr std::string_view kUri = "task.app_engine_http_request.relative_uri";
-  SLUICE_RETURN_IF_ERROR(CheckRelativeUri(in.relative_uri(), kUri));
+  SLUICE_RETURN_IF_ERROR(api::CheckRelativeUri(in.relative_uri(), kUri));
   SLUICE_ASSIGN_OR_RETURN(
       out.method, MethodOrPost(in.http_method(), "task.app_engine_http_request.http_method"));
   SLUICE_RETURN_IF_ERROR(
-      CheckAppEngineBody(out.method, in.body().size(), "task.app_engine_http_request.body"));
+      api::CheckAppEngineBody(out.method, in.body().size(), "task.app_engine_http_request.body"));
   SLUICE_ASSIGN_OR_RETURN(out.headers,
-                          StoredAppEngineHeaders(*in.mutable_headers(), in.body().size(),
+                          api::StoredAppEngineHeaders(*in.mutable_headers(), in.body().size(),
                                                  "task.app_engine_http_request.headers"));
   core::AppEngineRouting& routing = out.app_engine.emplace();
   routing.service = in.app_engine_routing().service();
@@ -221,7 +221,7 @@ StatusOr<core::HttpRequest> DecodeAppEngine(AppEngineRequest& in, const Location
   routing.instance = in.app_engine_routing().instance();
   constexpr std::string_view kRouting = "task.app_engine_http_request.app_engine_routing";
   if (Status status = core::CheckRouting(kRouting, routing); !status.ok()) {
-    return AtField(kRouting, std::move(status));
+    return api::AtField(kRouting, std::move(status));
   }
   routing.host = core::AppEngineHost(location, routing);
   out.url = in.relative_uri().empty() ? "/" : std::move(*in.mutable_relative_uri());
@@ -242,7 +242,7 @@ void EncodeRequest(const core::HttpRequest& request, TaskView view, Message* out
 
 template <typename Queue>
 StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(
-    const Queue& queue, const FieldSelection& selection) {
+    const Queue& queue, const api::FieldSelection& selection) {
   const std::string_view routing_path = AppEngineRoutingPath(queue);
   const bool has_http = selection.Overlaps("http_target");
   const bool has_routing = selection.Overlaps(routing_path);
@@ -281,7 +281,7 @@ StatusOr<core::HttpRequest> DecodeTarget(Task& task, const LocationName& locatio
   if (task.has_app_engine_http_request()) {
     return DecodeAppEngine(*task.mutable_app_engine_http_request(), location);
   }
-  return AtField("task.http_request",
+  return api::AtField("task.http_request",
                  InvalidArgument("task.{} is not set: a task needs an http_request or an "
                                  "app_engine_http_request",
                                  Task::descriptor()->oneof_decl(0)->name()));
@@ -304,7 +304,7 @@ void EncodeTarget(const core::HttpRequest& request, TaskView view, Task* out) {
 
 #define SLUICE_TARGET_CODEC(ns)                                                      \
   template StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(    \
-      const ns::Queue&, const FieldSelection&);                                      \
+      const ns::Queue&, const api::FieldSelection&);                                      \
   template void EncodeQueueTargets(const core::QueueTargets&, ns::Queue*);           \
   template StatusOr<core::HttpRequest> DecodeTarget(ns::Task&, const LocationName&); \
   template void EncodeTarget(const core::HttpRequest&, TaskView, ns::Task*)

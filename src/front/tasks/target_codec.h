@@ -11,7 +11,7 @@
 #include "base/names.h"
 #include "core/tasks/model.h"
 #include "front/tasks/api.h"
-#include "front/tasks/field_mask.h"
+#include "api/field_mask.h"
 #include "sluice/status.h"
 
 namespace sluice::front {
@@ -23,7 +23,7 @@ enum class TaskView { kBasic, kFull };
 /// unknown enum values, and for an empty token unless the selection names a field of it.
 template <typename Queue>
 StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(
-    const Queue& queue, const FieldSelection& selection);
+    const Queue& queue, const api::FieldSelection& selection);
 template <typename Queue>
 void EncodeQueueTargets(const core::QueueTargets& targets, Queue* out);
 

@@ -6,10 +6,10 @@
 
 #include "core/tasks/queue_config.h"
 #include "core/tasks/task_id.h"
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
-#include "front/tasks/time_codec.h"
+#include "api/time_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -25,7 +25,7 @@ template <typename Task>
 Status RefusePull(const Task& task) {
   if constexpr (requires { task.pull_message(); }) {
     if (task.has_pull_message()) {
-      return AtField("task.pull_message", InvalidArgument("task.pull_message is output only: a "
+      return api::AtField("task.pull_message", InvalidArgument("task.pull_message is output only: a "
                                                           "pull task cannot be created"));
     }
   }
@@ -39,11 +39,11 @@ StatusOr<Duration> DecodeDispatchDeadline(const Task& task, bool is_app_engine) 
     return is_app_engine ? absl::ZeroDuration() : kDispatchDeadlineDefault;
   }
   SLUICE_ASSIGN_OR_RETURN(const Duration deadline,
-                          DecodeSpan(task.dispatch_deadline(), "task.dispatch_deadline"));
+                          api::DecodeSpan(task.dispatch_deadline(), "task.dispatch_deadline"));
   if (is_app_engine && deadline == absl::ZeroDuration()) return deadline;
   const Duration most = is_app_engine ? kAppEngineDeadlineMax : kDispatchDeadlineMax;
   if (deadline < kDispatchDeadlineMin || deadline > most) {
-    return AtField(
+    return api::AtField(
         "task.dispatch_deadline",
         InvalidArgument("task.dispatch_deadline is {}; allowed are {} to {}",
                         absl::FormatDuration(deadline), absl::FormatDuration(kDispatchDeadlineMin),
@@ -54,10 +54,10 @@ StatusOr<Duration> DecodeDispatchDeadline(const Task& task, bool is_app_engine) 
 
 template <typename Attempt>
 void EncodeAttempt(const core::Attempt& attempt, Attempt* out) {
-  EncodeTime(attempt.schedule_time, out->mutable_schedule_time());
-  EncodeTime(attempt.dispatch_time, out->mutable_dispatch_time());
+  api::EncodeTime(attempt.schedule_time, out->mutable_schedule_time());
+  api::EncodeTime(attempt.dispatch_time, out->mutable_dispatch_time());
   if (!attempt.response_time) return;
-  EncodeTime(*attempt.response_time, out->mutable_response_time());
+  api::EncodeTime(*attempt.response_time, out->mutable_response_time());
   out->mutable_response_status()->set_code(attempt.status.code);
   out->mutable_response_status()->set_message(attempt.status.message);
 }
@@ -72,7 +72,7 @@ StatusOr<TaskView> DecodeView(int view) {
     case tasks_v2::Task::FULL:
       return TaskView::kFull;
     default:
-      return AtField("response_view", InvalidArgument("response_view: {} names no view", view));
+      return api::AtField("response_view", InvalidArgument("response_view: {} names no view", view));
   }
 }
 
@@ -82,7 +82,7 @@ StatusOr<std::string> DecodeTaskId(const Task& task, const QueueName& queue,
   if (task.name().empty()) return std::string();
   SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(task.name(), "task.name"));
   if (name.queue != queue) {
-    return AtField("task.name", InvalidArgument("task.name: the queue of the request (\"{}\") is "
+    return api::AtField("task.name", InvalidArgument("task.name: the queue of the request (\"{}\") is "
                                                 "not the queue in the task's name (\"{}\")",
                                                 parent, name.queue.ToString()));
   }
@@ -99,7 +99,7 @@ StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::s
                           DecodeDispatchDeadline(task, out.request.app_engine.has_value()));
   if (task.has_schedule_time()) {
     SLUICE_ASSIGN_OR_RETURN(const Time time,
-                            DecodeTime(task.schedule_time(), "task.schedule_time"));
+                            api::DecodeTime(task.schedule_time(), "task.schedule_time"));
     out.schedule_time = FloorToMicros(time);
   }
   if (task.has_retry_config()) {
@@ -144,20 +144,20 @@ Status CheckTaskSize(const core::NewTask& task, std::string_view queue_name, Tim
     routing->clear_instance();
   }
   if (task.schedule_time && *task.schedule_time > now) {
-    EncodeTime(*task.schedule_time, stored.mutable_schedule_time());
+    api::EncodeTime(*task.schedule_time, stored.mutable_schedule_time());
   } else {
     // The core will set it; assume the longest encoding.
-    EncodeTime(FloorToSeconds(now) + absl::Microseconds(999'999), stored.mutable_schedule_time());
+    api::EncodeTime(FloorToSeconds(now) + absl::Microseconds(999'999), stored.mutable_schedule_time());
   }
-  EncodeTime(FloorToSeconds(now), stored.mutable_create_time());
+  api::EncodeTime(FloorToSeconds(now), stored.mutable_create_time());
   if (task.dispatch_deadline != absl::ZeroDuration()) {
-    EncodeSpan(task.dispatch_deadline, stored.mutable_dispatch_deadline());
+    api::EncodeSpan(task.dispatch_deadline, stored.mutable_dispatch_deadline());
   }
   if (task.retry) {
     EncodeRetry(core::MergeRetryConfig({}, *task.retry), stored.mutable_retry_config());
   }
   if (const std::size_t bytes = stored.ByteSizeLong(); bytes > kTaskBytesMax) {
-    return AtField("task", InvalidArgument("task would take {} bytes as stored; allowed are {}",
+    return api::AtField("task", InvalidArgument("task would take {} bytes as stored; allowed are {}",
                                            bytes, kTaskBytesMax));
   }
   return absl::OkStatus();
@@ -168,15 +168,15 @@ void EncodeTaskFields(std::string name, const core::Task& task, TaskView view, T
   const core::TaskBody& body = *task.body;
   const core::TaskProgress& progress = task.progress;
   out->set_name(std::move(name));
-  EncodeTime(progress.schedule_time, out->mutable_schedule_time());
-  EncodeTime(FloorToSeconds(body.create_time), out->mutable_create_time());
+  api::EncodeTime(progress.schedule_time, out->mutable_schedule_time());
+  api::EncodeTime(FloorToSeconds(body.create_time), out->mutable_create_time());
   if (body.dispatch_deadline != absl::ZeroDuration()) {
-    EncodeSpan(body.dispatch_deadline, out->mutable_dispatch_deadline());
+    api::EncodeSpan(body.dispatch_deadline, out->mutable_dispatch_deadline());
   }
   out->set_dispatch_count(progress.dispatch_count);
   out->set_response_count(progress.response_count);
   if (progress.first_dispatch_time) {
-    EncodeTime(*progress.first_dispatch_time,
+    api::EncodeTime(*progress.first_dispatch_time,
                out->mutable_first_attempt()->mutable_dispatch_time());
   }
   if (progress.last_attempt) EncodeAttempt(*progress.last_attempt, out->mutable_last_attempt());

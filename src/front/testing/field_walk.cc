@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "front/errors.h"
+#include "api/errors.h"
 
 namespace sluice::front::testing {
 
@@ -213,7 +213,7 @@ void FieldWalk::CheckValidRequests() const {
   for (const auto& [method, call] : calls_) {
     const FieldRow& row = rows_.at(method);
     const Status status = call([](Message*) {}).status;
-    EXPECT_EQ(NameOf(status.code()), row.is_refused() ? row.code() : "OK")
+    EXPECT_EQ(api::NameOf(status.code()), row.is_refused() ? row.code() : "OK")
         << method << ": " << sluice::Message(status);
     if (row.is_refused()) {
       EXPECT_NE(sluice::Message(status).find(method), std::string_view::npos);
@@ -226,7 +226,7 @@ void FieldWalk::CheckRefusedFields() const {
   WalkCalls([&](const std::string& method, const FieldPath& path, const FieldRow& row) {
     if (!row.is_refused()) return;
     const Status status = CallWith(method, path).status;
-    EXPECT_EQ(NameOf(status.code()), row.code()) << method << " " << KeyOf(*path.back());
+    EXPECT_EQ(api::NameOf(status.code()), row.code()) << method << " " << KeyOf(*path.back());
     EXPECT_NE(sluice::Message(status).find(path.back()->name()), std::string_view::npos)
         << sluice::Message(status);
     ++refused;

@@ -5,8 +5,8 @@
 
 #include <cstdio>
 
-#include "front/net/grpc_health.h"
-#include "front/net/grpc_reflection.h"
+#include "listener/grpc_health.h"
+#include "listener/grpc_reflection.h"
 #include "net/testing/test_server.h"
 #include "test_service.h"
 
@@ -23,11 +23,11 @@ class Greeting final : public sluice::net::HttpHandler {
 
 int main() {
   Greeting greeting;
-  sluice::front::net::GrpcHealth health;
+  sluice::listener::GrpcHealth health;
   sluice::net::testing::TestServer server;
   health.AddTo(server.methods());
   sluice::interop::AddTestService(server.methods());
-  sluice::front::net::AddReflection(server.methods());
+  sluice::listener::AddReflection(server.methods());
   server.Start({}, &greeting);
   health.SetServing(true);
   std::printf("port %d\n", server.port());

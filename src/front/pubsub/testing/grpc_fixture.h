@@ -25,7 +25,6 @@
 
 namespace sluice::front::testing {
 
-namespace pubsub = google::pubsub::v1;
 
 /// Tells how calls ended. Threading: thread-safe.
 class CallLog final : public CallObserver {
@@ -121,11 +120,11 @@ class PubsubGrpcTest : public engine::RealEngineFixture {
   static constexpr char kTopicName[] = "projects/p/topics/topic";
 
   env::InlineExecutor worker_;
-  AckIdSealer ack_ids_{1};
+  api::AckIdSealer ack_ids_{1};
   CallLog log_;
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<PubsubServices> services_;
-  sluice::net::testing::TestServer server_;
+  net::testing::TestServer server_;
   std::unique_ptr<pubsub::Publisher::Stub> publisher_;
   std::unique_ptr<pubsub::Subscriber::Stub> subscriber_;
 };

@@ -20,7 +20,6 @@
 
 namespace sluice::front::testing {
 
-namespace pubsub = google::pubsub::v1;
 
 class WorldClock final : public env::Clock {
  public:
@@ -51,7 +50,7 @@ class PubsubCall final : public Call {
 
 class PubsubTest : public ::testing::Test {
  protected:
-  explicit PubsubTest(const PubsubOptions& options = {}, const core::MessageLimits& limits = {})
+  explicit PubsubTest(const api::PubsubOptions& options = {}, const core::MessageLimits& limits = {})
       : engine_(limits),
         services_({&engine_, &clock_, &worker_, nullptr, nullptr, &ack_ids_, options}) {}
 
@@ -149,7 +148,7 @@ class PubsubTest : public ::testing::Test {
   MessageEngine engine_;
   WorldClock clock_{engine_};
   env::InlineExecutor worker_;
-  AckIdSealer ack_ids_{1};
+  api::AckIdSealer ack_ids_{1};
   PubsubServices services_;
 };
 

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Converts subscriptions and snapshots to and from the model of the core.
+//
+// Threading: thread-safe. Failure: INVALID_ARGUMENT or UNIMPLEMENTED naming the field.
+
+#include <string>
+
+#include "core/messages/machine.h"
+#include "google/pubsub/v1/pubsub.pb.h"
+
+namespace sluice::api {
+
+namespace pubsub = google::pubsub::v1;
+
+void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out);
+/// Decodes everything except the names.
+StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription);
+/// Returns a function that applies the update to the current configuration.
+core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request);
+/// The same for a new push target. An empty one changes the subscription to pull.
+core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push);
+
+void EncodeSnapshot(const core::Snapshot& snapshot, pubsub::Snapshot* out);
+/// Encodes the labels of a snapshot, which the core stores without interpreting them.
+StatusOr<std::string> DecodeSnapshotLabels(
+    const google::protobuf::Map<std::string, std::string>& labels);
+/// Errors: also for an expire_time in the past.
+core::SnapshotChange DecodeSnapshotUpdate(const pubsub::UpdateSnapshotRequest& request, Time now);
+
+}  // namespace sluice::api

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Converts topics to and from the model of the core.
+//
+// Threading: thread-safe. Failure: INVALID_ARGUMENT or UNIMPLEMENTED naming the field.
+
+#include "core/messages/machine.h"
+#include "google/pubsub/v1/pubsub.pb.h"
+
+namespace sluice::api {
+
+namespace pubsub = google::pubsub::v1;
+
+/// The schema name of a topic whose schema was deleted.
+inline constexpr std::string_view kDeletedSchema = "_deleted-schema_";
+
+void EncodeTopic(const core::Topic& topic, pubsub::Topic* out);
+/// Decodes everything except the name.
+StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic);
+/// Returns a function that applies the update to the current configuration.
+core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request);
+
+}  // namespace sluice::api

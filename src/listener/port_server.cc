@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "listener/port_server.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "listener/grpc_reflection.h"
+#include "listener/tls.h"
+#include "net/byte_stream.h"
+
+namespace sluice::listener {
+namespace {
+
+
+StatusOr<std::vector<ListenSocket>> Bind(const PortServerOptions& options) {
+  if (options.listen.empty()) return InvalidArgument("no listen address is given");
+  std::vector<ListenSocket> sockets;
+  for (const std::string& text : options.listen) {
+    SLUICE_ASSIGN_OR_RETURN(const net::SocketAddress address, net::SocketAddress::Parse(text));
+    const bool is_loopback = address.IsLoopback();
+    const bool is_cleartext_allowed = is_loopback || options.is_remote_plaintext_allowed;
+    if (!is_cleartext_allowed && !options.tls) {
+      return FailedPrecondition(
+          "listen address {} is reachable from other machines and no TLS certificate is "
+          "configured; configure one, listen on a loopback address, or allow plain text for "
+          "other machines explicitly",
+          text);
+    }
+    SLUICE_ASSIGN_OR_RETURN(net::UniqueFd fd, net::BindAndListen(address));
+    sockets.push_back({std::move(fd), is_cleartext_allowed, options.tls.has_value(), is_loopback});
+  }
+  return sockets;
+}
+
+StatusOr<std::shared_ptr<const TlsServerContext>> LoadTls(const TlsFiles& files) {
+  SLUICE_ASSIGN_OR_RETURN(
+      const TlsMaterial material,
+      TlsMaterial::Load(files.certificate_file, files.key_file, files.client_authorities_file));
+  return TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
+                                material.client_authorities_pem);
+}
+
+// One thread is enough for two cores, since the engine and the store need time too
+// (docs/adr/0003).
+int Threads() {
+  return std::clamp(static_cast<int>(std::thread::hardware_concurrency()) / 2, 1, 8);
+}
+
+net::ServerOptions TransportOptions(const PortServerOptions& options) {
+  net::ServerOptions transport;
+  transport.threads = Threads();
+  transport.memory_bytes_max = options.memory_bytes_max;
+  transport.message_bytes_max = static_cast<std::size_t>(options.grpc.receive_bytes_max);
+  transport.http2.streams_max = static_cast<std::uint32_t>(options.grpc.streams_max);
+  transport.http2.header_bytes_max = static_cast<std::uint32_t>(options.grpc.metadata_bytes_max);
+  transport.http = options.http;
+  transport.keep_alive.handshake_max = options.grpc.handshake_deadline;
+  transport.keep_alive.silence_max = options.grpc.keepalive_time;
+  transport.keep_alive.answer_within = options.grpc.keepalive_timeout;
+  return transport;
+}
+
+}  // namespace
+
+StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions& options, GrpcMethods methods,
+                                                net::HttpHandler* handler) {
+  std::unique_ptr<PortServer> server(new PortServer(options));
+  if (options.tls) {
+    SLUICE_ASSIGN_OR_RETURN(server->tls_, LoadTls(*options.tls));
+  }
+  SLUICE_ASSIGN_OR_RETURN(std::vector<ListenSocket> sockets, Bind(options));
+  for (const ListenSocket& socket : sockets) {
+    SLUICE_ASSIGN_OR_RETURN(const net::SocketAddress bound, net::BoundAddress(socket.fd.get()));
+    if (server->addresses_.empty()) server->port_ = bound.Port();
+    server->addresses_.push_back(bound.ToString());
+  }
+  server->health_.AddTo(&methods);
+  AddReflection(&methods);
+  SLUICE_ASSIGN_OR_RETURN(
+      server->transport_,
+      net::Server::Start(TransportOptions(options), std::move(methods), handler));
+  SLUICE_ASSIGN_OR_RETURN(server->listener_,
+                          Listener::Start(std::move(sockets), options.connections, server.get()));
+  return server;
+}
+
+PortServer::Server(const PortServerOptions& options)
+    : drain_deadline_(options.drain_deadline), tls_files_(options.tls) {}
+
+PortServer::~PortServer() { Stop(); }
+
+Status PortServer::ReloadTls() {
+  if (!tls_files_) return absl::OkStatus();
+  SLUICE_ASSIGN_OR_RETURN(auto context, LoadTls(*tls_files_));
+  const std::lock_guard lock(tls_mutex_);
+  tls_ = std::move(context);
+  return absl::OkStatus();
+}
+
+std::shared_ptr<const TlsServerContext> PortServer::tls_context() {
+  const std::lock_guard lock(tls_mutex_);
+  return tls_;
+}
+
+void PortServer::Take(AcceptedConnection connection) {
+  net::IncomingConnection incoming;
+  incoming.peer.address = connection.peer.ToString();
+  incoming.peer.is_tls = connection.protocol == Protocol::kTls;
+  incoming.peer.is_loopback_listener = connection.is_loopback_listener;
+  incoming.is_http2 = connection.protocol == Protocol::kHttp2;
+  incoming.place = std::make_shared<ConnectionPlace>(std::move(connection.place));
+  if (incoming.peer.is_tls) {
+    incoming.stream = tls_context()->Accept(std::move(connection.fd));
+  } else {
+    incoming.stream = std::make_unique<SocketStream>(std::move(connection.fd));
+  }
+  transport_->Serve(std::move(incoming));
+}
+
+ListenerStats PortServer::stats() const {
+  ListenerStats stats = listener_->stats();
+  stats.grpc = transport_->http2_total();
+  stats.http1 = transport_->http1_total();
+  return stats;
+}
+
+void PortServer::Stop() {
+  if (listener_ == nullptr) return;  // Start has failed
+  health_.SetServing(false);         // open watches get this before they end
+  listener_->Stop();
+  transport_->Stop(drain_deadline_);
+}
+
+}  // namespace sluice::listener

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The network server: listening sockets, certificate, and the transport (src/net) with the limits
+// and the health checks of this server. The methods of gRPC and the HTTP handler are arguments.
+//
+//   ServerOptions options;                       // 127.0.0.1:8085, no TLS
+//   SLUICE_ASSIGN_OR_RETURN(auto server, Server::Start(options, std::move(methods), &rest));
+//   server->SetServing(true);                    // health checks say SERVING
+//   ...
+//   server->Stop();                              // drains
+//
+// Threading: all methods from any thread.
+// Ownership: the HTTP handler, and what the methods refer to, must outlive the server.
+// Failure: if Start fails, everything is closed again.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "listener/grpc_health.h"
+#include "net/http.h"
+#include "listener/listener.h"
+#include "listener/memory_limit.h"
+#include "net/grpc_handler.h"
+#include "net/http_options.h"
+#include "net/server.h"
+#include "net/tls_server_context.h"
+#include "sluice/status.h"
+#include "sluice/time.h"
+
+namespace sluice::listener {
+
+inline constexpr const char* kDefaultListenAddress = "127.0.0.1:8085";
+
+struct TlsFiles {
+  std::string certificate_file;  ///< PEM, the server's certificate first, then its chain.
+  std::string key_file;          ///< PEM, without a password.
+  /// PEM, the issuers of client certificates. Empty: clients are not asked for one.
+  std::string client_authorities_file = {};
+};
+
+struct GrpcOptions {
+  /// Far above the largest valid request, so that too large ones get an INVALID_ARGUMENT from the
+  /// service. The transport's own error is RESOURCE_EXHAUSTED, which clients retry for minutes.
+  int receive_bytes_max = 64 * 1024 * 1024;
+  int metadata_bytes_max = 16 * 1024;
+  /// Concurrent calls and streams of one connection. Clients of streaming pull open one stream for
+  /// each subscription on the same connection.
+  int streams_max = 10'000;
+  /// From the first bytes to the end of the TLS and HTTP/2 handshakes, which includes the client's
+  /// acknowledgement of the settings.
+  Duration handshake_deadline = absl::Seconds(10);
+  /// A connection without traffic for this time is pinged, and closed if there is no response
+  /// within the timeout. This detects clients that disappeared.
+  Duration keepalive_time = absl::Seconds(60);
+  Duration keepalive_timeout = absl::Seconds(20);
+};
+
+struct PortServerOptions {
+  /// With port 0 the kernel chooses a port; see Server::addresses().
+  std::vector<std::string> listen = {kDefaultListenAddress};
+  std::optional<TlsFiles> tls;
+  /// Whether addresses other than loopback serve plain text. Otherwise they serve TLS only and
+  /// require a certificate. Loopback addresses always serve both.
+  bool is_remote_plaintext_allowed = false;
+  ListenerOptions connections;
+  GrpcOptions grpc;
+  net::HttpOptions http;
+  /// For what clients send and what they have not yet taken (net/memory_budget.h).
+  std::size_t memory_bytes_max = DefaultConnectionMemoryBytes();
+  /// The time for open calls and requests to finish when the server stops.
+  Duration drain_deadline = absl::Seconds(10);
+};
+
+class PortServer : private ConnectionSink {
+ public:
+  /// Returns when the server accepts connections. Adds the methods of health checks.
+  /// Errors: INVALID_ARGUMENT for an address or a TLS file; FAILED_PRECONDITION
+  /// for an address that would serve other machines in plain text;
+  /// ALREADY_EXISTS for a port in use; UNAVAILABLE for the system's limits.
+  static StatusOr<std::unique_ptr<PortServer>> Start(const PortServerOptions& options,
+                                                 net::GrpcMethods methods,
+                                                 net::HttpHandler* handler);
+  PortServer(const PortServer&) = delete;
+  PortServer& operator=(const PortServer&) = delete;
+  ~PortServer() override;
+
+  /// The bound addresses, in the order of `listen`, with their actual ports.
+  [[nodiscard]] const std::vector<std::string>& addresses() const { return addresses_; }
+  /// The port of the first address.
+  [[nodiscard]] std::uint16_t port() const { return port_; }
+
+  /// Sets the status for gRPC health checks. Initially NOT_SERVING.
+  void SetServing(bool is_serving) { health_.SetServing(is_serving); }
+
+  /// Reads the certificate and key files again, for new connections. Does nothing without TLS.
+  /// Errors: INVALID_ARGUMENT naming the file or the fault; the old certificate remains in use.
+  Status ReloadTls();
+
+  [[nodiscard]] ListenerStats stats() const;
+
+  /// Stops accepting, waits for open calls and requests until the drain deadline, answers the rest
+  /// with an error and closes all connections. Idempotent.
+  void Stop();
+
+ private:
+  explicit PortServer(const PortServerOptions& options);
+  void Take(AcceptedConnection connection) override;
+  std::shared_ptr<const net::TlsServerContext> tls_context();
+
+  const Duration drain_deadline_;
+  const std::optional<TlsFiles> tls_files_;
+  std::vector<std::string> addresses_;
+  std::uint16_t port_ = 0;
+  std::mutex tls_mutex_;  // guards the pointer
+  std::shared_ptr<const net::TlsServerContext> tls_;
+  GrpcHealth health_;
+  // The listener passes connections to the transport, so it must be destroyed first.
+  std::unique_ptr<net::Server> transport_;
+  std::unique_ptr<Listener> listener_;
+};
+
+}  // namespace sluice::listener
