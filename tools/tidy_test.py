@@ -204,5 +204,26 @@ class TidyTest(unittest.TestCase):
                           "document-link")
 
 
+class Phrase(unittest.TestCase):
+    def test_a_phrase_is_refused_with_the_term_to_use(self):
+        self.assertEqual(findings({"docs/a.md": "A call\nis Under way.\n"}, "phrase"),
+                         ["docs/a.md:2: says 'under way'; write: in flight, in progress [phrase]"])
+        self.assertEqual(len(findings({"src/base/a.cc": 'Error("it is no JSON");\n'}, "phrase")), 1)
+
+    def test_ordinary_uses_of_the_same_words_pass(self):
+        text = "There is no file. It is no longer valid.\nfor good in values:\n"
+        self.assertEqual(findings({"docs/a.md": text}, "phrase"), [])
+
+
+class PlainMutex(unittest.TestCase):
+    def test_product_code_needs_the_annotated_mutex(self):
+        self.assertEqual(findings({"lib/gcp/src/a.h": "std::mutex mutex_;\n"}, "plain-mutex"),
+                         ["lib/gcp/src/a.h:1: uses std::mutex; see sluice/env/mutex.h [plain-mutex]"])
+
+    def test_tests_and_waits_with_a_stop_token_pass(self):
+        files = {"src/log/a_test.cc": "std::mutex mutex;\n", "src/log/a.h": "std::condition_variable_any changed_;\n"}
+        self.assertEqual(findings(files, "plain-mutex"), [])
+
+
 if __name__ == "__main__":
     unittest.main()
