@@ -30,7 +30,7 @@ class EchoCall final : public net::GrpcUnaryCall {
  private:
   net::GrpcStatus Parse(std::string_view request) override {
     if (request_.ParseFromArray(request.data(), static_cast<int>(request.size()))) return {};
-    return {absl::StatusCode::kInvalidArgument, "the request is no CreateTaskRequest"};
+    return {absl::StatusCode::kInvalidArgument, "the request is not a valid CreateTaskRequest"};
   }
   void Work() override {
     response_ = request_.task();

@@ -13,23 +13,23 @@
 #include "access/token_table.h"
 #include "access/web_token.h"
 #include "admin/config.h"
+#include "api/field_mask.h"
 #include "base/codec.h"
 #include "base/text.h"
 #include "front/json/testing.h"
-#include "listener/connection_peek.h"
-#include "listener/web_access.h"
 #include "front/pubsub/rest.h"
 #include "front/pubsub/testing/message_engine.h"
 #include "front/pubsub/testing/pubsub_fixture.h"
 #include "front/rest/firebase_rest.h"
 #include "front/rest/json_text.h"
 #include "front/rest/tasks_rest.h"
-#include "api/field_mask.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/page_token.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
+#include "listener/connection_peek.h"
+#include "listener/web_access.h"
 #include "net/http_header_rules.h"
 #include "nlohmann/json.hpp"
 
@@ -115,7 +115,7 @@ void Ask(front::RestApi& api, std::string_view input) {
   if (net::FindHeaderFault(request, false)) return;
   static const listener::WebAccess access({.hosts = {"*.example"}, .origins = {"http://h:*"}});
   request.is_loopback_listener = true;
-  const std::optional<net::HttpResponse> refusal = access.Answer(request);
+  const std::optional<net::HttpResponse> refusal = access.Intercept(request);
   SLUICE_CHECK(!refusal || refusal->status == 200 || refusal->status == 403,
                "an early response must be a preflight response or a refusal");
   auto target = std::make_shared<Answered>();

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/printable.h"
-#include "api/errors.h"
 
 namespace sluice::api {
 namespace {

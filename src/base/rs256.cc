@@ -33,7 +33,7 @@ StatusOr<std::shared_ptr<evp_pkey_st>> ReadRsaKey(std::string_view pem) {
                                 EVP_PKEY_free);
   if (key == nullptr) return InvalidArgument("no private key can be read: {}", TakeOpenSslError());
   if (EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) {
-    return InvalidArgument("the private key is no RSA key");
+    return InvalidArgument("the private key is not an RSA key");
   }
   return key;
 }

@@ -13,7 +13,7 @@ struct ClockDoubt {
   Duration span;                      // how much of the time now is in doubt; zero: none
   Time since = absl::InfinitePast();  // when the last of it came in
 
-  /// The time by which things may end for good.
+  /// The time by which resources may expire irreversibly.
   [[nodiscard]] Time Sure(Time now) const { return now - span; }
   /// The same for what is measured from `from`: since the jump time has passed without doubt.
   [[nodiscard]] Time SureSince(Time from, Time now) const { return from < since ? Sure(now) : now; }

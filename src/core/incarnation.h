@@ -6,7 +6,7 @@
 namespace sluice::core {
 
 /// Identity of one life of a name: never used again, also not after the resource
-/// is deleted and created anew.
+/// is deleted and created again.
 using Incarnation = std::uint64_t;
 
 }  // namespace sluice::core

@@ -1,11 +1,11 @@
-# The values that pass between an engine and those who use one, for whoever needs no engine.
+# The values that pass between an engine and its callers, for code that does not link the engine.
 sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_invocable)
 
 sluice_library(sluice_engine
   SOURCES
     backup.cc checkpoint.cc committer.cc engine_time.cc frame.cc frame_pacer.cc inbox.cc lane.cc lane_thread.cc
     log_floor.cc message_cache.cc message_lane.cc message_ledger.cc message_reads.cc message_records.cc
-    message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reader_pool.cc reads.cc
+    message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reads.cc
     recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc
     task_records.cc task_repair.cc threaded_engine.cc
     cluster_node.cc cluster_records.cc member_thread.cc replica.cc standby.cc

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <future>
 #include <map>
-#include <mutex>
 #include <utility>
 
 #include "engine/backup.h"
@@ -13,6 +12,7 @@
 #include "engine/member_thread.h"
 #include "engine/threaded_engine.h"
 #include "env/sleep.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::engine {
 namespace {
@@ -33,7 +33,7 @@ class ThreadedNode final : public ClusterNode {
   ~ThreadedNode() override {
     if (member_ == nullptr) return;
     is_backup_cancelled_ = true;
-    const std::lock_guard lock(backup_mutex_);
+    const env::MutexLock lock(backup_mutex_);
     member_->Stop();
     std::unique_ptr<Standby> standby = member_->TakeStandby();
     if (standby == nullptr || !standby->Finish().ok()) return;
@@ -59,7 +59,7 @@ class ThreadedNode final : public ClusterNode {
   void AllowClaims() override { member_->AllowClaims(); }
 
   Status Backup(const std::string& dir) override {
-    const std::lock_guard lock(backup_mutex_);
+    const env::MutexLock lock(backup_mutex_);
     if (is_backup_cancelled_) return Unavailable("this node is taking over: try again");
     return WriteBackup({.files = *deps_.engine.files,
                         .log_dir = deps_.engine.log_dir,
@@ -81,9 +81,9 @@ class ThreadedNode final : public ClusterNode {
   void PrepareHandOver(std::string successor, Duration grace) override {
     member_->SetSuccessor(std::move(successor));
     const Duration end = Now() + grace;
-    const auto hold = [](Lane& lane, const Answer& answer) {
+    const auto hold = [](Lane& lane, const Promise& promise) {
       lane.HoldDispatch();
-      answer->set_value(lane.in_flight() > 0);
+      promise->set_value(lane.in_flight() > 0);
     };
     while (AskLane(hold) && Now() < end) env::SleepFor(kOpenAttemptsPollInterval);
   }
@@ -92,7 +92,7 @@ class ThreadedNode final : public ClusterNode {
 
   StatusOr<std::string> ReadShared(std::string_view name) override {
     const std::string key = SharedValueKey(name);
-    const std::lock_guard lock(shared_mutex_);
+    const env::MutexLock lock(shared_mutex_);
     if (const auto found = written_.find(key); found != written_.end()) return found->second;
     std::string value;
     SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
@@ -103,9 +103,9 @@ class ThreadedNode final : public ClusterNode {
 
   Status WriteShared(std::string_view name, std::string value) override {
     const std::string key = SharedValueKey(name);
-    const std::lock_guard lock(shared_mutex_);
-    const bool is_durable = AskLane([key, value](Lane& lane, const Answer& answer) {
-      lane.PutRecord(key, value, [answer] { answer->set_value(true); });
+    const env::MutexLock lock(shared_mutex_);
+    const bool is_durable = AskLane([key, value](Lane& lane, const Promise& promise) {
+      lane.PutRecord(key, value, [promise] { promise->set_value(true); });
     });
     if (!is_durable) return Unavailable("{} could not be written to the journal", name);
     written_[key] = std::move(value);
@@ -113,16 +113,16 @@ class ThreadedNode final : public ClusterNode {
   }
 
  private:
-  using Answer = std::shared_ptr<std::promise<bool>>;
+  using Promise = std::shared_ptr<std::promise<bool>>;
 
   [[nodiscard]] Duration Now() const { return deps_.engine.clock->Read().passed; }
 
-  /// Runs `question` on the lane. False also if it is not answered in time.
+  /// Runs `call` on the lane. False also if it does not complete in time.
   template <typename Question>
-  bool AskLane(Question question) {
-    const auto answer = std::make_shared<std::promise<bool>>();
-    std::future<bool> result = answer->get_future();
-    return member_->CallLane({[question, answer](Lane& lane) { question(lane, answer); }}) &&
+  bool AskLane(Question call) {
+    const auto promise = std::make_shared<std::promise<bool>>();
+    std::future<bool> result = promise->get_future();
+    return member_->CallLane({[call, promise](Lane& lane) { call(lane, promise); }}) &&
            result.wait_for(absl::ToChronoSeconds(kJournalWaitMax)) == std::future_status::ready &&
            result.get();
   }
@@ -133,10 +133,11 @@ class ThreadedNode final : public ClusterNode {
   std::shared_ptr<log::Log> log_;
   std::unique_ptr<MemberThread> member_;
 
-  std::mutex backup_mutex_;  // held while a backup is written
+  env::Mutex backup_mutex_;  // held while a backup is written
   std::atomic<bool> is_backup_cancelled_ = false;
-  std::mutex shared_mutex_;                     // guards the one below
-  std::map<std::string, std::string> written_;  // the store may not have them yet
+  env::Mutex shared_mutex_;
+  std::map<std::string, std::string> written_
+      ABSL_GUARDED_BY(shared_mutex_);  // the store may not have them yet
 };
 
 }  // namespace

@@ -4,7 +4,7 @@
 // One node of a cluster, as the server sees it. A standby is a start that has not finished: it
 // copies frames from the journal to its log and store until its claim is accepted. Then TakeOver
 // gives an ordinary engine, whose frames go through the journal. There is no way back: a node that
-// was the owner starts anew.
+// was the owner restarts.
 //
 // Threading: any thread, but not from within the listener, except `view`.
 // Ownership: the node outlives the engine that it gave. Listener, random and what
@@ -58,7 +58,7 @@ class ClusterNode {
   // --- Between TakeOver and the end of its engine ---
 
   /// Starts no more attempts and pushes, and waits up to `grace` for open attempts, while commands
-  /// are still answered. `successor`: the address of the node that may claim first, or empty.
+  /// still complete. `successor`: the address of the node that may claim first, or empty.
   virtual void PrepareHandOver(std::string successor, Duration grace) = 0;
 
   /// Blocks until the journal has the new format. Errors: INVALID_ARGUMENT for one below the

@@ -22,7 +22,7 @@ struct ClusterView {
   /// node's own, from an earlier process.
   std::string owner;
   bool is_owner = false;
-  bool has_lease = false;             // it is the owner, and may answer
+  bool has_lease = false;             // it is the owner, and may serve requests
   journal::Offset offset = -1;        // of the last accepted record that this node has
   std::uint64_t foreign_records = 0;  // in the journal, and skipped by this process
   friend bool operator==(const ClusterView&, const ClusterView&) = default;
@@ -34,7 +34,7 @@ class ClusterListener {
   virtual ~ClusterListener() = default;
   /// Something other than `offset` has changed. Once `is_owner`, call TakeOver from another thread.
   virtual void OnChanged(const ClusterView& view) = 0;
-  /// The node cannot go on, and its engine can neither answer nor stop any more: end the process
+  /// The node cannot go on, and its engine can neither serve nor stop any more: end the process
   /// without destructors, which loses nothing. ABORTED: another node has taken over; start again.
   /// UNAVAILABLE: the journal was away during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and
   /// data do not fit. Called once.

@@ -51,33 +51,33 @@ Committer::Committer(const CommitterOptions& options, log::Log& log, store::Stor
 Committer::~Committer() { Stop(); }
 
 void Committer::Commit(Frame frame) {
-  const std::lock_guard lock(commit_mutex_);
+  const env::MutexLock lock(commit_mutex_);
   SLUICE_CHECK(!to_commit_, "one frame is committed at a time");
   to_commit_ = std::move(frame);
-  commit_changed_.notify_one();
+  commit_changed_.NotifyOne();
 }
 
 void Committer::RunCommits() {
   env::NameThisThread("log");
-  const auto idle = absl::ToChronoMicroseconds(options_.seal_after_idle);
   while (true) {
     std::optional<Frame> frame;
     {
-      std::unique_lock lock(commit_mutex_);
-      const auto is_ready = [this] { return to_commit_ || is_commit_stopping_ || is_seal_wanted_; };
-      const auto seal = [this, &lock] {
-        lock.unlock();
-        Seal();
-        lock.lock();
+      const env::MutexLock lock(commit_mutex_);
+      const auto is_ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_) {
+        return to_commit_ || is_commit_stopping_ || is_seal_wanted_;
       };
-      if (!commit_changed_.wait_for(lock, idle, is_ready)) {
+      const auto seal = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_) {
+        const env::MutexUnlock unlock(commit_mutex_);
+        Seal();
+      };
+      if (!commit_changed_.WaitFor(commit_mutex_, options_.seal_after_idle, is_ready)) {
         seal();
-        commit_changed_.wait(lock, is_ready);
+        commit_changed_.Wait(commit_mutex_, is_ready);
       }
       if (is_seal_wanted_ || !to_commit_) {
         seal();
         is_seal_wanted_ = false;
-        sealed_.notify_all();
+        sealed_.NotifyAll();
         if (is_commit_stopping_ && !to_commit_) return;  // nothing is left
         continue;
       }
@@ -124,20 +124,21 @@ void Committer::Seal() {
 
 void Committer::PassToStore() {
   {
-    const std::lock_guard lock(apply_mutex_);
+    const env::MutexLock lock(apply_mutex_);
     for (ToApply& item : unsynced_) to_apply_.push_back(std::move(item));
   }
   unsynced_.clear();
   unsynced_bytes_ = 0;
-  apply_changed_.notify_one();
+  apply_changed_.NotifyOne();
 }
 
 void Committer::SyncLog() {
-  std::unique_lock lock(commit_mutex_);
+  const env::MutexLock lock(commit_mutex_);
   if (is_commit_stopping_) return;  // which seals the log
   is_seal_wanted_ = true;
-  commit_changed_.notify_one();
-  sealed_.wait(lock, [this] { return !is_seal_wanted_; });
+  commit_changed_.NotifyOne();
+  sealed_.Wait(commit_mutex_,
+               [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_) { return !is_seal_wanted_; });
 }
 
 void Committer::RunApplies() {
@@ -145,8 +146,10 @@ void Committer::RunApplies() {
   while (true) {
     std::deque<ToApply> batch;
     {
-      std::unique_lock lock(apply_mutex_);
-      apply_changed_.wait(lock, [this] { return !to_apply_.empty() || is_apply_stopping_; });
+      const env::MutexLock lock(apply_mutex_);
+      apply_changed_.Wait(apply_mutex_, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mutex_) {
+        return !to_apply_.empty() || is_apply_stopping_;
+      });
       if (to_apply_.empty()) return;
       batch.swap(to_apply_);
     }
@@ -185,11 +188,12 @@ void Committer::WatchSpace() {
 
 void Committer::RunFlushes() {
   env::NameThisThread("store-flush");
-  std::unique_lock lock(flush_mutex_);
+  const env::MutexLock lock(flush_mutex_);
   auto next =
       std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
-  while (
-      !flush_changed_.wait_for(lock, kFlushCheckInterval, [this] { return is_flush_stopping_; })) {
+  while (!flush_changed_.WaitFor(
+      flush_mutex_, absl::FromChrono(kFlushCheckInterval),
+      [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(flush_mutex_) { return is_flush_stopping_; })) {
     WatchSpace();
     const bool is_due = std::chrono::steady_clock::now() >= next && bytes_since_flush_ > 0;
     if (!is_due && bytes_since_flush_ < options_.flush_log_bytes) continue;
@@ -201,22 +205,22 @@ void Committer::RunFlushes() {
 void Committer::Stop() {
   if (!commits_.joinable()) return;
   {
-    const std::lock_guard lock(commit_mutex_);
+    const env::MutexLock lock(commit_mutex_);
     is_commit_stopping_ = true;
   }
-  commit_changed_.notify_one();
+  commit_changed_.NotifyOne();
   commits_.join();
   {
-    const std::lock_guard lock(apply_mutex_);
+    const env::MutexLock lock(apply_mutex_);
     is_apply_stopping_ = true;
   }
-  apply_changed_.notify_one();
+  apply_changed_.NotifyOne();
   applies_.join();
   {
-    const std::lock_guard lock(flush_mutex_);
+    const env::MutexLock lock(flush_mutex_);
     is_flush_stopping_ = true;
   }
-  flush_changed_.notify_one();
+  flush_changed_.NotifyOne();
   flushes_.join();
   FlushNow();
 }

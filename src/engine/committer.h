@@ -17,11 +17,9 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +30,7 @@
 #include "engine/inbox.h"
 #include "engine/replication.h"
 #include "log/log.h"
+#include "sluice/env/mutex.h"
 #include "store/store.h"
 
 namespace sluice::env {
@@ -119,21 +118,21 @@ class Committer {
   std::atomic<log::Position> log_floor_ = log::kBeginning;
   bool is_space_low_ = false;  // flush thread only
 
-  std::mutex commit_mutex_;  // guards the ones below
-  std::condition_variable commit_changed_;
-  std::optional<Frame> to_commit_;
-  bool is_commit_stopping_ = false;
-  bool is_seal_wanted_ = false;
-  std::condition_variable sealed_;
+  env::Mutex commit_mutex_;
+  env::CondVar commit_changed_;
+  std::optional<Frame> to_commit_ ABSL_GUARDED_BY(commit_mutex_);
+  bool is_commit_stopping_ ABSL_GUARDED_BY(commit_mutex_) = false;
+  bool is_seal_wanted_ ABSL_GUARDED_BY(commit_mutex_) = false;
+  env::CondVar sealed_;
 
-  std::mutex apply_mutex_;  // guards the two below
-  std::condition_variable apply_changed_;
-  std::deque<ToApply> to_apply_;
-  bool is_apply_stopping_ = false;
+  env::Mutex apply_mutex_;
+  env::CondVar apply_changed_;
+  std::deque<ToApply> to_apply_ ABSL_GUARDED_BY(apply_mutex_);
+  bool is_apply_stopping_ ABSL_GUARDED_BY(apply_mutex_) = false;
 
-  std::mutex flush_mutex_;  // guards the one below
-  std::condition_variable flush_changed_;
-  bool is_flush_stopping_ = false;
+  env::Mutex flush_mutex_;
+  env::CondVar flush_changed_;
+  bool is_flush_stopping_ ABSL_GUARDED_BY(flush_mutex_) = false;
 
   std::thread commits_;
   std::thread applies_;

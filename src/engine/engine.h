@@ -2,7 +2,7 @@
 #pragma once
 
 // The engine as the server sees it. One thread runs the state machines (lane_thread.h), others
-// write the log and the store (committer.h) and read cold data (reader_pool.h). Opening recovers
+// write the log and the store (committer.h) and read cold data (reads.h). Opening recovers
 // the data; destroying stops after everything accepted is durable.
 //
 // Threading: `Submit` may be called from any thread. Callbacks run on the lane.

@@ -47,7 +47,7 @@ bool IsOfOpenStream(const Command& command) {
 
 Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
   const std::size_t bytes = InboxBytesOf(command);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (is_closed_) return Refusal::kClosed;
   const bool is_full = commands_.size() >= commands_max_ || command_bytes_ + bytes > bytes_max_;
   if (is_full && !IsOfOpenStream(command)) {
@@ -68,7 +68,7 @@ void Inbox::PutEvent(LaneEvent event) {
   const bool can_wait = std::holds_alternative<Applied>(event);
   const bool is_outcome =
       std::holds_alternative<AttemptFinished>(event) || std::holds_alternative<PushFinished>(event);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   events_.push_back(std::move(event));
   if (is_outcome) ++outcome_count_;
   const bool may_gather = is_outcome && commands_min_ != kNoCommands && !AreEnoughGathered();
@@ -76,20 +76,20 @@ void Inbox::PutEvent(LaneEvent event) {
 }
 
 void Inbox::Wake() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_woken_ = true;
   WakeLocked();
 }
 
 void Inbox::Close() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_closed_ = true;
 }
 
 void Inbox::WakeLocked() {
   if (!is_waiting_) return;
   is_waiting_ = false;
-  changed_.notify_one();
+  changed_.NotifyOne();
 }
 
 bool Inbox::AreEnoughGathered() const {
@@ -100,15 +100,17 @@ bool Inbox::AreEnoughGathered() const {
 
 Inbox::Taken Inbox::Take(std::size_t commands_min, Duration timeout, std::size_t bytes_min,
                          std::vector<InboundCommand> spare) {
-  std::unique_lock lock(mutex_);
+  const env::MutexLock lock(mutex_);
   commands_min_ = commands_min;
   bytes_min_ = bytes_min;
   const bool wants_commands = commands_min != kNoCommands;
   // Here any event counts, also one that would not have woken the lane.
-  const auto is_ready = [&] { return is_woken_ || !events_.empty() || AreEnoughGathered(); };
+  const auto is_ready = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return is_woken_ || !events_.empty() || AreEnoughGathered();
+  };
   if (!is_ready() && timeout > absl::ZeroDuration()) {
     is_waiting_ = true;
-    changed_.wait_for(lock, absl::ToChronoMicroseconds(timeout), is_ready);
+    changed_.WaitFor(mutex_, timeout, is_ready);
     is_waiting_ = false;
   }
   is_woken_ = false;
@@ -123,7 +125,7 @@ Inbox::Taken Inbox::Take(std::size_t commands_min, Duration timeout, std::size_t
 }
 
 std::size_t Inbox::command_count() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return commands_.size();
 }
 

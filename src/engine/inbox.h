@@ -7,10 +7,8 @@
 //
 // Threading: any thread puts, the lane's thread takes.
 
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -19,6 +17,7 @@
 #include "engine/commands.h"
 #include "engine/overlay.h"
 #include "engine/reads.h"
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::engine {
@@ -91,23 +90,24 @@ class Inbox {
   [[nodiscard]] std::size_t command_count() const;
 
  private:
-  void WakeLocked();
-  [[nodiscard]] bool AreEnoughGathered() const;
+  void WakeLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] bool AreEnoughGathered() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::size_t commands_max_;
   const std::size_t bytes_max_;
 
-  mutable std::mutex mutex_;  // guards everything below
-  std::condition_variable changed_;
-  std::vector<LaneEvent> events_;
-  std::vector<InboundCommand> commands_;
-  std::size_t command_bytes_ = 0;
-  std::size_t outcome_count_ = 0;  // of attempts and pushes, among the events
-  bool is_waiting_ = false;
-  std::size_t commands_min_ = 1;
-  std::size_t bytes_min_ = kAnyBytes;
-  bool is_woken_ = false;
-  bool is_closed_ = false;
+  mutable env::Mutex mutex_;
+  env::CondVar changed_;
+  std::vector<LaneEvent> events_ ABSL_GUARDED_BY(mutex_);
+  std::vector<InboundCommand> commands_ ABSL_GUARDED_BY(mutex_);
+  std::size_t command_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t outcome_count_ ABSL_GUARDED_BY(mutex_) =
+      0;  // of attempts and pushes, among the events
+  bool is_waiting_ ABSL_GUARDED_BY(mutex_) = false;
+  std::size_t commands_min_ ABSL_GUARDED_BY(mutex_) = 1;
+  std::size_t bytes_min_ ABSL_GUARDED_BY(mutex_) = kAnyBytes;
+  bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace sluice::engine

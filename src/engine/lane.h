@@ -109,9 +109,9 @@ class Lane {
   /// Nothing is sent before StartDispatch, other than attempts that a command asks for.
   void HoldDispatch();
   void StartDispatch(const env::ClockReading& clock);
-  /// Holds dispatch for good and ends background work, for a graceful stop.
+  /// Holds dispatch permanently and ends background work, for a graceful stop.
   void StopDispatch();
-  /// Answers the pulls that wait for messages with UNAVAILABLE. Requires: no round follows.
+  /// Fails the pulls that wait for messages with UNAVAILABLE. Requires: no round follows.
   void EndWaitingPulls() { messages_.EndWaitingPulls(); }
   void set_end_observer(EndObserver observer) { tasks_.set_end_observer(std::move(observer)); }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a lane needs from whoever runs it: the engine's threads, the simulator or a test.
+// What a lane needs from its host: the engine's threads, the simulator or a test.
 
 #include "core/messages/effects.h"
 #include "core/tasks/effects.h"

@@ -60,7 +60,7 @@ void LaneThread::Start() {
 void LaneThread::Stop(Duration grace) {
   if (!is_running()) return;
   {
-    const std::lock_guard lock(stop_mutex_);
+    const env::MutexLock lock(stop_mutex_);
     stop_grace_ = grace;
   }
   is_stopping_ = true;
@@ -92,7 +92,7 @@ void LaneThread::Run() {
       if (stop_at == absl::InfiniteFuture()) {
         // Grace is real time: a virtual clock may stand still.
         lane_.StopDispatch();
-        const std::lock_guard lock(stop_mutex_);
+        const env::MutexLock lock(stop_mutex_);
         stop_at = SteadyNow() + stop_grace_;
       }
       if (IsStopped(waiting.empty(), stop_at)) return lane_.EndWaitingPulls();
@@ -172,7 +172,7 @@ void LaneThread::ReportClock() {
 
 void LaneThread::PublishMetrics() {
   const TaskStats& tasks = lane_.task_stats();
-  const std::lock_guard lock(metrics_mutex_);
+  const env::MutexLock lock(metrics_mutex_);
   metrics_.commands = lane_.command_count();
   metrics_.commands_cold = tasks.commands_cold;
   metrics_.attempts_started = tasks.attempts_started;
@@ -189,7 +189,7 @@ void LaneThread::PublishMetrics() {
 }
 
 EngineMetrics LaneThread::Metrics() const {
-  const std::lock_guard lock(metrics_mutex_);
+  const env::MutexLock lock(metrics_mutex_);
   return metrics_;
 }
 

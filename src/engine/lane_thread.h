@@ -8,7 +8,6 @@
 // listener outlive it. Once started, only this thread uses the lane.
 
 #include <atomic>
-#include <mutex>
 #include <thread>
 
 #include "engine/engine.h"
@@ -16,6 +15,7 @@
 #include "engine/inbox.h"
 #include "engine/lane.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::engine {
 
@@ -63,10 +63,10 @@ class LaneThread {
 
   std::atomic<std::int64_t> now_us_ = 0;
   std::atomic<bool> is_stopping_ = false;
-  std::mutex stop_mutex_;  // guards the one below
-  Duration stop_grace_;
-  mutable std::mutex metrics_mutex_;  // guards the one below
-  EngineMetrics metrics_;
+  env::Mutex stop_mutex_;
+  Duration stop_grace_ ABSL_GUARDED_BY(stop_mutex_);
+  mutable env::Mutex metrics_mutex_;
+  EngineMetrics metrics_ ABSL_GUARDED_BY(metrics_mutex_);
 
   std::thread thread_;
 };

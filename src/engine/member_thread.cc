@@ -30,10 +30,13 @@ MemberThread::MemberThread(const journal::MemberOptions& options, const Dependen
       standby_(std::move(standby)) {}
 
 Status MemberThread::Start(const journal::LocalData& data) {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(member_.Start(data));
   thread_ = std::thread([this] { Run(); });
-  if (!changed_.wait_for(lock, kJoinTimeMax, [this] { return member_.role() != Role::kJoining; })) {
+  if (!changed_.WaitFor(mutex_, absl::FromChrono(kJoinTimeMax),
+                        [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+                          return member_.role() != Role::kJoining;
+                        })) {
     return Unavailable("no record of the topic could be read within {} s", kJoinTimeMax.count());
   }
   has_joined_ = failure_.ok();
@@ -52,15 +55,15 @@ void MemberThread::Stop() {
 void MemberThread::Run() {
   env::NameThisThread("journal");
   while (!is_stopping_) {
-    std::unique_lock lock(mutex_);
+    env::MutexLock lock(mutex_);
     if (failure_.ok()) {
       if (const Status status = Tick(); !status.ok()) OnFailed(status);
     }
     if (!failure_.ok()) return;
     Publish();
     const Duration wait = member_.NextDeadline() - Now();
-    lock.unlock();
-    changed_.notify_all();
+    lock.Unlock();
+    changed_.NotifyAll();
     deps_.journal.Poll(std::clamp(wait, absl::ZeroDuration(), kReplicaSyncInterval), *this);
   }
 }
@@ -88,7 +91,7 @@ void MemberThread::Publish() {
                          .offset = member_.end().link.offset,
                          .foreign_records = member_.foreign_records()};
   {
-    const std::lock_guard lock(view_mutex_);
+    const env::MutexLock lock(view_mutex_);
     view_.offset = view.offset;
     if (view_ == view) return;
     view_ = view;
@@ -97,17 +100,17 @@ void MemberThread::Publish() {
 }
 
 void MemberThread::OnAppended(std::uint64_t tag, const StatusOr<journal::Offset>& offset) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   member_.OnAppended(tag, offset);
 }
 
 void MemberThread::OnRecord(journal::Offset offset, std::string_view record) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   member_.OnRecord(offset, record);
 }
 
 void MemberThread::OnReadFailed(const Status& status) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   member_.OnReadFailed(status);
 }
 
@@ -134,46 +137,46 @@ void MemberThread::OnAccepted(journal::Kind kind) {
 void MemberThread::OnFailed(const Status& status) {
   lease_end_us_ = INT64_MIN;
   failure_ = status;
-  changed_.notify_all();
+  changed_.NotifyAll();
   if (has_joined_) deps_.listener.OnFailed(status);
 }
 
 // --- Calls of the node ---
 
 ClusterView MemberThread::view() const {
-  const std::lock_guard lock(view_mutex_);
+  const env::MutexLock lock(view_mutex_);
   return view_;
 }
 
 std::unique_ptr<Standby> MemberThread::TakeStandby() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return std::move(standby_);
 }
 
 void MemberThread::AllowClaims() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   member_.AllowClaims();
   deps_.journal.Wake();
 }
 
 void MemberThread::SetSuccessor(std::string address) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   successor_ = std::move(address);
 }
 
 Status MemberThread::RaiseFormat(std::uint32_t format) {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(member_.RaiseFormat(format));
   member_.Tick();
-  if (changed_.wait_for(lock, absl::ToChronoSeconds(kJournalWaitMax),
-                        [&] { return format_ >= format && view().format >= format; })) {
+  if (changed_.WaitFor(mutex_, kJournalWaitMax,
+                       [&] { return format_ >= format && view().format >= format; })) {
     return absl::OkStatus();
   }
   return Unavailable("the journal is away; the format may be raised when it is back");
 }
 
 bool MemberThread::CallLane(LaneCall call) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (inbox_ != nullptr) inbox_->PutEvent(std::move(call));
   return inbox_ != nullptr;
 }
@@ -181,33 +184,33 @@ bool MemberThread::CallLane(LaneCall call) {
 // --- Calls of the engine ---
 
 void MemberThread::OnStarted(Inbox& inbox) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   inbox_ = &inbox;
 }
 
 void MemberThread::Send(std::string_view frame) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   member_.AppendFrame(frame);
   member_.Tick();
 }
 
 journal::Position MemberThread::AwaitAccepted() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return accepted_.has_value(); });
+  env::MutexLock lock(mutex_);
+  while (!accepted_.has_value()) changed_.Wait(mutex_);
   return *std::exchange(accepted_, std::nullopt);
 }
 
 void MemberThread::OnStopping() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_engine_stopping_ = true;
 }
 
 void MemberThread::Leave() {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   inbox_ = nullptr;
   member_.Leave(successor_);
   member_.Tick();
-  changed_.wait(lock, [this] { return has_left_; });
+  while (!has_left_) changed_.Wait(mutex_);
 }
 
 }  // namespace sluice::engine

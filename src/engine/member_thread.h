@@ -8,10 +8,8 @@
 // Ownership: the dependencies outlive it.
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +19,7 @@
 #include "engine/replication.h"
 #include "engine/standby.h"
 #include "journal/member.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::engine {
 
@@ -73,12 +72,11 @@ class MemberThread final : public Replication,
   void OnRecord(journal::Offset offset, std::string_view record) override;
   void OnReadFailed(const Status& status) override;
 
-  // Require mutex_.
-  Status OnFrame(std::string_view frame) override;
-  void OnAccepted(journal::Kind kind) override;
-  void OnFailed(const Status& status) override;
-  Status Tick();
-  void Publish();
+  Status OnFrame(std::string_view frame) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnAccepted(journal::Kind kind) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnFailed(const Status& status) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Status Tick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }
 
@@ -88,21 +86,21 @@ class MemberThread final : public Replication,
   std::atomic<std::uint32_t> format_ = 0;
   std::atomic<bool> is_stopping_ = false;
 
-  std::mutex mutex_;  // guards the ones below; a standby holds it while it writes
-  std::condition_variable changed_;
-  journal::Member member_;
-  std::unique_ptr<Standby> standby_;
-  Status failure_;
-  bool has_joined_ = false;  // Start has returned OK
-  Inbox* inbox_ = nullptr;
-  std::optional<journal::Position> accepted_;  // of the frame that was sent
-  int heartbeats_since_frame_ = 0;
-  std::string successor_;
-  bool is_engine_stopping_ = false;
-  bool has_left_ = false;
+  env::Mutex mutex_;  // a standby holds it while it writes
+  env::CondVar changed_;
+  journal::Member member_ ABSL_GUARDED_BY(mutex_);
+  std::unique_ptr<Standby> standby_ ABSL_GUARDED_BY(mutex_);
+  Status failure_ ABSL_GUARDED_BY(mutex_);
+  bool has_joined_ ABSL_GUARDED_BY(mutex_) = false;  // Start has returned OK
+  Inbox* inbox_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  std::optional<journal::Position> accepted_ ABSL_GUARDED_BY(mutex_);  // of the frame that was sent
+  int heartbeats_since_frame_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::string successor_ ABSL_GUARDED_BY(mutex_);
+  bool is_engine_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_left_ ABSL_GUARDED_BY(mutex_) = false;
 
-  mutable std::mutex view_mutex_;  // guards the one below
-  ClusterView view_;
+  mutable env::Mutex view_mutex_;
+  ClusterView view_ ABSL_GUARDED_BY(view_mutex_);
 
   std::thread thread_;
 };

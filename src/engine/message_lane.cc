@@ -60,7 +60,7 @@ class MessageLane::CommandRunner {
   CommandRunner(MessageLane& lane, Done& done)
       : lane_(lane), m_(lane.machine_), done_(done), now_(lane.now()) {}
 
-  /// Nothing: an effect will answer, and `done` was moved from.
+  /// Nothing: an effect will reply, and `done` was moved from.
   using OptionalReply = std::optional<Reply>;
 
   OptionalReply operator()(const CreateTopic& c) {
@@ -382,7 +382,7 @@ void MessageLane::ReportUnreadable(UnreadableMessages messages) {
   });
 }
 
-// Whoever still needs a message that the load did not bring requests it again.
+// A receiver that still needs a message that the load did not bring requests it again.
 void MessageLane::FinishLoad(const core::LoadMessages& load) {
   machine_.MessagesLoaded(load, now());
   // Also when the topic is gone: their callers wait for a reply.

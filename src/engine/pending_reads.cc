@@ -14,7 +14,7 @@ void PendingReads::Request(decltype(ReadRequest::what) what, PendingRead pending
 
 PendingRead PendingReads::Take(std::uint64_t id) {
   const auto found = pending_.find(id);
-  SLUICE_CHECK(found != pending_.end(), "a read is answered once");
+  SLUICE_CHECK(found != pending_.end(), "a read completes once");
   PendingRead pending = std::move(found->second);
   pending_.erase(found);
   return pending;

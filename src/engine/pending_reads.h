@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The reads that a lane has requested and what continues when each is answered.
+// The reads that a lane has requested and what continues when each completes.
 //
 // Threading: the lane's thread. Ownership: overlay and host outlive it.
 
@@ -41,7 +41,7 @@ class PendingReads {
   void Request(const Read& read) {
     Request(read, read);
   }
-  /// What waited for the result with this id. Each read is answered once.
+  /// What waited for the result with this id. Each read completes once.
   PendingRead Take(std::uint64_t id);
 
   [[nodiscard]] std::size_t size() const { return pending_.size(); }

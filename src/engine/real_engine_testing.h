@@ -8,10 +8,8 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +17,7 @@
 #include "engine/backup.h"
 #include "engine/engine.h"
 #include "env/posix/file_system.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "store/rocksdb_store.h"
 
@@ -69,16 +68,17 @@ class RealEngineFixture : public testing::Test {
   }
 
   static Reply Call(Engine& engine, Command command) {
-    std::mutex mutex;
-    std::condition_variable done;
+    env::Mutex mutex;
+    env::CondVar done;
     std::optional<Reply> result;
     engine.Submit(std::move(command), [&](Reply reply) {
-      const std::lock_guard lock(mutex);
+      const env::MutexLock lock(mutex);
       result = std::move(reply);
-      done.notify_one();
+      done.NotifyOne();
     });
-    std::unique_lock lock(mutex);
-    EXPECT_TRUE(done.wait_for(lock, kWaitMax, [&] { return result.has_value(); }));
+    const env::MutexLock lock(mutex);
+    EXPECT_TRUE(
+        done.WaitFor(mutex, absl::FromChrono(kWaitMax), [&] { return result.has_value(); }));
     return result ? *std::move(result) : Reply(Internal("no reply"));
   }
 

@@ -36,7 +36,7 @@ class TaskLane {
   /// While held, no attempt starts except those that RunTask asks for.
   void HoldDispatch() { is_dispatching_ = false; }
   void StartDispatch() { is_dispatching_ = true; }
-  /// Holds dispatch for good and ends background work.
+  /// Holds dispatch permanently and ends background work.
   void StopDispatch() {
     HoldDispatch();
     is_stopping_ = true;

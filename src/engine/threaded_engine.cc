@@ -7,7 +7,6 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -21,9 +20,11 @@
 #include "engine/lane.h"
 #include "engine/lane_host.h"
 #include "engine/lane_thread.h"
-#include "engine/reader_pool.h"
+#include "engine/reads.h"
 #include "engine/recovery.h"
+#include "env/thread_pool.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::engine {
 namespace {
@@ -84,7 +85,6 @@ class ThreadedEngine final : public Engine, private LaneHost {
                                         options_.seal_after_idle, options_.free_bytes_reserve},
                        *log_, *store_, inbox_, &files_, log_dir_, replication_);
     committer_->TrimLogBefore(recovered_log_floor_);
-    readers_.emplace(kReaderThreads, *store_, *log_, inbox_);
     if (replication_ != nullptr) replication_->OnStarted(inbox_);
     lane_thread_.Start();
     return absl::OkStatus();
@@ -120,14 +120,14 @@ class ThreadedEngine final : public Engine, private LaneHost {
     if (replication_ != nullptr) replication_->OnStopping();
     lane_thread_.Stop(grace);
     if (replication_ != nullptr) replication_->Leave();
-    readers_.reset();
+    readers_.Stop();
     // A running backup ends at its next chunk. Until then it needs the committer.
-    const std::lock_guard lock(backup_mutex_);
+    const env::MutexLock lock(backup_mutex_);
     committer_->Stop();
   }
 
   Status Backup(const std::string& dir) override {
-    const std::lock_guard lock(backup_mutex_);
+    const env::MutexLock lock(backup_mutex_);
     if (is_stopping_) return Unavailable("the server is stopping");
     return WriteBackup({.files = files_,
                         .log_dir = log_dir_,
@@ -159,7 +159,12 @@ class ThreadedEngine final : public Engine, private LaneHost {
  private:
   // --- LaneHost, called on the lane's thread ---
   void Commit(Frame frame) override { committer_->Commit(std::move(frame)); }
-  void Read(ReadRequest request) override { readers_->Read(std::move(request)); }
+  void Read(ReadRequest request) override {
+    readers_.Post([this, request = std::move(request)] {
+      // After the lane has stopped, nothing waits for the result.
+      if (!readers_.is_stopping()) inbox_.PutEvent(RunRead(*store_, *log_, request));
+    });
+  }
   void StartAttempt(core::StartAttempt attempt) override {
     const core::AttemptId id = attempt.id;
     dispatcher_.Start(std::move(attempt), [this, id](core::AttemptOutcome outcome) {
@@ -216,10 +221,10 @@ class ThreadedEngine final : public Engine, private LaneHost {
   std::uint64_t identity_key_ = 0;
   log::Position recovered_log_floor_ = log::kBeginning;
   std::optional<Committer> committer_;
-  std::optional<ReaderPool> readers_;
+  env::ThreadPool readers_{{.name = "reader", .threads_max = kReaderThreads}};
   LaneThread lane_thread_;
 
-  std::mutex backup_mutex_;  // held while a backup is written
+  env::Mutex backup_mutex_;  // held while a backup is written
   std::atomic<bool> is_stopping_ = false;
   std::atomic<std::uint64_t> refused_ = 0;
 };

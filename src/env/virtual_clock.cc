@@ -29,12 +29,12 @@ void VirtualClock::Set(Time now) {
 }
 
 void VirtualClock::WakeAll() {
-  const std::lock_guard lock(callbacks_mutex_);
+  const MutexLock lock(callbacks_mutex_);
   for (const auto& [id, wake] : callbacks_) wake();
 }
 
 VirtualClock::Registration VirtualClock::OnAdvance(std::function<void()> wake) {
-  const std::lock_guard lock(callbacks_mutex_);
+  const MutexLock lock(callbacks_mutex_);
   const std::uint64_t id = next_id_++;
   callbacks_.emplace(id, std::move(wake));
   return {this, id};
@@ -51,7 +51,7 @@ VirtualClock::Registration& VirtualClock::Registration::operator=(Registration&&
 
 void VirtualClock::Registration::Reset() {
   if (clock_ == nullptr) return;
-  const std::lock_guard lock(clock_->callbacks_mutex_);
+  const MutexLock lock(clock_->callbacks_mutex_);
   clock_->callbacks_.erase(id_);
   clock_ = nullptr;
 }

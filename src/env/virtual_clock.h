@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::env {
 
@@ -60,9 +60,9 @@ class VirtualClock : public Clock {
   // The time is their sum, so that readers see both change together.
   std::atomic<std::int64_t> set_us_;
   std::atomic<std::int64_t> passed_us_ = 0;
-  std::mutex callbacks_mutex_;  // held while callbacks run
-  std::map<std::uint64_t, std::function<void()>> callbacks_;
-  std::uint64_t next_id_ = 1;
+  Mutex callbacks_mutex_;  // held while callbacks run
+  std::map<std::uint64_t, std::function<void()>> callbacks_ ABSL_GUARDED_BY(callbacks_mutex_);
+  std::uint64_t next_id_ ABSL_GUARDED_BY(callbacks_mutex_) = 1;
 };
 
 }  // namespace sluice::env

@@ -39,20 +39,21 @@ class CallFlow {
     if (access_ == nullptr) return Enter(context, std::move(work));
     const AccessQuestion question{&method, resource, call.caller(), call.request()};
     if (std::optional<Status> verdict = access_->Decide(question)) {
-      return verdict->ok() ? Enter(context, std::move(work)) : Answer(context, *std::move(verdict));
+      return verdict->ok() ? Enter(context, std::move(work))
+                           : Respond(context, *std::move(verdict));
     }
     access_->DecideLater(question, [this, context, work = std::move(work)](Status status) mutable {
-      status.ok() ? Enter(context, std::move(work)) : Answer(context, std::move(status));
+      status.ok() ? Enter(context, std::move(work)) : Respond(context, std::move(status));
     });
   }
 
   /// Ends a call with its result. Request and response may be destroyed when it returns.
   void End(const Context& context, Status status) {
     if (access_ != nullptr) access_->Ended(*context.method);
-    if (gate_ == nullptr) return Answer(context, std::move(status));
+    if (gate_ == nullptr) return Respond(context, std::move(status));
     gate_->After(CallInfo{context.method, context.resource}, status,
                  [this, context, status](Status verdict) {
-                   Answer(context, verdict.ok() ? status : verdict);
+                   Respond(context, verdict.ok() ? status : verdict);
                  });
   }
 
@@ -70,12 +71,12 @@ class CallFlow {
     if (gate_ == nullptr) return work(context);
     gate_->Before(CallInfo{context.method, context.resource},
                   [this, context, work = std::move(work)](Status status) mutable {
-                    if (!status.ok()) return Answer(context, std::move(status));
+                    if (!status.ok()) return Respond(context, std::move(status));
                     work(context);
                   });
   }
 
-  void Answer(const Context& context, Status status) {
+  void Respond(const Context& context, Status status) {
     if (observer_ != nullptr) {
       observer_->Finished(*context.method, context.started, status.code());
     }

@@ -25,20 +25,18 @@ namespace sluice::front {
 namespace {
 
 using ProtoMessage = google::protobuf::Message;
-namespace transport = sluice::net;  // `net` is the front's own
-
 // A field takes at least two bytes, so smaller requests cannot have too many.
 constexpr std::size_t kUncountedBytesMax = std::size_t{2} * listener::kRequestFieldsMax;
 
 using RunFunction = absl::AnyInvocable<void(ProtoMessage&, ProtoMessage&, Call&) const>;
 
-class UnaryMethod final : public transport::GrpcMethod {
+class UnaryMethod final : public net::GrpcMethod {
  public:
   /// `request` and `response` are the default instances of their types.
   UnaryMethod(const ProtoMessage& request, const ProtoMessage& response, RunFunction run)
       : request_(request), response_(response), run_(std::move(run)) {}
 
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override;
+  net::GrpcHandler* Begin(net::GrpcCall* call) override;
   void BeginDrain() override { is_draining_.store(true, std::memory_order_relaxed); }
 
   [[nodiscard]] const ProtoMessage& request() const { return request_; }
@@ -78,9 +76,9 @@ class Messages {
   ProtoMessage* const response_;
 };
 
-class UnaryCall final : public Call, public transport::GrpcUnaryCall {
+class UnaryCall final : public Call, public net::GrpcUnaryCall {
  public:
-  UnaryCall(transport::GrpcCall* call, const UnaryMethod& method)
+  UnaryCall(net::GrpcCall* call, const UnaryMethod& method)
       : GrpcUnaryCall(call),
         method_(method),
         trace_parent_(ValidTraceParent(call->request_headers().Find(kTraceParentHeader))),
@@ -100,15 +98,15 @@ class UnaryCall final : public Call, public transport::GrpcUnaryCall {
   }
 
  private:
-  transport::GrpcStatus Parse(std::string_view bytes) override {
+  net::GrpcStatus Parse(std::string_view bytes) override {
     messages_ = std::make_unique<Messages>(method_);
     return ToGrpcStatus(ParseRequest(bytes, messages_->request()));
   }
   [[nodiscard]] std::size_t ParsedBytes() const override { return messages_->added_bytes(); }
   void Work() override { method_.Run(*messages_->request(), *messages_->response(), *this); }
-  void Answer(transport::GrpcCall* call) override {
+  void Answer(net::GrpcCall* call) override {
     if (IsDropCall(status_)) return call->Abort();
-    if (status_.ok()) call->Send(transport::ToGrpcPayload(*messages_->response()));
+    if (status_.ok()) call->Send(net::ToGrpcPayload(*messages_->response()));
     call->Finish(ToGrpcStatus(status_));
   }
 
@@ -119,7 +117,7 @@ class UnaryCall final : public Call, public transport::GrpcUnaryCall {
   std::unique_ptr<Messages> messages_;  // null until the request arrives: idle calls stay small
 };
 
-transport::GrpcHandler* UnaryMethod::Begin(transport::GrpcCall* call) {
+net::GrpcHandler* UnaryMethod::Begin(net::GrpcCall* call) {
   if (!is_draining_.load(std::memory_order_relaxed)) return new UnaryCall(call, *this);
   call->Finish(ToGrpcStatus(Unavailable("the server is stopping")));
   return nullptr;
@@ -138,7 +136,7 @@ Status ParseRequest(std::string_view bytes, ProtoMessage* request) {
   return InvalidArgument("the request is not a valid {}", type.full_name());
 }
 
-void GrpcService::Add(std::string_view name, std::unique_ptr<transport::GrpcMethod> method) {
+void GrpcService::Add(std::string_view name, std::unique_ptr<net::GrpcMethod> method) {
   methods_->Add(fmt::format("/{}/{}", name_, name), std::move(method));
 }
 

@@ -34,8 +34,7 @@ namespace sluice::front {
 class GrpcService {
  public:
   /// `name`: the full name of the service in its definition, a constant.
-  GrpcService(std::string_view name, net::GrpcMethods* methods)
-      : name_(name), methods_(methods) {}
+  GrpcService(std::string_view name, net::GrpcMethods* methods) : name_(name), methods_(methods) {}
 
   /// Serves the method `name` by calling `run` on `object`.
   /// Requires: the definition has such a method with these types. Not checked here, since a start

@@ -40,7 +40,7 @@ class JournalListener {
   /// The next record, valid until the call returns. The last of a run of offsets without records,
   /// such as the markers of Kafka's transactions, is passed as an empty record.
   virtual void OnRecord(Offset offset, std::string_view record) = 0;
-  /// Reading has ended for good. OUT_OF_RANGE: the journal does not have the next offset.
+  /// Reading has ended permanently. OUT_OF_RANGE: the journal does not have the next offset.
   virtual void OnReadFailed(const Status& status) = 0;
 
  protected:

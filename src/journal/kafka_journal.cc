@@ -3,9 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <utility>
@@ -17,6 +15,7 @@
 #include "kafka/reader.h"
 #include "kafka/suspicion.h"
 #include "kafka/writer.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 
 namespace sluice::journal {
@@ -49,22 +48,23 @@ class Wakeup {
  public:
   void Notify() {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       is_notified_ = true;
     }
-    changed_.notify_one();
+    changed_.NotifyOne();
   }
 
   void Wait(Duration limit) {
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, absl::ToChronoNanoseconds(limit), [this] { return is_notified_; });
+    const env::MutexLock lock(mutex_);
+    changed_.WaitFor(mutex_, limit,
+                     [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return is_notified_; });
     is_notified_ = false;
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool is_notified_ = false;
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  bool is_notified_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 class KafkaJournal final : public PolledJournal {
@@ -91,7 +91,7 @@ class KafkaJournal final : public PolledJournal {
 
   void Append(std::uint64_t tag, std::string_view header, std::string_view body) override {
     SLUICE_CHECK(header.size() + body.size() <= kRecordBytesMax, "large frames go in parts");
-    const std::lock_guard lock(writer_mutex_);
+    const env::MutexLock lock(writer_mutex_);
     in_flight_.insert(tag);
     writer_->Append(tag, header, body);
   }
@@ -136,7 +136,7 @@ class KafkaJournal final : public PolledJournal {
     reader_.swap(reader);
     if (next_to_read_) reader_->Start(kPartition, *next_to_read_);
     may_have_events_ = true;
-    const std::lock_guard lock(writer_mutex_);  // released before the old clients end
+    const env::MutexLock lock(writer_mutex_);  // released before the old clients end
     writer_.swap(writer);
     abandoned_.merge(in_flight_);
     return {};
@@ -145,7 +145,7 @@ class KafkaJournal final : public PolledJournal {
   void DeliverResults(JournalListener& listener) {
     for (const auto& [tag, offset] : writer_->TakeResults()) {
       {
-        const std::lock_guard lock(writer_mutex_);
+        const env::MutexLock lock(writer_mutex_);
         in_flight_.extract(tag);
       }
       if (offset.ok()) {
@@ -184,7 +184,7 @@ class KafkaJournal final : public PolledJournal {
     const bool awaits_record =
         next_to_read_ && (*next_to_read_ < known_end_ || reader_->is_halted());
     const bool is_read_stalled = awaits_record && read_stall_.Confirm(now);
-    const std::lock_guard lock(writer_mutex_);
+    const env::MutexLock lock(writer_mutex_);
     return (!in_flight_.empty() && write_stall_.Confirm(now)) || is_read_stalled;
   }
 
@@ -215,9 +215,9 @@ class KafkaJournal final : public PolledJournal {
   std::optional<Offset> next_to_read_;  // nothing: it does not read
   kafka::Suspicion read_stall_{kStallDuration, kStallGapMax};
 
-  std::mutex writer_mutex_;  // guards the two below; the thread of Poll may use `writer_` without
+  env::Mutex writer_mutex_;  // also for `writer_`, except for reads by the thread of Poll
   std::unique_ptr<kafka::Writer> writer_;
-  std::multiset<std::uint64_t> in_flight_;  // the tags of appends
+  std::multiset<std::uint64_t> in_flight_ ABSL_GUARDED_BY(writer_mutex_);  // the tags of appends
   std::multiset<std::uint64_t> abandoned_;
   kafka::Suspicion write_stall_{kStallDuration, kStallGapMax};
 };

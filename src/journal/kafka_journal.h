@@ -31,7 +31,7 @@ struct KafkaJournalOptions {
 
 /// Connects, and checks that the topic can keep the promises of a cluster. Errors say what to do:
 /// INVALID_ARGUMENT for the URL and the properties; FAILED_PRECONDITION for a topic that is missing
-/// or unfit, and for credentials; UNAVAILABLE when no broker answers within the deadline.
+/// or unfit, and for credentials; UNAVAILABLE when no broker responds within the deadline.
 StatusOr<std::unique_ptr<PolledJournal>> OpenKafkaJournal(const KafkaJournalOptions& options);
 
 }  // namespace sluice::journal

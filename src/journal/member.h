@@ -74,7 +74,7 @@ class Member final : public JournalListener {
   void AppendFrame(std::string_view frame) { next_frame_ = frame; }
   /// With a heartbeat. Errors: INVALID_ARGUMENT.
   Status RaiseFormat(std::uint32_t format);
-  /// `successor` may be empty. Requires: the node answers no more, whatever its lease says.
+  /// `successor` may be empty. Requires: the node has stopped serving, whatever its lease says.
   void Leave(std::string successor) { successor_ = std::move(successor); }
 
   [[nodiscard]] Role role() const { return role_; }

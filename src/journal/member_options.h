@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kFormatWithSecretPerOwner = 3;
 struct MemberOptions {
   std::string cluster = "sluice";  // a journal with another name is refused
   std::string address;             // where other nodes reach this one
-  /// An owner answers for this long after the start of its last accepted append. Standbys claim
+  /// An owner serves for this long after the start of its last accepted append. Standbys claim
   /// after one and a half times as long.
   Duration lease = absl::Seconds(2);
   /// Under heavy load an owner gathers commands for up to this long in one frame, since brokers

@@ -21,7 +21,7 @@ enum class Kind : std::uint8_t {
   kClaim = 1,      // its writer is the owner now
   kFrame = 2,      // a frame of the engine, or a part of one
   kHeartbeat = 3,  // the owner has nothing else to write
-  kLeave = 4,      // the owner answers no more
+  kLeave = 4,      // the owner has stopped serving
   kProbe = 5,      // a standby tests the journal; never part of the chain
 };
 

@@ -86,18 +86,18 @@ StatusOr<Properties> QuerySettings(const Client& client, Duration wait) {
   ErrorText unused{};
   rd_kafka_AdminOptions_set_request_timeout(options.get(), Milliseconds(wait), unused.data(),
                                             unused.size());
-  const Queue answers(rd_kafka_queue_new(client.handle()));
+  const Queue responses(rd_kafka_queue_new(client.handle()));
   rd_kafka_ConfigResource_t* asked = topic.get();
-  rd_kafka_DescribeConfigs(client.handle(), &asked, 1, options.get(), answers.get());
-  // The time-out of the request comes first, as an answer.
-  const Event answer(rd_kafka_queue_poll(answers.get(), Milliseconds(2 * wait)));
+  rd_kafka_DescribeConfigs(client.handle(), &asked, 1, options.get(), responses.get());
+  // The time-out of the request comes first, as a response.
+  const Event response(rd_kafka_queue_poll(responses.get(), Milliseconds(2 * wait)));
   SLUICE_RETURN_IF_ERROR(DescribeConfigsStatus(
-      client, answer ? rd_kafka_event_error(answer.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT));
+      client, response ? rd_kafka_event_error(response.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT));
 
   std::size_t count = 0;
   const auto* const resources = rd_kafka_DescribeConfigs_result_resources(
-      rd_kafka_event_DescribeConfigs_result(answer.get()), &count);
-  if (count != 1) return Unavailable("the answer has the settings of {} topics", count);
+      rd_kafka_event_DescribeConfigs_result(response.get()), &count);
+  if (count != 1) return Unavailable("the response has the settings of {} topics", count);
   SLUICE_RETURN_IF_ERROR(DescribeConfigsStatus(client, rd_kafka_ConfigResource_error(*resources)));
   const auto* const entries = rd_kafka_ConfigResource_configs(*resources, &count);
   Properties settings;
@@ -122,10 +122,10 @@ StatusOr<std::vector<std::int64_t>> QueryOffsets(const Client& client, std::size
   SLUICE_RETURN_IF_ERROR(ToStatus(
       client, rd_kafka_offsets_for_times(client.handle(), list.get(), Milliseconds(wait))));
   std::vector<std::int64_t> offsets(partitions);
-  for (const rd_kafka_topic_partition_t& answer : std::span(list->elems, partitions)) {
-    SLUICE_RETURN_IF_ERROR(ToStatus(client, answer.err));
-    if (answer.offset < 0) return Unavailable("partition {} has no leader", answer.partition);
-    offsets[static_cast<std::size_t>(answer.partition)] = answer.offset;
+  for (const rd_kafka_topic_partition_t& response : std::span(list->elems, partitions)) {
+    SLUICE_RETURN_IF_ERROR(ToStatus(client, response.err));
+    if (response.offset < 0) return Unavailable("partition {} has no leader", response.partition);
+    offsets[static_cast<std::size_t>(response.partition)] = response.offset;
   }
   return offsets;
 }
@@ -155,11 +155,12 @@ Status Refusal(rd_kafka_resp_err_t error, const std::string& text) {
 }  // namespace
 
 StatusOr<TopicLayout> QueryLayout(const Client& client, Duration wait) {
-  const rd_kafka_metadata_t* answer = nullptr;
-  SLUICE_RETURN_IF_ERROR(ToStatus(
-      client, rd_kafka_metadata(client.handle(), 0, client.topic(), &answer, Milliseconds(wait))));
-  const Owned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy> metadata(answer);
-  if (metadata->topic_cnt != 1) return Unavailable("the answer has {} topics", metadata->topic_cnt);
+  const rd_kafka_metadata_t* response = nullptr;
+  SLUICE_RETURN_IF_ERROR(ToStatus(client, rd_kafka_metadata(client.handle(), 0, client.topic(),
+                                                            &response, Milliseconds(wait))));
+  const Owned<const rd_kafka_metadata_t, rd_kafka_metadata_destroy> metadata(response);
+  if (metadata->topic_cnt != 1)
+    return Unavailable("the response has {} topics", metadata->topic_cnt);
   const rd_kafka_metadata_topic_t& topic = *metadata->topics;
   if (IsUnknownTopic(topic.err)) {
     return NotFound("the topic {} does not exist at {}", client.address().topic,
@@ -182,16 +183,16 @@ template <typename Query>
 auto StartQueries::Repeat(Query query) -> decltype(query(Duration())) {
   const auto left = [this] { return absl::FromChrono(deadline_ - env::SteadyClock().Now()); };
   for (int not_found = 0;; env::SleepFor(kAttemptPause)) {
-    auto answer = query(std::clamp(left(), kAttemptPause, kAttemptWaitMax));
-    if (absl::IsNotFound(answer.status()) && ++not_found < kNotFoundAttempts) continue;
-    if (!absl::IsUnavailable(answer.status())) return answer;
+    auto response = query(std::clamp(left(), kAttemptPause, kAttemptWaitMax));
+    if (absl::IsNotFound(response.status()) && ++not_found < kNotFoundAttempts) continue;
+    if (!absl::IsUnavailable(response.status())) return response;
     SLUICE_RETURN_IF_ERROR(TakeConnectionErrors());
     if (left() > absl::ZeroDuration()) continue;
     return Unavailable(
-        "no broker at {} answered for the topic {} within {}; check the addresses and "
+        "no broker at {} responded for the topic {} within {}; check the addresses and "
         "security.protocol: {}",
         client_.address().brokers, client_.address().topic, absl::FormatDuration(patience_),
-        connection_error_.empty() ? Message(answer.status()) : connection_error_);
+        connection_error_.empty() ? Message(response.status()) : connection_error_);
   }
 }
 

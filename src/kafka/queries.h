@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Asks the brokers about the topic of a client, and waits for their answer.
+// Asks the brokers about the topic of a client, and waits for their response.
 //
 // Threading: one thread.
 // Failure: NOT_FOUND for a topic that does not exist; FAILED_PRECONDITION for credentials,
@@ -48,7 +48,7 @@ class StartQueries {
   /// The settings of the topic, including those that it has from the brokers. Errors: also
   /// UNIMPLEMENTED, with the reason, for brokers that are reachable but do not report settings.
   StatusOr<Properties> Settings();
-  /// By partition. An end never goes back: a new leader does not answer before it knows what its
+  /// By partition. An end never goes back: a new leader does not respond before it knows what its
   /// predecessor may have confirmed (KIP-207).
   StatusOr<std::vector<OffsetRange>> Ranges(std::size_t partitions);
 

@@ -80,7 +80,7 @@ class Reader {
  private:
   struct Cursor {
     std::int64_t next = 0;
-    bool is_halted = false;  // librdkafka has given up on `next`
+    bool is_halted = false;  // librdkafka has stopped fetching `next`
     Suspicion suspicion;
   };
 

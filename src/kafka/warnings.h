@@ -10,12 +10,12 @@
 #include <cstddef>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::kafka {
 
@@ -35,9 +35,10 @@ class Warnings {
   void Close();
 
  private:
-  std::mutex mutex_;
-  Receiver receiver_;
-  std::map<std::string, env::MonotonicTime> passed_at_;  // by the text without digits
+  env::Mutex mutex_;
+  Receiver receiver_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, env::MonotonicTime> passed_at_
+      ABSL_GUARDED_BY(mutex_);  // by the text without digits
 };
 
 }  // namespace sluice::kafka

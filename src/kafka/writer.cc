@@ -46,7 +46,7 @@ void Writer::Append(std::uint64_t tag, std::string_view header, std::string_view
       static_cast<char*>(std::malloc(std::max<std::size_t>(size, 1))));
   SLUICE_CHECK(bytes != nullptr, "there is memory for a record");
   std::copy(body.begin(), body.end(), std::copy(header.begin(), header.end(), bytes.get()));
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   unsent_.push_back({.tag = tag, .bytes = std::move(bytes), .size = size});
   Send();
 }
@@ -99,7 +99,7 @@ Status Writer::Explain(rd_kafka_resp_err_t error, env::MonotonicTime now) {
 
 std::vector<Writer::Result> Writer::TakeResults() {
   std::vector<Result> results;
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   // Events without messages are errors of connections, which are in the warnings already.
   while (const Event event = client_->Poll(absl::ZeroDuration())) {
     while (const rd_kafka_message_t* const report = rd_kafka_event_message_next(event.get())) {

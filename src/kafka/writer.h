@@ -16,7 +16,6 @@
 #include <cstdlib>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -24,6 +23,7 @@
 #include "kafka/client.h"
 #include "kafka/suspicion.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::kafka {
@@ -64,16 +64,16 @@ class Writer {
 
   explicit Writer(std::unique_ptr<Client> client) : client_(std::move(client)) {}
   // These need the mutex.
-  void Send();
+  void Send() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Fail(std::uint64_t tag, rd_kafka_resp_err_t error);
   Status Explain(rd_kafka_resp_err_t error, env::MonotonicTime now);
 
   const std::unique_ptr<Client> client_;
-  std::mutex mutex_;
-  std::deque<Unsent> unsent_;
-  std::size_t bytes_in_flight_ = 0;
-  std::deque<Failure> failures_;
-  Suspicion suspicion_;  // that the topic is gone
+  env::Mutex mutex_;
+  std::deque<Unsent> unsent_ ABSL_GUARDED_BY(mutex_);
+  std::size_t bytes_in_flight_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::deque<Failure> failures_ ABSL_GUARDED_BY(mutex_);
+  Suspicion suspicion_ ABSL_GUARDED_BY(mutex_);  // that the topic is gone
 };
 
 }  // namespace sluice::kafka

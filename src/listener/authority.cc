@@ -25,7 +25,7 @@ bool IsMadeOf(std::string_view text, std::string_view a, std::string_view b = ""
   });
 }
 
-// Includes the short and hexadecimal forms, which are no valid DNS names.
+// Includes the short and hexadecimal forms, which are not valid DNS names.
 bool IsIpv4(const std::string& host) {
   in_addr address{};
   return IsMadeOf(host, kDigits, "abcdefx.") && ::inet_aton(host.c_str(), &address) != 0;

@@ -11,14 +11,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "net/socket_address.h"
 #include "net/unique_fd.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::listener {
-
 
 /// Counts open connections.
 class ConnectionPlaces {
@@ -31,7 +30,7 @@ class ConnectionPlaces {
   void Give() {
     --taken_;
     if (!is_waited_for_.exchange(false)) return;
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (freed_) freed_();
   }
   /// When it returns true, `freed` will be called.
@@ -43,7 +42,7 @@ class ConnectionPlaces {
   }
   /// `freed` is not called any more when this returns.
   void EndWaiting() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     freed_ = nullptr;
   }
   [[nodiscard]] int taken() const { return taken_; }
@@ -52,8 +51,8 @@ class ConnectionPlaces {
   const int places_max_;
   std::atomic<int> taken_{0};
   std::atomic<bool> is_waited_for_{false};
-  std::mutex mutex_;  // guards the function
-  std::function<void()> freed_;
+  env::Mutex mutex_;
+  std::function<void()> freed_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// Counts one open connection until it is destroyed. Ownership is shared, because a connection may

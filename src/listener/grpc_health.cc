@@ -4,22 +4,21 @@
 #include <fmt/format.h>
 #include <grpc/health/v1/health.pb.h>
 
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "net/grpc_call.h"
 #include "net/grpc_function.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::listener {
 namespace {
 
 namespace health = grpc::health::v1;
-namespace transport = sluice::net;
-using HealthAnswer = health::HealthCheckResponse;
-using transport::GrpcStatus;
-using transport::kSmallRequestBytesMax;
+using HealthResponse = health::HealthCheckResponse;
+using net::GrpcStatus;
+using net::kSmallRequestBytesMax;
 
 // Of a name that is not known, in an error.
 constexpr std::size_t kNameBytesShown = 100;
@@ -33,44 +32,44 @@ GrpcStatus UnknownService(std::string_view name) {
 
 class GrpcHealth::State {
  public:
-  [[nodiscard]] HealthAnswer::ServingStatus Status() {
-    const std::lock_guard lock(mutex_);
-    return is_serving_ ? HealthAnswer::SERVING : HealthAnswer::NOT_SERVING;
+  [[nodiscard]] HealthResponse::ServingStatus Status() {
+    const env::MutexLock lock(mutex_);
+    return is_serving_ ? HealthResponse::SERVING : HealthResponse::NOT_SERVING;
   }
   [[nodiscard]] bool IsEnding() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return is_ending_;
   }
 
   void SetServing(bool is_serving);
   void BeginEnd();
   void Add(Watch* watch) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     watches_.insert(watch);
   }
   void Remove(Watch* watch) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     watches_.erase(watch);
   }
 
  private:
   // Each removes itself before its call ends, and so before its loop goes.
-  void WakeAll();  // requires: the mutex is held
+  void WakeAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  std::mutex mutex_;  // guards the rest
-  bool is_serving_ = false;
-  bool is_ending_ = false;
-  std::set<Watch*> watches_;
+  env::Mutex mutex_;
+  bool is_serving_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_ending_ ABSL_GUARDED_BY(mutex_) = false;
+  std::set<Watch*> watches_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Sends the status when the call begins and after each change.
-class GrpcHealth::Watch final : public transport::GrpcHandler {
+class GrpcHealth::Watch final : public net::GrpcHandler {
  public:
-  Watch(transport::GrpcCall* call, State* state) : call_(call), state_(state) {}
+  Watch(net::GrpcCall* call, State* state) : call_(call), state_(state) {}
 
   /// From any thread while the watch is in the state's list.
   void Wake() {
-    transport::GrpcContext& context = call_->context();
+    net::GrpcContext& context = call_->context();
     context.loop->Post([this, &context, token = token_] {
       if (context.calls.Find(token) != nullptr) Update();
     });
@@ -79,7 +78,7 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
  private:
   void OnMessage(std::string_view message) override {
     health::HealthCheckRequest request;
-    GrpcStatus status = transport::ParseGrpcMessage(message, &request, kSmallRequestBytesMax);
+    GrpcStatus status = net::ParseGrpcMessage(message, &request, kSmallRequestBytesMax);
     if (has_request_) status = {absl::StatusCode::kUnimplemented, "Watch takes one request"};
     if (status.code != absl::StatusCode::kOk) return End(status);
     has_request_ = true;
@@ -99,15 +98,15 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
   }
 
   void Update() {
-    // Before the status: whoever ends the server has set it before.
+    // Before the status: a stopping server sets the status first.
     const bool is_ending = state_->IsEnding();
-    const HealthAnswer::ServingStatus status =
-        is_known_ ? state_->Status() : HealthAnswer::SERVICE_UNKNOWN;
+    const HealthResponse::ServingStatus status =
+        is_known_ ? state_->Status() : HealthResponse::SERVICE_UNKNOWN;
     if (status != last_sent_) {
       last_sent_ = status;
-      HealthAnswer answer;
-      answer.set_status(status);
-      call_->Send(transport::ToGrpcPayload(answer));
+      HealthResponse response;
+      response.set_status(status);
+      call_->Send(net::ToGrpcPayload(response));
     }
     if (is_ending) End({absl::StatusCode::kUnavailable, "the server is stopping"});
   }
@@ -118,20 +117,18 @@ class GrpcHealth::Watch final : public transport::GrpcHandler {
     delete this;
   }
 
-  transport::GrpcCall* const call_;
+  net::GrpcCall* const call_;
   State* const state_;
-  transport::Token token_;
+  net::Token token_;
   bool has_request_ = false;
   bool is_known_ = false;
-  HealthAnswer::ServingStatus last_sent_ = HealthAnswer::UNKNOWN;  // which is never sent
+  HealthResponse::ServingStatus last_sent_ = HealthResponse::UNKNOWN;  // which is never sent
 };
 
-class GrpcHealth::WatchMethod final : public transport::GrpcMethod {
+class GrpcHealth::WatchMethod final : public net::GrpcMethod {
  public:
   explicit WatchMethod(State* state) : state_(state) {}
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
-    return new Watch(call, state_);
-  }
+  net::GrpcHandler* Begin(net::GrpcCall* call) override { return new Watch(call, state_); }
   void BeginDrain() override { state_->BeginEnd(); }
 
  private:
@@ -139,13 +136,13 @@ class GrpcHealth::WatchMethod final : public transport::GrpcMethod {
 };
 
 void GrpcHealth::State::SetServing(bool is_serving) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_serving_ = is_serving;
   WakeAll();
 }
 
 void GrpcHealth::State::BeginEnd() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_ending_ = true;
   WakeAll();
 }
@@ -159,17 +156,17 @@ GrpcHealth::~GrpcHealth() = default;
 
 void GrpcHealth::AddTo(net::GrpcMethods* methods) {
   State* const state = state_.get();
-  using Check = transport::GrpcFunction<health::HealthCheckRequest, HealthAnswer>;
-  const auto check = [state](const auto& request, HealthAnswer* answer) -> GrpcStatus {
+  using Check = net::GrpcFunction<health::HealthCheckRequest, HealthResponse>;
+  const auto check = [state](const auto& request, HealthResponse* response) -> GrpcStatus {
     if (!request.service().empty()) return UnknownService(request.service());
-    answer->set_status(state->Status());
+    response->set_status(state->Status());
     return {};
   };
   methods->Add("/grpc.health.v1.Health/Check",
                std::make_unique<Check>(check, kSmallRequestBytesMax));
-  using List = transport::GrpcFunction<health::HealthListRequest, health::HealthListResponse>;
-  const auto list = [state](const auto& /*request*/, auto* answer) -> GrpcStatus {
-    (*answer->mutable_statuses())[""].set_status(state->Status());
+  using List = net::GrpcFunction<health::HealthListRequest, health::HealthListResponse>;
+  const auto list = [state](const auto& /*request*/, auto* response) -> GrpcStatus {
+    (*response->mutable_statuses())[""].set_status(state->Status());
     return {};
   };
   methods->Add("/grpc.health.v1.Health/List", std::make_unique<List>(list, kSmallRequestBytesMax));

@@ -135,8 +135,8 @@ TEST_F(GrpcHealthTest, AParsedRequestCountsAgainstTheBudget) {
   for (std::size_t i = 0; i < kFields; ++i) unknown_fields.append("\x12\0", 2);
   client_->Open(1, "/grpc.health.v1.Health/Check");
   client_->Data(1, net::ToGrpcPayload(std::string_view(unknown_fields)).view(), false);
-  EXPECT_TRUE(net::testing::WaitUntil(
-      [this] { return server_.server().memory_bytes() > 32 * kFields; }));
+  EXPECT_TRUE(
+      net::testing::WaitUntil([this] { return server_.server().memory_bytes() > 32 * kFields; }));
 }
 
 TEST_F(GrpcHealthTest, WatchTakesOneRequest) {

@@ -25,7 +25,6 @@
 namespace sluice::listener {
 namespace {
 
-namespace transport = sluice::net;
 using google::protobuf::Descriptor;
 using google::protobuf::DescriptorPool;
 using google::protobuf::FieldDescriptor;
@@ -81,7 +80,7 @@ class Catalogue {
  public:
   explicit Catalogue(std::set<std::string> services) : services_(std::move(services)) {}
 
-  [[nodiscard]] Response Answer(const Request& request) {
+  [[nodiscard]] Response Respond(const Request& request) {
     // Few servers are ever asked.
     std::call_once(once_, [this] { descriptions_ = std::make_unique<Descriptions>(services_); });
     Response response;
@@ -140,10 +139,10 @@ class Catalogue {
     }
     std::vector<const FieldDescriptor*> extensions;
     descriptions_->pool().FindAllExtensions(type, &extensions);
-    auto& answer = *response->mutable_all_extension_numbers_response();
-    answer.set_base_type_name(type_name);
+    auto& numbers = *response->mutable_all_extension_numbers_response();
+    numbers.set_base_type_name(type_name);
     for (const FieldDescriptor* extension : extensions) {
-      answer.add_extension_number(extension->number());
+      numbers.add_extension_number(extension->number());
     }
   }
 
@@ -152,22 +151,21 @@ class Catalogue {
   std::unique_ptr<Descriptions> descriptions_;
 };
 
-// Answers each request with one response. A response may be a thousand times as large as its
+// Sends one response for each request. A response may be a thousand times as large as its
 // request, so requests wait while the client does not take the responses.
-class ReflectionCall final : public transport::GrpcHandler {
+class ReflectionCall final : public net::GrpcHandler {
  public:
-  ReflectionCall(transport::GrpcCall* call, Catalogue* catalogue)
-      : call_(call), catalogue_(catalogue) {}
+  ReflectionCall(net::GrpcCall* call, Catalogue* catalogue) : call_(call), catalogue_(catalogue) {}
 
  private:
   static constexpr std::size_t kWaitingBytesMax = std::size_t{64} * 1024;
 
   void OnMessage(std::string_view message) override {
     Request request;
-    const transport::GrpcStatus status =
-        transport::ParseGrpcMessage(message, &request, transport::kSmallRequestBytesMax);
+    const net::GrpcStatus status =
+        net::ParseGrpcMessage(message, &request, net::kSmallRequestBytesMax);
     if (status.code != absl::StatusCode::kOk) return End(status);
-    if (waiting_.empty() && CanSend()) return Answer(request);
+    if (waiting_.empty() && CanSend()) return Respond(request);
     if (!std::exchange(is_holding_, true)) call_->HoldRequest(kWaitingBytesMax);
     waiting_bytes_ += request.SpaceUsedLong();
     if (waiting_bytes_ > kWaitingBytesMax) {
@@ -184,7 +182,7 @@ class ReflectionCall final : public transport::GrpcHandler {
 
   void OnDrained() override {
     while (!waiting_.empty() && CanSend()) {
-      Answer(waiting_.front());
+      Respond(waiting_.front());
       waiting_.pop_front();
     }
     if (!waiting_.empty()) return;
@@ -195,17 +193,17 @@ class ReflectionCall final : public transport::GrpcHandler {
   void OnOver() override { delete this; }
 
   [[nodiscard]] bool CanSend() const {
-    return call_->queued_bytes() < transport::Http2Stream::kQueueHighBytes;
+    return call_->queued_bytes() < net::Http2Stream::kQueueHighBytes;
   }
-  void Answer(const Request& request) {
-    call_->Send(transport::ToGrpcPayload(catalogue_->Answer(request)));
+  void Respond(const Request& request) {
+    call_->Send(net::ToGrpcPayload(catalogue_->Respond(request)));
   }
-  void End(const transport::GrpcStatus& status) {
+  void End(const net::GrpcStatus& status) {
     call_->Finish(status);
     delete this;
   }
 
-  transport::GrpcCall* const call_;
+  net::GrpcCall* const call_;
   Catalogue* const catalogue_;
   std::deque<Request> waiting_;
   std::size_t waiting_bytes_ = 0;  // since none waited
@@ -213,11 +211,11 @@ class ReflectionCall final : public transport::GrpcHandler {
   bool has_ended_ = false;
 };
 
-class ReflectionMethod final : public transport::GrpcMethod {
+class ReflectionMethod final : public net::GrpcMethod {
  public:
   explicit ReflectionMethod(std::shared_ptr<Catalogue> catalogue)
       : catalogue_(std::move(catalogue)) {}
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
+  net::GrpcHandler* Begin(net::GrpcCall* call) override {
     return new ReflectionCall(call, catalogue_.get());
   }
 

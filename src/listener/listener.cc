@@ -15,7 +15,6 @@
 namespace sluice::listener {
 namespace {
 
-
 // With TCP keepalive, the kernel detects within about two minutes that a peer has disappeared, even
 // while nothing is sent.
 void KeepAlive(int fd) {

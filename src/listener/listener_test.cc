@@ -191,8 +191,7 @@ TEST_F(ListenerTest, PlainTextWhereOnlyTlsIsAllowedGetsAnExplanation) {
   StartListener(Patient(), /*is_cleartext_allowed=*/false);
   TestSocket http(port_);
   ASSERT_TRUE(http.Send("GET / HTTP/1.1\r\nHost: x\r\n\r\n"));
-  const net::testing::HttpReply reply =
-      net::testing::ParseReply(http.ReceiveToEnd());
+  const net::testing::HttpReply reply = net::testing::ParseReply(http.ReceiveToEnd());
   EXPECT_EQ(reply.status, 400);
   EXPECT_NE(reply.header.find("Content-Length: " + std::to_string(reply.body.size()) + "\r\n"),
             std::string::npos);

@@ -14,14 +14,14 @@ constexpr std::uint64_t kConnectionBytesMin = std::uint64_t{32} << 20;
 constexpr std::uint64_t kConnectionBytesMax = std::uint64_t{1} << 30;
 
 // The smallest number in the files `name` of a control group and the groups around it. A container
-// may see its own group as the root and all the same be told the path from outside; then only the
+// may see its own group as the root and still be told the path from outside; then only the
 // file at the root exists.
 std::uint64_t SmallestLimit(const std::string& mount, std::string path, std::string_view name) {
   std::uint64_t smallest = UINT64_MAX;
   while (true) {
     std::ifstream file(mount + path + "/" + std::string(name));
     std::uint64_t limit = 0;
-    if (file >> limit) smallest = std::min(smallest, limit);  // "max" is no number
+    if (file >> limit) smallest = std::min(smallest, limit);  // "max" is not a number
     const std::size_t parent = path.rfind('/');
     if (parent == std::string::npos) return smallest;
     path.resize(parent);

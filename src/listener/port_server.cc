@@ -12,7 +12,6 @@
 namespace sluice::listener {
 namespace {
 
-
 StatusOr<std::vector<ListenSocket>> Bind(const PortServerOptions& options) {
   if (options.listen.empty()) return InvalidArgument("no listen address is given");
   std::vector<ListenSocket> sockets;
@@ -63,8 +62,9 @@ net::ServerOptions TransportOptions(const PortServerOptions& options) {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions& options, GrpcMethods methods,
-                                                net::HttpHandler* handler) {
+StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions& options,
+                                                        GrpcMethods methods,
+                                                        net::HttpHandler* handler) {
   std::unique_ptr<PortServer> server(new PortServer(options));
   if (options.tls) {
     SLUICE_ASSIGN_OR_RETURN(server->tls_, LoadTls(*options.tls));
@@ -77,9 +77,8 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
   }
   server->health_.AddTo(&methods);
   AddReflection(&methods);
-  SLUICE_ASSIGN_OR_RETURN(
-      server->transport_,
-      net::Server::Start(TransportOptions(options), std::move(methods), handler));
+  SLUICE_ASSIGN_OR_RETURN(server->transport_, net::Server::Start(TransportOptions(options),
+                                                                 std::move(methods), handler));
   SLUICE_ASSIGN_OR_RETURN(server->listener_,
                           Listener::Start(std::move(sockets), options.connections, server.get()));
   return server;
@@ -93,13 +92,13 @@ PortServer::~PortServer() { Stop(); }
 Status PortServer::ReloadTls() {
   if (!tls_files_) return absl::OkStatus();
   SLUICE_ASSIGN_OR_RETURN(auto context, LoadTls(*tls_files_));
-  const std::lock_guard lock(tls_mutex_);
+  const env::MutexLock lock(tls_mutex_);
   tls_ = std::move(context);
   return absl::OkStatus();
 }
 
 std::shared_ptr<const TlsServerContext> PortServer::tls_context() {
-  const std::lock_guard lock(tls_mutex_);
+  const env::MutexLock lock(tls_mutex_);
   return tls_;
 }
 

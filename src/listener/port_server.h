@@ -4,8 +4,8 @@
 // The network server: listening sockets, certificate, and the transport (src/net) with the limits
 // and the health checks of this server. The methods of gRPC and the HTTP handler are arguments.
 //
-//   ServerOptions options;                       // 127.0.0.1:8085, no TLS
-//   SLUICE_ASSIGN_OR_RETURN(auto server, Server::Start(options, std::move(methods), &rest));
+//   PortServerOptions options;                   // 127.0.0.1:8085, no TLS
+//   SLUICE_ASSIGN_OR_RETURN(auto server, PortServer::Start(options, std::move(methods), &rest));
 //   server->SetServing(true);                    // health checks say SERVING
 //   ...
 //   server->Stop();                              // drains
@@ -17,19 +17,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "listener/grpc_health.h"
-#include "net/http.h"
 #include "listener/listener.h"
 #include "listener/memory_limit.h"
 #include "net/grpc_handler.h"
+#include "net/http.h"
 #include "net/http_options.h"
 #include "net/server.h"
 #include "net/tls_server_context.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -84,8 +84,8 @@ class PortServer : private ConnectionSink {
   /// for an address that would serve other machines in plain text;
   /// ALREADY_EXISTS for a port in use; UNAVAILABLE for the system's limits.
   static StatusOr<std::unique_ptr<PortServer>> Start(const PortServerOptions& options,
-                                                 net::GrpcMethods methods,
-                                                 net::HttpHandler* handler);
+                                                     net::GrpcMethods methods,
+                                                     net::HttpHandler* handler);
   PortServer(const PortServer&) = delete;
   PortServer& operator=(const PortServer&) = delete;
   ~PortServer() override;
@@ -104,7 +104,7 @@ class PortServer : private ConnectionSink {
 
   [[nodiscard]] ListenerStats stats() const;
 
-  /// Stops accepting, waits for open calls and requests until the drain deadline, answers the rest
+  /// Stops accepting, waits for open calls and requests until the drain deadline, fails the rest
   /// with an error and closes all connections. Idempotent.
   void Stop();
 
@@ -117,8 +117,8 @@ class PortServer : private ConnectionSink {
   const std::optional<TlsFiles> tls_files_;
   std::vector<std::string> addresses_;
   std::uint16_t port_ = 0;
-  std::mutex tls_mutex_;  // guards the pointer
-  std::shared_ptr<const net::TlsServerContext> tls_;
+  env::Mutex tls_mutex_;
+  std::shared_ptr<const net::TlsServerContext> tls_ ABSL_GUARDED_BY(tls_mutex_);
   GrpcHealth health_;
   // The listener passes connections to the transport, so it must be destroyed first.
   std::unique_ptr<net::Server> transport_;

@@ -44,7 +44,7 @@ Status CheckFieldCount(const Descriptor& type, google::protobuf::io::ZeroCopyInp
   CodedInputStream coded(in);
   int left = kRequestFieldsMax;
   if (TakeFields(type, &coded, &left)) return absl::OkStatus();
-  if (left >= 0) return InvalidArgument("the request is no {}", type.full_name());
+  if (left >= 0) return InvalidArgument("the request is not a valid {}", type.full_name());
   return InvalidArgument("the request has more than {} fields, those of its messages included",
                          kRequestFieldsMax);
 }

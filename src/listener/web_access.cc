@@ -28,22 +28,22 @@ bool IsPreflight(const net::HttpRequest& request) {
          request.FindHeader("Access-Control-Request-Method") != nullptr;
 }
 
-net::HttpResponse PreflightAnswer(const net::HttpRequest& request) {
-  net::HttpResponse answer;
-  answer.content_type.clear();
-  answer.headers = {{"Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE"},
-                    {"Access-Control-Max-Age", "600"},
-                    {"Vary", "Access-Control-Request-Headers"}};
+net::HttpResponse PreflightResponse(const net::HttpRequest& request) {
+  net::HttpResponse response;
+  response.content_type.clear();
+  response.headers = {{"Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE"},
+                      {"Access-Control-Max-Age", "600"},
+                      {"Vary", "Access-Control-Request-Headers"}};
   // Listed explicitly, since `*` does not include Authorization.
   if (const std::string* wanted = request.FindHeader("Access-Control-Request-Headers")) {
-    answer.headers.push_back({"Access-Control-Allow-Headers", *wanted});
+    response.headers.push_back({"Access-Control-Allow-Headers", *wanted});
   }
-  return answer;
+  return response;
 }
 
-class SharedAnswer final : public net::HttpResponder::Target {
+class SharedResponse final : public net::HttpResponder::Target {
  public:
-  SharedAnswer(net::HttpResponder next, std::vector<net::HttpHeader> headers)
+  SharedResponse(net::HttpResponder next, std::vector<net::HttpHeader> headers)
       : next_(std::move(next)), headers_(std::move(headers)) {}
 
   void Answer(net::HttpResponse response) override {
@@ -105,7 +105,7 @@ bool WebAccess::IsAllowedOrigin(std::string_view origin) const {
   });
 }
 
-std::optional<net::HttpResponse> WebAccess::Answer(const net::HttpRequest& request) const {
+std::optional<net::HttpResponse> WebAccess::Intercept(const net::HttpRequest& request) const {
   const std::string_view addressee = RequestAuthority(request);
   const bool is_name_checked = request.is_loopback_listener || !options_.hosts.empty();
   const std::string* const origin = request.FindHeader("Origin");
@@ -121,18 +121,19 @@ std::optional<net::HttpResponse> WebAccess::Answer(const net::HttpRequest& reque
   }
   if (origin == nullptr) return std::nullopt;
   if (IsAllowedOrigin(*origin)) {
-    if (IsPreflight(request)) return PreflightAnswer(request);
+    if (IsPreflight(request)) return PreflightResponse(request);
     return std::nullopt;
   }
   const std::optional<WebOrigin> page = WebOrigin::Parse(*origin);
   if (is_our_name && page && page->IsSameOrigin(*authority)) return std::nullopt;
-  return net::ErrorResponse(403, fmt::format("web pages from \"{}\" may not use this server; to let "
+  return net::ErrorResponse(403,
+                            fmt::format("web pages from \"{}\" may not use this server; to let "
                                         "them, add it to the setting http.allowed_origins",
                                         *origin));
 }
 
 net::HttpResponder WebAccess::WithCorsHeaders(const net::HttpRequest& request,
-                                         net::HttpResponder responder) const {
+                                              net::HttpResponder responder) const {
   if (options_.origins.empty()) return responder;
   // Caches must not reuse the response for another page.
   std::vector<net::HttpHeader> headers = {{"Vary", "Origin"}};
@@ -141,7 +142,8 @@ net::HttpResponder WebAccess::WithCorsHeaders(const net::HttpRequest& request,
     headers.push_back({"Access-Control-Allow-Origin", *origin});
     headers.push_back({"Access-Control-Expose-Headers", "*"});
   }
-  return net::HttpResponder(std::make_shared<SharedAnswer>(std::move(responder), std::move(headers)));
+  return net::HttpResponder(
+      std::make_shared<SharedResponse>(std::move(responder), std::move(headers)));
 }
 
 }  // namespace sluice::listener

@@ -48,12 +48,12 @@ class WebAccess {
 
   /// Returns a response for requests that must not reach the handler: a refusal, or the response to
   /// a CORS preflight request. Returns nullopt for all others.
-  [[nodiscard]] std::optional<net::HttpResponse> Answer(const net::HttpRequest& request) const;
+  [[nodiscard]] std::optional<net::HttpResponse> Intercept(const net::HttpRequest& request) const;
 
   /// Wraps `responder` to add the CORS headers that allow the page of `request` to read the
   /// response.
   [[nodiscard]] net::HttpResponder WithCorsHeaders(const net::HttpRequest& request,
-                                              net::HttpResponder responder) const;
+                                                   net::HttpResponder responder) const;
 
  private:
   [[nodiscard]] bool IsAllowedHost(const Authority& authority) const;

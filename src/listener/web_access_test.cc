@@ -29,7 +29,7 @@ net::HttpRequest Remote(net::HttpRequest request) {
 }
 
 int StatusOf(const WebAccess& access, const net::HttpRequest& request) {
-  const std::optional<net::HttpResponse> answer = access.Answer(request);
+  const std::optional<net::HttpResponse> answer = access.Intercept(request);
   return answer ? answer->status : 0;
 }
 
@@ -63,8 +63,8 @@ TEST(WebAccess, LoopbackAddressesAcceptLocalhostAndIpAddressesOnly) {
                                       "127.0.0.1.evil.example", "user@localhost", "a b"}) {
     EXPECT_EQ(StatusOf(access, To(host)), 403) << host;
   }
-  EXPECT_THAT(access.Answer(To("evil.example"))->body, HasSubstr("http.allowed_hosts"));
-  EXPECT_THAT(access.Answer(To("evil.example"))->body, HasSubstr("PERMISSION_DENIED"));
+  EXPECT_THAT(access.Intercept(To("evil.example"))->body, HasSubstr("http.allowed_hosts"));
+  EXPECT_THAT(access.Intercept(To("evil.example"))->body, HasSubstr("PERMISSION_DENIED"));
 }
 
 TEST(WebAccess, AnAbsoluteUrlTakesPrecedenceOverTheHostHeader) {
@@ -102,7 +102,7 @@ TEST(WebAccess, PagesOfOtherOriginsAreRefused) {
       EXPECT_EQ(StatusOf(access, Remote(request)), 403) << method << " " << origin;
     }
   }
-  EXPECT_THAT(access.Answer(To("localhost", kPage))->body, HasSubstr("http.allowed_origins"));
+  EXPECT_THAT(access.Intercept(To("localhost", kPage))->body, HasSubstr("http.allowed_origins"));
 }
 
 TEST(WebAccess, SameOriginRequestsAreAcceptedForKnownHosts) {
@@ -124,7 +124,7 @@ TEST(WebAccess, PreflightRequestsOfAllowedPagesAreAnswered) {
   EXPECT_EQ(StatusOf(access, request), 0) << "not a preflight request";
   request.headers.push_back({"Access-Control-Request-Method", "PUT"});
   request.headers.push_back({"Access-Control-Request-Headers", "authorization,content-type"});
-  const std::optional<net::HttpResponse> answer = access.Answer(request);
+  const std::optional<net::HttpResponse> answer = access.Intercept(request);
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->status, 200);
   EXPECT_THAT(HeaderOf(*answer, "Access-Control-Allow-Methods"), HasSubstr("PUT"));

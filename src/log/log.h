@@ -47,7 +47,7 @@ struct Options {
   std::uint64_t segment_bytes_first = 4u << 20;  // doubling from there
   std::uint64_t segment_bytes = 64u << 20;
   /// The largest step of the engine must fit, since a refused frame ends the process: a thousand
-  /// tasks of one mebibyte that are sent again at once.
+  /// tasks of one mebibyte that are retried together.
   std::uint64_t frame_bytes_max = 1792u << 20;
   std::uint64_t reserve_segments = 1;  // pre-zeroed ahead of the current one
   /// Segments are created in advance only while so much of the disk stays free for other data.

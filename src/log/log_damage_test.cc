@@ -175,7 +175,7 @@ TEST(LogDamage, AcceptingTheLossOfAFrameKeepsAllOthers) {
     Opened opened = OpenLog(*fs, kBeginning, options);
     ASSERT_TRUE(opened.status.ok()) << opened.status;
     EXPECT_EQ(opened.replayed, others);
-    EXPECT_THAT(opened.report.warnings, ElementsAre(HasSubstr("given up")));
+    EXPECT_THAT(opened.report.warnings, ElementsAre(HasSubstr("discarded")));
     ExpectLost(opened.report, lost, others);
     others.push_back(MustAppend(*opened.log, "next"));
     // Later starts need no permission, even if the store is at the lost frame. Other damage is

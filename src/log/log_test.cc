@@ -193,7 +193,7 @@ TEST(Log, ASealIsWrittenOnceAndReported) {
   before = fs->operations();
   ASSERT_TRUE(opened.log->Seal().ok());
   EXPECT_EQ(fs->operations(), before) << "sealed already";
-  EXPECT_EQ(opened.log->stats().end, frame.position) << "a seal is no frame of the caller's";
+  EXPECT_EQ(opened.log->stats().end, frame.position) << "a seal is not a frame of the caller's";
   fs->Crash();
   opened = OpenLog(*fs, frame.position, SmallOptions());
   EXPECT_TRUE(opened.report.was_sealed);

@@ -100,7 +100,7 @@ Status Recovery::CheckOlderSegments() {
       if (i == start_) continue;  // the scan begins here and checks it
       const std::string what = "the first frame of the segment is damaged";
       if (!IsAccepted(PositionAt(location))) return Loss(PositionAt(location), what);
-      Warn(fmt::format("{}: {}, given up as asked", PathOf(found_[i].number), what));
+      Warn(fmt::format("{}: {}, discarded as requested", PathOf(found_[i].number), what));
       continue;
     }
     const Position previous = first->header.previous;
@@ -117,7 +117,7 @@ Status Recovery::CheckOlderSegments() {
         "the segments between {} and {} are missing, which held frames up to position {}",
         older.number, found_[i].number, previous);
     if (!IsAccepted(PositionAt(location))) return Loss(PositionAt(location), what);
-    Warn(fmt::format("{}: {}, given up as asked", dir_, what));
+    Warn(fmt::format("{}: {}, discarded as requested", dir_, what));
     report_->lost.push_back({PositionOf(older.number + 1, 0), PositionOf(found_[i].number, 0)});
   }
   return absl::OkStatus();
@@ -183,7 +183,7 @@ bool Recovery::IsAccepted(Position lost) const {
 Status Recovery::Loss(Position at, const std::string& what) const {
   return DataLoss(
       "log {}, offset {}: {}. To go on, restore the last backup; or start with "
-      "--accept-log-loss {} to give up what is named here and keep everything else",
+      "--accept-log-loss {} to discard what is named here and keep everything else",
       PathOf(SegmentOf(at)), OffsetOf(at), what, at);
 }
 

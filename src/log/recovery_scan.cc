@@ -67,7 +67,7 @@ Status Recovery::TakeFrame(const FoundFrame& frame) {
   }
   if (!broken.empty()) {
     if (!IsAccepted(position)) return Loss(position, broken);
-    Warn(fmt::format("log position {}: {}; given up as asked", position, broken));
+    Warn(fmt::format("log position {}: {}; discarded as requested", position, broken));
     RecordLossFrom(last_.value_or(applied_) + 1);
   }
   if (!report_->lost.empty()) {
@@ -95,7 +95,7 @@ Status Recovery::TakeFrame(const FoundFrame& frame) {
       is_sealed_ = false;
       resume_ = header.synced;
       RecordLossFrom(position);
-      Warn(fmt::format("log position {}: {} bytes were given up at an earlier start", position,
+      Warn(fmt::format("log position {}: {} bytes were discarded at an earlier start", position,
                        header.payload_bytes));
       // Written again, since it may exist only in the page cache: as older frames follow it, it is
       // not among the last frames.
@@ -195,7 +195,8 @@ Status Recovery::HandleEnd(Location location) {
         at);
   } else if (resume_ != kBeginning) {
     lost = fmt::format(
-        "an earlier start gave up bytes and went on at position {}, but no frame is there; lost "
+        "an earlier start discarded bytes and continued at position {}, but no frame is there; "
+        "lost "
         "are the frames from there on",
         resume_);
   } else if (garbage.has_value()) {
@@ -252,8 +253,8 @@ void Recovery::RecordLossFrom(Position from) {
 void Recovery::GiveUp(Location location, std::uint64_t end, Position resume,
                       const std::string& what) {
   const Position at = PositionAt(location);
-  Warn(
-      fmt::format("log {}, offset {}: {}; given up", PathOf(SegmentOf(at)), location.offset, what));
+  Warn(fmt::format("log {}, offset {}: {}; discarded", PathOf(SegmentOf(at)), location.offset,
+                   what));
   RecordLossFrom(at);
   if (end - location.offset >= kFrameHeaderBytes) {
     marks_.push_back(Mark{FrameKind::kLost, location, end, last_.value_or(kBeginning), resume});

@@ -21,13 +21,13 @@ bool IsFull(const Status& status) { return status.code() == absl::StatusCode::kR
 }  // namespace
 
 void Reserve::Adopt(FreshSegment segment) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   next_number_ = segment.number + 1;
   ready_.push_back(std::move(segment));
 }
 
 void Reserve::StartAt(std::uint32_t number) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   next_number_ = number;
 }
 
@@ -38,7 +38,7 @@ std::uint64_t Reserve::BytesOf(std::uint32_t number) const {
 }
 
 bool Reserve::is_stopping() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return is_stopping_;
 }
 
@@ -82,14 +82,14 @@ StatusOr<std::unique_ptr<env::File>> Reserve::MakeFile(std::uint32_t number, con
   return file;
 }
 
-StatusOr<FreshSegment> Reserve::MakeNext(std::unique_lock<std::mutex>& lock, const Making& making) {
+StatusOr<FreshSegment> Reserve::MakeNext(const Making& making) {
   const std::uint32_t number = next_number_;
   is_making_ = true;
-  lock.unlock();
+  mutex_.unlock();
   StatusOr<std::unique_ptr<env::File>> file = MakeFile(number, making);
-  lock.lock();
+  mutex_.lock();
   is_making_ = false;
-  changed_.notify_all();
+  changed_.NotifyAll();
   if (!file.ok()) {
     if (IsFull(file.status())) {
       is_low_ = true;
@@ -103,17 +103,17 @@ StatusOr<FreshSegment> Reserve::MakeNext(std::unique_lock<std::mutex>& lock, con
 }
 
 StatusOr<FreshSegment> Reserve::Take(std::uint64_t bytes_min) {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return !is_making_; });
+  const env::MutexLock lock(mutex_);
+  while (is_making_) changed_.Wait(mutex_);
   SLUICE_RETURN_IF_ERROR(failure_);
   if (ready_.empty()) {
     const std::uint64_t usual = std::max(BytesOf(next_number_), bytes_min);
-    StatusOr<FreshSegment> made = MakeNext(lock, {usual, kZeroAllAtOnce, options_.free_bytes_min});
+    StatusOr<FreshSegment> made = MakeNext({usual, kZeroAllAtOnce, options_.free_bytes_min});
     if (made.ok() || !IsFull(made.status())) return made;
     // Acknowledgements free space, so they continue in small segments while the store has the space
     // to write them.
     const std::uint64_t small = std::max(options_.segment_bytes_first, bytes_min);
-    return MakeNext(lock, {small, kZeroAllAtOnce, options_.free_bytes_min / 4});
+    return MakeNext({small, kZeroAllAtOnce, options_.free_bytes_min / 4});
   }
   FreshSegment segment = std::move(ready_.front());
   ready_.pop_front();
@@ -137,7 +137,7 @@ StatusOr<FreshSegment> Reserve::Take(std::uint64_t bytes_min) {
 
 void Reserve::Refill() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const bool is_complete = ready_.size() >= options_.target && !is_low_;
     if (is_posted_ || is_stopping_ || !failure_.ok() || is_complete) return;
     is_posted_ = true;
@@ -148,14 +148,14 @@ void Reserve::Refill() {
 }
 
 void Reserve::RunJob() {
-  std::unique_lock lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_posted_ = false;
   for (;;) {
-    changed_.wait(lock, [this] { return !is_making_; });
+    while (is_making_) changed_.Wait(mutex_);
     if (is_stopping_ || !failure_.ok()) return;
     if (ready_.size() >= options_.target) break;
     StatusOr<FreshSegment> segment =
-        MakeNext(lock, {BytesOf(next_number_), kZeroPieceBytes, options_.free_bytes_min});
+        MakeNext({BytesOf(next_number_), kZeroPieceBytes, options_.free_bytes_min});
     if (!segment.ok()) return;
     ready_.push_back(*std::move(segment));
   }
@@ -163,30 +163,30 @@ void Reserve::RunJob() {
 }
 
 void Reserve::Stop() {
-  std::unique_lock lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_stopping_ = true;
-  changed_.wait(lock, [this] { return !is_making_; });
+  while (is_making_) changed_.Wait(mutex_);
 }
 
 Status Reserve::failure() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return failure_;
 }
 
 bool Reserve::is_low() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return is_low_;
 }
 
 std::uint64_t Reserve::bytes() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::uint64_t bytes = 0;
   for (const FreshSegment& segment : ready_) bytes += segment.bytes;
   return bytes;
 }
 
 std::uint64_t Reserve::segments() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return ready_.size();
 }
 

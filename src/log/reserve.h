@@ -12,15 +12,14 @@
 // and then does nothing.
 // Failure: a full disk is a state (`is_low`); any other error is final and returned by `failure`.
 
-#include <condition_variable>
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "env/executor.h"
 #include "env/file_system.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::log {
@@ -79,7 +78,7 @@ class Reserve : public std::enable_shared_from_this<Reserve> {
     std::uint64_t piece_bytes = 0;     // synced after each
     std::uint64_t free_bytes_min = 0;  // left on the disk
   };
-  StatusOr<FreshSegment> MakeNext(std::unique_lock<std::mutex>& lock, const Making& making);
+  StatusOr<FreshSegment> MakeNext(const Making& making) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   StatusOr<std::unique_ptr<env::File>> MakeFile(std::uint32_t number, const Making& making);
   /// Header and zeros, all on disk on return; synced after each `piece_bytes`.
   Status FillFile(env::File& file, std::uint32_t number, std::uint64_t bytes,
@@ -91,15 +90,15 @@ class Reserve : public std::enable_shared_from_this<Reserve> {
   env::Executor& executor_;
   const ReserveOptions options_;
 
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  std::deque<FreshSegment> ready_;
-  std::uint32_t next_number_ = 1;
-  bool is_making_ = false;  // a thread is in MakeFile, without the lock
-  bool is_posted_ = false;  // a job waits in the executor
-  bool is_low_ = false;
-  bool is_stopping_ = false;
-  Status failure_;
+  mutable env::Mutex mutex_;
+  env::CondVar changed_;
+  std::deque<FreshSegment> ready_ ABSL_GUARDED_BY(mutex_);
+  std::uint32_t next_number_ ABSL_GUARDED_BY(mutex_) = 1;
+  bool is_making_ ABSL_GUARDED_BY(mutex_) = false;  // a thread is in MakeFile, without the lock
+  bool is_posted_ ABSL_GUARDED_BY(mutex_) = false;  // a job waits in the executor
+  bool is_low_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::log

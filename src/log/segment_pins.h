@@ -7,19 +7,19 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "log/log.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::log {
 
 /// The oldest segment that each pin keeps. Shared by the log and its pins, which may outlive it.
 struct Pins {
-  std::mutex mutex;
-  std::multiset<std::uint32_t> oldest;
+  env::Mutex mutex;
+  std::multiset<std::uint32_t> oldest ABSL_GUARDED_BY(mutex);
 };
 
 class SegmentPin : public Log::Pin {
@@ -27,7 +27,7 @@ class SegmentPin : public Log::Pin {
   SegmentPin(std::shared_ptr<Pins> pins, std::uint32_t oldest, std::vector<Log::PinnedFile> files)
       : pins_(std::move(pins)), oldest_(oldest), files_(std::move(files)) {}
   ~SegmentPin() override {
-    const std::lock_guard lock(pins_->mutex);
+    const env::MutexLock lock(pins_->mutex);
     pins_->oldest.erase(pins_->oldest.find(oldest_));
   }
   [[nodiscard]] const std::vector<Log::PinnedFile>& files() const override { return files_; }

@@ -2,7 +2,6 @@
 // The log of log.h in segment files: appends, syncs, seals, reads, and the deletion of old
 // segments. recovery.h reads what is there at the start; reserve.h prepares the next segments.
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -15,6 +14,7 @@
 #include "log/segment_pins.h"
 #include "log/write_buffer.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::log {
 namespace {
@@ -110,23 +110,25 @@ class SegmentedLog : public Log {
 
   WriteBuffer buffer_;
 
-  std::mutex drop_mutex_;  // one DropBefore at a time; locked before mutex_
+  env::Mutex drop_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);  // one DropBefore at a time
 
-  mutable std::mutex readers_mutex_;  // guards readers_
+  mutable env::Mutex readers_mutex_;
   // Open files by segment, the most recently used last.
-  mutable std::vector<std::pair<std::uint32_t, std::shared_ptr<env::File>>> readers_;
+  mutable std::vector<std::pair<std::uint32_t, std::shared_ptr<env::File>>> readers_
+      ABSL_GUARDED_BY(readers_mutex_);
 
-  mutable std::mutex mutex_;       // guards the members below; never held during I/O
-  std::vector<Segment> segments_;  // frames go into the last
-  Position last_;                  // the last data frame
-  Position synced_;                // the last data frame known to be on disk
-  std::uint64_t synced_offset_;    // the end of the synced part of the last segment
-  Position end_;
-  Status failure_;
+  mutable env::Mutex mutex_;                               // never held during I/O
+  std::vector<Segment> segments_ ABSL_GUARDED_BY(mutex_);  // frames go into the last
+  Position last_ ABSL_GUARDED_BY(mutex_);                  // the last data frame
+  Position synced_ ABSL_GUARDED_BY(mutex_);  // the last data frame known to be on disk
+  std::uint64_t synced_offset_
+      ABSL_GUARDED_BY(mutex_);  // the end of the synced part of the last segment
+  Position end_ ABSL_GUARDED_BY(mutex_);
+  Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 
 StatusOr<std::shared_ptr<env::File>> SegmentedLog::OpenForReading(std::uint32_t segment) const {
-  const std::lock_guard lock(readers_mutex_);
+  const env::MutexLock lock(readers_mutex_);
   const auto found = std::find_if(readers_.begin(), readers_.end(),
                                   [&](const auto& each) { return each.first == segment; });
   if (found != readers_.end()) {
@@ -143,7 +145,7 @@ StatusOr<std::shared_ptr<env::File>> SegmentedLog::OpenForReading(std::uint32_t 
 
 /// An open file keeps its disk space after its removal.
 void SegmentedLog::ForgetReader(std::uint32_t segment) {
-  const std::lock_guard lock(readers_mutex_);
+  const env::MutexLock lock(readers_mutex_);
   std::erase_if(readers_, [&](const auto& each) { return each.first == segment; });
 }
 
@@ -166,14 +168,14 @@ StatusOr<std::string> SegmentedLog::Read(Position position, std::uint64_t offset
 
 Status SegmentedLog::CheckUsable() const {
   SLUICE_RETURN_IF_ERROR(reserve_->failure());
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return failure_;
 }
 
 /// After a failed write or sync it is unknown what is on disk (file_system.h), so nothing may be
 /// acknowledged or retried.
 Status SegmentedLog::Fail(const Status& cause) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (failure_.ok()) {
     failure_ = Internal("log {} failed and takes no more frames; restart to recover: {}", dir_,
                         Message(cause));
@@ -193,7 +195,7 @@ Status SegmentedLog::MoveToNextSegment(std::uint64_t bytes_needed) {
   file_ = std::move(next->file);
   offset_ = kSegmentHeaderBytes;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     segments_.push_back(Segment{.number = next->number, .bytes = next->bytes});
     synced_offset_ = offset_;
   }
@@ -206,7 +208,7 @@ Status SegmentedLog::AddFrame(FrameKind kind, std::string_view payload) {
                      .is_strict = options_.durability == Durability::kSync,
                      .payload_bytes = static_cast<std::uint32_t>(payload.size())};
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     header.position = PositionOf(segments_.back().number, offset_);
     header.previous = last_;
     header.synced = synced_;
@@ -218,7 +220,7 @@ Status SegmentedLog::AddFrame(FrameKind kind, std::string_view payload) {
   has_unsynced_ = true;
   if (kind != FrameKind::kData) return absl::OkStatus();
   has_unsealed_ = true;
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   last_ = header.position;
   end_ = last_;
   segments_.back().last = last_;
@@ -235,7 +237,7 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
   }
   std::uint64_t room = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (!segments_.empty() && segments_.back().bytes > offset_) {
       room = segments_.back().bytes - offset_;
     }
@@ -243,7 +245,7 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
   const std::uint64_t needed = FrameBytes(payload.size()) + kSegmentTailBytes;
   if (room < needed) SLUICE_RETURN_IF_ERROR(MoveToNextSegment(needed));
   SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kData, payload));
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return last_;
 }
 
@@ -261,7 +263,7 @@ Status SegmentedLog::SyncToDisk() {
   if (const Status synced = file_->SyncData(); !synced.ok()) return Fail(synced);
   has_unsynced_ = false;
   if (options_.clock != nullptr) synced_at_ = options_.clock->Now();
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   synced_ = last_;
   synced_offset_ = offset_;
   return absl::OkStatus();
@@ -285,7 +287,7 @@ Status SegmentedLog::Seal() {
   if (!has_unsealed_) return absl::OkStatus();
   // No room after lost bytes. The next frame proves as much as a seal.
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (segments_.back().bytes < offset_ + kFrameHeaderBytes) return absl::OkStatus();
   }
   SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kSeal, {}));
@@ -294,10 +296,10 @@ Status SegmentedLog::Seal() {
 }
 
 std::vector<std::uint32_t> SegmentedLog::TakeDeletable(Position position) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::uint32_t pinned = segments_.back().number;
   {
-    const std::lock_guard pins_lock(pins_->mutex);
+    const env::MutexLock pins_lock(pins_->mutex);
     if (!pins_->oldest.empty()) pinned = std::min(pinned, *pins_->oldest.begin());
   }
   // The oldest segment must always have a frame on disk: if recovery can read none there, it
@@ -317,7 +319,7 @@ std::vector<std::uint32_t> SegmentedLog::TakeDeletable(Position position) {
 }
 
 Status SegmentedLog::DropBefore(Position position) {
-  const std::lock_guard drop_lock(drop_mutex_);
+  const env::MutexLock drop_lock(drop_mutex_);
   SLUICE_RETURN_IF_ERROR(CheckUsable());
   for (const std::uint32_t number : TakeDeletable(position)) {
     // One at a time, oldest first, each removal synced: a crash leaves no gap.
@@ -333,7 +335,7 @@ Status SegmentedLog::DropBefore(Position position) {
 }
 
 std::unique_ptr<Log::Pin> SegmentedLog::PinSegments() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::vector<PinnedFile> files;
   const std::uint32_t synced_segment = SegmentOf(synced_);
   for (const Segment& segment : segments_) {
@@ -345,7 +347,7 @@ std::unique_ptr<Log::Pin> SegmentedLog::PinSegments() {
                                .synced_bytes = is_current ? synced_offset_ : segment.bytes,
                                .is_complete = segment.number < synced_segment});
   }
-  const std::lock_guard pins_lock(pins_->mutex);
+  const env::MutexLock pins_lock(pins_->mutex);
   const std::uint32_t oldest = segments_.front().number;
   pins_->oldest.insert(oldest);
   return std::make_unique<SegmentPin>(pins_, oldest, std::move(files));
@@ -356,7 +358,7 @@ Stats SegmentedLog::stats() const {
   Stats stats{.bytes = reserve_->bytes(),
               .segments = reserve_->segments(),
               .is_space_low = reserve_->is_low()};
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   for (const Segment& segment : segments_) stats.bytes += segment.bytes;
   stats.segments += segments_.size();
   if (last_ != kBeginning) {

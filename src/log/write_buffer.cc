@@ -16,7 +16,7 @@ void Recycle(std::string* buffer) {
 
 void WriteBuffer::Add(const FrameHeader& header, std::string_view payload, std::uint64_t log_id) {
   EncodeFrame(header, payload, log_id, &encoded_);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (bytes_.empty()) {
     first_ = header.position;
     bytes_.swap(encoded_);
@@ -29,13 +29,13 @@ void WriteBuffer::Add(const FrameHeader& header, std::string_view payload, std::
 }
 
 void WriteBuffer::Clear() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Recycle(&bytes_);
 }
 
 std::optional<std::string> WriteBuffer::Read(Position position, std::uint64_t offset,
                                              std::uint64_t bytes) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (position < first_ || SegmentOf(position) != SegmentOf(first_)) return std::nullopt;
   const std::uint64_t begin = OffsetOf(position) - OffsetOf(first_) + kFrameHeaderBytes + offset;
   if (begin > bytes_.size() || bytes > bytes_.size() - begin) return std::nullopt;

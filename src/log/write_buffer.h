@@ -6,12 +6,12 @@
 // Threading: any thread may call Read; the rest is for the appending thread.
 
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "log/format.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::log {
 
@@ -33,7 +33,8 @@ class WriteBuffer {
  private:
   std::string encoded_;
 
-  mutable std::mutex mutex_;  // for Read, and for changes of the two below
+  // The writer reads these without the lock, since only it changes them; so they are not annotated.
+  mutable env::Mutex mutex_;
   Position first_ = kBeginning;
   std::string bytes_;
 };

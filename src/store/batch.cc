@@ -8,7 +8,7 @@
 namespace sluice::store {
 namespace {
 
-// Part of the format (docs/format/store.md). Zero is no tag, so zeroed bytes are never a change.
+// Part of the format (docs/format/store.md). Zero is not a tag, so zeroed bytes are never a change.
 enum class Tag : std::uint8_t { kPut = 1, kDelete = 2, kDeleteRange = 3 };
 
 void AppendTag(ByteWriter& w, Tag tag) { w.U8(static_cast<std::uint8_t>(tag)); }

@@ -25,7 +25,7 @@ bool BulkDeletion::Count(const BatchCounts& batch) {
   if (window_.value_bytes >= kWindowValueBytes) window_ = {};
   if (window_.deletions < kWindowDeletions) return false;
   window_ = {};
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   gap_ = absl::ZeroDuration();
   const bool was_active = is_active_.exchange(true);
   UpdateCompactions();
@@ -33,14 +33,14 @@ bool BulkDeletion::Count(const BatchCounts& batch) {
 }
 
 bool BulkDeletion::Tick(Duration elapsed) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   gap_ += elapsed;
   UpdateCompactions();
   return gap_ > gap_max_;
 }
 
 void BulkDeletion::End() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (gap_ <= gap_max_) return;
   is_active_ = false;
   UpdateCompactions();

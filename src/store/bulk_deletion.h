@@ -12,9 +12,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <string>
 
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::store {
@@ -40,7 +40,7 @@ class BulkDeletion {
   [[nodiscard]] bool is_active() const { return is_active_; }
 
  private:
-  void UpdateCompactions();  // requires: the mutex is held
+  void UpdateCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] std::uint64_t Number(const std::string& property) const;
 
   rocksdb::DB& db_;
@@ -48,10 +48,11 @@ class BulkDeletion {
   BatchCounts window_;  // of the thread that counts
   std::atomic<bool> is_active_ = false;
 
-  std::mutex mutex_;  // guards the rest
-  Duration gap_;      // since deletions were last seen
-  bool are_compactions_suspended_ = false;
-  bool is_catching_up_ = false;  // level 0 was full, and compactions are still due
+  env::Mutex mutex_;
+  Duration gap_ ABSL_GUARDED_BY(mutex_);  // since deletions were last seen
+  bool are_compactions_suspended_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_catching_up_ ABSL_GUARDED_BY(mutex_) =
+      false;  // level 0 was full, and compactions are still due
 };
 
 }  // namespace sluice::store

@@ -5,10 +5,11 @@
 #include <rocksdb/listener.h>
 
 #include <limits>
-#include <mutex>
 #include <string>
 #include <unordered_set>
 #include <utility>
+
+#include "sluice/env/mutex.h"
 
 namespace sluice::store {
 namespace {
@@ -30,19 +31,20 @@ class CompactionFiles final : public rocksdb::EventListener {
  public:
   void OnTableFileCreationStarted(const rocksdb::TableFileCreationBriefInfo& info) override {
     if (info.reason != rocksdb::TableFileCreationReason::kCompaction) return;
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     announced_.insert(info.file_path);
   }
 
   /// Whether `path`, which is being created, belongs to a compaction. True once for each file.
   bool Take(const std::string& path) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return announced_.erase(path) > 0;
   }
 
  private:
-  std::mutex mutex_;
-  std::unordered_set<std::string> announced_;  // at most one for each thread of RocksDB
+  env::Mutex mutex_;
+  std::unordered_set<std::string> announced_
+      ABSL_GUARDED_BY(mutex_);  // at most one for each thread of RocksDB
 };
 
 class LimitedFile final : public rocksdb::FSWritableFileOwnerWrapper {

@@ -28,7 +28,7 @@ class ModelApplier final : public Batch::Visitor {
  public:
   ModelApplier(ModelStore& store, ModelStore::Undo& undo) : store_(store), undo_(undo) {}
 
-  void Put(std::string_view key, std::string_view value) override {
+  void Put(std::string_view key, std::string_view value) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     auto it = store_.rows_.find(key);
     if (it == store_.rows_.end()) {
       undo_.values.emplace_back(key, std::nullopt);
@@ -41,12 +41,12 @@ class ModelApplier final : public Batch::Visitor {
     undo_.values.emplace_back(key, std::exchange(it->second, std::string(value)));
   }
 
-  void Delete(std::string_view key) override {
+  void Delete(std::string_view key) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     auto it = store_.rows_.find(key);
     if (it != store_.rows_.end()) Erase(it);
   }
 
-  void DeleteRange(std::string_view from, std::string_view to) override {
+  void DeleteRange(std::string_view from, std::string_view to) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     auto it = store_.rows_.lower_bound(from);
     while (it != store_.rows_.end() && it->first < to) it = Erase(it);
   }
@@ -54,7 +54,7 @@ class ModelApplier final : public Batch::Visitor {
  private:
   using Iterator = std::map<std::string, std::string, std::less<>>::iterator;
 
-  Iterator Erase(Iterator it) {
+  Iterator Erase(Iterator it) ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     store_.row_bytes_ -= it->first.size() + it->second.size();
     undo_.values.emplace_back(it->first, std::move(it->second));
     return store_.rows_.erase(it);
@@ -72,7 +72,7 @@ ModelStore::ModelStore(ModelStoreOptions options) : options_(options) {
 Status ModelStore::Apply(const Batch& batch) {
   Checker checker;
   SLUICE_RETURN_IF_ERROR(batch.Visit(checker));
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (failure_) return *failure_;
   Undo undo{.values = {}, .bytes = batch.bytes().size()};
   ModelApplier applier(*this, undo);
@@ -91,7 +91,7 @@ bool ModelStore::IsColdBySeed(std::string_view key) const {
 
 StatusOr<Lookup> ModelStore::Get(std::string_view key, ReadMode mode, std::string* value) const {
   const bool is_cold = IsColdBySeed(key);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (is_cold) {
     if (mode == ReadMode::kBlocking) {
       warmed_.emplace(key);
@@ -111,7 +111,7 @@ StatusOr<bool> ModelStore::Scan(const ScanRange& range, const RowVisitor& visit)
   std::vector<std::pair<std::string, std::string>> rows;
   bool is_end_reached = true;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::size_t bytes = 0;
     for (auto it = rows_.lower_bound(range.from); it != rows_.end() && it->first < range.to; ++it) {
       const std::size_t row_bytes = it->first.size() + it->second.size();
@@ -140,14 +140,14 @@ void ModelStore::DropUndo(std::size_t count) {
 }
 
 Status ModelStore::Flush() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (failure_) return *failure_;
   DropUndo(unflushed_.size());
   return absl::OkStatus();
 }
 
 std::size_t ModelStore::FlushSome(std::uint64_t random) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (failure_) return 0;
   const std::size_t count = Mix(random) % (unflushed_.size() + 1);
   DropUndo(count);
@@ -155,7 +155,7 @@ std::size_t ModelStore::FlushSome(std::uint64_t random) {
 }
 
 void ModelStore::Crash() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   for (; !unflushed_.empty(); unflushed_.pop_back()) {
     auto& values = unflushed_.back().values;
     for (auto it = values.rbegin(); it != values.rend(); ++it) {
@@ -176,12 +176,12 @@ void ModelStore::Crash() {
 
 void ModelStore::FailWrites(Status status) {
   SLUICE_CHECK(!status.ok(), "an injected failure must be an error");
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   failure_ = std::move(status);
 }
 
 StatusOr<std::optional<std::string>> ModelStore::GetFlushed(std::string_view key) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   // The oldest unflushed change of the key has its flushed value.
   for (const Undo& undo : unflushed_) {
     for (const auto& [changed, before] : undo.values) {
@@ -198,12 +198,12 @@ Status ModelStore::Checkpoint(const std::string& dir) {
 }
 
 StoreStats ModelStore::Stats() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return {.memory_bytes = row_bytes_, .disk_bytes = 0, .unflushed_bytes = unflushed_bytes_};
 }
 
 std::size_t ModelStore::unflushed_count() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return unflushed_.size();
 }
 

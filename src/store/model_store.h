@@ -12,7 +12,6 @@
 #include <atomic>
 #include <deque>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "store/store.h"
 
 namespace sluice::store {
@@ -67,19 +67,20 @@ class ModelStore final : public Store {
     std::size_t bytes = 0;  // of the batch
   };
 
-  void DropUndo(std::size_t count);
+  void DropUndo(std::size_t count) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsColdBySeed(std::string_view key) const;
 
   const ModelStoreOptions options_;
   mutable std::atomic<std::uint64_t> rows_scanned_ = 0;
 
-  mutable std::mutex mutex_;  // guards everything below; never held while a visitor runs
-  std::map<std::string, std::string, std::less<>> rows_;
-  std::deque<Undo> unflushed_;  // oldest batch first
-  std::size_t row_bytes_ = 0;
-  std::size_t unflushed_bytes_ = 0;
-  mutable std::set<std::string, std::less<>> warmed_;  // cold by seed, but read since
-  std::optional<Status> failure_;
+  mutable env::Mutex mutex_;  // never held while a visitor runs
+  std::map<std::string, std::string, std::less<>> rows_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Undo> unflushed_ ABSL_GUARDED_BY(mutex_);  // oldest batch first
+  std::size_t row_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t unflushed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  mutable std::set<std::string, std::less<>> warmed_
+      ABSL_GUARDED_BY(mutex_);  // cold by seed, but read since
+  std::optional<Status> failure_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::store

@@ -61,18 +61,17 @@ void SpaceReclaimer::OnCompactionCompleted(rocksdb::DB* /*db*/,
 }
 
 void SpaceReclaimer::Wake() {
-  const std::lock_guard lock(mutex_);
-  changed_.notify_one();
+  const env::MutexLock lock(mutex_);
+  changed_.NotifyOne();
 }
 
 bool SpaceReclaimer::WaitForTick() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] {
+  const env::MutexLock lock(mutex_);
+  changed_.Wait(mutex_, [this] {
     return is_stopping_ || have_tables_changed_ || were_upper_levels_skipped_ ||
            bulk_deletion_->is_active() || next_search_in_ > absl::ZeroDuration();
   });
-  return !changed_.wait_for(lock, absl::ToChronoMilliseconds(kReclaimTick),
-                            [this] { return is_stopping_.load(); });
+  return !changed_.WaitFor(mutex_, kReclaimTick, [this] { return is_stopping_.load(); });
 }
 
 void SpaceReclaimer::Run() {

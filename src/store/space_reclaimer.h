@@ -13,12 +13,11 @@
 #include <rocksdb/listener.h>
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <thread>
 
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 #include "store/bulk_deletion.h"
 #include "store/sparse_tables.h"
@@ -62,8 +61,8 @@ class SpaceReclaimer final : public rocksdb::EventListener {
   Duration next_search_in_;
   bool were_upper_levels_skipped_ = false;
 
-  std::mutex mutex_;  // for waiting
-  std::condition_variable changed_;
+  env::Mutex mutex_;  // for waiting
+  env::CondVar changed_;
   std::thread thread_;
 };
 

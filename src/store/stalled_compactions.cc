@@ -67,7 +67,7 @@ void StalledCompactions::AdjustWriteLimits(rocksdb::DB& db) {
 }
 
 void StalledCompactions::SetWriteLimits(rocksdb::DB& db, bool are_lifted) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (are_lifted == are_limits_lifted_) return;
   const std::string never = std::to_string(std::numeric_limits<int>::max());
   const Settings lifted{{kSlowAtFiles, never}, {kSlowAtBytes, "0"}};

@@ -19,9 +19,10 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <unordered_map>
+
+#include "sluice/env/mutex.h"
 
 namespace sluice::store {
 
@@ -57,7 +58,7 @@ class StalledCompactions final : public rocksdb::EventListener {
   std::atomic<bool> is_waiting_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<bool> are_limits_lifted_ = false;  // in the database's current options
-  std::mutex mutex_;                             // held while they change
+  env::Mutex mutex_;                             // held while they change
 };
 
 }  // namespace sluice::store

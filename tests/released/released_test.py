@@ -102,7 +102,7 @@ class Check:
                      self.pushes, self.dead_letters, self.sending):
             try:
                 part()
-            except Exception as error:  # the other parts are told all the same
+            except Exception as error:  # the other parts are still reported
                 self.that(part.__name__, repr(error))
         return self.failed
 

@@ -45,7 +45,7 @@ class Publisher:
                 except exceptions.GoogleAPICallError:
                     if stop.wait(0.01):
                         return
-                    continue  # the same numbers are sent again
+                    continue  # the same numbers are retried
                 self.acknowledged.update((key, number) for number in numbers)
                 self.sent[key] += BATCH
 

@@ -29,7 +29,7 @@ try:
     subscriber.modify_ack_deadline(
         subscription=subscription, ack_ids=[received.ack_id], ack_deadline_seconds=120)
 
-    # It failed. Zero seconds give the message back, for whoever asks next.
+    # It failed. Zero seconds return the message for immediate redelivery.
     subscriber.modify_ack_deadline(
         subscription=subscription, ack_ids=[received.ack_id], ack_deadline_seconds=0)
     print("again:", pull_one().message.data.decode())

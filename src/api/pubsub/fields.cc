@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/text.h"
 #include "api/field_mask.h"
 #include "api/time_codec.h"
+#include "base/text.h"
 
 namespace sluice::api {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/message_names.h"
 #include "api/errors.h"
+#include "base/message_names.h"
 #include "google/protobuf/duration.pb.h"
 #include "google/protobuf/field_mask.pb.h"
 #include "google/protobuf/map.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/pubsub/message_codec.h"
 
-#include "base/text.h"
 #include "api/errors.h"
 #include "api/time_codec.h"
+#include "base/text.h"
 
 namespace sluice::api {
 namespace {

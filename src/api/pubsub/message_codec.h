@@ -9,10 +9,10 @@
 #include <memory>
 #include <string>
 
-#include "core/messages/delivery_types.h"
-#include "core/messages/machine.h"
 #include "api/pubsub/ack_id_sealer.h"
 #include "api/pubsub/options.h"
+#include "core/messages/delivery_types.h"
+#include "core/messages/machine.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
 namespace sluice::api {

@@ -40,7 +40,7 @@ StatusOr<std::vector<std::string>> ValidateMessages(
     }
     if (revisions.size() == static_cast<std::size_t>(i) + 1) continue;
     const std::string field = fmt::format("messages[{}].data", i);
-    return AtField(field, InvalidArgument("{} is no message of schema {}: {}", field,
+    return AtField(field, InvalidArgument("{} is not a valid message of schema {}: {}", field,
                                           accepted.stamp.schema, Message(failure)));
   }
   return revisions;
@@ -48,13 +48,13 @@ StatusOr<std::vector<std::string>> ValidateMessages(
 
 std::shared_ptr<const TopicSchemas> SchemaCache::Find(std::string_view topic) const {
   static const auto kNone = std::make_shared<const TopicSchemas>();
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const auto found = topics_.find(absl::string_view(topic.data(), topic.size()));
   return found == topics_.end() ? kNone : found->second;
 }
 
 void SchemaCache::Set(std::string_view topic, std::shared_ptr<const TopicSchemas> accepted) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (accepted->schemas.empty()) {
     topics_.erase(std::string(topic));
     return;

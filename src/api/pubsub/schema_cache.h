@@ -7,15 +7,15 @@
 // Threading: thread-safe.
 
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "core/messages/machine.h"
 #include "api/schemas/message_schema.h"
+#include "core/messages/machine.h"
 #include "google/pubsub/v1/pubsub.pb.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::api {
 
@@ -44,8 +44,9 @@ class SchemaCache {
  private:
   static constexpr std::size_t kTopicsMax = 1000;
 
-  mutable std::mutex mutex_;  // guards the one below
-  absl::flat_hash_map<std::string, std::shared_ptr<const TopicSchemas>> topics_;
+  mutable env::Mutex mutex_;
+  absl::flat_hash_map<std::string, std::shared_ptr<const TopicSchemas>> topics_
+      ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::api

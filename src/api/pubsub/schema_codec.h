@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/messages/machine.h"
 #include "api/schemas/message_schema.h"
+#include "core/messages/machine.h"
 #include "google/pubsub/v1/schema.pb.h"
 
 namespace sluice::api {

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/http_rules.h"
+#include "api/pubsub/fields.h"
+#include "api/time_codec.h"
 #include "base/text.h"
 #include "core/messages/filter.h"
-#include "api/pubsub/fields.h"
-#include "api/http_rules.h"
-#include "api/time_codec.h"
 
 namespace sluice::api {
 namespace {

@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "base/text.h"
 #include "api/schemas/avro_types.h"
 #include "api/schemas/message_schema.h"
+#include "base/text.h"
 
 namespace sluice::api {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/testing/rounds.h"
 #include "api/schemas/parse_schema.h"
+#include "base/testing/rounds.h"
 
 namespace sluice::api {
 namespace {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string_view>
 
-#include "core/messages/schema.h"
 #include "api/schemas/message_schema.h"
+#include "core/messages/schema.h"
 #include "sluice/status.h"
 
 namespace sluice::api {

@@ -50,7 +50,7 @@ std::string Error(const Schema& schema, std::string_view data, SchemaEncoding en
 TEST(ProtobufSchema, RefusesInvalidDefinitions) {
   const std::vector<std::pair<std::string, std::string>> refused = {
       {"", "no definition"},
-      {"this is no schema", "line 1, column 1"},
+      {"this is not a schema", "line 1, column 1"},
       {"syntax = \"proto3\";\nmessage M {\n  nope x = 1;\n}", "M.x: \"nope\" is not defined"},
       {"syntax = \"proto3\";\nmessage M {\n  string x = ;\n}", "line 3, column 14"},
       {"syntax = \"proto3\"; message M { string x = 1; string y = 1; }", "already been used"},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts and reports of dead letters, whoever has moved them.
+// Counts and reports of dead letters, from any source.
 
 #include "core/messages/state.h"
 

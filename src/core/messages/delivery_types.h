@@ -73,7 +73,7 @@ struct PulledMessages {
 
 /// A decoded acknowledgement id.
 struct AckId {
-  Incarnation subscription = 0;  // zero: the text is no valid id
+  Incarnation subscription = 0;  // zero: the text is not a valid id
   LeaseToken token;
 };
 

@@ -143,7 +143,7 @@ Status FilterLexer::Character(std::size_t start, std::size_t digits, int base, s
   if (number.size() != digits || parsed.ptr != end || parsed.ec != std::errc()) {
     return ErrorAt(start, fmt::format("this escape needs {} digits to base {}", digits, base));
   }
-  if (!IsCharacter(code)) return ErrorAt(start, "this escape is no Unicode character");
+  if (!IsCharacter(code)) return ErrorAt(start, "this escape is not a Unicode character");
   at_ += digits;
   AppendUtf8(code, out);
   return {};

@@ -103,8 +103,8 @@ TEST(MessageFilter, RejectsInvalidTextWithThePosition) {
       {R"(attributes.a = "\u12")", "byte 16: this escape needs 4 digits"},
       {R"(attributes.a = "\x-1")", "byte 16: this escape needs 2 digits"},
       {R"(attributes.a = "\18")", "byte 16: this escape needs 3 digits to base 8"},
-      {R"(attributes.a = "\uD800")", "byte 16: this escape is no Unicode character"},
-      {R"(attributes.a = "\U00110000")", "byte 16: this escape is no Unicode character"}};
+      {R"(attributes.a = "\uD800")", "byte 16: this escape is not a Unicode character"},
+      {R"(attributes.a = "\U00110000")", "byte 16: this escape is not a Unicode character"}};
   for (const auto& [text, why] : refused) {
     EXPECT_THAT(ErrorOf(text), ::testing::HasSubstr(why)) << text;
   }

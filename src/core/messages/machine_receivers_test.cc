@@ -296,7 +296,7 @@ TEST(Stream, KeepsItsLeasesAfterAPauseOfTheProcess) {
   harness.Settle();
   EXPECT_THAT(harness.Acknowledge("sub", {messages[0]}), ElementsAre(AckOutcome::kDone));
   harness.RunFor(kLease);
-  EXPECT_THAT(harness.Take(stream), SizeIs(1)) << "a lease ends all the same";
+  EXPECT_THAT(harness.Take(stream), SizeIs(1)) << "a lease still ends";
 }
 
 TEST(Stream, ContinuesWhenAnotherCloses) {

@@ -86,7 +86,7 @@ TEST(Subscriptions, LoseTheirBacklogWhenDetached) {
   const auto held = harness.Pull("sub");
   MessageMachine& machine = harness.machine();
   ASSERT_TRUE(machine.DetachSubscription(TestSubscription("sub")).ok());
-  ASSERT_TRUE(machine.DetachSubscription(TestSubscription("sub")).ok()) << "twice is no error";
+  ASSERT_TRUE(machine.DetachSubscription(TestSubscription("sub")).ok()) << "twice is not an error";
   harness.PublishData("top", {"b"});
   EXPECT_TRUE(machine.GetSubscription(TestSubscription("sub"))->is_detached);
   EXPECT_THAT(machine.Peek(TestSubscription("sub"), 0, 1, harness.now())->messages, IsEmpty());

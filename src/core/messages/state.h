@@ -216,7 +216,7 @@ struct MessageState {
       ExtendLeases(*this, now - before);
     }
   }
-  /// The time by which resources and messages may expire for good (core/clock_doubt.h).
+  /// The time by which resources and messages may expire irreversibly (core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return clock_doubt.Sure(now); }
 };
 

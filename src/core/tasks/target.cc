@@ -43,7 +43,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 27> kRegionC
     {"us-west4", "wn"},
 }};
 
-/// The location itself if it is no such region.
+/// The location itself if it is not such a region.
 std::string_view RegionCode(std::string_view location) {
   const auto* const found =
       std::ranges::find(kRegionCodes, location, [](const auto& region) { return region.first; });

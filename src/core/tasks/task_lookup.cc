@@ -19,7 +19,7 @@ Status NeverExisted(const QueueRuntime& queue, std::string_view task_id) {
 
 Status NoLongerExists(const QueueRuntime& queue, std::string_view task_id) {
   return NotFound(
-      "task {}/tasks/{} no longer exists: it was executed, deleted, purged or given up, or it "
+      "task {}/tasks/{} no longer exists: it was executed, deleted, purged or dead-lettered, or it "
       "expired",
       queue.queue.name.ToString(), task_id);
 }

@@ -5,9 +5,9 @@
 // a generated id encodes its sequence and needs no index (task_id.h).
 //
 // A user may choose a name that has the form of a generated id. If its sequence was used already,
-// the name is taken for good. Otherwise the name is indexed, and the queue's lookalike_floor is the
-// lowest such sequence: from there on, generated ids are checked against the index and skipped if
-// taken. In practice these sequences are too high to be reached.
+// the name is taken permanently. Otherwise the name is indexed, and the queue's lookalike_floor is
+// the lowest such sequence: from there on, generated ids are checked against the index and skipped
+// if taken. In practice these sequences are too high to be reached.
 //
 // Threading: one thread. Failure: ColdRead(), with the state unchanged.
 

@@ -198,7 +198,7 @@ TEST(Window, EqualsTheLedgerUpToItsBoundWhateverAnswersAreLate) {
         is_loading = true;
         seen = ledger;
       } else if (is_loading && pick(20) == 0) {
-        // For entries that changed meanwhile, the answer has either state.
+        // For entries that changed meanwhile, the response has either state.
         std::set<ScheduleKey> mixed;
         for (const auto& k : seen) {
           if (ledger.contains(k) || pick(2) == 0) mixed.insert(k);

@@ -16,8 +16,8 @@ constexpr std::uint64_t kPlentyBytes = std::uint64_t{1} << 40;
 /// A folder, or a file with all its names.
 struct MemoryFileSystem::Node {
   bool is_directory = false;
-  mutable std::mutex mutex;  // guards the content
-  SparseBytes content;
+  mutable Mutex mutex;
+  SparseBytes content ABSL_GUARDED_BY(mutex);
 };
 
 class MemoryFileSystem::Handle : public File {
@@ -39,12 +39,12 @@ class MemoryFileSystem::Handle : public File {
   }
   StatusOr<std::uint64_t> ReadAt(std::uint64_t offset, std::uint64_t bytes,
                                  char* out) const override {
-    const std::lock_guard lock(node_->mutex);
+    const MutexLock lock(node_->mutex);
     return node_->content.Read(offset, bytes, out);
   }
   Status SyncData() override { return absl::OkStatus(); }
   StatusOr<std::uint64_t> Size() const override {
-    const std::lock_guard lock(node_->mutex);
+    const MutexLock lock(node_->mutex);
     return node_->content.size();
   }
 
@@ -52,7 +52,7 @@ class MemoryFileSystem::Handle : public File {
   template <typename Action>
   Status Change(const Action& action) {
     if (!is_writable_) return FailedPrecondition("write to {}: opened for reading", path_);
-    const std::lock_guard lock(node_->mutex);
+    const MutexLock lock(node_->mutex);
     action(node_->content);
     return absl::OkStatus();
   }
@@ -66,7 +66,7 @@ class MemoryFileSystem::LockHandle : public FileLock {
  public:
   LockHandle(MemoryFileSystem* fs, std::string path) : fs_(fs), path_(std::move(path)) {}
   ~LockHandle() override {
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     fs_->locks_.erase(path_);
   }
 
@@ -86,7 +86,7 @@ Status MemoryFileSystem::CheckFolder(const std::string& dir) const {
 }
 
 StatusOr<std::unique_ptr<File>> MemoryFileSystem::Open(const std::string& path, OpenMode mode) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   auto found = names_.find(path);
   if (found == names_.end()) {
     if (mode != OpenMode::kCreate && mode != OpenMode::kCreateNew) {
@@ -103,16 +103,16 @@ StatusOr<std::unique_ptr<File>> MemoryFileSystem::Open(const std::string& path, 
 }
 
 StatusOr<FileStat> MemoryFileSystem::Stat(const std::string& path) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = names_.find(path);
   if (found == names_.end()) return NotFound("stat {}: no such file", path);
-  const std::lock_guard content_lock(found->second->mutex);
+  const MutexLock content_lock(found->second->mutex);
   return FileStat{.bytes = found->second->content.size(),
                   .is_directory = found->second->is_directory};
 }
 
 StatusOr<std::vector<std::string>> MemoryFileSystem::List(const std::string& dir) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckFolder(dir));
   std::vector<std::string> names;
   for (const auto& [path, node] : names_) {
@@ -123,7 +123,7 @@ StatusOr<std::vector<std::string>> MemoryFileSystem::List(const std::string& dir
 }
 
 Status MemoryFileSystem::CreateDirectory(const std::string& dir) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (const auto found = names_.find(dir); found != names_.end()) {
     if (found->second->is_directory) return absl::OkStatus();
     return AlreadyExists("create folder {}: a file has that name", dir);
@@ -136,7 +136,7 @@ Status MemoryFileSystem::CreateDirectory(const std::string& dir) {
 }
 
 Status MemoryFileSystem::Remove(const std::string& path) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = names_.find(path);
   if (found == names_.end()) return NotFound("remove {}: no such file", path);
   const auto child = names_.lower_bound(path + "/");
@@ -148,7 +148,7 @@ Status MemoryFileSystem::Remove(const std::string& path) {
 }
 
 Status MemoryFileSystem::Rename(const std::string& from, const std::string& to) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = names_.find(from);
   if (found == names_.end()) return NotFound("rename {}: no such file", from);
   if (found->second->is_directory) return Unimplemented("rename {}: it is a folder", from);
@@ -164,7 +164,7 @@ Status MemoryFileSystem::Rename(const std::string& from, const std::string& to) 
 }
 
 Status MemoryFileSystem::Link(const std::string& from, const std::string& to) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   const auto found = names_.find(from);
   if (found == names_.end()) return NotFound("link {}: no such file", from);
   if (found->second->is_directory) return FailedPrecondition("link {}: it is a folder", from);
@@ -176,30 +176,30 @@ Status MemoryFileSystem::Link(const std::string& from, const std::string& to) {
 }
 
 Status MemoryFileSystem::SyncDirectory(const std::string& dir) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return CheckFolder(dir);
 }
 
 StatusOr<std::unique_ptr<FileLock>> MemoryFileSystem::Lock(const std::string& path) {
   SLUICE_RETURN_IF_ERROR(Open(path, OpenMode::kCreate).status());
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!locks_.insert(path).second) return FailedPrecondition("{} is locked already", path);
   return std::make_unique<LockHandle>(this, path);
 }
 
 StatusOr<std::uint64_t> MemoryFileSystem::FreeBytes(const std::string& dir) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckFolder(dir));
   return kPlentyBytes;
 }
 
 std::uint64_t MemoryFileSystem::memory_bytes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   std::set<const Node*> seen;  // counts a file with several links once
   std::uint64_t bytes = 0;
   for (const auto& [path, node] : names_) {
     if (!seen.insert(node.get()).second) continue;
-    const std::lock_guard content_lock(node->mutex);
+    const MutexLock content_lock(node->mutex);
     bytes += node->content.memory_bytes();
   }
   return bytes;

@@ -11,12 +11,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "env/file_system.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::env {
 
@@ -45,12 +45,11 @@ class MemoryFileSystem : public FileSystem {
   class Handle;
   class LockHandle;
 
-  // mutex_ is held.
-  Status CheckFolder(const std::string& dir) const;
+  Status CheckFolder(const std::string& dir) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  mutable std::mutex mutex_;  // guards the names and locks, not the content of files
-  std::map<std::string, std::shared_ptr<Node>> names_;
-  std::set<std::string> locks_;
+  mutable Mutex mutex_;
+  std::map<std::string, std::shared_ptr<Node>> names_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> locks_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::env

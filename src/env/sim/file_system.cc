@@ -47,7 +47,7 @@ class SimFileSystem::Handle : public File {
 
   StatusOr<std::uint64_t> ReadAt(std::uint64_t offset, std::uint64_t bytes,
                                  char* out) const override {
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     SLUICE_RETURN_IF_ERROR(fs_->CheckAlive(generation_));
     const std::string& content = inode_->content;
     if (offset >= content.size()) return std::uint64_t{0};
@@ -57,7 +57,7 @@ class SimFileSystem::Handle : public File {
 
   Status SyncData() override {
     fs_->RunHook(SimOperation::kSyncData, path_);
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     SLUICE_RETURN_IF_ERROR(fs_->CheckAlive(generation_));
     SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, fs_->Begin(SimOperation::kSyncData));
     if (verdict == Verdict::kFail) fs_->SyncSome(*inode_);
@@ -69,7 +69,7 @@ class SimFileSystem::Handle : public File {
   }
 
   StatusOr<std::uint64_t> Size() const override {
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     SLUICE_RETURN_IF_ERROR(fs_->CheckAlive(generation_));
     return inode_->content.size();
   }
@@ -77,7 +77,7 @@ class SimFileSystem::Handle : public File {
  private:
   Status Write(SimOperation operation, Change change) {
     fs_->RunHook(operation, path_);
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     SLUICE_RETURN_IF_ERROR(fs_->CheckAlive(generation_));
     if (!is_writable_) return FailedPrecondition("write to {}: opened for reading", path_);
     SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, fs_->Begin(operation));
@@ -96,7 +96,7 @@ class SimFileSystem::LockHandle : public FileLock {
   LockHandle(SimFileSystem* fs, std::string path)
       : fs_(fs), path_(std::move(path)), generation_(fs->generation_) {}
   ~LockHandle() override {
-    const std::lock_guard lock(fs_->mutex_);
+    const MutexLock lock(fs_->mutex_);
     if (fs_->generation_ == generation_) fs_->locks_.erase(path_);
   }
 
@@ -197,7 +197,7 @@ void SimFileSystem::ChangeName(const std::string& path, std::shared_ptr<Inode> i
 StatusOr<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, OpenMode mode) {
   const bool may_create = mode == OpenMode::kCreate || mode == OpenMode::kCreateNew;
   if (may_create) RunHook(SimOperation::kCreate, path);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const auto it = names_.find(path);
   if (it != names_.end()) {
@@ -216,7 +216,7 @@ StatusOr<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, Ope
 }
 
 StatusOr<FileStat> SimFileSystem::Stat(const std::string& path) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const Inode* inode = Find(path);
   if (inode == nullptr) return NotFound("stat {}: no such file", path);
@@ -224,7 +224,7 @@ StatusOr<FileStat> SimFileSystem::Stat(const std::string& path) const {
 }
 
 StatusOr<std::vector<std::string>> SimFileSystem::List(const std::string& dir) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   SLUICE_RETURN_IF_ERROR(CheckParent(JoinPath(dir, "x")));
   std::vector<std::string> names;
@@ -237,7 +237,7 @@ StatusOr<std::vector<std::string>> SimFileSystem::List(const std::string& dir) c
 
 Status SimFileSystem::CreateDirectory(const std::string& dir) {
   RunHook(SimOperation::kCreateDirectory, dir);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   if (const Inode* inode = Find(dir); inode != nullptr) {
     if (inode->is_directory) return absl::OkStatus();
@@ -255,7 +255,7 @@ Status SimFileSystem::CreateDirectory(const std::string& dir) {
 
 Status SimFileSystem::Remove(const std::string& path) {
   RunHook(SimOperation::kRemove, path);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const Inode* inode = Find(path);
   if (inode == nullptr) return NotFound("remove {}: no such file", path);
@@ -272,7 +272,7 @@ Status SimFileSystem::Remove(const std::string& path) {
 
 Status SimFileSystem::Rename(const std::string& from, const std::string& to) {
   RunHook(SimOperation::kRename, from);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const auto it = names_.find(from);
   if (it == names_.end()) return NotFound("rename {}: no such file", from);
@@ -294,7 +294,7 @@ Status SimFileSystem::Rename(const std::string& from, const std::string& to) {
 
 Status SimFileSystem::Link(const std::string& from, const std::string& to) {
   RunHook(SimOperation::kLink, from);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const auto it = names_.find(from);
   if (it == names_.end()) return NotFound("link {}: no such file", from);
@@ -309,7 +309,7 @@ Status SimFileSystem::Link(const std::string& from, const std::string& to) {
 
 Status SimFileSystem::SyncDirectory(const std::string& dir) {
   RunHook(SimOperation::kSyncDirectory, dir);
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   SLUICE_RETURN_IF_ERROR(CheckParent(JoinPath(dir, "x")));
   SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, Begin(SimOperation::kSyncDirectory));
@@ -329,7 +329,7 @@ Status SimFileSystem::SyncDirectory(const std::string& dir) {
 
 StatusOr<std::unique_ptr<FileLock>> SimFileSystem::Lock(const std::string& path) {
   SLUICE_RETURN_IF_ERROR(Open(path, OpenMode::kCreate).status());
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   if (!locks_.insert(path).second) {
     return FailedPrecondition("{} is locked: another process, or this one, uses the folder", path);
   }
@@ -337,7 +337,7 @@ StatusOr<std::unique_ptr<FileLock>> SimFileSystem::Lock(const std::string& path)
 }
 
 StatusOr<std::uint64_t> SimFileSystem::FreeBytes(const std::string& dir) const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   SLUICE_RETURN_IF_ERROR(CheckParent(JoinPath(dir, "x")));
   constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;

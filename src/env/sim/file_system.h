@@ -23,7 +23,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <random>
 #include <set>
@@ -32,6 +31,7 @@
 
 #include "env/file_system.h"
 #include "env/sim/inode.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::env {
 
@@ -108,38 +108,38 @@ class SimFileSystem : public FileSystem {
   enum class Verdict : std::uint8_t { kGo, kFail, kStopBefore, kStopAfter };
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
 
-  // Require mutex_.
-  StatusOr<Verdict> Begin(SimOperation operation);
-  Status End(Verdict verdict) const;
-  Status CheckAlive(std::uint64_t generation) const;
-  Status CheckParent(const std::string& path) const;
-  Inode* Find(const std::string& path) const;
-  void ChangeName(const std::string& path, std::shared_ptr<Inode> inode);
+  StatusOr<Verdict> Begin(SimOperation operation) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Status End(Verdict verdict) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Status CheckAlive(std::uint64_t generation) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Status CheckParent(const std::string& path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Inode* Find(const std::string& path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ChangeName(const std::string& path, std::shared_ptr<Inode> inode)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   static void Apply(const NameChange& change, Names* names);
   static void Apply(const Change& change, std::string* content);
-  Status Record(Inode& inode, Change change, Verdict verdict);
-  void SyncSome(Inode& inode);
-  void Settle(Inode& inode);
-  void SettleNames();
-  void EndProcess();
-  std::uint64_t Random(std::uint64_t below);
-  std::uint64_t UsedBytes() const;
+  Status Record(Inode& inode, Change change, Verdict verdict) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SyncSome(Inode& inode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Settle(Inode& inode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SettleNames() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void EndProcess() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::uint64_t Random(std::uint64_t below) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::uint64_t UsedBytes() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   void RunHook(SimOperation operation, const std::string& path);
 
-  mutable std::mutex mutex_;
-  std::mt19937_64 random_;
-  Names names_;
-  Names names_durable_;
-  std::vector<NameChange> name_changes_;
-  std::set<std::string> locks_;
-  std::uint64_t generation_ = 1;  // the number of the current process
-  std::uint64_t operations_ = 0;
-  std::optional<std::uint64_t> stop_at_;
-  bool is_stopped_ = false;
-  std::map<SimOperation, std::uint64_t> failures_;
-  std::optional<std::uint64_t> capacity_;
-  std::function<void(SimOperation, const std::string&)> hook_;
+  mutable Mutex mutex_;
+  std::mt19937_64 random_ ABSL_GUARDED_BY(mutex_);
+  Names names_ ABSL_GUARDED_BY(mutex_);
+  Names names_durable_ ABSL_GUARDED_BY(mutex_);
+  std::vector<NameChange> name_changes_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> locks_ ABSL_GUARDED_BY(mutex_);
+  std::uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 1;  // the number of the current process
+  std::uint64_t operations_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::optional<std::uint64_t> stop_at_ ABSL_GUARDED_BY(mutex_);
+  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  std::map<SimOperation, std::uint64_t> failures_ ABSL_GUARDED_BY(mutex_);
+  std::optional<std::uint64_t> capacity_ ABSL_GUARDED_BY(mutex_);
+  std::function<void(SimOperation, const std::string&)> hook_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::env

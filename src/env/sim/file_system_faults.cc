@@ -12,7 +12,7 @@ std::uint64_t SimFileSystem::Random(std::uint64_t below) { return random_() % be
 void SimFileSystem::RunHook(SimOperation operation, const std::string& path) {
   std::function<void(SimOperation, const std::string&)> hook;
   {
-    const std::lock_guard lock(mutex_);
+    const MutexLock lock(mutex_);
     hook = hook_;
   }
   if (hook) hook(operation, path);
@@ -53,42 +53,42 @@ Status SimFileSystem::End(Verdict verdict) const {
 }
 
 void SimFileSystem::FailAfter(SimOperation operation, std::uint64_t calls) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   failures_[operation] = calls;
 }
 
 void SimFileSystem::StopAfter(std::uint64_t operations) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   stop_at_ = operations_ + operations;
 }
 
 bool SimFileSystem::is_stopped() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return is_stopped_;
 }
 
 std::uint64_t SimFileSystem::operations() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return operations_;
 }
 
 void SimFileSystem::SetCapacity(std::optional<std::uint64_t> bytes) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   capacity_ = bytes;
 }
 
 std::uint64_t SimFileSystem::used_bytes() const {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   return UsedBytes();
 }
 
 void SimFileSystem::SetHook(std::function<void(SimOperation, const std::string& path)> hook) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   hook_ = std::move(hook);
 }
 
 void SimFileSystem::FlipBit(const std::string& path, std::uint64_t offset, int bit) {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   Inode* inode = Find(path);
   SLUICE_CHECK(inode != nullptr && offset < inode->content.size(), "no such byte to flip");
   const auto flip = [bit](char* byte) { *byte = static_cast<char>(*byte ^ (1 << bit)); };
@@ -123,7 +123,7 @@ void SimFileSystem::Settle(Inode& inode) {
   const std::uint64_t torn_at =
       last.offset / kSimSectorBytes + Random(last.bytes / kSimSectorBytes + 2);
   std::map<std::uint64_t, std::uint64_t> chosen;  // the number of changes of each sector
-  const auto seen_by = [&](std::uint64_t sector) -> std::uint64_t {
+  const auto seen_by = [&](std::uint64_t sector) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) -> std::uint64_t {
     switch (shape) {
       case kNothing:
         return 0;
@@ -177,7 +177,7 @@ void SimFileSystem::EndProcess() {
 }
 
 void SimFileSystem::Kill() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   EndProcess();
 }
 
@@ -201,7 +201,7 @@ void SimFileSystem::SettleNames() {
 }
 
 void SimFileSystem::Crash() {
-  const std::lock_guard lock(mutex_);
+  const MutexLock lock(mutex_);
   EndProcess();
   SettleNames();
   std::set<Inode*> settled;

@@ -5,9 +5,9 @@
 #include <array>
 
 #include "access/act_as.h"
+#include "api/field_mask.h"
 #include "front/call_gate.h"
 #include "front/rest/query_fields.h"
-#include "api/field_mask.h"
 #include "google/protobuf/field_mask.pb.h"
 
 namespace sluice::front {

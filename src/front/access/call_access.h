@@ -5,7 +5,7 @@
 // first, then the stored access policies if they are enforced. EntryGuard has authenticated the
 // caller before.
 //
-// Threading: thread-safe; DecideLater may answer on the worker of StoredPolicies.
+// Threading: thread-safe; DecideLater may reply on the worker of StoredPolicies.
 // Ownership: the dependencies outlive this; question and caller live until the verdict.
 // Failure: what nothing allows is refused, whether the resource exists or not.
 

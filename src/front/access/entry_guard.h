@@ -16,8 +16,8 @@
 #include "access/authenticator.h"
 #include "access/call_rules.h"
 #include "front/access/refusals.h"
-#include "net/http.h"
 #include "net/grpc_handler.h"
+#include "net/http.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::front {

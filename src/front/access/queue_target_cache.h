@@ -2,19 +2,19 @@
 #pragma once
 
 // The target overrides of queues, so that the check of a new task against its queue's token does
-// not cost a second command on the engine's lane. Whoever changes a queue clears it.
+// not cost a second command on the engine's lane. Each change of a queue clears it.
 //
 // Threading: thread-safe. Limits: it starts over at kQueuesMax entries.
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
 #include "core/tasks/target.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front {
 
@@ -30,9 +30,9 @@ class QueueTargetCache {
   void Clear();
 
  private:
-  std::mutex mutex_;  // guards the rest
-  absl::flat_hash_map<std::string, core::QueueTargets> targets_;
-  std::uint64_t epoch_ = 0;
+  env::Mutex mutex_;
+  absl::flat_hash_map<std::string, core::QueueTargets> targets_ ABSL_GUARDED_BY(mutex_);
+  std::uint64_t epoch_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace sluice::front

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "base/printable.h"
 #include "api/errors.h"
+#include "base/printable.h"
 
 namespace sluice::front {
 namespace {
@@ -60,8 +60,9 @@ Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
                   has_credentials ? "Request had invalid authentication credentials."
                                   : "Request is missing required authentication credential.",
                   kExpected, has_credentials ? kInvalidAdvice : kMissingAdvice));
-  api::AddErrorInfo(&status, has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
-               "googleapis.com", {{"method", refusal.call}});
+  api::AddErrorInfo(&status,
+                    has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
+                    "googleapis.com", {{"method", refusal.call}});
   if (report_) report_(std::move(refusal));
   return status;
 }
@@ -81,7 +82,7 @@ Status Refusals::Denied(const access::Identity& identity, std::string_view permi
                                            : "The caller does not have permission.",
                             WhatIsLacking(identity, permission, resource, call), notes));
   api::AddErrorInfo(&status, "IAM_PERMISSION_DENIED", "iam.googleapis.com",
-               {{"permission", std::string(permission)}, {"resource", std::string(resource)}});
+                    {{"permission", std::string(permission)}, {"resource", std::string(resource)}});
   if (report_) {
     report_({identity.member, std::move(call),
              fmt::format("{} on {}{}{}", permission, resource.empty() ? "the server" : resource,

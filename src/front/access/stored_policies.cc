@@ -69,7 +69,7 @@ std::string_view PolicyOwner(std::string_view resource) {
 }
 
 PolicyPtr StoredPolicies::Find(std::string_view owner) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const auto found = policies_.find(View(owner));
   if (found == policies_.end()) return nullptr;
   if (clock_.Now() < found->second.until) return found->second.policy;
@@ -97,14 +97,14 @@ void StoredPolicies::Load(std::string owner, Loaded loaded) {
 }
 
 void StoredPolicies::Keep(std::string owner, const PolicyPtr& policy, std::uint64_t epoch) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (epoch != epoch_) return;  // it may have changed in the meantime
   if (policies_.size() >= kPoliciesMax) policies_.clear();
   policies_.insert_or_assign(std::move(owner), Kept{policy, clock_.Now() + kKeptMax});
 }
 
 void StoredPolicies::Clear() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   policies_.clear();
   epoch_.fetch_add(1, std::memory_order_release);
 }

@@ -12,7 +12,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +24,7 @@
 #include "env/executor.h"
 #include "google/iam/v1/policy.pb.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front {
 
@@ -72,8 +72,8 @@ class StoredPolicies {
   const env::Clock& clock_;
   env::Executor& worker_;
   std::atomic<std::uint64_t> epoch_ = 0;  // written with the mutex
-  std::mutex mutex_;                      // guards the one below
-  absl::flat_hash_map<std::string, Kept> policies_;
+  env::Mutex mutex_;
+  absl::flat_hash_map<std::string, Kept> policies_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::front

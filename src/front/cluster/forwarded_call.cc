@@ -5,7 +5,6 @@
 #include <array>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,12 +12,13 @@
 #include "front/access/refusals.h"
 #include "front/errors_grpc.h"
 #include "net/grpc_call.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
 namespace {
 
 /// After so many bytes in one direction, reading rests until the other side has taken them.
-constexpr std::size_t kBurstBytes = transport::Http2Stream::kQueueHighBytes;
+constexpr std::size_t kBurstBytes = net::Http2Stream::kQueueHighBytes;
 /// What a forwarded call holds beside its messages.
 constexpr std::size_t kForwardedCallBytes = 4096;
 
@@ -31,11 +31,11 @@ bool IsForOwner(std::string_view name) {
 }
 
 // Lives until the call to the owner has ended, which is the last thing that is posted for it.
-class ForwardedCall final : public transport::GrpcHandler {
+class ForwardedCall final : public net::GrpcHandler {
  public:
-  explicit ForwardedCall(transport::GrpcCall* call)
+  explicit ForwardedCall(net::GrpcCall* call)
       : context_(call->context()), call_(call), path_(call->request_headers().Find(":path")) {
-    const transport::HeaderBlock& headers = call->request_headers();
+    const net::HeaderBlock& headers = call->request_headers();
     for (std::size_t i = 0; i < headers.size(); ++i) {
       if (!IsForOwner(headers.name(i))) continue;
       metadata_.push_back({std::string(headers.name(i)), std::string(headers.value(i))});
@@ -58,7 +58,7 @@ class ForwardedCall final : public transport::GrpcHandler {
 
  private:
   // Hears the owner on the thread of the link's loop.
-  class Responses final : public transport::GrpcResponseHandler {
+  class Responses final : public net::GrpcResponseHandler {
    public:
     explicit Responses(ForwardedCall* forwarded) : forwarded_(forwarded) {}
 
@@ -66,12 +66,12 @@ class ForwardedCall final : public transport::GrpcHandler {
       Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
     }
     void OnMessage(std::string_view message) override {
-      transport::Payload payload = transport::ToGrpcPayload(message);
+      net::Payload payload = net::ToGrpcPayload(message);
       burst_bytes_ += payload.size;
       Post([payload = std::move(payload)](ForwardedCall& to) { to.call_->Send(payload); });
       if (burst_bytes_ < kBurstBytes) return;
       burst_bytes_ = 0;
-      const std::lock_guard lock(forwarded_->opening_);
+      const env::MutexLock lock(forwarded_->opening_);
       forwarded_->upstream_->Pause();
       Post([](ForwardedCall& to) {
         if (to.call_->queued_bytes() < kBurstBytes) to.OnDrained();
@@ -80,7 +80,7 @@ class ForwardedCall final : public transport::GrpcHandler {
     void OnDrained() override {
       Post([](ForwardedCall& to) { to.ReadOn(); });
     }
-    void OnEnd(const transport::GrpcStatus& status) override {
+    void OnEnd(const net::GrpcStatus& status) override {
       forwarded_->context_.loop->Post([to = forwarded_, status] { to->End(status); });
     }
 
@@ -100,7 +100,7 @@ class ForwardedCall final : public transport::GrpcHandler {
   ~ForwardedCall() = default;
 
   void OnMessage(std::string_view message) override {
-    transport::Payload payload = transport::ToGrpcPayload(message);
+    net::Payload payload = net::ToGrpcPayload(message);
     burst_bytes_ += payload.size;
     upstream_->Send(std::move(payload));
     call_->HoldRequest(kForwardedCallBytes + burst_bytes_);
@@ -119,7 +119,7 @@ class ForwardedCall final : public transport::GrpcHandler {
     const Duration timeout = call_->deadline() == env::MonotonicTime::max()
                                  ? absl::InfiniteDuration()
                                  : absl::FromChrono(call_->deadline() - context_.loop->now());
-    const std::lock_guard lock(opening_);
+    const env::MutexLock lock(opening_);
     upstream_ =
         route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
                            std::make_unique<Responses>(this));
@@ -131,7 +131,7 @@ class ForwardedCall final : public transport::GrpcHandler {
     call_->ResumeReading();
   }
 
-  void End(const transport::GrpcStatus& status) {
+  void End(const net::GrpcStatus& status) {
     if (call_ != nullptr) {
       if (status.code == absl::StatusCode::kUnauthenticated) {
         call_->AddTrailer(kAuthenticateHeader, std::string(kAuthenticateBearer));
@@ -142,18 +142,18 @@ class ForwardedCall final : public transport::GrpcHandler {
     delete this;
   }
 
-  transport::GrpcContext& context_;
-  transport::GrpcCall* call_;  // of the client; null when it is over
+  net::GrpcContext& context_;
+  net::GrpcCall* call_;  // of the client; null when it is over
   const std::string path_;
-  std::vector<transport::HttpHeader> metadata_;
-  std::mutex opening_;  // the owner may respond before `upstream_` is set
-  std::shared_ptr<transport::GrpcClientCall> upstream_;
+  std::vector<net::HttpHeader> metadata_;
+  env::Mutex opening_;  // the owner may respond before `upstream_` is set
+  std::shared_ptr<net::GrpcClientCall> upstream_;
   std::size_t burst_bytes_ = 0;
 };
 
 }  // namespace
 
-transport::GrpcHandler* ForwardCall(transport::GrpcCall* call, OwnerLink* link) {
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link) {
   auto* const forwarded = new ForwardedCall(call);
   forwarded->Begin(link);
   return forwarded;

@@ -14,6 +14,6 @@
 namespace sluice::front::cluster {
 
 /// As GrpcMethod::Begin.
-transport::GrpcHandler* ForwardCall(transport::GrpcCall* call, OwnerLink* link);
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link);
 
 }  // namespace sluice::front::cluster

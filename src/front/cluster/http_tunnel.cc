@@ -12,7 +12,7 @@ namespace {
 /// Moves headers and body of a request or response.
 template <typename Http, typename Wire>
 void PackContent(Http* from, Wire* to) {
-  for (transport::HttpHeader& header : from->headers) {
+  for (net::HttpHeader& header : from->headers) {
     wire::Header* const packed = to->add_headers();
     packed->set_name(std::move(header.name));
     packed->set_value(std::move(header.value));
@@ -28,33 +28,32 @@ void UnpackContent(Wire* from, Http* to) {
   to->body = std::move(*from->mutable_body());
 }
 
-StatusOr<transport::HttpResponse> UnpackResponse(transport::GrpcStatus status,
-                                                 std::string_view bytes) {
+StatusOr<net::HttpResponse> UnpackResponse(net::GrpcStatus status, std::string_view bytes) {
   wire::ForwardResponse packed;
-  if (status.code == absl::StatusCode::kOk) status = transport::ParseGrpcMessage(bytes, &packed);
+  if (status.code == absl::StatusCode::kOk) status = net::ParseGrpcMessage(bytes, &packed);
   if (status.code != absl::StatusCode::kOk) {
-    return Unavailable("the owner of the cluster has not answered: {}", status.message);
+    return Unavailable("the owner of the cluster has not responded: {}", status.message);
   }
-  transport::HttpResponse response;
+  net::HttpResponse response;
   response.status = packed.status();
   response.content_type = packed.content_type();
   UnpackContent(&packed, &response);
   return response;
 }
 
-class TunnelCall final : public transport::GrpcUnaryCall {
+class TunnelCall final : public net::GrpcUnaryCall {
  public:
-  TunnelCall(transport::GrpcCall* call, const HandleRequest* handle)
+  TunnelCall(net::GrpcCall* call, const HandleRequest* handle)
       : GrpcUnaryCall(call), handle_(*handle) {
     request_.peer = call->peer().address;
     request_.certificate_name = call->peer().certificate_name;
   }
 
  private:
-  class Responder final : public transport::HttpResponder::Target {
+  class Responder final : public net::HttpResponder::Target {
    public:
     explicit Responder(TunnelCall* call) : call_(call) {}
-    void Answer(transport::HttpResponse response) override {
+    void Answer(net::HttpResponse response) override {
       call_->response_.set_status(response.status);
       call_->response_.set_content_type(response.content_type);
       PackContent(&response, &call_->response_);
@@ -65,9 +64,9 @@ class TunnelCall final : public transport::GrpcUnaryCall {
     TunnelCall* const call_;
   };
 
-  transport::GrpcStatus Parse(std::string_view bytes) override {
+  net::GrpcStatus Parse(std::string_view bytes) override {
     wire::ForwardRequest packed;
-    transport::GrpcStatus status = transport::ParseGrpcMessage(bytes, &packed);
+    net::GrpcStatus status = net::ParseGrpcMessage(bytes, &packed);
     request_.method = packed.method();
     request_.path = packed.path();
     request_.query = packed.query();
@@ -76,25 +75,22 @@ class TunnelCall final : public transport::GrpcUnaryCall {
   }
   void Work() override {
     // The handler may go on after its response, with which this object goes.
-    handle_(std::exchange(request_, {}),
-            transport::HttpResponder(std::make_shared<Responder>(this)));
+    handle_(std::exchange(request_, {}), net::HttpResponder(std::make_shared<Responder>(this)));
   }
-  void Answer(transport::GrpcCall* call) override {
-    call->Send(transport::ToGrpcPayload(response_));
+  void Answer(net::GrpcCall* call) override {
+    call->Send(net::ToGrpcPayload(response_));
     call->Finish({});
   }
 
   const HandleRequest& handle_;
-  transport::HttpRequest request_;
+  net::HttpRequest request_;
   wire::ForwardResponse response_;
 };
 
-class TunnelEnd final : public transport::GrpcMethod {
+class TunnelEnd final : public net::GrpcMethod {
  public:
   explicit TunnelEnd(HandleRequest handle) : handle_(std::move(handle)) {}
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
-    return new TunnelCall(call, &handle_);
-  }
+  net::GrpcHandler* Begin(net::GrpcCall* call) override { return new TunnelCall(call, &handle_); }
 
  private:
   const HandleRequest handle_;
@@ -102,23 +98,22 @@ class TunnelEnd final : public transport::GrpcMethod {
 
 }  // namespace
 
-void SendThroughTunnel(Route& route, transport::HttpRequest request, Duration timeout,
-                       absl::AnyInvocable<void(StatusOr<transport::HttpResponse>)> done) {
+void SendThroughTunnel(Route& route, net::HttpRequest request, Duration timeout,
+                       absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done) {
   wire::ForwardRequest packed;
   packed.set_method(request.method);
   packed.set_path(request.path);
   packed.set_query(request.query);
   PackContent(&request, &packed);
-  const transport::PeerInfo client{.address = request.peer,
-                                   .certificate_name = request.certificate_name};
-  route.channel.Call(route.Request(kForwardPath, client, timeout), transport::ToGrpcPayload(packed),
-                     [done = std::move(done)](const transport::GrpcStatus& status,
-                                              std::string_view bytes) mutable {
-                       done(UnpackResponse(status, bytes));
-                     });
+  const net::PeerInfo client{.address = request.peer, .certificate_name = request.certificate_name};
+  route.channel.Call(
+      route.Request(kForwardPath, client, timeout), net::ToGrpcPayload(packed),
+      [done = std::move(done)](const net::GrpcStatus& status, std::string_view bytes) mutable {
+        done(UnpackResponse(status, bytes));
+      });
 }
 
-std::unique_ptr<transport::GrpcMethod> MakeTunnelEnd(HandleRequest handle) {
+std::unique_ptr<net::GrpcMethod> MakeTunnelEnd(HandleRequest handle) {
   return std::make_unique<TunnelEnd>(std::move(handle));
 }
 

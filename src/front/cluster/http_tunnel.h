@@ -17,12 +17,12 @@
 namespace sluice::front::cluster {
 
 /// The standby's end. `done` gets the owner's response, or UNAVAILABLE.
-void SendThroughTunnel(Route& route, transport::HttpRequest request, Duration timeout,
-                       absl::AnyInvocable<void(StatusOr<transport::HttpResponse>)> done);
+void SendThroughTunnel(Route& route, net::HttpRequest request, Duration timeout,
+                       absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done);
 
-using HandleRequest = std::function<void(transport::HttpRequest, transport::HttpResponder)>;
+using HandleRequest = std::function<void(net::HttpRequest, net::HttpResponder)>;
 
 /// The owner's end, the method for kForwardPath. The peer of its calls is the client.
-[[nodiscard]] std::unique_ptr<transport::GrpcMethod> MakeTunnelEnd(HandleRequest handle);
+[[nodiscard]] std::unique_ptr<net::GrpcMethod> MakeTunnelEnd(HandleRequest handle);
 
 }  // namespace sluice::front::cluster

@@ -11,11 +11,9 @@
 // Ownership: the node outlives it.
 // Failure: UNAVAILABLE with the reason why no owner is reached.
 
-#include <condition_variable>
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -26,6 +24,7 @@
 #include "front/cluster/proof.h"
 #include "front/cluster/roster.h"
 #include "net/client/grpc_channel.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
 
@@ -34,24 +33,24 @@ inline constexpr std::size_t kWaitingCallsMax = 10'000;
 
 /// The channel to the owner of one epoch. Hold it only to start a call: the calls end with it.
 struct Route {
-  Route(ProofKey proof_key, std::shared_ptr<transport::LoopThread> thread,
-        transport::GrpcChannelOptions options)
+  Route(ProofKey proof_key, std::shared_ptr<net::LoopThread> thread,
+        net::GrpcChannelOptions options)
       : key(std::move(proof_key)), channel(std::move(thread), std::move(options)) {}
 
   /// A request with the proof that it is made for `client`.
-  [[nodiscard]] transport::GrpcRequest Request(
-      std::string_view path, const transport::PeerInfo& client, Duration timeout,
-      std::vector<transport::HttpHeader> metadata = {}) const;
+  [[nodiscard]] net::GrpcRequest Request(std::string_view path, const net::PeerInfo& client,
+                                         Duration timeout,
+                                         std::vector<net::HttpHeader> metadata = {}) const;
 
   const ProofKey key;
-  transport::GrpcChannel channel;
+  net::GrpcChannel channel;
 };
 using RouteOr = StatusOr<std::shared_ptr<Route>>;
 
 struct LinkOptions {
   NodeInfo self;
-  transport::MakeSecureStream secure = {};  // none: plain text
-  Duration wait_max = absl::Seconds(5);     // for an owner
+  net::MakeSecureStream secure = {};     // none: plain text
+  Duration wait_max = absl::Seconds(5);  // for an owner
 };
 
 class OwnerLink {
@@ -60,7 +59,7 @@ class OwnerLink {
 
   /// `loop` runs the calls.
   OwnerLink(LinkOptions options, const engine::ClusterNode* node,
-            std::shared_ptr<transport::LoopThread> loop);
+            std::shared_ptr<net::LoopThread> loop);
   OwnerLink(const OwnerLink&) = delete;
   OwnerLink& operator=(const OwnerLink&) = delete;
   ~OwnerLink();
@@ -91,17 +90,18 @@ class OwnerLink {
 
   const LinkOptions options_;
   const engine::ClusterNode& node_;
-  const std::shared_ptr<transport::LoopThread> loop_;
+  const std::shared_ptr<net::LoopThread> loop_;
 
-  mutable std::mutex mutex_;  // guards the rest but the thread
-  std::condition_variable woken_;
-  std::shared_ptr<Route> route_;  // never released with the mutex, which its callbacks take
-  Status reachability_;
-  env::MonotonicTime report_at_;  // the last time there is while a report is under way
-  std::deque<Waiting> waiting_;
-  bool is_woken_ = false;
-  bool is_draining_ = false;
-  bool is_ending_ = false;
+  mutable env::Mutex mutex_;
+  env::CondVar woken_;
+  std::shared_ptr<Route> route_
+      ABSL_GUARDED_BY(mutex_);  // never released with the mutex, which its callbacks take
+  Status reachability_ ABSL_GUARDED_BY(mutex_);
+  env::MonotonicTime report_at_ ABSL_GUARDED_BY(mutex_);  // max() while a report is in flight
+  std::deque<Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
+  bool is_woken_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_ending_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 

@@ -24,8 +24,7 @@ std::string MacOf(std::string_view secret, std::string_view text) {
 
 }  // namespace
 
-std::string MakeProof(const ProofKey& key, std::string_view path,
-                      const transport::PeerInfo& client) {
+std::string MakeProof(const ProofKey& key, std::string_view path, const net::PeerInfo& client) {
   wire::Voucher voucher;
   voucher.set_epoch(key.epoch);
   voucher.set_path(std::string(path));
@@ -35,8 +34,8 @@ std::string MakeProof(const ProofKey& key, std::string_view path,
   return absl::Base64Escape(MacOf(key.secret, text) + text);
 }
 
-StatusOr<transport::PeerInfo> CheckProof(const ProofKey& key, std::string_view path,
-                                         std::string_view proof) {
+StatusOr<net::PeerInfo> CheckProof(const ProofKey& key, std::string_view path,
+                                   std::string_view proof) {
   if (key.secret.empty()) return Unavailable("this node has not read its journal yet");
   std::string bytes;
   if (!absl::Base64Unescape({proof.data(), proof.size()}, &bytes) || bytes.size() < kMacBytes) {
@@ -50,8 +49,8 @@ StatusOr<transport::PeerInfo> CheckProof(const ProofKey& key, std::string_view p
   if (CRYPTO_memcmp(MacOf(key.secret, text).data(), bytes.data(), kMacBytes) != 0) {
     return Unproven();
   }
-  return transport::PeerInfo{.address = voucher.client_address(),
-                             .certificate_name = voucher.client_certificate_name()};
+  return net::PeerInfo{.address = voucher.client_address(),
+                       .certificate_name = voucher.client_certificate_name()};
 }
 
 Status Unproven() {

@@ -27,12 +27,12 @@ struct ProofKey {
 };
 
 [[nodiscard]] std::string MakeProof(const ProofKey& key, std::string_view path,
-                                    const transport::PeerInfo& client);
+                                    const net::PeerInfo& client);
 
 /// The address and certificate name of the client. Errors: PERMISSION_DENIED; UNAVAILABLE for the
 /// proof of another epoch, and while the secret is not known.
-StatusOr<transport::PeerInfo> CheckProof(const ProofKey& key, std::string_view path,
-                                         std::string_view proof);
+StatusOr<net::PeerInfo> CheckProof(const ProofKey& key, std::string_view path,
+                                   std::string_view proof);
 
 /// The error for a call that pretends to come from a node.
 [[nodiscard]] Status Unproven();

@@ -10,7 +10,6 @@
 
 namespace sluice::front::cluster {
 
-namespace transport = sluice::net;  // `net` is the front's own
 namespace wire = sluice::cluster::v1;
 
 inline constexpr std::string_view kReportPath = "/sluice.cluster.v1.Node/Report";

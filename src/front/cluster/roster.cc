@@ -11,12 +11,12 @@ Standby::State Standby::StateAt(env::MonotonicTime now) const {
 }
 
 void Roster::Open(env::MonotonicTime now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   complete_at_ = now + kAbsentAfter;
 }
 
 void Roster::Note(const Standby& standby) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   standbys_.insert_or_assign(standby.node.address, standby);
   if (standbys_.size() <= kStandbysMax) return;
   standbys_.erase(std::ranges::min_element(
@@ -24,7 +24,7 @@ void Roster::Note(const Standby& standby) {
 }
 
 std::vector<Standby> Roster::List(env::MonotonicTime now) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::vector<Standby> list;
   for (const auto& [address, standby] : standbys_) {
     if (now - standby.reported_at <= kForgottenAfter) list.push_back(standby);
@@ -50,7 +50,7 @@ Status Roster::CheckFormat(std::uint32_t format, env::MonotonicTime now) const {
         "cluster.format, or stop it",
         node.address, node.version, node.format_max, format);
   }
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (now < complete_at_) return Unavailable("the owner is new and may not know all nodes yet");
   return {};
 }

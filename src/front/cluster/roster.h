@@ -10,12 +10,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::front::cluster {
@@ -61,9 +61,9 @@ class Roster {
   Status CheckFormat(std::uint32_t format, env::MonotonicTime now) const;
 
  private:
-  mutable std::mutex mutex_;  // guards the rest
-  env::MonotonicTime complete_at_ = env::MonotonicTime::max();
-  std::map<std::string, Standby> standbys_;
+  mutable env::Mutex mutex_;
+  env::MonotonicTime complete_at_ ABSL_GUARDED_BY(mutex_) = env::MonotonicTime::max();
+  std::map<std::string, Standby> standbys_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::front::cluster

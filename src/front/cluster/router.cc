@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view kHealthPrefix = "/grpc.health.v1.Health/";
 
 /// Also one without a value.
-bool HasProofHeader(const transport::HeaderBlock& headers) {
+bool HasProofHeader(const net::HeaderBlock& headers) {
   for (std::size_t i = 0; i < headers.size(); ++i) {
     if (headers.name(i) == kProofHeader) return true;
   }
@@ -26,11 +26,11 @@ bool HasProofHeader(const transport::HeaderBlock& headers) {
 
 }  // namespace
 
-class Router::RoutedMethod final : public transport::GrpcMethod {
+class Router::RoutedMethod final : public net::GrpcMethod {
  public:
-  RoutedMethod(Router* router, transport::GrpcMethod* local) : router_(*router), local_(*local) {}
+  RoutedMethod(Router* router, net::GrpcMethod* local) : router_(*router), local_(*local) {}
 
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
+  net::GrpcHandler* Begin(net::GrpcCall* call) override {
     if (router_.is_serving()) return local_.Begin(call);
     ++router_.forwarded_;
     return ForwardCall(call, &router_.link_);
@@ -39,30 +39,29 @@ class Router::RoutedMethod final : public transport::GrpcMethod {
 
  private:
   Router& router_;
-  transport::GrpcMethod& local_;
+  net::GrpcMethod& local_;
 };
 
-transport::GrpcMethods Router::Wrap(transport::GrpcMethods local, HandleRequest handle) {
+net::GrpcMethods Router::Wrap(net::GrpcMethods local, HandleRequest handle) {
   local_ = std::move(local);
-  transport::GrpcMethods methods;
+  net::GrpcMethods methods;
   for (const std::string_view path : local_.Paths()) {
     methods.Add(std::string(path), std::make_unique<RoutedMethod>(this, local_.Find(path)));
   }
-  using Report = transport::GrpcFunction<wire::ReportRequest, wire::ReportResponse>;
+  using Report = net::GrpcFunction<wire::ReportRequest, wire::ReportResponse>;
   methods.Add(std::string(kReportPath),
               std::make_unique<Report>([this](const auto& report, auto* /*response*/) {
                 Note(report);
-                return transport::GrpcStatus();
+                return net::GrpcStatus();
               }));
   methods.Add(std::string(kForwardPath), MakeTunnelEnd(std::move(handle)));
   methods.SetGuard(this);
   return methods;
 }
 
-void Router::Forward(transport::HttpRequest request, transport::HttpResponder responder) {
+void Router::Forward(net::HttpRequest request, net::HttpResponder responder) {
   ++forwarded_;
-  auto done = [responder =
-                   std::move(responder)](StatusOr<transport::HttpResponse> response) mutable {
+  auto done = [responder = std::move(responder)](StatusOr<net::HttpResponse> response) mutable {
     responder.Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
   };
   link_.Await([request = std::move(request), done = std::move(done)](const RouteOr& route) mutable {
@@ -76,7 +75,7 @@ void Router::BeginServing() {
   is_serving_ = true;
 }
 
-bool Router::Admit(std::string_view path, transport::GrpcCall* call) {
+bool Router::Admit(std::string_view path, net::GrpcCall* call) {
   const bool is_for_nodes = path == kReportPath || path == kForwardPath;
   if (is_for_nodes || HasProofHeader(call->request_headers())) {
     if (const Status status = AdmitFromNode(path, call); !status.ok()) {
@@ -88,11 +87,10 @@ bool Router::Admit(std::string_view path, transport::GrpcCall* call) {
   return is_for_nodes || local_.guard() == nullptr || local_.guard()->Admit(path, call);
 }
 
-Status Router::AdmitFromNode(std::string_view path, transport::GrpcCall* call) const {
+Status Router::AdmitFromNode(std::string_view path, net::GrpcCall* call) const {
   const engine::ClusterView view = node_.view();
   const std::string_view proof = call->request_headers().Find(kProofHeader);
-  SLUICE_ASSIGN_OR_RETURN(transport::PeerInfo client,
-                          CheckProof({view.secret, view.epoch}, path, proof));
+  SLUICE_ASSIGN_OR_RETURN(net::PeerInfo client, CheckProof({view.secret, view.epoch}, path, proof));
   if (!is_serving()) return Unavailable("{} has not taken over", link_.self().address);
   call->SetPeer(std::move(client));
   return {};

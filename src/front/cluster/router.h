@@ -24,18 +24,18 @@
 
 namespace sluice::front::cluster {
 
-class Router final : private transport::GrpcGuard {
+class Router final : private net::GrpcGuard {
  public:
   Router(LinkOptions options, const engine::ClusterNode* node,
-         std::shared_ptr<transport::LoopThread> loop)
+         std::shared_ptr<net::LoopThread> loop)
       : node_(*node), link_(std::move(options), node, std::move(loop)) {}
 
   /// The methods for the server: those of `local` with its guard, and those for other nodes.
   /// `handle` gets the HTTP requests that these forward. Requires: called once.
-  [[nodiscard]] transport::GrpcMethods Wrap(transport::GrpcMethods local, HandleRequest handle);
+  [[nodiscard]] net::GrpcMethods Wrap(net::GrpcMethods local, HandleRequest handle);
 
-  /// Lets the owner answer an HTTP request; 503 if none does.
-  void Forward(transport::HttpRequest request, transport::HttpResponder responder);
+  /// Lets the owner serve an HTTP request; 503 if none does.
+  void Forward(net::HttpRequest request, net::HttpResponder responder);
 
   /// This node has taken over.
   void BeginServing();
@@ -48,13 +48,13 @@ class Router final : private transport::GrpcGuard {
  private:
   class RoutedMethod;
 
-  bool Admit(std::string_view path, transport::GrpcCall* call) override;
+  bool Admit(std::string_view path, net::GrpcCall* call) override;
   /// Makes the client for which another node calls the peer of the call.
-  Status AdmitFromNode(std::string_view path, transport::GrpcCall* call) const;
+  Status AdmitFromNode(std::string_view path, net::GrpcCall* call) const;
   void Note(const wire::ReportRequest& report);
 
   const engine::ClusterNode& node_;
-  transport::GrpcMethods local_;
+  net::GrpcMethods local_;
   Roster roster_;
   std::atomic<bool> is_serving_ = false;
   std::atomic<std::uint64_t> forwarded_ = 0;

@@ -15,7 +15,7 @@ namespace sluice::front::cluster {
 namespace {
 
 using absl::StatusCode;
-using transport::testing::ChannelClient;
+using net::testing::ChannelClient;
 
 constexpr const char* kScript = "/test/Script";
 constexpr std::size_t kChunkBytes = std::size_t{64} * 1024;
@@ -32,9 +32,9 @@ struct Counts {
 };
 
 /// Does what its first message says.
-class Script final : public transport::GrpcHandler {
+class Script final : public net::GrpcHandler {
  public:
-  Script(transport::GrpcCall* call, Counts* counts)
+  Script(net::GrpcCall* call, Counts* counts)
       : call_(call), counts_(counts), note_(call->request_headers().Find("note")) {}
 
   void OnMessage(std::string_view message) override {
@@ -48,15 +48,15 @@ class Script final : public transport::GrpcHandler {
       return call_->PauseReading();
     }
     const bool has_deadline = call_->deadline() != env::MonotonicTime::max();
-    call_->Send(transport::ToGrpcPayload(fmt::format("{} {} {}", message, note_, has_deadline)));
+    call_->Send(net::ToGrpcPayload(fmt::format("{} {} {}", message, note_, has_deadline)));
     End({});
   }
   void OnHalfClose() override {}
   void OnDrained() override {
     while (is_flooding_ && counts_->chunks < kChunks &&
-           call_->queued_bytes() < transport::Http2Stream::kQueueHighBytes) {
+           call_->queued_bytes() < net::Http2Stream::kQueueHighBytes) {
       ++counts_->chunks;
-      call_->Send(transport::ToGrpcPayload(std::string(kChunkBytes, 'x')));
+      call_->Send(net::ToGrpcPayload(std::string(kChunkBytes, 'x')));
     }
   }
   void OnOver() override {
@@ -65,22 +65,20 @@ class Script final : public transport::GrpcHandler {
   }
 
  private:
-  void End(const transport::GrpcStatus& status) {
+  void End(const net::GrpcStatus& status) {
     call_->Finish(status);
     delete this;
   }
 
-  transport::GrpcCall* const call_;
+  net::GrpcCall* const call_;
   Counts* const counts_;
   const std::string note_;
   bool is_flooding_ = false;
 };
 
-struct ScriptMethod final : transport::GrpcMethod {
+struct ScriptMethod final : net::GrpcMethod {
   explicit ScriptMethod(Counts* of_node) : counts(of_node) {}
-  transport::GrpcHandler* Begin(transport::GrpcCall* call) override {
-    return new Script(call, counts);
-  }
+  net::GrpcHandler* Begin(net::GrpcCall* call) override { return new Script(call, counts); }
   Counts* const counts;
 };
 
@@ -110,7 +108,7 @@ class FakeNode final : public engine::ClusterNode {
 struct RoutedServer {
   explicit RoutedServer(const std::string& name, Duration wait_max = absl::Seconds(20))
       : router({.self = {name, "1.0", 2}, .wait_max = wait_max}, &node, loop) {
-    transport::GrpcMethods local;
+    net::GrpcMethods local;
     local.Add(kScript, std::make_unique<ScriptMethod>(&counts));
     *server.methods() = router.Wrap(std::move(local), [](const auto& request, auto responder) {
       responder.Send(
@@ -130,15 +128,15 @@ struct RoutedServer {
 
   Counts counts;
   FakeNode node;
-  const std::shared_ptr<transport::LoopThread> loop = *transport::LoopThread::Start();
+  const std::shared_ptr<net::LoopThread> loop = *net::LoopThread::Start();
   Router router;
-  transport::testing::TestServer server;
+  net::testing::TestServer server;
 };
 
-struct Receiver final : transport::GrpcResponseHandler {
+struct Receiver final : net::GrpcResponseHandler {
   explicit Receiver(std::function<void()> each) : on_message(std::move(each)) {}
   void OnMessage(std::string_view) override { on_message(); }
-  void OnEnd(const transport::GrpcStatus&) override {}
+  void OnEnd(const net::GrpcStatus&) override {}
   const std::function<void()> on_message;
 };
 
@@ -157,7 +155,7 @@ class RouterTest : public ::testing::Test {
   RoutedServer owner_{"a:1"};
   RoutedServer standby_{"b:1"};
   std::atomic<int> received_ = 0;
-  std::shared_ptr<transport::GrpcClientCall> call_;
+  std::shared_ptr<net::GrpcClientCall> call_;
   ChannelClient client_{standby_.server.port()};
 };
 
@@ -167,7 +165,7 @@ TEST_F(RouterTest, MetadataDeadlineAndStatusPass) {
             "m n true");
   const std::string large(std::size_t{5} << 20, 'x');
   EXPECT_TRUE(client_.Start({kScript}, large).get().response == large + "  false");
-  const transport::GrpcStatus status = client_.Call(kScript, "fail").status;
+  const net::GrpcStatus status = client_.Call(kScript, "fail").status;
   EXPECT_EQ(status.code, StatusCode::kNotFound);
   EXPECT_EQ(status.message, "gone");
   EXPECT_EQ(status.details, "details");
@@ -178,12 +176,12 @@ TEST_F(RouterTest, MetadataDeadlineAndStatusPass) {
 TEST_F(RouterTest, AnHttpRequestKeepsItsClient) {
   Elect(owner_);
   ASSERT_TRUE(Eventually([&] { return standby_.router.link().Find().ok(); }));
-  transport::HttpRequest request;
+  net::HttpRequest request;
   request.headers = {{"A", "1"}};
   request.body = "\xff";
   request.peer = "client:5";
   request.certificate_name = "shop";
-  std::promise<StatusOr<transport::HttpResponse>> done;
+  std::promise<StatusOr<net::HttpResponse>> done;
   auto answered = done.get_future();
   SendThroughTunnel(**standby_.router.link().Find(), request, absl::Seconds(20),
                     [done = std::move(done)](const auto& got) mutable { done.set_value(got); });
@@ -237,8 +235,7 @@ TEST_F(RouterTest, WaitingCallsAreLimited) {
 
 TEST_F(RouterTest, NothingIsForwardedTwice) {
   Elect(owner_);
-  const transport::HttpHeader proof{std::string(kProofHeader),
-                                    MakeProof({"secret", 1}, kScript, {})};
+  const net::HttpHeader proof{std::string(kProofHeader), MakeProof({"secret", 1}, kScript, {})};
   EXPECT_EQ(client_.Start({kScript, absl::Seconds(20), {proof}}, "m").get().status.code,
             StatusCode::kUnavailable);
   EXPECT_EQ(standby_.router.forwarded_count(), 0u);
@@ -251,7 +248,7 @@ TEST_F(RouterTest, CallsOfNodesNeedAProof) {
     EXPECT_EQ(direct.Call(std::string(path), "").status.code, StatusCode::kPermissionDenied);
   }
   for (ChannelClient* client : {&direct, &client_}) {
-    const transport::HttpHeader empty{std::string(kProofHeader), ""};
+    const net::HttpHeader empty{std::string(kProofHeader), ""};
     EXPECT_EQ(client->Start({kScript, absl::Seconds(20), {empty}}, "m").get().status.code,
               StatusCode::kPermissionDenied);
   }
@@ -262,7 +259,7 @@ TEST_F(RouterTest, AClientThatDoesNotReadSlowsTheOwnerDown) {
   call_ = client_.channel().Open({kScript}, std::make_unique<Receiver>([&] {
                                    if (++received_ == 1) call_->Pause();
                                  }));
-  call_->Send(transport::ToGrpcPayload("flood"));
+  call_->Send(net::ToGrpcPayload("flood"));
   LetStreamsRun();
   EXPECT_LT(owner_.counts.chunks, kChunks / 10);
   call_->Resume();
@@ -272,8 +269,8 @@ TEST_F(RouterTest, AClientThatDoesNotReadSlowsTheOwnerDown) {
 TEST_F(RouterTest, AnOwnerThatDoesNotReadSlowsTheClientDown) {
   Elect(owner_);
   call_ = client_.channel().Open({kScript}, std::make_unique<Receiver>([] {}));
-  call_->Send(transport::ToGrpcPayload("hold"));
-  const transport::Payload chunk = transport::ToGrpcPayload(std::string(kChunkBytes, 'x'));
+  call_->Send(net::ToGrpcPayload("hold"));
+  const net::Payload chunk = net::ToGrpcPayload(std::string(kChunkBytes, 'x'));
   for (int i = 0; i < kChunks; ++i) call_->Send(chunk);
   LetStreamsRun();
   EXPECT_LT(standby_.loop->budget()->used() + standby_.server.server().memory_bytes(),

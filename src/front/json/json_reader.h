@@ -5,7 +5,7 @@
 // the same text, with the fields in the same order, at a fraction of the time.
 //
 // Only common texts are converted. All others are left to protobuf's conversion, which accepts more
-// than JSON, and which alone decides what is invalid and why: texts that are no strict JSON,
+// than JSON, and which alone decides what is invalid and why: texts that are not strict JSON,
 // unknown fields, duplicate fields, null in lists and maps, 1.0 for an integer, and the types that
 // json_types.h names.
 //

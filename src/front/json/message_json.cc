@@ -22,7 +22,7 @@ Status ParseJson(std::string_view json, google::protobuf::Message* message) {
     return table == nullptr ? absl::OkStatus() : CheckJsonTimestamps(json, *table);
   }
   if (message->MergeFromString(*wire)) return absl::OkStatus();
-  return InvalidArgument("the JSON body is no {}", type.full_name());
+  return InvalidArgument("the JSON body is not a valid {}", type.full_name());
 }
 
 StatusOr<std::string> PrintJson(const google::protobuf::Message& message, const JsonStyle& style) {

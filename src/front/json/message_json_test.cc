@@ -14,7 +14,6 @@
 #include "front/json/json_reader.h"
 #include "front/json/random_message.h"
 #include "front/json/testing.h"
-#include "listener/request_fields.h"
 #include "google/cloud/location/locations.pb.h"
 #include "google/cloud/tasks/v2/cloudtasks.pb.h"
 #include "google/cloud/tasks/v2beta3/cloudtasks.pb.h"
@@ -22,6 +21,7 @@
 #include "google/longrunning/operations.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
+#include "listener/request_fields.h"
 
 namespace sluice::front::message_json_test {
 namespace {

@@ -3,7 +3,7 @@
 
 // Protobuf's own conversion between JSON and messages. It defines what the API accepts and prints,
 // and takes all that json_reader.h and json_writer.h leave to it. It is slow, since it describes
-// the types anew for each call.
+// the types again for each call.
 //
 // Threading: thread-safe.
 

@@ -7,8 +7,8 @@
 
 #include <string>
 
-#include "core/messages/delivery_types.h"
 #include "api/pubsub/options.h"
+#include "core/messages/delivery_types.h"
 #include "google/protobuf/repeated_ptr_field.h"
 #include "sluice/status.h"
 

@@ -102,12 +102,12 @@ void PubsubIamService::TestIamPermissions(google::iam::v1::TestIamPermissionsReq
     for (const std::string& permission : request.permissions()) {
       if (permission.find('*') == std::string::npos) continue;
       return api::AtField("permissions",
-                     InvalidArgument("permissions: \"{}\" has a wildcard", permission));
+                          InvalidArgument("permissions: \"{}\" has a wildcard", permission));
     }
     return engine::GetMessagePolicy{std::move(resource)};
   };
-  const auto answer = [this, &request, &response](const Context& context,
-                                                  const engine::Reply& reply) {
+  const auto respond = [this, &request, &response](const Context& context,
+                                                   const engine::Reply& reply) {
     // For a missing resource the list of permissions is empty.
     if (absl::IsNotFound(reply.status())) return End(context);
     if (!reply.ok()) return End(context, reply.status());
@@ -122,10 +122,10 @@ void PubsubIamService::TestIamPermissions(google::iam::v1::TestIamPermissionsReq
     End(context);
   };
   Begin(method::kTestIamPermissions, request.resource(), call, decode,
-        [this, answer](const Context& context, engine::MessageCommand lookup) {
+        [this, respond](const Context& context, engine::MessageCommand lookup) {
           parts_.engine->Submit(
               engine::Command(std::move(lookup)),
-              [context, answer](const engine::Reply& reply) { answer(context, reply); });
+              [context, respond](const engine::Reply& reply) { respond(context, reply); });
         });
 }
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "api/pubsub/message_codec.h"
-#include "front/pubsub/methods.h"
 #include "api/pubsub/topic_codec.h"
+#include "front/pubsub/methods.h"
 
 namespace sluice::front {
 namespace {
@@ -84,9 +84,10 @@ void PublisherService::DeleteTopic(pubsub::DeleteTopicRequest& request, Empty& /
 void PublisherService::DetachSubscription(pubsub::DetachSubscriptionRequest& request,
                                           pubsub::DetachSubscriptionResponse& /*response*/,
                                           Call& call) {
-  Serve(method::kDetachSubscription, {api::kSubscriptionType, request.subscription()}, call, [&request] {
-    return DecodeName<engine::DetachSubscription>(request.subscription(), "subscription");
-  });
+  Serve(method::kDetachSubscription, {api::kSubscriptionType, request.subscription()}, call,
+        [&request] {
+          return DecodeName<engine::DetachSubscription>(request.subscription(), "subscription");
+        });
 }
 
 // --- Publish ---
@@ -95,8 +96,8 @@ void PublisherService::Publish(pubsub::PublishRequest& request, pubsub::PublishR
                                Call& call) {
   const auto decode = [this, &request]() -> StatusOr<TopicName> {
     SLUICE_ASSIGN_OR_RETURN(TopicName topic, api::ReadName<TopicName>(request.topic(), "topic"));
-    SLUICE_RETURN_IF_ERROR(
-        UnlessMissing(topic, api::CheckMessages(request.messages(), parts_.options.publish_bytes_max)));
+    SLUICE_RETURN_IF_ERROR(UnlessMissing(
+        topic, api::CheckMessages(request.messages(), parts_.options.publish_bytes_max)));
     return topic;
   };
   Begin(method::kPublish, request.topic(), call, decode,

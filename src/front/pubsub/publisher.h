@@ -3,8 +3,8 @@
 
 // google.pubsub.v1.Publisher. See service.h.
 
-#include "core/messages/machine.h"
 #include "api/pubsub/schema_cache.h"
+#include "core/messages/machine.h"
 #include "front/pubsub/service.h"
 #include "google/protobuf/empty.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"

@@ -20,82 +20,82 @@ constexpr int kCommandsMax = 16;
 // --- Events ---
 
 void PullStream::Begin() {
-  Lock lock(mutex_);
+  mutex_.lock();
   if (parts_.observer != nullptr) started_ = parts_.observer->Started(method::kStreamingPull);
   transport_->WriteHeaders();  // some clients wait for them
-  Step(lock);
+  Step();
 }
 
 void PullStream::OnRead(bool is_ok) {
-  Lock lock(mutex_);
+  mutex_.lock();
   is_reading_ = false;
   if (!is_ok) {
     End(absl::OkStatus(), Phase::kDraining);
   } else {
     TakeRequest();
   }
-  Step(lock);
+  Step();
 }
 
 void PullStream::OnInvalidRequest(Status error) {
-  Lock lock(mutex_);
+  mutex_.lock();
   is_reading_ = false;
   End(std::move(error), Phase::kEnding);
-  Step(lock);
+  Step();
 }
 
 void PullStream::OnWritten(bool is_ok) {
-  Lock lock(mutex_);
+  mutex_.lock();
   is_writing_ = false;
   if (!is_ok) Advance(Phase::kEnded);
-  Step(lock);
+  Step();
 }
 
 void PullStream::OnWoken() {
-  Lock lock(mutex_);
+  mutex_.lock();
   is_wake_posted_ = false;
-  Step(lock);
+  Step();
 }
 
 void PullStream::RepeatResponse() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (!watches_responses_ || phase_ != Phase::kOpen) return;
   outbox_.OweResponse();
   Wake();
 }
 
 void PullStream::RecheckAccess() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (phase_ == Phase::kOpen && !CheckAccess(resource_, nullptr)) Wake();
 }
 
 void PullStream::OnOver() {
-  Lock lock(mutex_);
+  mutex_.lock();
   Advance(Phase::kOver);
-  Step(lock);
+  Step();
 }
 
 void PullStream::EndForServer() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   End(Unavailable("the server is stopping"), Phase::kEnding);
   Wake();
 }
 
 void PullStream::OnMessages(core::PulledMessages messages) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   outbox_.Add(std::move(messages));
   if (phase_ >= Phase::kEnded) ReturnMessages();
   Wake();
 }
 
 void PullStream::OnProperties(core::DeliveryProperties properties) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   outbox_.SetProperties(properties);
   Wake();
 }
 
 void PullStream::OnEnd(Status status) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   id_ = 0;  // the engine has closed it
   // The messages that an old stream has received remain valid.
   const bool is_old = absl::IsUnavailable(status);
@@ -145,7 +145,7 @@ bool PullStream::CheckAccess(const std::string& subscription, Next next) {
 }
 
 void PullStream::OnAccess(Status verdict, std::uint64_t version) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   --pending_;
   is_access_asked_ = false;
   const Next next = std::exchange(after_access_, nullptr);
@@ -206,33 +206,34 @@ void PullStream::Refuse(Status error) {
   if (!resource) return End(std::move(error), Phase::kEnding);
   Advance(Phase::kRefusing);
   Send(engine::GetMessagePolicy{*resource},
-       [resource = *resource, error](PullStream& self, const engine::Reply& reply) {
-         self.End(MissingOr(resource, reply, error), Phase::kEnding);
-       });
+       [resource = *resource, error](PullStream& self, const engine::Reply& reply)
+           ABSL_EXCLUSIVE_LOCKS_REQUIRED(self.mutex_) {
+             self.End(MissingOr(resource, reply, error), Phase::kEnding);
+           });
 }
 
 void PullStream::Open() {
   if (phase_ != Phase::kOpening || !to_open_ || !PassGate(GatePoint::kOpening)) return;
   to_open_->sink = shared_from_this();
-  Send(*std::exchange(to_open_, std::nullopt), [](PullStream& self, const engine::Reply& reply) {
-    if (!reply.ok()) {
-      return self.End(WithResourceInfo(reply.status(), api::kSubscriptionType, self.resource_),
-                      Phase::kEnding);
-    }
-    const auto& opened = std::get<core::StreamOpened>(std::get<engine::MessageResult>(*reply));
-    self.id_ = opened.stream;
-    self.outbox_.SetProperties(opened.properties);
-    self.Advance(Phase::kOpen);
-    if (self.phase_ >= Phase::kDraining) self.CloseInEngine();
-  });
+  Send(*std::exchange(to_open_, std::nullopt),
+       [](PullStream& self, const engine::Reply& reply) ABSL_EXCLUSIVE_LOCKS_REQUIRED(self.mutex_) {
+         if (!reply.ok()) {
+           return self.End(WithResourceInfo(reply.status(), api::kSubscriptionType, self.resource_),
+                           Phase::kEnding);
+         }
+         const auto& opened = std::get<core::StreamOpened>(std::get<engine::MessageResult>(*reply));
+         self.id_ = opened.stream;
+         self.outbox_.SetProperties(opened.properties);
+         self.Advance(Phase::kOpen);
+         if (self.phase_ >= Phase::kDraining) self.CloseInEngine();
+       });
 }
 
 void PullStream::SendAcks(std::vector<StreamAcks> acks) {
   for (StreamAcks& each : acks) {
     Send(std::move(each.command),
-         [of = std::move(each.of)](PullStream& self, const engine::Reply& reply) {
-           self.Confirm(of, reply);
-         });
+         [of = std::move(each.of)](PullStream& self, const engine::Reply& reply)
+             ABSL_EXCLUSIVE_LOCKS_REQUIRED(self.mutex_) { self.Confirm(of, reply); });
   }
 }
 
@@ -284,7 +285,7 @@ void PullStream::Send(engine::MessageCommand command, Then then) {
         engine::Engine& engine = *self->parts_.engine;
         engine.Submit(engine::Command(std::move(command)),
                       [self = std::move(self), then = std::move(then)](const engine::Reply& reply) {
-                        const std::lock_guard lock(self->mutex_);
+                        const env::MutexLock lock(self->mutex_);
                         --self->pending_;
                         then(*self, reply);
                         self->Wake();
@@ -305,19 +306,19 @@ bool PullStream::PassGate(GatePoint point) {
   if (gate_ == GateState::kAsked) return false;
   gate_ = GateState::kAsked;
   ++pending_;
-  sends_.emplace_back([self = shared_from_this(), point] {
-    const CallInfo call{&method::kStreamingPull, self->resource_};
-    const auto proceed = [self, point](Status verdict) {
-      self->OnVerdict(point, std::move(verdict));
-    };
-    if (point == GatePoint::kOpening) return self->parts_.gate->Before(call, proceed);
-    self->parts_.gate->After(call, absl::OkStatus(), proceed);
-  });
+  sends_.emplace_back(
+      [self = shared_from_this(), point, call = CallInfo{&method::kStreamingPull, resource_}] {
+        const auto proceed = [self, point](Status verdict) {
+          self->OnVerdict(point, std::move(verdict));
+        };
+        if (point == GatePoint::kOpening) return self->parts_.gate->Before(call, proceed);
+        self->parts_.gate->After(call, absl::OkStatus(), proceed);
+      });
   return false;
 }
 
 void PullStream::OnVerdict(GatePoint point, Status verdict) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   --pending_;
   gate_ = verdict.ok() ? GateState::kPassed : GateState::kNotAsked;
   if (!verdict.ok()) {
@@ -357,13 +358,13 @@ void PullStream::Wake() {
   transport_->Wake();
 }
 
-void PullStream::Step(Lock& lock) {
+void PullStream::Step() {
   Open();
   if (new_lease_ && id_ != 0) {
     Send(engine::SetStreamLease{id_, *std::exchange(new_lease_, std::nullopt)});
   }
   if (!is_writing_ && phase_ < Phase::kEnded) WriteNext();
-  const bool may_read = !is_reading_ && !is_access_asked_;  // a request may wait for the answer
+  const bool may_read = !is_reading_ && !is_access_asked_;  // a request may wait for the verdict
   if (may_read && phase_ <= Phase::kOpen && pending_ < kCommandsMax) {
     is_reading_ = true;
     StreamTransport::Request().Swap(&request_);  // Clear would keep the memory
@@ -373,13 +374,13 @@ void PullStream::Step(Lock& lock) {
       phase_ == Phase::kOver && !is_reading_ && !is_writing_ && !is_wake_posted_ && pending_ == 0;
   if (is_last) phase_ = Phase::kLeft;
   std::vector<absl::AnyInvocable<void()>> sends = std::exchange(sends_, {});
-  lock.unlock();
+  mutex_.unlock();
   for (absl::AnyInvocable<void()>& send : sends) send();
-  if (is_last) Leave();
-}
-
-void PullStream::Leave() {
-  Count(absl::StatusCode::kCancelled);
+  if (!is_last) return;
+  {
+    const env::MutexLock lock(mutex_);
+    Count(absl::StatusCode::kCancelled);
+  }
   transport_->Leave();
 }
 

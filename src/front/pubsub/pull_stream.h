@@ -13,7 +13,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +23,7 @@
 #include "front/pubsub/stream_outbox.h"
 #include "front/pubsub/stream_requests.h"
 #include "google/pubsub/v1/pubsub.pb.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front {
 
@@ -77,7 +77,7 @@ class PullStream final : public engine::StreamSink,
   void OnInvalidRequest(Status error);
   void OnWritten(bool is_ok);
   void OnWoken();
-  /// Answers a keepalive again, if the client is one that watches for the answers.
+  /// Responds to a keepalive again, if the client watches for the responses.
   void RepeatResponse();
   /// Ends an open stream whose client has lost its credentials or its permission. Requests and
   /// messages are checked anyway; this is for a stream that has neither.
@@ -110,82 +110,80 @@ class PullStream final : public engine::StreamSink,
   // are leased at that time. Nothing is written while the gate delays one of them.
   enum class GatePoint : std::uint8_t { kOpening, kMessages };
   enum class GateState : std::uint8_t { kNotAsked, kAsked, kPassed };
-  using Lock = std::unique_lock<std::mutex>;
-
-  // All below require that the caller holds the mutex, except Step and Leave.
 
   // Whether the client may receive from `subscription` now. If not, the stream ends, or it waits
   // for stored access policies and then goes on with `next`, which may be null. Checked again for
   // an open stream when rights may have changed. When its credentials are not valid any more, it
   // ends with UNAVAILABLE, so that the client makes a new call with new ones.
   using Next = void (PullStream::*)();
-  bool CheckAccess(const std::string& subscription, Next next);
+  bool CheckAccess(const std::string& subscription, Next next)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnAccess(Status verdict, std::uint64_t version);
-  void TakeRequest();
-  void TakeFirst();
-  void TakeLater();
-  void Refuse(Status error);
-  void Open();
-  void SendAcks(std::vector<StreamAcks> acks);
-  void Confirm(const StreamAckIds& acks, const engine::Reply& reply);
+  void TakeRequest() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void TakeFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void TakeLater() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Refuse(Status error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SendAcks(std::vector<StreamAcks> acks) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Confirm(const StreamAckIds& acks, const engine::Reply& reply)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // Moves to `phase` unless the stream is there or further.
-  void Advance(Phase phase);
+  void Advance(Phase phase) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Advances with the status for the client. The first error counts.
-  void End(Status status, Phase phase);
-  void CloseInEngine();
+  void End(Status status, Phase phase) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void CloseInEngine() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Nacks the messages that were not sent, so that other receivers get them immediately.
-  void ReturnMessages();
+  void ReturnMessages() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // Submits a command at the next Step. Calls `then(*this, reply)` with the mutex.
   template <typename Then>
-  void Send(engine::MessageCommand command, Then then);
+  void Send(engine::MessageCommand command, Then then) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // The same for a command whose reply does not matter.
-  void Send(engine::MessageCommand command);
+  void Send(engine::MessageCommand command) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns false if the gate must decide first; it then continues the stream.
-  bool PassGate(GatePoint point);
+  bool PassGate(GatePoint point) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnVerdict(GatePoint point, Status verdict);
-  void WriteNext();
+  void WriteNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Causes a Step on a thread of the transport.
-  void Wake();
+  void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Starts all operations that are possible, and releases the lock.
-  void Step(Lock& lock);
-  void Leave();
+  void Step() ABSL_UNLOCK_FUNCTION(mutex_);
   // Reports the end of the call to the observer, once.
-  void Count(absl::StatusCode code);
+  void Count(absl::StatusCode code) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const PubsubDependencies& parts_;
   StreamTransport* const transport_;
 
-  std::mutex mutex_;  // guards the rest
-  access::CallerPtr caller_;
-  Phase phase_ = Phase::kStarting;
-  Status end_;                            // for the client
-  std::optional<std::uint64_t> started_;  // returned by the observer
+  env::Mutex mutex_;
+  access::CallerPtr caller_ ABSL_GUARDED_BY(mutex_);
+  Phase phase_ ABSL_GUARDED_BY(mutex_) = Phase::kStarting;
+  Status end_ ABSL_GUARDED_BY(mutex_);                            // for the client
+  std::optional<std::uint64_t> started_ ABSL_GUARDED_BY(mutex_);  // returned by the observer
 
   // Pending operations of the transport. The headers are the first write.
-  bool is_reading_ = false;
-  bool watches_responses_ = false;  // protocol_version is 1 or more
-  bool is_writing_ = true;
-  bool is_wake_posted_ = false;
-  StreamTransport::Request request_;
+  bool is_reading_ ABSL_GUARDED_BY(mutex_) = false;
+  bool watches_responses_ ABSL_GUARDED_BY(mutex_) = false;  // protocol_version is 1 or more
+  bool is_writing_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_wake_posted_ ABSL_GUARDED_BY(mutex_) = false;
+  StreamTransport::Request request_ ABSL_GUARDED_BY(mutex_);
 
   // Commands and questions to the gate. They are sent without the mutex, since the engine may reply
   // immediately.
-  std::vector<absl::AnyInvocable<void()>> sends_;
-  int pending_ = 0;  // without a reply, including those in `sends_`
+  std::vector<absl::AnyInvocable<void()>> sends_ ABSL_GUARDED_BY(mutex_);
+  int pending_ ABSL_GUARDED_BY(mutex_) = 0;  // without a reply, including those in `sends_`
   // Of CallAccess when it allowed the stream.
-  std::optional<std::uint64_t> access_version_;
-  bool is_access_asked_ = false;
-  Next after_access_ = nullptr;  // what waits for the answer
-  GateState gate_ = GateState::kNotAsked;
+  std::optional<std::uint64_t> access_version_ ABSL_GUARDED_BY(mutex_);
+  bool is_access_asked_ ABSL_GUARDED_BY(mutex_) = false;
+  Next after_access_ ABSL_GUARDED_BY(mutex_) = nullptr;  // what waits for the verdict
+  GateState gate_ ABSL_GUARDED_BY(mutex_) = GateState::kNotAsked;
 
-  SubscriptionName name_;  // empty before the first valid request
-  std::string resource_;   // the same as in the request
-  std::optional<engine::OpenStream> to_open_;
-  std::optional<Duration> new_lease_;
-  core::ReceiverId id_ = 0;  // zero: not open in the engine
-  StreamOutbox outbox_;
+  SubscriptionName name_ ABSL_GUARDED_BY(mutex_);  // empty before the first valid request
+  std::string resource_ ABSL_GUARDED_BY(mutex_);   // the same as in the request
+  std::optional<engine::OpenStream> to_open_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Duration> new_lease_ ABSL_GUARDED_BY(mutex_);
+  core::ReceiverId id_ ABSL_GUARDED_BY(mutex_) = 0;  // zero: not open in the engine
+  StreamOutbox outbox_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::front

@@ -30,7 +30,7 @@ void AddPolicies(PubsubIamService* iam, RestApi* api) {
 }  // namespace
 
 void AddPubsub(PubsubServices* services, RestApi* api) {
-    const auto& publisher = ServiceIn(*pubsub::Topic::descriptor()->file(), "Publisher");
+  const auto& publisher = ServiceIn(*pubsub::Topic::descriptor()->file(), "Publisher");
 #define SLUICE_REST(name) api->Add(publisher, #name, &services->publisher, &PublisherService::name)
   SLUICE_REST(CreateTopic);
   SLUICE_REST(UpdateTopic);

@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "front/pubsub/methods.h"
 #include "api/schemas/parse_schema.h"
+#include "front/pubsub/methods.h"
 
 namespace sluice::front {
 namespace {
@@ -34,8 +34,10 @@ Status CheckMessage(core::SchemaType type, std::string_view definition, std::str
 void SchemaService::CreateSchema(pubsub::CreateSchemaRequest& request, Schema& response,
                                  Call& call) {
   const auto decode = [&request]() -> StatusOr<SchemaName> {
-    SLUICE_ASSIGN_OR_RETURN(const std::string project, api::ReadProject(request.parent(), "parent"));
-    return api::ReadName<SchemaName>(SchemaName{project, request.schema_id()}.ToString(), "schema_id");
+    SLUICE_ASSIGN_OR_RETURN(const std::string project,
+                            api::ReadProject(request.parent(), "parent"));
+    return api::ReadName<SchemaName>(SchemaName{project, request.schema_id()}.ToString(),
+                                     "schema_id");
   };
   Begin(method::kCreateSchema, request.parent(), call, decode,
         [this, &request, &response](const Context& context, const SchemaName& name) {
@@ -54,14 +56,14 @@ void SchemaService::GetSchema(pubsub::GetSchemaRequest& request, Schema& respons
     SLUICE_RETURN_IF_ERROR(UnlessMissing(name.schema, api::CheckView(request.view())));
     return engine::GetSchema{std::move(name.schema)};
   };
-  Serve<core::Schema>(method::kGetSchema, {api::kSchemaType, request.name()}, call, decode,
-                      [&request, &response](const core::Schema& schema) {
-                        const auto found = core::FindRevision(schema, api::RevisionIn(request.name()));
-                        if (found.ok())
-                          api::EncodeRevision(schema, **found, request.view() != pubsub::BASIC,
-                                         &response);
-                        return found.status();
-                      });
+  Serve<core::Schema>(
+      method::kGetSchema, {api::kSchemaType, request.name()}, call, decode,
+      [&request, &response](const core::Schema& schema) {
+        const auto found = core::FindRevision(schema, api::RevisionIn(request.name()));
+        if (found.ok())
+          api::EncodeRevision(schema, **found, request.view() != pubsub::BASIC, &response);
+        return found.status();
+      });
 }
 
 void SchemaService::ListSchemas(pubsub::ListSchemasRequest& request,
@@ -128,10 +130,10 @@ void SchemaService::CommitSchema(pubsub::CommitSchemaRequest& request, Schema& r
     SLUICE_ASSIGN_OR_RETURN(SchemaName name, api::ReadName<SchemaName>(request.name(), "name"));
     if (request.schema().name() == request.name()) return name;
     return UnlessMissing(
-        name,
-        api::AtField("schema.name",
-                InvalidArgument("schema.name is \"{}\"; it must be that of the request, \"{}\"",
-                                request.schema().name(), request.name())));
+        name, api::AtField(
+                  "schema.name",
+                  InvalidArgument("schema.name is \"{}\"; it must be that of the request, \"{}\"",
+                                  request.schema().name(), request.name())));
   };
   Begin(method::kCommitSchema, request.name(), call, decode,
         [this, &request, &response](const Context& context, const SchemaName& name) {
@@ -151,7 +153,8 @@ void SchemaService::RollbackSchema(pubsub::RollbackSchemaRequest& request, Schem
     if (!request.revision_id().empty()) {
       return engine::RollbackSchema{std::move(name), request.revision_id()};
     }
-    return UnlessMissing(name, api::AtField("revision_id", InvalidArgument("revision_id is required")));
+    return UnlessMissing(name,
+                         api::AtField("revision_id", InvalidArgument("revision_id is required")));
   };
   Serve<core::Schema>(method::kRollbackSchema, {api::kSchemaType, request.name()}, call, decode,
                       EncodeLatestTo(response));
@@ -161,12 +164,13 @@ void SchemaService::DeleteSchemaRevision(pubsub::DeleteSchemaRevisionRequest& re
                                          Schema& response, Call& call) {
   const auto decode = [&request]() -> StatusOr<engine::DeleteSchemaRevision> {
     SLUICE_ASSIGN_OR_RETURN(api::RevisionName name, api::ReadRevisionName(request.name(), "name"));
-    SLUICE_ASSIGN_OR_RETURN(std::string revision,
-                            UnlessMissing(name.schema, api::OneRevision(name, RevisionIdOf(request))));
+    SLUICE_ASSIGN_OR_RETURN(
+        std::string revision,
+        UnlessMissing(name.schema, api::OneRevision(name, RevisionIdOf(request))));
     return engine::DeleteSchemaRevision{std::move(name.schema), std::move(revision)};
   };
-  Serve<core::Schema>(method::kDeleteSchemaRevision, {api::kSchemaType, request.name()}, call, decode,
-                      EncodeLatestTo(response));
+  Serve<core::Schema>(method::kDeleteSchemaRevision, {api::kSchemaType, request.name()}, call,
+                      decode, EncodeLatestTo(response));
 }
 
 void SchemaService::DeleteSchema(pubsub::DeleteSchemaRequest& request, Empty& /*response*/,
@@ -193,7 +197,8 @@ void SchemaService::ValidateMessage(pubsub::ValidateMessageRequest& request,
                                     pubsub::ValidateMessageResponse& /*response*/, Call& call) {
   const auto decode = [&request]() -> StatusOr<api::SchemaEncoding> {
     SLUICE_RETURN_IF_ERROR(api::ReadProject(request.parent(), "parent").status());
-    SLUICE_ASSIGN_OR_RETURN(const api::SchemaEncoding encoding, api::DecodeEncoding(request.encoding()));
+    SLUICE_ASSIGN_OR_RETURN(const api::SchemaEncoding encoding,
+                            api::DecodeEncoding(request.encoding()));
     if (request.has_schema() || request.has_name()) return encoding;
     return api::AtField("schema_spec", InvalidArgument("either name or schema must be set"));
   };

@@ -4,8 +4,8 @@
 // google.pubsub.v1.SchemaService. See service.h. Definitions are parsed by the worker, since that
 // may take long.
 
-#include "core/messages/machine.h"
 #include "api/pubsub/schema_codec.h"
+#include "core/messages/machine.h"
 #include "front/pubsub/service.h"
 #include "google/protobuf/empty.pb.h"
 #include "google/pubsub/v1/schema.pb.h"

@@ -18,17 +18,17 @@
 #include <variant>
 #include <vector>
 
+#include "api/pubsub/ack_id_sealer.h"
+#include "api/pubsub/fields.h"
+#include "api/pubsub/options.h"
 #include "engine/engine.h"
 #include "engine/message_commands.h"
 #include "env/executor.h"
 #include "front/call_flow.h"
-#include "google/pubsub/v1/pubsub.pb.h"
-#include "api/pubsub/ack_id_sealer.h"
-#include "api/pubsub/fields.h"
-#include "api/pubsub/options.h"
 #include "front/pubsub/unless_missing.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/page_token.h"
+#include "google/pubsub/v1/pubsub.pb.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::front {

@@ -4,7 +4,7 @@
 // What a StreamingPull call has to send: messages, confirmations, and responses without content.
 //
 // Keepalive: clients expect a response to each of their requests, and take a stream without one for
-// broken. One response answers all requests before it.
+// broken. One response covers all requests before it.
 // Flow control: the engine limits the messages in the outbox, so the caller reports the size of
 // each response to it (engine::StreamWritten).
 //
@@ -13,8 +13,8 @@
 #include <cstddef>
 #include <deque>
 
-#include "core/messages/delivery_types.h"
 #include "api/pubsub/ack_id_sealer.h"
+#include "core/messages/delivery_types.h"
 #include "front/pubsub/stream_requests.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 

@@ -27,8 +27,9 @@ Status CheckStart(const PullRequest& request) {
                         request.stream_ack_deadline_seconds(), kLeaseMin, kLeaseMax));
   }
   if (request.client_id().size() > kClientIdBytesMax) {
-    return api::AtField("client_id", InvalidArgument("client_id has {} bytes; the limit is {}",
-                                                request.client_id().size(), kClientIdBytesMax));
+    return api::AtField("client_id",
+                        InvalidArgument("client_id has {} bytes; the limit is {}",
+                                        request.client_id().size(), kClientIdBytesMax));
   }
   return absl::OkStatus();
 }
@@ -54,16 +55,17 @@ StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request) {
 Status CheckLaterRequest(const PullRequest& request) {
   if (!request.subscription().empty()) {
     return api::AtField("subscription",
-                   InvalidArgument("subscription may stand in the first request only"));
+                        InvalidArgument("subscription may stand in the first request only"));
   }
   if (request.max_outstanding_messages() != 0 || request.max_outstanding_bytes() != 0) {
-    return api::AtField("max_outstanding_messages",
-                   InvalidArgument("max_outstanding_messages and max_outstanding_bytes may stand "
-                                   "in the first request only"));
+    return api::AtField(
+        "max_outstanding_messages",
+        InvalidArgument("max_outstanding_messages and max_outstanding_bytes may stand "
+                        "in the first request only"));
   }
   if (request.protocol_version() != 0) {
     return api::AtField("protocol_version",
-                   InvalidArgument("protocol_version may stand in the first request only"));
+                        InvalidArgument("protocol_version may stand in the first request only"));
   }
   return absl::OkStatus();
 }
@@ -93,7 +95,7 @@ Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subs
     for (const std::int32_t seconds : request.modify_deadline_seconds()) {
       if (seconds < 0) {
         return api::AtField("modify_deadline_seconds",
-                       InvalidArgument("modify_deadline_seconds: {} is below zero", seconds));
+                            InvalidArgument("modify_deadline_seconds: {} is below zero", seconds));
       }
       modify.extensions.push_back(absl::Seconds(std::min(seconds, kLeaseMax)));
     }

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/message_commands.h"
 #include "api/pubsub/ack_id_sealer.h"
+#include "engine/message_commands.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
 namespace sluice::front {

@@ -21,8 +21,6 @@
 namespace sluice::front {
 namespace {
 
-namespace transport = sluice::net;  // `net` is the front's own
-
 // What an open stream holds beside its messages: this object, the PullStream, and the engine's
 // receiver.
 constexpr std::size_t kStreamBytes = std::size_t{4} * 1024;
@@ -35,7 +33,7 @@ constexpr std::chrono::seconds kRepeatResponseAfter(1);
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
 
 // As gRPC libraries write addresses.
-std::string api::NameOf(const transport::PeerInfo& peer) {
+std::string api::NameOf(const net::PeerInfo& peer) {
   return fmt::format("{}:{}", peer.address.starts_with('[') ? "ipv6" : "ipv4", peer.address);
 }
 
@@ -47,11 +45,11 @@ std::string api::NameOf(const transport::PeerInfo& peer) {
 //
 // Deletes itself when the stream has ended.
 class StreamingPull::Stream final : public StreamTransport,
-                                    public transport::GrpcHandler,
-                                    private transport::LoopTask,
-                                    private transport::Timer {
+                                    public net::GrpcHandler,
+                                    private net::LoopTask,
+                                    private net::Timer {
  public:
-  Stream(StreamingPull* method, transport::GrpcCall* call)
+  Stream(StreamingPull* method, net::GrpcCall* call)
       : method_(method),
         context_(call->context()),
         pull_(std::make_shared<PullStream>(method->parts_, this, CallerFrom(call->caller()))),
@@ -68,7 +66,7 @@ class StreamingPull::Stream final : public StreamTransport,
   void EndForServer() { pull_->EndForServer(); }
 
  private:
-  class AccessTimer final : public transport::Timer {
+  class AccessTimer final : public net::Timer {
    public:
     explicit AccessTimer(Stream* stream) : stream_(*stream) {}
     ~AccessTimer() override = default;
@@ -129,11 +127,11 @@ class StreamingPull::Stream final : public StreamTransport,
     is_writing_ = true;
   }
   void Write(const Response& response) override {
-    call_->Send(transport::ToGrpcPayload(response));
+    call_->Send(net::ToGrpcPayload(response));
     is_writing_ = true;
   }
   void WriteEnd(const Status& status) override {
-    transport::GrpcCall* const call = std::exchange(call_, nullptr);
+    net::GrpcCall* const call = std::exchange(call_, nullptr);
     is_writing_ = true;
     if (is_cancelled_) return call->Abort();
     call->Finish(ToGrpcStatus(status));
@@ -152,10 +150,10 @@ class StreamingPull::Stream final : public StreamTransport,
   bool ReportNext();
 
   StreamingPull* const method_;
-  transport::GrpcContext& context_;
+  net::GrpcContext& context_;
   const std::shared_ptr<PullStream> pull_;
   const std::string peer_;
-  transport::GrpcCall* call_;  // null when the call is over
+  net::GrpcCall* call_;  // null when the call is over
   AccessTimer access_timer_{this};
 
   Request* request_ = nullptr;  // where the next request goes, while PullStream reads
@@ -197,7 +195,7 @@ bool StreamingPull::Stream::ReportNext() {
   } else if (std::exchange(is_woken_, false)) {
     pull_->OnWoken();
   } else if (is_writing_ &&
-             (is_over || call_->queued_bytes() < transport::Http2Stream::kQueueHighBytes)) {
+             (is_over || call_->queued_bytes() < net::Http2Stream::kQueueHighBytes)) {
     is_writing_ = false;
     pull_->OnWritten(!is_over);
   } else if (std::exchange(has_read_, false)) {
@@ -218,27 +216,27 @@ bool StreamingPull::Stream::ReportNext() {
   return true;
 }
 
-transport::GrpcHandler* StreamingPull::Begin(transport::GrpcCall* call) {
+net::GrpcHandler* StreamingPull::Begin(net::GrpcCall* call) {
   auto* const stream = new Stream(this, call);
-  transport::GrpcHandler* const handler = stream;
+  net::GrpcHandler* const handler = stream;
   stream->Begin();  // may end the call and delete the stream
   return handler;
 }
 
 void StreamingPull::BeginDrain() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_draining_ = true;
   for (Stream* stream : streams_) stream->EndForServer();
 }
 
 void StreamingPull::Add(Stream* stream) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   streams_.insert(stream);
   if (is_draining_) stream->EndForServer();
 }
 
 void StreamingPull::Remove(Stream* stream) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   streams_.erase(stream);
 }
 

@@ -8,11 +8,10 @@
 // Ownership: the dependencies outlive this object. The server waits for all streams before it
 // destroys its methods.
 
-#include <mutex>
-
 #include "absl/container/flat_hash_set.h"
 #include "front/pubsub/service.h"
 #include "net/grpc_handler.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front {
 
@@ -31,9 +30,9 @@ class StreamingPull final : public net::GrpcMethod {
   void Remove(Stream* stream);
 
   const PubsubDependencies& parts_;
-  std::mutex mutex_;  // guards the rest
-  absl::flat_hash_set<Stream*> streams_;
-  bool is_draining_ = false;
+  env::Mutex mutex_;
+  absl::flat_hash_set<Stream*> streams_ ABSL_GUARDED_BY(mutex_);
+  bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace sluice::front

@@ -5,12 +5,12 @@
 #include <utility>
 #include <variant>
 
-#include "core/messages/missing.h"
-#include "front/pubsub/ack_failure.h"
 #include "api/pubsub/message_codec.h"
-#include "front/pubsub/methods.h"
 #include "api/pubsub/subscription_codec.h"
 #include "api/time_codec.h"
+#include "core/messages/missing.h"
+#include "front/pubsub/ack_failure.h"
+#include "front/pubsub/methods.h"
 
 namespace sluice::front {
 namespace {
@@ -38,7 +38,7 @@ StatusOr<Duration> DecodeExtension(std::int32_t seconds, bool is_range_strict) {
 StatusOr<std::size_t> DecodeMessagesMax(std::int32_t count) {
   if (count > 0) return static_cast<std::size_t>(std::min(count, kPullMessagesMax));
   return api::AtField("max_messages",
-                 InvalidArgument("max_messages is {}; it must be at least 1", count));
+                      InvalidArgument("max_messages is {}; it must be at least 1", count));
 }
 
 StatusOr<std::variant<Time, SnapshotName>> DecodeSeekTarget(const pubsub::SeekRequest& request) {
@@ -109,8 +109,8 @@ void SubscriberService::CreateSubscription(pubsub::Subscription& request,
     SLUICE_RETURN_IF_ERROR(accounts_.Check({&call, &method::kCreateSubscription, {}}, config.push));
     return engine::CreateSubscription{std::move(name), std::move(topic), std::move(config)};
   };
-  Serve<core::Subscription>(method::kCreateSubscription, {api::kSubscriptionType, request.name()}, call,
-                            decode, EncodeTo(response));
+  Serve<core::Subscription>(method::kCreateSubscription, {api::kSubscriptionType, request.name()},
+                            call, decode, EncodeTo(response));
 }
 
 void SubscriberService::GetSubscription(pubsub::GetSubscriptionRequest& request,
@@ -133,8 +133,8 @@ void SubscriberService::UpdateSubscription(pubsub::UpdateSubscriptionRequest& re
                                       WithAccountCheck({&call, &method::kUpdateSubscription, {}},
                                                        api::DecodeSubscriptionUpdate(request))};
   };
-  Serve<core::Subscription>(method::kUpdateSubscription, {api::kSubscriptionType, name}, call, decode,
-                            EncodeTo(response));
+  Serve<core::Subscription>(method::kUpdateSubscription, {api::kSubscriptionType, name}, call,
+                            decode, EncodeTo(response));
 }
 
 void SubscriberService::ListSubscriptions(pubsub::ListSubscriptionsRequest& request,
@@ -149,9 +149,10 @@ void SubscriberService::ListSubscriptions(pubsub::ListSubscriptionsRequest& requ
 
 void SubscriberService::DeleteSubscription(pubsub::DeleteSubscriptionRequest& request,
                                            Empty& /*response*/, Call& call) {
-  Serve(method::kDeleteSubscription, {api::kSubscriptionType, request.subscription()}, call, [&request] {
-    return DecodeName<engine::DeleteSubscription>(request.subscription(), "subscription");
-  });
+  Serve(method::kDeleteSubscription, {api::kSubscriptionType, request.subscription()}, call,
+        [&request] {
+          return DecodeName<engine::DeleteSubscription>(request.subscription(), "subscription");
+        });
 }
 
 void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& request,
@@ -162,8 +163,9 @@ void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& reques
         std::move(name), WithAccountCheck({&call, &method::kModifyPushConfig, {}},
                                           api::DecodePushConfigUpdate(request.push_config()))};
   };
-  Serve<core::Subscription>(method::kModifyPushConfig, {api::kSubscriptionType, request.subscription()},
-                            call, decode, [](const core::Subscription&) {});
+  Serve<core::Subscription>(method::kModifyPushConfig,
+                            {api::kSubscriptionType, request.subscription()}, call, decode,
+                            [](const core::Subscription&) {});
 }
 
 // --- Deliveries ---
@@ -173,9 +175,10 @@ StatusOr<std::vector<core::AckId>> SubscriberService::OpenIds(const Request& req
   const auto& ids = request.ack_ids();
   if (ids.empty()) return api::AtField("ack_ids", InvalidArgument("ack_ids is empty"));
   if (const std::size_t bytes = request.ByteSizeLong(); bytes > kAckRequestBytesMax) {
-    return api::AtField("ack_ids", InvalidArgument("Request payload size exceeds the limit: {} bytes. "
-                                              "It has {} bytes with {} ids; send them in several",
-                                              kAckRequestBytesMax, bytes, ids.size()));
+    return api::AtField("ack_ids",
+                        InvalidArgument("Request payload size exceeds the limit: {} bytes. "
+                                        "It has {} bytes with {} ids; send them in several",
+                                        kAckRequestBytesMax, bytes, ids.size()));
   }
   return parts_.ack_ids->OpenAll(ids);
 }
@@ -187,8 +190,8 @@ void SubscriberService::Acknowledge(pubsub::AcknowledgeRequest& request, Empty& 
     SLUICE_ASSIGN_OR_RETURN(std::vector<core::AckId> ids, UnlessMissing(name, OpenIds(request)));
     return engine::Acknowledge{std::move(name), std::move(ids)};
   };
-  Serve<core::AckReport>(method::kAcknowledge, {api::kSubscriptionType, request.subscription()}, call,
-                         decode, [this, &request](const core::AckReport& report) {
+  Serve<core::AckReport>(method::kAcknowledge, {api::kSubscriptionType, request.subscription()},
+                         call, decode, [this, &request](const core::AckReport& report) {
                            return AckFailure(parts_.options, report, request.ack_ids());
                          });
 }
@@ -204,8 +207,9 @@ void SubscriberService::ModifyAckDeadline(pubsub::ModifyAckDeadlineRequest& requ
     SLUICE_ASSIGN_OR_RETURN(std::vector<core::AckId> ids, UnlessMissing(name, OpenIds(request)));
     return engine::ModifyAckDeadlines{std::move(name), std::move(ids), {extension}};
   };
-  Serve<core::AckReport>(method::kModifyAckDeadline, {api::kSubscriptionType, request.subscription()},
-                         call, decode, [this, &request](const core::AckReport& report) {
+  Serve<core::AckReport>(method::kModifyAckDeadline,
+                         {api::kSubscriptionType, request.subscription()}, call, decode,
+                         [this, &request](const core::AckReport& report) {
                            return AckFailure(parts_.options, report, request.ack_ids());
                          });
 }
@@ -229,7 +233,7 @@ void SubscriberService::Pull(pubsub::PullRequest& request, pubsub::PullResponse&
         if (call.IsCancelled()) Return(request.subscription(), pulled);
         for (const core::DeliveredMessage& message : pulled.messages) {
           api::EncodeReceived(*parts_.ack_ids, pulled.subscription, message,
-                         response.add_received_messages());
+                              response.add_received_messages());
         }
       });
 }
@@ -260,13 +264,13 @@ void SubscriberService::CreateSnapshot(pubsub::CreateSnapshotRequest& request,
 void SubscriberService::UpdateSnapshot(pubsub::UpdateSnapshotRequest& request,
                                        pubsub::Snapshot& response, Call& call) {
   const auto decode = [this, &request]() -> StatusOr<engine::UpdateSnapshot> {
-    SLUICE_ASSIGN_OR_RETURN(SnapshotName name,
-                            api::ReadName<SnapshotName>(request.snapshot().name(), "snapshot.name"));
+    SLUICE_ASSIGN_OR_RETURN(
+        SnapshotName name, api::ReadName<SnapshotName>(request.snapshot().name(), "snapshot.name"));
     return engine::UpdateSnapshot{std::move(name),
                                   api::DecodeSnapshotUpdate(request, parts_.clock->Now())};
   };
-  Serve<core::Snapshot>(method::kUpdateSnapshot, {api::kSnapshotType, request.snapshot().name()}, call,
-                        decode, EncodeTo(response));
+  Serve<core::Snapshot>(method::kUpdateSnapshot, {api::kSnapshotType, request.snapshot().name()},
+                        call, decode, EncodeTo(response));
 }
 
 void SubscriberService::GetSnapshot(pubsub::GetSnapshotRequest& request, pubsub::Snapshot& response,
@@ -282,7 +286,9 @@ void SubscriberService::ListSnapshots(pubsub::ListSnapshotsRequest& request,
   ServeList<engine::ListSnapshots, core::Snapshot>(
       method::kListSnapshots, {api::kProjectType, request.project()}, request, response, call,
       [&request] { return api::ReadProject(request.project(), "project"); },
-      [&response](const core::Snapshot& each) { api::EncodeSnapshot(each, response.add_snapshots()); });
+      [&response](const core::Snapshot& each) {
+        api::EncodeSnapshot(each, response.add_snapshots());
+      });
 }
 
 void SubscriberService::DeleteSnapshot(pubsub::DeleteSnapshotRequest& request, Empty& /*response*/,

@@ -419,7 +419,8 @@ TEST(AckFailure, HasTheReasonOfItsStatusFirst) {
   google::protobuf::RepeatedPtrField<std::string> ids;
   for (const char* id : {"early", "stale"}) *ids.Add() = id;
   using Reasons = std::vector<std::string>;
-  const auto reasons = [&](const api::PubsubOptions& options, std::vector<core::AckOutcome> outcomes) {
+  const auto reasons = [&](const api::PubsubOptions& options,
+                           std::vector<core::AckOutcome> outcomes) {
     Reasons found;
     const core::AckReport report{{.is_exactly_once = true}, std::move(outcomes)};
     const google::rpc::Status shown = api::ToRpcStatus(AckFailure(options, report, ids));

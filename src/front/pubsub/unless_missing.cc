@@ -31,8 +31,8 @@ core::MessageResource Parse(std::string_view text) {
 }  // namespace
 
 std::string_view TypeOf(const core::MessageResource& resource) {
-  static constexpr std::string_view kTypes[] = {api::kTopicType, api::kSubscriptionType, api::kSnapshotType,
-                                                api::kSchemaType};
+  static constexpr std::string_view kTypes[] = {api::kTopicType, api::kSubscriptionType,
+                                                api::kSnapshotType, api::kSchemaType};
   return kTypes[resource.index()];
 }
 

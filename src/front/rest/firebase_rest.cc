@@ -4,8 +4,8 @@
 #include <memory>
 #include <string_view>
 
-#include "base/names.h"
 #include "api/errors.h"
+#include "base/names.h"
 #include "front/tasks/names.h"
 #include "google/rpc/error_details.pb.h"
 

@@ -12,7 +12,7 @@ StatusOr<std::string> Gunzip(std::string_view bytes, std::size_t bytes_max) {
       return text;
     case net::GunzipResult::kInvalid:
       return InvalidArgument(
-          "Content-Encoding gzip: the body is not gzip, is cut short, or goes on after its end");
+          "Content-Encoding gzip: the body is not gzip, is truncated, or has trailing data");
     case net::GunzipResult::kTooLarge:
       break;
   }

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "front/access/refusals.h"
 #include "api/errors.h"
+#include "front/access/refusals.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::front {

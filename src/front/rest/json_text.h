@@ -7,9 +7,9 @@
 // Threading: thread-safe. Failure: INVALID_ARGUMENT for invalid input.
 
 #include "front/json/message_json.h"
-#include "net/http.h"
 #include "front/rest/query_fields.h"
 #include "google/protobuf/message.h"
+#include "net/http.h"
 #include "sluice/status.h"
 
 namespace sluice::front {

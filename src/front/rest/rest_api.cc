@@ -9,10 +9,10 @@
 #include <array>
 #include <string>
 
+#include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
 #include "front/access/entry_guard.h"
-#include "api/errors.h"
 #include "front/rest/gzip.h"
 #include "front/rest/json_text.h"
 #include "front/rest/query_fields.h"
@@ -89,14 +89,14 @@ class RestCall final : public Call {
   static constexpr std::size_t kShortResponseBytes = 2048;
 
   void Respond(const Status& status) {
-    responder_.Send(status.ok() ? Answer() : JsonError(status, style_));
+    responder_.Send(status.ok() ? MakeResponse() : JsonError(status, style_));
     delete this;
   }
 
-  net::HttpResponse Answer() const {
-    net::HttpResponse answer = JsonResponse(*response_, style_);
-    if (!wrap_.empty()) answer.body = fmt::format("{{\n\"{}\": {}}}\n", wrap_, answer.body);
-    return answer;
+  net::HttpResponse MakeResponse() const {
+    net::HttpResponse result = JsonResponse(*response_, style_);
+    if (!wrap_.empty()) result.body = fmt::format("{{\n\"{}\": {}}}\n", wrap_, result.body);
+    return result;
   }
 
   env::Executor* const worker_;
@@ -135,8 +135,8 @@ Status FillRequest(const net::HttpRequest& http, const std::string& body_field,
     const std::string told = body_field.empty() ? "" : GetFieldText(*message, binding.field);
     if (!told.empty() && told != binding.value) {
       return api::AtField(binding.field,
-                     InvalidArgument("{} is {} in the body or a parameter and {} in the path",
-                                     binding.field, told, binding.value));
+                          InvalidArgument("{} is {} in the body or a parameter and {} in the path",
+                                          binding.field, told, binding.value));
     }
     SLUICE_RETURN_IF_ERROR(SetFieldFromText(message, binding.field, binding.value));
   }
@@ -247,8 +247,8 @@ void RestApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
     if (!status.ok()) return open->Finish(status);
     return method.run(open->mutable_request(), open->response(), *open);
   }
-  refuse(NotFound("{} {} is no method of an API that is served here", *effective_method,
-                  request.path));
+  refuse(
+      NotFound("{} {} is not a method of any API on this server", *effective_method, request.path));
 }
 
 }  // namespace sluice::front

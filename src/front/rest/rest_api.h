@@ -22,10 +22,10 @@
 
 #include "env/executor.h"
 #include "front/call_gate.h"
-#include "net/http.h"
 #include "front/rest/path_template.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
+#include "net/http.h"
 
 namespace sluice::front {
 

@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "listener/request_fields.h"
 #include "front/rest/tasks_rest.h"
 #include "front/rest/testing.h"
 #include "front/tasks/testing/service_fixture.h"
+#include "listener/request_fields.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::front {

@@ -45,7 +45,7 @@ bool IsWordEnd(char c) {
 // `position` counts bytes from 1.
 Status SyntaxError(std::size_t position, std::string_view what) {
   return api::AtField(kFilterField,
-                 InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
+                      InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
 }
 
 class Lexer {
@@ -269,8 +269,8 @@ Filter& Filter::operator=(Filter&&) noexcept = default;
 
 StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message) {
   if (text.size() > kFilterBytesMax) {
-    return api::AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}", kFilterField,
-                                                 text.size(), kFilterBytesMax));
+    return api::AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}",
+                                                      kFilterField, text.size(), kFilterBytesMax));
   }
   Filter filter;
   SLUICE_ASSIGN_OR_RETURN(filter.root_, Parser(text, message).Run());

@@ -35,9 +35,7 @@ void AddMethods(TasksService<Api>* service, net::GrpcMethods* methods) {
 
 }  // namespace
 
-void AddTasks(TasksServiceV2* service, net::GrpcMethods* methods) {
-  AddMethods(service, methods);
-}
+void AddTasks(TasksServiceV2* service, net::GrpcMethods* methods) { AddMethods(service, methods); }
 
 void AddTasks(TasksServiceV2Beta3* service, net::GrpcMethods* methods) {
   AddMethods(service, methods);

@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
-#include "listener/request_fields.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "google/cloud/tasks/v2/cloudtasks.grpc.pb.h"
 #include "google/rpc/error_details.pb.h"
 #include "google/rpc/status.pb.h"
+#include "listener/request_fields.h"
 #include "net/testing/test_server.h"
 
 namespace sluice::front::testing {

@@ -41,19 +41,19 @@ Status CheckPolicy(const Policy& policy) {
   for (const Binding& binding : policy.bindings()) {
     if (binding.role().empty() || binding.members().empty()) {
       return api::AtField("policy.bindings",
-                     InvalidArgument("policy.bindings: a binding needs a role and a member"));
+                          InvalidArgument("policy.bindings: a binding needs a role and a member"));
     }
     members += binding.members_size();
   }
   if (members > kPolicyMembersMax) {
     return api::AtField("policy.bindings",
-                   InvalidArgument("policy.bindings have {} members; allowed are {}", members,
-                                   kPolicyMembersMax));
+                        InvalidArgument("policy.bindings have {} members; allowed are {}", members,
+                                        kPolicyMembersMax));
   }
   if (HasConditions(policy) && policy.version() != 3) {
     return api::AtField("policy.version",
-                   InvalidArgument("policy.version is {}; a binding with a condition needs 3",
-                                   policy.version()));
+                        InvalidArgument("policy.version is {}; a binding with a condition needs 3",
+                                        policy.version()));
   }
   if (const std::size_t bytes = policy.ByteSizeLong(); bytes > kPolicyBytesMax) {
     return api::AtField(
@@ -67,7 +67,7 @@ Status CheckRequestedVersion(int version, const Policy& policy) {
   SLUICE_RETURN_IF_ERROR(CheckVersion(version, kField));
   if (version == 3 || !HasConditions(policy)) return absl::OkStatus();
   return api::AtField(kField, InvalidArgument("{} is {}; the policy has conditions, which need 3",
-                                         kField, version));
+                                              kField, version));
 }
 
 StatusOr<Policy> MergePolicy(const Policy& stored,

@@ -45,7 +45,7 @@ StatusOr<std::string> api::ReadProject(const std::string& name) {
   StatusOr<LocationName> as_location = LocationName::Parse(name + "/locations/l");
   if (as_location.ok()) return std::move(as_location->project);
   return api::AtField("name",
-                 InvalidArgument("name \"{}\" does not have the form projects/PROJECT", name));
+                      InvalidArgument("name \"{}\" does not have the form projects/PROJECT", name));
 }
 
 StatusOr<LocationListing> Decode(const location::ListLocationsRequest& request, Time now) {

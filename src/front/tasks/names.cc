@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "core/tasks/error_field.h"
 #include "api/errors.h"
+#include "core/tasks/error_field.h"
 
 namespace sluice::front {
 namespace {
@@ -45,8 +45,8 @@ StatusOr<LocationName> ReadCmekConfigName(std::string_view name, std::string_vie
   constexpr std::string_view kSuffix = "/cmekConfig";
   if (!name.ends_with(kSuffix)) {
     return api::AtField(field, InvalidArgument("{} \"{}\" does not have the form "
-                                          "projects/PROJECT/locations/LOCATION/cmekConfig",
-                                          field, name));
+                                               "projects/PROJECT/locations/LOCATION/cmekConfig",
+                                               field, name));
   }
   name.remove_suffix(kSuffix.size());
   return ReadLocationName(name, field);

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "front/tasks/task_codec.h"
 #include "api/time_codec.h"
+#include "front/tasks/task_codec.h"
 #include "google/protobuf/empty.pb.h"
 
 namespace sluice::front {

@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "absl/strings/escaping.h"
-#include "base/codec.h"
 #include "api/errors.h"
+#include "base/codec.h"
 
 namespace sluice::front {
 namespace {
@@ -46,13 +46,14 @@ std::uint64_t ChecksumOf(std::string_view bytes) {
 
 Status InvalidPageToken() {
   return api::AtField(kTokenField, InvalidArgument("{} is not a token of this service; pass back "
-                                              "next_page_token unchanged",
-                                              kTokenField));
+                                                   "next_page_token unchanged",
+                                                   kTokenField));
 }
 
 StatusOr<std::size_t> PageSize(std::int32_t asked, std::int32_t limit) {
   if (asked < 0) {
-    return api::AtField("page_size", InvalidArgument("page_size is {}; it cannot be negative", asked));
+    return api::AtField("page_size",
+                        InvalidArgument("page_size is {}; it cannot be negative", asked));
   }
   return static_cast<std::size_t>(asked == 0 ? limit : std::min(asked, limit));
 }
@@ -87,16 +88,17 @@ StatusOr<std::string> ReadPageToken(const Listing& listing, std::string_view tok
     return InvalidPageToken();
   }
   if (listing_hash != HashOf(listing)) {
-    return api::AtField(kTokenField, InvalidArgument("{} belongs to another listing: method, parent and "
-                                                "filter must stay the same from page to page",
-                                                kTokenField));
+    return api::AtField(kTokenField,
+                        InvalidArgument("{} belongs to another listing: method, parent and "
+                                        "filter must stay the same from page to page",
+                                        kTokenField));
   }
   // A token from the future is valid: the clock of the server was set back.
   if (now - issued > kPageTokenTtl) {
     return api::AtField(kTokenField,
-                   InvalidArgument("{} was issued at {}; tokens are valid for {}", kTokenField,
-                                   absl::FormatTime(issued, absl::UTCTimeZone()),
-                                   absl::FormatDuration(kPageTokenTtl)));
+                        InvalidArgument("{} was issued at {}; tokens are valid for {}", kTokenField,
+                                        absl::FormatTime(issued, absl::UTCTimeZone()),
+                                        absl::FormatDuration(kPageTokenTtl)));
   }
   return cursor;
 }

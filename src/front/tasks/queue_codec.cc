@@ -6,8 +6,8 @@
 #include <string>
 
 #include "api/errors.h"
-#include "front/tasks/target_codec.h"
 #include "api/time_codec.h"
+#include "front/tasks/target_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -29,7 +29,7 @@ StatusOr<std::optional<Duration>> ReadSpan(bool is_set, const google::protobuf::
   SLUICE_ASSIGN_OR_RETURN(const Duration span, api::DecodeSpan(in, field));
   if (span < absl::ZeroDuration()) {
     return api::AtField(field, InvalidArgument("{} is {}; it cannot be negative", field,
-                                          absl::FormatDuration(span)));
+                                               absl::FormatDuration(span)));
   }
   const Duration kept = Truncate(span, precision);
   return kept == absl::ZeroDuration() ? std::optional<Duration>() : kept;
@@ -59,10 +59,12 @@ StatusOr<RetrySpans> ReadSpans(const RetryConfig& in, std::string_view parent) {
 Status CheckType(tasks_v2beta3::Queue::Type type) {
   constexpr std::string_view kField = "queue.type";
   if (!tasks_v2beta3::Queue::Type_IsValid(type)) {
-    return api::AtField(kField, InvalidArgument("{}: {} names no type", kField, static_cast<int>(type)));
+    return api::AtField(kField,
+                        InvalidArgument("{}: {} names no type", kField, static_cast<int>(type)));
   }
   if (type != tasks_v2beta3::Queue::PULL) return absl::OkStatus();
-  return api::AtField(kField, Unimplemented("{} is PULL; this server has PUSH queues only", kField));
+  return api::AtField(kField,
+                      Unimplemented("{} is PULL; this server has PUSH queues only", kField));
 }
 
 template <typename T>
@@ -106,10 +108,11 @@ StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
   const auto& rate = queue.rate_limits();
   if (selection.Includes("rate_limits.max_dispatches_per_second")) {
     if (!std::isfinite(rate.max_dispatches_per_second())) {
-      return api::AtField("queue.rate_limits.max_dispatches_per_second",
-                     InvalidArgument("queue.rate_limits.max_dispatches_per_second is {}; it must "
-                                     "be a finite number",
-                                     rate.max_dispatches_per_second()));
+      return api::AtField(
+          "queue.rate_limits.max_dispatches_per_second",
+          InvalidArgument("queue.rate_limits.max_dispatches_per_second is {}; it must "
+                          "be a finite number",
+                          rate.max_dispatches_per_second()));
     }
     patch.max_dispatches_per_second = rate.max_dispatches_per_second();  // zero: the default
   }
@@ -142,9 +145,9 @@ StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
     const double ratio = queue.stackdriver_logging_config().sampling_ratio();
     if (!(ratio >= 0 && ratio <= 1)) {
       return api::AtField("queue.stackdriver_logging_config.sampling_ratio",
-                     InvalidArgument("queue.stackdriver_logging_config.sampling_ratio is {}; "
-                                     "allowed are 0 to 1",
-                                     ratio));
+                          InvalidArgument("queue.stackdriver_logging_config.sampling_ratio is {}; "
+                                          "allowed are 0 to 1",
+                                          ratio));
     }
     patch.log_sampling_ratio = ratio;
   }
@@ -195,13 +198,14 @@ StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_vi
   const auto path = [field](std::string_view leaf) { return fmt::format("{}.{}", field, leaf); };
   if (in.max_attempts() < -1) {
     return api::AtField(path("max_attempts"),
-                   InvalidArgument("{}.max_attempts is {}; the least is -1, for no limit", field,
-                                   in.max_attempts()));
+                        InvalidArgument("{}.max_attempts is {}; the least is -1, for no limit",
+                                        field, in.max_attempts()));
   }
   if (in.max_doublings() < 0) {
-    return api::AtField(path("max_doublings"), InvalidArgument("{}.max_doublings is {}; it cannot be "
-                                                          "negative",
-                                                          field, in.max_doublings()));
+    return api::AtField(path("max_doublings"),
+                        InvalidArgument("{}.max_doublings is {}; it cannot be "
+                                        "negative",
+                                        field, in.max_doublings()));
   }
   SLUICE_ASSIGN_OR_RETURN(const RetrySpans spans, ReadSpans(in, field));
   core::RetryPatch retry;

@@ -7,10 +7,10 @@
 //
 // Threading: thread-safe.
 
+#include "api/field_mask.h"
 #include "core/tasks/model.h"
 #include "core/tasks/types.h"
 #include "front/tasks/api.h"
-#include "api/field_mask.h"
 #include "sluice/status.h"
 
 namespace sluice::front {
@@ -19,7 +19,8 @@ namespace sluice::front {
 /// output-only fields, the name, and max_burst_size in v2. Errors: INVALID_ARGUMENT for invalid
 /// values; UNIMPLEMENTED for pull queues.
 template <typename Queue>
-StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue, const api::FieldSelection& selection);
+StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
+                                               const api::FieldSelection& selection);
 
 template <typename Queue>
 void EncodeQueue(const core::Queue& queue, Queue* out);

@@ -19,11 +19,11 @@
 #include <string_view>
 #include <vector>
 
+#include "api/field_mask.h"
 #include "engine/commands.h"
 #include "front/call_flow.h"
 #include "front/call_gate.h"
 #include "front/tasks/api.h"
-#include "api/field_mask.h"
 #include "front/tasks/service_accounts.h"
 #include "front/tasks/task_codec.h"
 

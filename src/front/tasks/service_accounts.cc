@@ -5,9 +5,9 @@
 #include <variant>
 
 #include "access/act_as.h"
+#include "api/errors.h"
 #include "base/server_address.h"
 #include "core/tasks/target_config.h"
-#include "api/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -74,9 +74,10 @@ Status ServiceAccounts::CheckEmail(const Context& context, const std::string& em
   if (email.empty()) return absl::OkStatus();
   SLUICE_RETURN_IF_ERROR(CheckActAs(context, email, ""));
   if (known_.empty() || std::ranges::find(known_, email) != known_.end()) return absl::OkStatus();
-  return api::AtField(field, NotFound("{}: service account \"{}\" does not exist; this server knows "
-                                 "those of its option tokens.service_accounts",
-                                 field, email));
+  return api::AtField(field,
+                      NotFound("{}: service account \"{}\" does not exist; this server knows "
+                               "those of its option tokens.service_accounts",
+                               field, email));
 }
 
 Status ServiceAccounts::Check(const Context& context, const core::Token& token) const {

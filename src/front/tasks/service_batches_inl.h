@@ -37,8 +37,9 @@ inline StatusOr<std::string> ReadRequestId(std::string_view text) {
     id.push_back(static_cast<char>(std::tolower(c)));
   }
   if (is_uuid) return id;
-  return api::AtField("request_id", InvalidArgument("request_id \"{}\" is no UUID of the form {}",
-                                               text.substr(0, 2 * kForm.size()), kForm));
+  return api::AtField("request_id",
+                      InvalidArgument("request_id \"{}\" is not a UUID of the form {}",
+                                      text.substr(0, 2 * kForm.size()), kForm));
 }
 
 /// Decodes the fields that both batch methods have.
@@ -99,9 +100,9 @@ auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest&
   for (const auto& each : request.requests()) {
     if (each.parent() != request.parent()) {
       return api::AtField("requests.parent",
-                     InvalidArgument("requests.parent is \"{}\"; it must be the parent of the "
-                                     "batch, \"{}\"",
-                                     each.parent(), request.parent()));
+                          InvalidArgument("requests.parent is \"{}\"; it must be the parent of the "
+                                          "batch, \"{}\"",
+                                          each.parent(), request.parent()));
     }
     SLUICE_RETURN_IF_ERROR(
         DecodeTaskId(each.task(), batch.command.call.queue, request.parent()).status());
@@ -129,7 +130,7 @@ void TasksService<Api>::BatchCreateTasks(typename Api::BatchCreateTasksRequest& 
     auto check_and_submit = [this, &request, &response, checked = *std::move(batch)](
                                 const Context& next_context,
                                 const StatusOr<core::QueueTargets>& targets) mutable {
-      // A missing queue is reported in the operation. Its tasks are refused here all the same,
+      // A missing queue is reported in the operation. Its tasks are still refused here,
       // since the queue may be created before the batch arrives.
       if (!targets.ok() && !absl::IsNotFound(targets.status())) {
         return flow_.End(next_context, targets.status());
@@ -213,8 +214,9 @@ auto TasksService<Api>::DecodeBatchDelete(const typename Api::BatchDeleteTasksRe
   for (const std::string& text : request.names()) {
     SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(text, "names"));
     if (name.queue != deletion->call.queue) {
-      return api::AtField("names", InvalidArgument("names: \"{}\" is no task of the parent, \"{}\"",
-                                              text, request.parent()));
+      return api::AtField("names",
+                          InvalidArgument("names: \"{}\" is not a task of the parent, \"{}\"", text,
+                                          request.parent()));
     }
     deletion->names.push_back(std::move(name));
   }

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "base/codec.h"
 #include "api/errors.h"
+#include "base/codec.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/methods.h"

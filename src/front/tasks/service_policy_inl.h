@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "front/tasks/engine_call.h"
 #include "api/field_mask.h"
+#include "front/tasks/engine_call.h"
 #include "front/tasks/iam_policy.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -94,9 +94,9 @@ void TasksService<Api>::TestIamPermissions(google::iam::v1::TestIamPermissionsRe
     if (!name.ok()) return flow_.End(context, name.status());
     for (const std::string& permission : request.permissions()) {
       if (permission.find('*') == std::string::npos) continue;
-      return flow_.End(context,
-                       api::AtField("permissions",
-                               InvalidArgument("permissions: \"{}\" has a wildcard", permission)));
+      return flow_.End(
+          context, api::AtField("permissions",
+                                InvalidArgument("permissions: \"{}\" has a wildcard", permission)));
     }
     engine_->Submit(engine::GetQueue{*std::move(name)}, [this, context, &request,
                                                          &response](const engine::Reply& reply) {
@@ -135,15 +135,17 @@ void TasksService<Api>::UpdateCmekConfig(typename Api::UpdateCmekConfigRequest& 
   const auto decode = [&request]() -> Status {
     const auto location = ReadCmekConfigName(request.cmek_config().name(), "cmek_config.name");
     SLUICE_RETURN_IF_ERROR(location.status());
-    SLUICE_ASSIGN_OR_RETURN(const api::FieldSelection named,
-                            api::FieldSelection::Resolve(request.update_mask(),
-                                                    *Api::CmekConfig::descriptor(), "update_mask"));
+    SLUICE_ASSIGN_OR_RETURN(
+        const api::FieldSelection named,
+        api::FieldSelection::Resolve(request.update_mask(), *Api::CmekConfig::descriptor(),
+                                     "update_mask"));
     if (!named.Includes("kms_key") || request.cmek_config().kms_key().empty()) {
       return absl::OkStatus();
     }
-    return api::AtField("cmek_config.kms_key",
-                   Unimplemented("cmek_config.kms_key: this server does not encrypt tasks with a "
-                                 "key of yours"));
+    return api::AtField(
+        "cmek_config.kms_key",
+        Unimplemented("cmek_config.kms_key: this server does not encrypt tasks with a "
+                      "key of yours"));
   };
   const auto work = [this, decode, &request, &response](const Context& context) {
     const Status status = decode();

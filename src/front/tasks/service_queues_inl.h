@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "front/tasks/engine_call.h"
 #include "api/field_mask.h"
+#include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
@@ -45,9 +45,10 @@ StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueR
   engine::CreateQueue command;
   SLUICE_ASSIGN_OR_RETURN(command.name, ReadQueueName(request.queue().name(), "queue.name"));
   if (command.name.location != parent) {
-    return api::AtField("queue.name", InvalidArgument("queue.name: the location of the request (\"{}\") "
-                                                 "is not the location in the queue's name (\"{}\")",
-                                                 request.parent(), request.queue().name()));
+    return api::AtField("queue.name",
+                        InvalidArgument("queue.name: the location of the request (\"{}\") "
+                                        "is not the location in the queue's name (\"{}\")",
+                                        request.parent(), request.queue().name()));
   }
   SLUICE_ASSIGN_OR_RETURN(command.settings, DecodeQueueSettings(request.queue(), {}));
   return command;
@@ -58,9 +59,9 @@ StatusOr<engine::UpdateQueue> DecodeUpdateQueue(const typename Api::UpdateQueueR
   if (!request.has_queue()) return api::AtField("queue", InvalidArgument("queue is required"));
   engine::UpdateQueue command;
   SLUICE_ASSIGN_OR_RETURN(command.name, ReadQueueName(request.queue().name(), "queue.name"));
-  SLUICE_ASSIGN_OR_RETURN(
-      const api::FieldSelection selection,
-      api::FieldSelection::Resolve(request.update_mask(), *Api::Queue::descriptor(), "update_mask"));
+  SLUICE_ASSIGN_OR_RETURN(const api::FieldSelection selection,
+                          api::FieldSelection::Resolve(request.update_mask(),
+                                                       *Api::Queue::descriptor(), "update_mask"));
   SLUICE_ASSIGN_OR_RETURN(command.patch, DecodeQueueSettings(request.queue(), selection));
   return command;
 }

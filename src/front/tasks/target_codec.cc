@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/tasks/target_config.h"
 #include "api/errors.h"
 #include "api/http_rules.h"
+#include "core/tasks/target_config.h"
 
 namespace sluice::front {
 namespace {
@@ -39,7 +39,7 @@ Status DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::Tar
       if (!Uri::Scheme_IsValid(uri.scheme())) {
         constexpr std::string_view kField = "queue.http_target.uri_override.scheme";
         return api::AtField(kField, InvalidArgument("{}: {} names no scheme", kField,
-                                               static_cast<int>(uri.scheme())));
+                                                    static_cast<int>(uri.scheme())));
       }
       patch->scheme->emplace(static_cast<core::UriScheme>(uri.scheme()));
     }
@@ -66,7 +66,7 @@ Status DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::Tar
       constexpr std::string_view kField =
           "queue.http_target.uri_override.uri_override_enforce_mode";
       return api::AtField(kField,
-                     InvalidArgument("{}: {} names no mode", kField, static_cast<int>(mode)));
+                          InvalidArgument("{}: {} names no mode", kField, static_cast<int>(mode)));
     }
     patch->mode = static_cast<core::UriEnforceMode>(mode);
   }
@@ -214,7 +214,7 @@ StatusOr<core::HttpRequest> DecodeAppEngine(AppEngineRequest& in, const Location
       api::CheckAppEngineBody(out.method, in.body().size(), "task.app_engine_http_request.body"));
   SLUICE_ASSIGN_OR_RETURN(out.headers,
                           api::StoredAppEngineHeaders(*in.mutable_headers(), in.body().size(),
-                                                 "task.app_engine_http_request.headers"));
+                                                      "task.app_engine_http_request.headers"));
   core::AppEngineRouting& routing = out.app_engine.emplace();
   routing.service = in.app_engine_routing().service();
   routing.version = in.app_engine_routing().version();
@@ -282,9 +282,9 @@ StatusOr<core::HttpRequest> DecodeTarget(Task& task, const LocationName& locatio
     return DecodeAppEngine(*task.mutable_app_engine_http_request(), location);
   }
   return api::AtField("task.http_request",
-                 InvalidArgument("task.{} is not set: a task needs an http_request or an "
-                                 "app_engine_http_request",
-                                 Task::descriptor()->oneof_decl(0)->name()));
+                      InvalidArgument("task.{} is not set: a task needs an http_request or an "
+                                      "app_engine_http_request",
+                                      Task::descriptor()->oneof_decl(0)->name()));
 }
 
 template <typename Task>
@@ -304,7 +304,7 @@ void EncodeTarget(const core::HttpRequest& request, TaskView view, Task* out) {
 
 #define SLUICE_TARGET_CODEC(ns)                                                      \
   template StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(    \
-      const ns::Queue&, const api::FieldSelection&);                                      \
+      const ns::Queue&, const api::FieldSelection&);                                 \
   template void EncodeQueueTargets(const core::QueueTargets&, ns::Queue*);           \
   template StatusOr<core::HttpRequest> DecodeTarget(ns::Task&, const LocationName&); \
   template void EncodeTarget(const core::HttpRequest&, TaskView, ns::Task*)

@@ -8,10 +8,10 @@
 
 #include <memory>
 
+#include "api/field_mask.h"
 #include "base/names.h"
 #include "core/tasks/model.h"
 #include "front/tasks/api.h"
-#include "api/field_mask.h"
 #include "sluice/status.h"
 
 namespace sluice::front {

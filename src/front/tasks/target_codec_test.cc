@@ -43,8 +43,9 @@ class TargetCodec : public ::testing::Test {
                                       const core::QueueTargets& base = {}) {
     google::protobuf::FieldMask paths;
     for (const std::string& path : mask) paths.add_paths(path);
-    SLUICE_ASSIGN_OR_RETURN(const api::FieldSelection selection,
-                            api::FieldSelection::Resolve(paths, *Queue::descriptor(), "update_mask"));
+    SLUICE_ASSIGN_OR_RETURN(
+        const api::FieldSelection selection,
+        api::FieldSelection::Resolve(paths, *Queue::descriptor(), "update_mask"));
     SLUICE_ASSIGN_OR_RETURN(const auto patch, DecodeQueueTargets(Of<Queue>(text), selection));
     if (patch == nullptr) return base;
     return core::MergeTargets("queue q", kLocation, base, *patch);

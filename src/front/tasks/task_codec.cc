@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/errors.h"
+#include "api/time_codec.h"
 #include "core/tasks/queue_config.h"
 #include "core/tasks/task_id.h"
-#include "api/errors.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
-#include "api/time_codec.h"
 
 namespace sluice::front {
 namespace {
@@ -25,8 +25,9 @@ template <typename Task>
 Status RefusePull(const Task& task) {
   if constexpr (requires { task.pull_message(); }) {
     if (task.has_pull_message()) {
-      return api::AtField("task.pull_message", InvalidArgument("task.pull_message is output only: a "
-                                                          "pull task cannot be created"));
+      return api::AtField("task.pull_message",
+                          InvalidArgument("task.pull_message is output only: a "
+                                          "pull task cannot be created"));
     }
   }
   return absl::OkStatus();
@@ -72,7 +73,8 @@ StatusOr<TaskView> DecodeView(int view) {
     case tasks_v2::Task::FULL:
       return TaskView::kFull;
     default:
-      return api::AtField("response_view", InvalidArgument("response_view: {} names no view", view));
+      return api::AtField("response_view",
+                          InvalidArgument("response_view: {} names no view", view));
   }
 }
 
@@ -82,9 +84,10 @@ StatusOr<std::string> DecodeTaskId(const Task& task, const QueueName& queue,
   if (task.name().empty()) return std::string();
   SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(task.name(), "task.name"));
   if (name.queue != queue) {
-    return api::AtField("task.name", InvalidArgument("task.name: the queue of the request (\"{}\") is "
-                                                "not the queue in the task's name (\"{}\")",
-                                                parent, name.queue.ToString()));
+    return api::AtField("task.name",
+                        InvalidArgument("task.name: the queue of the request (\"{}\") is "
+                                        "not the queue in the task's name (\"{}\")",
+                                        parent, name.queue.ToString()));
   }
   return std::move(name.task_id);
 }
@@ -147,7 +150,8 @@ Status CheckTaskSize(const core::NewTask& task, std::string_view queue_name, Tim
     api::EncodeTime(*task.schedule_time, stored.mutable_schedule_time());
   } else {
     // The core will set it; assume the longest encoding.
-    api::EncodeTime(FloorToSeconds(now) + absl::Microseconds(999'999), stored.mutable_schedule_time());
+    api::EncodeTime(FloorToSeconds(now) + absl::Microseconds(999'999),
+                    stored.mutable_schedule_time());
   }
   api::EncodeTime(FloorToSeconds(now), stored.mutable_create_time());
   if (task.dispatch_deadline != absl::ZeroDuration()) {
@@ -157,8 +161,9 @@ Status CheckTaskSize(const core::NewTask& task, std::string_view queue_name, Tim
     EncodeRetry(core::MergeRetryConfig({}, *task.retry), stored.mutable_retry_config());
   }
   if (const std::size_t bytes = stored.ByteSizeLong(); bytes > kTaskBytesMax) {
-    return api::AtField("task", InvalidArgument("task would take {} bytes as stored; allowed are {}",
-                                           bytes, kTaskBytesMax));
+    return api::AtField("task",
+                        InvalidArgument("task would take {} bytes as stored; allowed are {}", bytes,
+                                        kTaskBytesMax));
   }
   return absl::OkStatus();
 }
@@ -177,7 +182,7 @@ void EncodeTaskFields(std::string name, const core::Task& task, TaskView view, T
   out->set_response_count(progress.response_count);
   if (progress.first_dispatch_time) {
     api::EncodeTime(*progress.first_dispatch_time,
-               out->mutable_first_attempt()->mutable_dispatch_time());
+                    out->mutable_first_attempt()->mutable_dispatch_time());
   }
   if (progress.last_attempt) EncodeAttempt(*progress.last_attempt, out->mutable_last_attempt());
   if (body.retry) EncodeRetry(*body.retry, out->mutable_retry_config());

@@ -2,7 +2,7 @@
 """gRPC's own interoperability client, unmodified, against src/net.
 
 Its test cases are described in https://github.com/grpc/grpc/blob/master/doc/interop-test-descriptions.md. Left
-out are those about credentials, load balancing and backend metrics, which are no matter of a server's transport.
+out are those about credentials, load balancing and backend metrics, which do not concern a server's transport.
 
 Run: interop_test.py --server BINARY --client BINARY
 """

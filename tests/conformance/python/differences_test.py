@@ -298,7 +298,7 @@ class Sending(Difference):
         task = self.client.create_task(parent=self.queue, task=request)
         self.assertEqual(task.app_engine_http_request.app_engine_routing.host, "p.l.r.appspot.com")
         wait_until(lambda: not list(self.client.list_tasks(parent=self.queue)), SOON,
-                   lambda: "the task has not given up")
+                   lambda: "the task is not exhausted")
         with other_server("--app-engine-targets", f"default={self.target.url}") as (_, client):
             self.create_queue(client)
             client.create_task(parent=self.queue, task=request)

@@ -111,7 +111,7 @@ class MachineHarness {
   /// Reads the answer from the ledger as it is now.
   void Read(PendingLoad& load);
   /// The same for a LoadWindow whose store changes during the read: for each entry that changed
-  /// since the request, `shows_old` tells whether the answer has its old state.
+  /// since the request, `shows_old` tells whether the response has its old state.
   void ReadMixed(PendingLoad& load, const std::function<bool()>& shows_old);
   /// Delivers the answer of pending()[index], which is read first if it was not yet.
   void Deliver(std::size_t index);

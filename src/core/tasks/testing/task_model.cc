@@ -228,10 +228,10 @@ void TaskModel::Ended(const TaskEnded& ended, Time now) {
       break;
     case TaskEnd::kExhausted:
       if (!is_expected && (task.open_attempts > 0 || task.schedule_time > now)) {
-        ReportError(Name(task) + " was given up while it waits");
+        ReportError(Name(task) + " was exhausted while it waits");
       }
       if (!IsExhausted(queue->RetryOf(task), task, now)) {
-        ReportError(Name(task) + " was given up too early");
+        ReportError(Name(task) + " was exhausted too early");
       }
       break;
     case TaskEnd::kPurged:

@@ -7,11 +7,9 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,43 +20,45 @@
 #include "front/pubsub/methods.h"
 #include "google/pubsub/v1/pubsub.grpc.pb.h"
 #include "net/testing/test_server.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front::testing {
-
 
 /// Tells how calls ended. Threading: thread-safe.
 class CallLog final : public CallObserver {
  public:
   std::uint64_t Started(const Method& method) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     ++started_[method.name];
-    changed_.notify_all();
+    changed_.NotifyAll();
     return 0;
   }
   void Finished(const Method& method, std::uint64_t /*started*/, absl::StatusCode code) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     ended_[method.name] = code;
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 
   void WaitForStart(const Method& method) {
-    std::unique_lock lock(mutex_);
-    EXPECT_TRUE(
-        changed_.wait_for(lock, engine::kWaitMax, [&] { return started_[method.name] > 0; }));
+    const env::MutexLock lock(mutex_);
+    EXPECT_TRUE(changed_.WaitFor(
+        mutex_, absl::FromChrono(engine::kWaitMax),
+        [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return started_[method.name] > 0; }));
   }
   /// Waits until a call of the method has ended.
   absl::StatusCode WaitForEnd(const Method& method) {
-    std::unique_lock lock(mutex_);
-    EXPECT_TRUE(
-        changed_.wait_for(lock, engine::kWaitMax, [&] { return ended_.contains(method.name); }));
+    const env::MutexLock lock(mutex_);
+    EXPECT_TRUE(changed_.WaitFor(
+        mutex_, absl::FromChrono(engine::kWaitMax),
+        [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return ended_.contains(method.name); }));
     return ended_[method.name];
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::map<std::string_view, int> started_;
-  std::map<std::string_view, absl::StatusCode> ended_;
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  std::map<std::string_view, int> started_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string_view, absl::StatusCode> ended_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// So that a call which hangs fails its test.

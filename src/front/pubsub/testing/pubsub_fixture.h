@@ -20,7 +20,6 @@
 
 namespace sluice::front::testing {
 
-
 class WorldClock final : public env::Clock {
  public:
   explicit WorldClock(MessageEngine& engine) : engine_(engine) {}
@@ -50,7 +49,8 @@ class PubsubCall final : public Call {
 
 class PubsubTest : public ::testing::Test {
  protected:
-  explicit PubsubTest(const api::PubsubOptions& options = {}, const core::MessageLimits& limits = {})
+  explicit PubsubTest(const api::PubsubOptions& options = {},
+                      const core::MessageLimits& limits = {})
       : engine_(limits),
         services_({&engine_, &clock_, &worker_, nullptr, nullptr, &ack_ids_, options}) {}
 

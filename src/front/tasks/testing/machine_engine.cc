@@ -126,20 +126,20 @@ engine::Reply MachineEngine::Run(engine::Command& command) {
 }
 
 void MachineEngine::Submit(engine::Command command, engine::Done done) {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   engine::Reply reply = Run(command);
   if (is_holding_) {
     held_.emplace_back(std::move(done), std::move(reply));
     return;
   }
-  lock.unlock();  // the callback may submit another command
+  lock.Unlock();  // the callback may submit another command
   done(std::move(reply));
 }
 
 void MachineEngine::ReleaseReplies() {
   std::deque<std::pair<engine::Done, engine::Reply>> held;
   {
-    const std::scoped_lock lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_holding_ = false;
     held.swap(held_);
   }

@@ -9,13 +9,13 @@
 #include <atomic>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "core/tasks/testing/machine_harness.h"
 #include "engine/engine.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front::testing {
 
@@ -53,7 +53,7 @@ class MachineEngine final : public engine::Engine {
  private:
   engine::Reply Run(engine::Command& command);
 
-  std::mutex mutex_;
+  env::Mutex mutex_;  // serialises commands; tests use the other methods only between them
   core::TaskLimits limits_;
   std::unique_ptr<core::testing::MachineHarness> harness_;
   std::atomic<std::size_t> command_count_ = 0;
