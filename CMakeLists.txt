@@ -10,23 +10,23 @@ cmake_dependent_option(SLUICE_GRPC "Build sluice_gcp_grpc, for programs that use
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(SluiceOptions)
 include(SluiceTargets)
+include(SluiceArchives)
 include(SluiceLinks)
 include(SluicePackage)
 
-# ARCHITECTURE.md says which module may include which. SLUICE_AREAS picks a part, for work on one module.
+# ARCHITECTURE.md describes the layers. SLUICE_AREAS selects some folders, for work on one module.
 set(SLUICE_AREAS "" CACHE STRING "Folders to build; empty means all")
 set(areas ${SLUICE_AREAS})
 if(NOT areas)
-  set(areas proto src/base src/env src/net)
+  # The client libraries need core, api and listener: for workers of the work queue, and for consumers and their tests.
+  set(areas proto src/base src/env src/net src/core src/api src/listener)
   if(SLUICE_SERVER)
-    list(APPEND areas src/log src/store src/core src/kafka src/journal src/engine src/dispatch src/access
-      src/api src/listener src/front src/admin src/pages)
-  else()
-    list(APPEND areas src/core src/api src/listener)  # for workers of the work queue, and for consumers and their tests
+    list(APPEND areas src/log src/store src/kafka src/journal src/engine src/dispatch src/access)
   endif()
+  list(APPEND areas src/front)
   if(SLUICE_SERVER)
-    # Ahead of the libraries that it uses: Ninja follows this order, and the longest step would run last and alone.
-    list(APPEND areas src/cli)
+    # Before the libraries that they use: Ninja follows this order, and the longest step would run last and alone.
+    list(APPEND areas src/config src/telemetry src/admin src/pages src/server src/cli)
   endif()
   list(APPEND areas lib)
   if(SLUICE_TESTS)
@@ -46,3 +46,4 @@ if(SLUICE_TESTS)
 endif()
 sluice_check_links()
 sluice_write_package()
+sluice_select_archives()  # last: the steps above read the plain names of linked libraries

@@ -1,5 +1,4 @@
-# The commands of daily work. Everything is done by CMake, ctest and tools/;
-# this file only names it. `make help` lists the targets.
+# Shortcuts for CMake, ctest and tools/. `make help` lists the targets.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
@@ -13,7 +12,7 @@ SLUICE_SOAK_CLUSTER_ROUNDS ?= 100
 SLUICE_SOAK_NODE_SECONDS ?= 7200
 SLUICE_SOAK_JAVA_SECONDS ?= 600
 SLUICE_SOAK_BURN_IN_SECONDS ?= 600
-# Arguments for `make run`, `make demo`, `make flink-example`, `make bench`.
+# Arguments for `make run`, `make demo`, `make flink-example`, `make check`, `make lint` and `make bench`.
 ARGS ?=
 
 PRESETS := dev asan-ubsan asan-ubsan-core tsan
@@ -27,12 +26,12 @@ ctest = MAKEFLAGS= ctest
 toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) run-unsanitized build-sanitized
-.PHONY: help bootstrap build server release packages run demo flink-example test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
+.PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-bootstrap: ## install all that builds and tests need and this machine lacks, once
+bootstrap: ## install the missing dependencies of the build and the tests
 	@command -v python3 >/dev/null || tools/bootstrap server
 	@tools/test-times run "installation" tools/bootstrap
 
@@ -57,7 +56,7 @@ server:
 run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
 	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
 
-demo: server ## send 1,000 orders through a queue paced at 100 a second and watch them arrive
+demo: server ## send 1,000 orders through a queue limited to 100 per second and watch them arrive
 	@tools/bootstrap demo
 	@exec .deps/venv/bin/python tools/demo/run --server build/sluice $(ARGS)
 
@@ -66,6 +65,10 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 	@$(if $(filter kafka,$(ARGS)),tools/bootstrap kafka)
 	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
+
+check: bootstrap ## build, test, format and lint what differs from main; takes minutes
+	@$(MAKE) configure-dev
+	@MAKEFLAGS= tools/check --jobs $(JOBS) $(ARGS)
 
 # Also configures the preset that only `make soak` builds, so that a mistake in it shows at once.
 test: ## everything a change must pass: checks, tests, sanitizers
@@ -89,7 +92,7 @@ test-asan-ubsan test-tsan: test-%:
 	@cmake --build --preset $* -j $(JOBS)
 	@$(MAKE) run-$*
 
-# The steps of these, by the names of CMake's presets.
+# The steps of the targets above, named after CMake's presets.
 $(PRESETS:%=configure-%): configure-%:
 	@$(call quietly,cmake --preset $*)
 
@@ -107,7 +110,7 @@ build-sanitized:
 benchmarks: build ## build the programs that bench/run needs
 	@cmake --build build -j $(JOBS) --target benchmarks
 
-soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at the top of this file
+soak: benchmarks ## the long tests; the variables SLUICE_SOAK_* in this file set their length
 	@tools/bootstrap rust
 	@tools/bootstrap release
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
@@ -116,15 +119,15 @@ soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at t
 	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) ctest --preset soak
 	@$(MAKE) test-asan-ubsan
 
-bench: benchmarks ## benchmarks beside their peers; prints ratios
+bench: benchmarks ## run the benchmarks and compare with similar servers
 	@exec bench/run --build build $(ARGS)
 
 format: ## format the C++ files and the Java files of flink/
 	@tools/format
 
-lint: build ## clang-tidy over all C++ files, Error Prone over those in Java; ARGS=--changed: C++ of this change
+lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed C++ files
 	@tools/lint $(ARGS)
 	@flink/run lint
 
-clean: ## remove what was built, keep what was downloaded
-	@rm -rf build build-{release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}
+clean: ## remove the build folders, but keep downloads
+	@rm -rf build build-{incremental,release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}

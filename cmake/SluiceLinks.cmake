@@ -1,7 +1,7 @@
-# sluice_check_links()   stops the configuration when a library of ours links gRPC C++
+# sluice_check_links()   fails the configuration if one of our libraries links gRPC C++
 #
-# src/net is the transport of all libraries. Whoever links one that needed gRPC C++ would have to install it, and
-# to fit its version. Programs with generated stubs link sluice_gcp_grpc, which is apart for that reason.
+# All libraries use src/net as their transport, so that their users need not install gRPC C++ in a matching version.
+# Programs with generated stubs link the separate library sluice_gcp_grpc.
 set(SLUICE_GRPC_LIBRARIES sluice_gcp_grpc sluice_proto sluice_proto_pubsub)
 
 function(sluice_check_links)
@@ -12,7 +12,7 @@ function(sluice_check_links)
     list(TRANSFORM links REPLACE "^\\$<[A-Z_]+:(.*)>$" "\\1")
     foreach(link IN LISTS links)
       if(link MATCHES "^gRPC::" OR link IN_LIST SLUICE_GRPC_LIBRARIES)
-        message(FATAL_ERROR "${library} links ${link}, and so brings gRPC C++ to all its users")
+        message(FATAL_ERROR "${library} links ${link}, which would make all its users depend on gRPC C++")
       endif()
     endforeach()
   endforeach()

@@ -1,4 +1,4 @@
-# Language level, warnings, linker, sanitizers: what every target of ours shares.
+# Settings for all our targets: language level, warnings, linker and sanitizers.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -17,8 +17,8 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 set(SLUICE_DEPS_DIR "${deps_dir}" CACHE PATH "Where fetched build inputs are kept")
 
-# Under the thread sanitizer protobuf's headers give messages a member more than the
-# distribution's library, built without it, knows of: no message can be used then.
+# With the thread sanitizer, protobuf's headers add a member to each message. The distribution's
+# library is built without it, so such a build cannot use messages.
 set(SLUICE_HAS_MESSAGES ON)
 if(SLUICE_SANITIZE STREQUAL "thread")
   set(SLUICE_HAS_MESSAGES OFF)
@@ -27,9 +27,7 @@ endif()
 find_program(SLUICE_CCACHE ccache)
 find_program(SLUICE_MOLD mold)
 if(SLUICE_CCACHE AND PROJECT_IS_TOP_LEVEL)
-  # Paths below the tree enter the hash relative to the build folder, and the
-  # working folder not at all: one build's objects serve the other presets'
-  # builds and other checkouts.
+  # Hash relative paths and ignore the working directory, so that presets and checkouts share objects.
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
     "CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime"
@@ -41,7 +39,7 @@ if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
 endif()
 
 # Warnings are errors in the builds that are tested. Another compiler, other optimisation, or the
-# flags of another project bring other warnings, some of them false, and must not end a user's build.
+# flags of another project bring other warnings, some of them false, and must not break a user's build.
 option(SLUICE_WERROR "Treat warnings as errors also in a build without tests" OFF)
 set(sluice_werror "")
 if(SLUICE_WERROR OR (PROJECT_IS_TOP_LEVEL AND SLUICE_TESTS))
@@ -52,7 +50,7 @@ add_library(sluice_flags INTERFACE)
 target_compile_options(sluice_flags INTERFACE
   -Wall -Wextra -Wpedantic ${sluice_werror} -Wshadow -Wnon-virtual-dtor -Wold-style-cast
   -Wcast-qual -Woverloaded-virtual -Wno-missing-field-initializers)
-target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere: precompiled headers know of it
+target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere, to match the precompiled headers
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(sluice_flags INTERFACE -fsigned-char)  # as on x86-64, where the tests run
 endif()
@@ -69,6 +67,6 @@ if(SLUICE_SANITIZE)
   endif()
   target_link_options(sluice_flags INTERFACE "-fsanitize=${SLUICE_SANITIZE}")
 endif()
-# A test runs for moments and is compiled by everyone: optimising it takes half of its
-# compile time and gives nothing back. Last, so that it wins over the level of the build.
+# Optimising a test doubles its compile time and saves little when it runs. This option comes last
+# to override that of the build type.
 target_compile_options(sluice_flags INTERFACE "$<$<BOOL:$<TARGET_PROPERTY:SLUICE_TEST_CODE>>:-O0>")

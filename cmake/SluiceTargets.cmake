@@ -1,17 +1,18 @@
-# sluice_library(NAME SOURCES ... DEPS ...)   one target a module
+# sluice_library(NAME SOURCES ... DEPS ...)   one target per module
 # sluice_test(NAME SOURCES ... DEPS ... [INCLUDES folder ...] [DEFINITIONS ...] [PROGRAMS target ...]
-#             [LABELS ...] [TIMEOUT s] [OPTIMISED])   one ctest a binary; PROGRAMS are built with it.
+#             [LABELS ...] [TIMEOUT s] [OPTIMISED])   one ctest per binary; PROGRAMS are built with it.
 #             `make test` leaves a test to the build with sanitizers if that has it, unless it is marked OPTIMISED
-# sluice_test_library(NAME SOURCES ... DEPS ...)   what several tests share
+# sluice_test_library(NAME SOURCES ... DEPS ...)   code that several tests share
 # Without SLUICE_TESTS, the last two do nothing.
 #
 # A folder without threads sets SLUICE_NO_THREADS: the thread sanitizer's build has none of its tests, and no models.
 #
-# Third-party headers enter as SYSTEM, so that their warnings are not ours.
+# Third-party headers are included as SYSTEM, which suppresses their warnings.
 
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(Threads REQUIRED)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 include(SluiceUnity)
 # With sanitizers, newer versions of Abseil would give hash tables another layout than the installed library has.
 if(SLUICE_SANITIZE AND absl_VERSION GREATER_EQUAL 20240722)
@@ -32,13 +33,13 @@ if(SLUICE_GRPC AND NOT SLUICE_CORE_ONLY)
   find_package(gRPC CONFIG REQUIRED)
 endif()
 
-# Headers that nearly every file of ours includes are parsed once: a third less time a file. They
-# are others' headers only, so that no change of ours builds all anew. Files must include them
-# all the same, which tools/tidy checks (tools/used_headers.py).
+# Precompiling the most common headers saves a third of the time per file. Only third-party headers
+# are listed, so that no change of ours rebuilds everything. Files must still include what they use,
+# which tests/portability/file_by_file_test checks.
 option(SLUICE_PRECOMPILED_HEADERS "Parse the most common headers once" ON)
 if(SLUICE_PRECOMPILED_HEADERS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # What g++ 12 wrongly finds in std::string it keeps to itself only while it knows that the
-  # code is the system's, which it forgets of precompiled headers. Builds without them ask.
+  # g++ 12 has false positives in std::string. It suppresses them in system headers, but not once
+  # these are precompiled.
   target_compile_options(sluice_flags INTERFACE
     -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
 endif()
@@ -53,15 +54,15 @@ function(sluice_precompiled_headers name)
   endif()
 endfunction()
 
-# A folder whose files speak the APIs sets SLUICE_SPEAKS_API: their generated headers take a
-# file seven seconds, and are parsed once as well (see proto/).
+# A folder that uses the messages of the APIs sets SLUICE_SPEAKS_API. Their generated headers take
+# seven seconds per file, so they are precompiled as well (see proto/).
 function(sluice_reuse_headers name kind)
   if(SLUICE_PRECOMPILED_HEADERS)
     if(SLUICE_SPEAKS_API AND TARGET sluice_api_${kind})
       set(kind "api_${kind}")
     endif()
     target_precompile_headers(${name} REUSE_FROM sluice_${kind})
-    target_link_libraries(${name} PRIVATE fmt::fmt)  # the definitions must be those they were made with
+    target_link_libraries(${name} PRIVATE fmt::fmt)  # the definitions must match those of the precompiled headers
   endif()
 endfunction()
 
@@ -91,7 +92,7 @@ function(sluice_library name)
   add_library(${name} STATIC ${ARG_SOURCES})
   sluice_unity_build(${name} ${ARG_SOURCES})
   sluice_reuse_headers(${name} headers)
-  # The flags are for our code: neither installed libraries nor the targets of others get them.
+  # The flags are for our code: they reach neither the installed package nor a parent project.
   target_link_libraries(${name} PUBLIC ${ARG_DEPS} PRIVATE $<BUILD_INTERFACE:sluice_flags>)
   target_compile_features(${name} PUBLIC cxx_std_20)
   target_include_directories(${name} PUBLIC
@@ -101,7 +102,7 @@ endfunction()
 function(sluice_test_library name)
   if(SLUICE_TESTS)
     sluice_library(${name} ${ARGN})
-    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # a build of parts may have none of its tests
+    set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # with SLUICE_AREAS, no test may need it
   endif()
 endfunction()
 
@@ -113,8 +114,8 @@ function(sluice_executable name)
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} sluice_flags)
 endfunction()
 
-# sluice_test_code(TARGET ...)   libraries and programs that only tests use, and not in their loops: compiled like
-# tests, without optimisation
+# sluice_test_code(TARGET ...)   compiles helpers of tests without optimisation, like the tests; not for code in
+# their hot loops
 function(sluice_test_code)
   if(NOT SLUICE_TESTS)
     return()

@@ -1,4 +1,4 @@
-# The checks of the tree itself, as tests: they need no build.
+# Static checks of the source tree, registered as tests.
 if(SLUICE_CORE_ONLY)
   return()
 endif()
@@ -27,8 +27,13 @@ add_test(NAME tidy_workflows
   COMMAND "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows}
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 set_tests_properties(tidy_npm_types tidy_npm_lint tidy_workflows PROPERTIES LABELS tidy TIMEOUT 300)
-# clang-tidy over the part whose headers are light; `make lint` does everything.
+# clang-tidy for the product; `make lint` also checks tests and benchmarks.
 add_test(NAME tidy_lint
   COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/lint" --product --build "${PROJECT_BINARY_DIR}")
 set_tests_properties(tidy_rules tidy_self_test tidy_build_tools tidy_format tidy_pages tidy_python tidy_types PROPERTIES LABELS tidy TIMEOUT 300)
 set_tests_properties(tidy_lint PROPERTIES LABELS tidy TIMEOUT 1800 PROCESSORS 2 COST 1000)
+
+# Unity builds and precompiled headers hide missing includes.
+add_test(NAME file_by_file_build
+  COMMAND "${PROJECT_SOURCE_DIR}/tests/portability/file_by_file_test" "${PROJECT_BINARY_DIR}/file-by-file")
+set_tests_properties(file_by_file_build PROPERTIES LABELS soak-only TIMEOUT 21600)

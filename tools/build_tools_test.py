@@ -1,28 +1,34 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the tools that the build calls: bootstrap, source_groups.py, compile-unity and test-times."""
+"""Tests of the tools that the build calls: bootstrap, check, lint and test-times."""
 
 import importlib.machinery
 import importlib.util
+import json
 import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
-import typing
 import unittest
 
-import source_groups
+import build_sources
+from build_sources import Target
 
 HERE = pathlib.Path(__file__).resolve().parent
-LOADER = importlib.machinery.SourceFileLoader("test_times", str(HERE / "test-times"))
-test_times = importlib.util.module_from_spec(importlib.util.spec_from_loader("test_times", LOADER))
-LOADER.exec_module(test_times)
-
-HELPER = "namespace {{\nint Helper() {{ return {value}; }}\n}}  // namespace\nint {name}() {{ return Helper(); }}\n"
 
 
-class BuildToolsTest(unittest.TestCase):
+def load(name):
+    loader = importlib.machinery.SourceFileLoader(name.replace("-", "_"), str(HERE / name))
+    module = sys.modules[loader.name] = importlib.util.module_from_spec(importlib.util.spec_from_loader(loader.name, loader))
+    loader.exec_module(module)
+    return module
+
+
+check, lint, test_times = map(load, ("check", "lint", "test-times"))
+
+
+class FolderTest(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -30,85 +36,131 @@ class BuildToolsTest(unittest.TestCase):
 
     def write(self, name: str, text: str) -> pathlib.Path:
         path = self.folder / name
-        path.parent.mkdir(exist_ok=True)
+        path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
         return path
 
-    def compile_unity(self, *files: pathlib.Path) -> typing.Tuple[subprocess.CompletedProcess, pathlib.Path]:
-        """Compile the files as CMake does. Returns the finished process and the path of the object."""
-        source = self.write("Unity/unity_0_cxx.cxx", "".join(f'#include "{file}"\n\n' for file in files))
-        output = self.folder / "out.o"
-        done = subprocess.run(
-            [sys.executable, str(HERE / "compile-unity"), "c++", "-MD", "-MT", "out.o", "-MF", f"{output}.d",
-             "-o", str(output), "-c", str(source)], capture_output=True, text=True, check=False)
-        return done, output
+    def write_compile_commands(self, *entries):
+        self.write("build/compile_commands.json", json.dumps([
+            {"file": str(file), "command": f"c++ -std=c++20 -o x/CMakeFiles/{target}.dir/x.o -c {file}"}
+            for target, file in entries]))
 
-    def test_files_with_different_definitions_of_a_name_are_apart(self) -> None:
-        a = self.write("a.cc", HELPER.format(name="A", value=1))
-        b = self.write("b.cc", HELPER.format(name="B", value=2))
-        c = self.write("c.cc", "int C() { return 3; }\n")
-        self.assertEqual(source_groups.groups([a, b, c], 8), [[a, c], [b]])
 
-    def test_names_clash_only_within_a_namespace_and_those_inside_it(self) -> None:
-        text = "namespace {space} {{\n" + HELPER + "}}  // namespace {space}\n"
-        net, network, client = (self.write(f"{number}.cc", text.format(space=space, name="A", value=1))
-                                for number, space in enumerate(["a::net", "a::network", "a::net::client"]))
-        self.assertEqual(source_groups.groups([net, network, client], 8), [[net, network], [client]])
+class SourcesTest(FolderTest):
+    def test_targets_have_our_sources_with_and_without_a_unity_build(self):
+        unity = self.write("build/Unity/unity_0_cxx.cxx",
+                           "".join(f'#include "{self.folder}/src/log/{name}.cc"\n\n' for name in "ab"))
+        self.write_compile_commands(("log", unity), ("sim", self.folder / "sim/a.cc"), ("sim", self.folder / "sim/b.cc"),
+                                    ("messages", self.folder / "build/a.pb.cc"))
+        self.assertEqual(build_sources.targets(self.folder, self.folder / "build"),
+                         [Target("log", "c++ -std=c++20", ["src/log/a.cc", "src/log/b.cc"]),
+                          Target("sim", "c++ -std=c++20", ["sim/a.cc", "sim/b.cc"])])
 
-    def test_equal_aliases_may_be_together(self) -> None:
-        a = self.write("a.cc", "using Number = int;\n")
-        b = self.write("b.cc", "using Number = int;\n")
-        c = self.write("c.cc", "using Number = long;\n")
-        self.assertEqual(source_groups.groups([a, b, c], 8), [[a, b], [c]])
+    def test_a_change_is_what_differs_from_the_merge_base(self):
+        def git(*arguments):
+            subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *arguments], cwd=self.folder,
+                           check=True, capture_output=True)
 
-    def test_using_a_namespace_defines_no_name(self) -> None:
-        a = self.write("a.cc", "using namespace shop::order;\n")
-        b = self.write("b.cc", "int Count(int order) { return order; }\n")
-        self.assertEqual(source_groups.groups([a, b], 8), [[a, b]])
+        def commit(*names):
+            for name in names:
+                self.write(name, name)
+            git("add", ".")
+            git("commit", "-m", "x")
 
-    def test_enumerations_and_aliases_of_namespaces_clash_by_their_names(self) -> None:
-        text = "namespace {{\nnamespace api = {space};\nenum class {name} {{ kOne }};\n}}  // namespace\n"
-        a = self.write("a.cc", text.format(space="v1", name="A"))
-        b = self.write("b.cc", text.format(space="::v1", name="B"))
-        c = self.write("c.cc", text.format(space="v2", name="C"))
-        d = self.write("d.cc", text.format(space="v1", name="A"))
-        self.assertEqual(source_groups.groups([a, b, c, d], 8), [[a, b], [c], [d]])
+        git("init", "-b", "main")
+        commit("unchanged", "edited", "deleted")
+        git("branch", "work")
+        commit("later_on_main")
+        git("switch", "work")
+        commit("committed")
+        self.write("edited", "new")
+        self.write("untracked", "new")
+        (self.folder / "deleted").unlink()
+        self.assertEqual(build_sources.changed(self.folder), ["committed", "deleted", "edited", "untracked"])
 
-    def test_tests_are_together_unless_their_classes_clash(self) -> None:
-        text = "namespace {{\nclass {name} : public Base {{}};\nTEST({name}, Works) {{}}\n}}  // namespace\n"
-        a = self.write("a.cc", text.format(name="One"))
-        b = self.write("b.cc", text.format(name="Two"))
-        c = self.write("c.cc", text.format(name="One"))
-        self.assertEqual(source_groups.groups([a, b, c], 8), [[a, b], [c]])
 
-    def test_files_that_clash_are_compiled_apart(self) -> None:
-        a = self.write("a.cc", HELPER.format(name="A", value=1))
-        b = self.write("b.cc", HELPER.format(name="B", value=2))
-        done, output = self.compile_unity(a, b)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("compiled one by one", done.stderr)
-        main = self.write("main.cc", "int A();\nint B();\nint main() { return 10 * A() + B(); }\n")
-        subprocess.run(["c++", "-o", str(self.folder / "main"), str(main), str(output)], check=True)
-        self.assertEqual(subprocess.call([str(self.folder / "main")]), 12)
-        rule = pathlib.Path(f"{output}.d").read_text(encoding="utf-8")
-        self.assertEqual(rule.count(":"), 1)
-        self.assertTrue(str(a) in rule and str(b) in rule, rule)
+class CheckTest(unittest.TestCase):
+    TESTS = [
+        check.Test("log_test", "src/log", []),
+        check.Test("logging_test", "src/logging", []),
+        check.Test("sink_test", "lib/sink", []),
+        check.Test("staged_test", "lib/sink/src/staged", []),
+        check.Test("simulation", "sim", []),
+        check.Test("sink_python", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
+        check.Test("sink_recovery", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
+        check.Test("released_program", "tests", []),
+    ]
+    TARGETS = [Target("worker", "", ["tests/workqueue/worker.cc"]), Target("sluice", "", ["src/cli/main.cc"]),
+               Target("released_program", "", ["tests/released/program_test.cc"])]
 
-    def test_the_other_files_stay_together(self) -> None:
-        clashing = [self.write(f"{name}.cc", HELPER.format(name=name, value=1)) for name in "AB"]
-        others = [self.write(f"{name}.cc", f"int {name}() {{ return 2; }}\n") for name in "CD"]
-        done, output = self.compile_unity(others[0], *clashing, others[1])
-        self.assertIn("2 files compiled one by one", done.stderr)
-        main = self.write("main.cc", "int A(), B(), C(), D();\nint main() { return A() + B() + C() + D(); }\n")
-        subprocess.run(["c++", "-o", str(self.folder / "main"), str(main), str(output)], check=True)
-        self.assertEqual(subprocess.call([str(self.folder / "main")]), 6)
+    def select(self, *files):
+        return check.select(list(files), self.TESTS, self.TARGETS)
 
-    def test_a_mistake_is_reported_for_its_file(self) -> None:
-        done, _ = self.compile_unity(self.write("a.cc", "int A() { return 1; }\n"), self.write("b.cc", "int B() {\n"))
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn("b.cc:1", done.stderr)
-        self.assertNotIn("unity_0", done.stderr)
+    def test_a_source_selects_the_tests_of_its_module(self):
+        self.assertEqual(self.select("src/log/format.h"), ["log_test"])
+        self.assertEqual(self.select("src/log/format.cc", "sim/world.cc"), ["log_test", "simulation"])
 
+    def test_a_module_includes_its_subfolders_and_its_suites(self):
+        self.assertEqual(self.select("lib/sink/src/options.cc"), ["sink_python", "sink_recovery", "sink_test", "staged_test"])
+
+    def test_a_public_header_selects_the_tests_of_its_module(self):
+        self.assertEqual(self.select("src/sluice/log/format.h"), ["log_test"])
+
+    def test_a_suite_selects_itself_and_a_helper_its_folder(self):
+        self.assertEqual(self.select("tests/sink/sink_test.py"), ["sink_python", "tidy_python", "tidy_types"])
+        self.assertEqual(self.select("tests/sink/records.json"), ["sink_python", "sink_recovery"])
+
+    def test_a_source_in_tests_selects_those_that_run_its_program(self):
+        self.assertEqual(self.select("tests/workqueue/worker.cc"), ["sink_recovery"])
+        self.assertEqual(self.select("tests/released/program_test.cc"), ["released_program"])
+
+    def test_documents_and_top_level_files_select_nothing(self):
+        self.assertEqual(self.select("src/log/README.md", "Makefile", "tests/CMakeLists.txt"), [])
+
+    def test_a_tool_selects_the_static_checks(self):
+        self.assertEqual(self.select("tools/lint"), ["tidy_build_tools", "tidy_python", "tidy_self_test", "tidy_types"])
+
+
+class LintTest(FolderTest):
+    GUARDED = """
+class __attribute__((capability("mutex"))) Mutex {};
+struct Counter {
+  void Add() %s { ++count; }
+  Mutex mutex;
+  int count __attribute__((guarded_by(mutex))) = 0;
+};
+"""
+
+    def lint(self, **sources):
+        """Runs a copy of the tool in a tree that has a module and a target for each source."""
+        for name in ("tools/lint", "tools/build_sources.py", ".clang-tidy"):
+            self.write(name, (HERE.parent / name).read_text())
+        (self.folder / ".deps").symlink_to(HERE.parent / ".deps")
+        self.write_compile_commands(*((name, self.write(f"src/{name}/a.cc", text)) for name, text in sources.items()))
+        return subprocess.run([sys.executable, self.folder / "tools/lint"], capture_output=True, text=True, check=False)
+
+    def test_an_access_without_the_lock_fails(self):
+        done = self.lint(one=self.GUARDED % "")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("src/one/a.cc:4:", done.stdout)
+        self.assertIn("requires holding mutex", done.stdout)
+
+    def test_an_access_with_the_lock_passes(self):
+        done = self.lint(one=self.GUARDED % "__attribute__((requires_capability(mutex)))")
+        self.assertEqual((done.returncode, done.stdout), (0, "lint: 1 files, no finding\n"), done.stderr)
+
+    def test_targets_that_clash_are_checked_separately(self):
+        done = self.lint(one="struct Same {};\n", two="struct Same {};\nstruct bad_name {};\n")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("checking 2 targets separately", done.stdout)
+        self.assertIn("invalid case style for struct 'bad_name'", done.stdout)
+
+    def test_a_header_is_checked_through_its_source(self):
+        sources = {"src/env/backoff.cc", "src/env/thread_pool.cc", "src/net/backoff.cc"}
+        self.assertEqual(lint.sources_for(["src/env/backoff.h"], sources), {"src/env/backoff.cc"})
+
+
+class OtherToolsTest(FolderTest):
     def test_the_report_ends_with_the_results_of_ctest(self) -> None:
         log = ("1/2 Test   #1: quick ....   Passed    0.07 sec\n2/2 Test #146: slow ....***Failed    3.67 sec\n\n"
                "50% tests passed, 1 tests failed out of 2\n\nTotal Test time (real) =  10.09 sec\n")

@@ -2,7 +2,7 @@
 
 // Replaces the functions with which glibc loads shared libraries even into a static program. They
 // would need the libraries of exactly the glibc that the program was linked with. OpenSSL and
-// c-ares refer to them for uses that clients in src/net have not: names are looked up by
+// c-ares refer to them for features that src/net does not use: names are looked up by
 // ares_getaddrinfo without a service, sockets are their own, and OpenSSL's providers are built in.
 //
 // Failure: each reports that there is no such library, host or service.

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The files that tools/lint and tools/check work on: those of a build, and those of a change."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+SOURCE_FOLDERS = ("src/", "lib/", "sim/", "bench/", "tests/", "fuzz/")
+
+
+@dataclasses.dataclass
+class Target:
+    name: str
+    command: str  # the compiler and its options, without input and output
+    sources: list[str]  # relative to the top of the tree
+
+
+def targets(root: pathlib.Path, build: pathlib.Path) -> list[Target]:
+    """The targets in compile_commands.json that have sources of ours, with or without a unity build."""
+    found: dict[str, Target] = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        command, _, files = entry["command"].rpartition(" -o ")
+        name = re.findall(r"CMakeFiles/([^/]+)\.dir/", files)[0]
+        path = pathlib.Path(entry["file"])
+        members = re.findall(r'^#include "(.+)"$', path.read_text(), re.M) if path.parent.name == "Unity" else [path]
+        for source in (os.path.relpath(member, root) for member in members):
+            if source.startswith(SOURCE_FOLDERS):
+                found.setdefault(name, Target(name, command, [])).sources.append(source)
+    return list(found.values())
+
+
+def module_of(name: str) -> str:
+    """For example src/log, lib/sink or tests/admin; for other files, the top folder."""
+    parts = name.split("/")
+    if parts[:2] == ["src", "sluice"]:  # the installed headers of src/env and src/base
+        return f"src/{parts[2]}" if len(parts) > 3 else "src/base"
+    return "/".join(parts[:2] if parts[0] in ("src", "lib", "tests") and len(parts) > 2 else parts[:1])
+
+
+def changed(root: pathlib.Path, base: str = "main") -> list[str]:
+    """The files that differ from the merge base with `base`, including uncommitted, untracked and deleted ones."""
+
+    def git(*arguments: str) -> list[str]:
+        return subprocess.run(["git", *arguments], cwd=root, stdout=subprocess.PIPE, text=True,
+                              check=True).stdout.splitlines()
+
+    try:
+        tracked = git("diff", "--name-only", "--no-renames", "--merge-base", base, "--")
+    except subprocess.CalledProcessError:
+        raise SystemExit(f"cannot compare with {base}; name another branch or commit with --base") from None
+    return sorted({*tracked, *git("ls-files", "--others", "--exclude-standard")})
