@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The client libraries in a project of somebody else: installed and found by find_package, and built from a git
+"""The client libraries in another project: installed and found by find_package, and built from a git
 repository by FetchContent. Both times docs/examples/cpp is built in an empty folder and creates a task. With the
-installed libraries it also handles messages.
+installed libraries it also handles messages, and small projects request single components.
 
 Run with a complete build: package_test.py --build FOLDER --deps FOLDER WAY...
 (WAY: installed, fetched, fetched_headers)
@@ -27,6 +27,22 @@ from server import Server, Target, scratch, wait_until  # noqa: E402
 OPTIONS = argparse.Namespace()
 PARENT = "projects/p/locations/l"
 QUEUE = f"{PARENT}/queues/q"
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(components LANGUAGES CXX)
+find_package(Sluice REQUIRED {request})
+message(STATUS "gcp_grpc: ${{Sluice_gcp_grpc_FOUND}}")
+add_executable(main main.cc)
+target_link_libraries(main PRIVATE Sluice::{component})
+"""
+SYSTEM_PROGRAM = """
+#include <sluice/env/system.h>
+
+int main() {
+  sluice::env::SystemRandom random;
+  return sluice::env::SystemClock().Now() > sluice::Time() && random.Bits() != random.Bits() ? 0 : 1;
+}
+"""
 
 
 def run(*command: typing.Any) -> str:
@@ -53,7 +69,7 @@ class Package(unittest.TestCase):
         own = [entry["command"] for entry in commands if entry["file"].endswith("/create_task.cc")]
         self.assertEqual(len(own), 1)
         for option in (" -W", " -w", "-fsanitize", " -include "):
-            self.assertNotIn(option, own[0], "an option of ours reached the target of somebody else")
+            self.assertNotIn(option, own[0], "one of our compiler options reached the other project")
         return build / target
 
     def check_program(self, program: pathlib.Path, server_binary: pathlib.Path) -> None:
@@ -75,6 +91,34 @@ class Package(unittest.TestCase):
         self.check_program(program, prefix / "bin/sluice")
 
         self.check_consumer(self.build_example(f"-DCMAKE_PREFIX_PATH={prefix}", target="consume"), prefix / "bin/sluice")
+        self.check_components(prefix)
+
+    def configure(self, prefix: pathlib.Path, request: str, component: str, *without: str) -> str:
+        """Configures a project that links a component, as if the packages `without` were not installed."""
+        project = self.folder / "components"
+        project.mkdir(exist_ok=True)
+        (project / "main.cc").write_text(SYSTEM_PROGRAM)
+        (project / "CMakeLists.txt").write_text(PROJECT.format(request=request, component=component))
+        return run("cmake", "-G", "Ninja", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={prefix}",
+                   "-UCMAKE_DISABLE_FIND_PACKAGE_*", *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in without))
+
+    def check_components(self, prefix: pathlib.Path) -> None:
+        build = self.folder / "components/build"
+        self.configure(prefix, "COMPONENTS consumer", "consumer")
+        self.assertNotRegex((build / "CMakeCache.txt").read_text(), "gRPC|SQLite")
+        run("cmake", "--build", build)
+        run(build / "main")
+
+        self.configure(prefix, "COMPONENTS workqueue", "workqueue", "gRPC", "OpenSSL", "PkgConfig", "Protobuf")
+        self.assertIn("gcp_grpc: FALSE", self.configure(prefix, "COMPONENTS gcp OPTIONAL_COMPONENTS gcp_grpc", "gcp", "gRPC"))
+        with self.assertRaisesRegex(AssertionError, r'Unknown component "consumr"[\s\S]* consumer,'):
+            self.configure(prefix, "COMPONENTS consumr", "consumer")
+        with self.assertRaisesRegex(AssertionError, r'"workqueue" needs SQLite3'):
+            self.configure(prefix, "COMPONENTS workqueue", "workqueue", "SQLite3")
+
+        # Without components, every library is usable, and gRPC is optional.
+        self.configure(prefix, "", "workqueue_service", "gRPC")
+        self.assertIn("gcp_grpc: TRUE", self.configure(prefix, "", "gcp_grpc"))
 
     def check_consumer(self, program: pathlib.Path, server_binary: pathlib.Path) -> None:
         server = Server(server_binary, self.folder / "messages").start()

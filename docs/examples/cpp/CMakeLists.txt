@@ -10,7 +10,7 @@ if(SLUICE_REPOSITORY)
   FetchContent_Declare(Sluice GIT_REPOSITORY "${SLUICE_REPOSITORY}" GIT_TAG "${SLUICE_REVISION}")
   FetchContent_MakeAvailable(Sluice)
 else()
-  find_package(Sluice 0.1 REQUIRED)
+  find_package(Sluice 0.2 REQUIRED COMPONENTS consumer gcp)
 endif()
 
 add_executable(create_task create_task.cc)

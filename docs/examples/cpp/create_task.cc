@@ -18,7 +18,7 @@ int main(int argc, char** argv) {
     sluice::gcp::UnaryClient client(*std::move(pool));
     client.Send(sluice::gcp::kCreateTask, request.parent(), request,
                 sluice::gcp::kCreateTimeoutDefault, [&](sluice::Status done) { status = done; });
-    client.Close();  // waits for the answer
+    client.Close();  // waits for the response
   }
   std::cout << status << "\n";
   return status.ok() ? 0 : 1;
