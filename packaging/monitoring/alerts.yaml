@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
 
       - alert: SluiceDiskNearlyFull
         expr: sluice_disk_space_low == 1
@@ -28,7 +28,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` tells why"
+          summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` shows why"
 
       - alert: SluiceTasksGiveUp
         expr: increase(sluice_dead_letters_total{event="kept"}[15m]) > 0
@@ -50,7 +50,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A message of {{ $labels.subscription }} waits for more than 15 minutes; `sluice explain {{ $labels.subscription }}` tells why"
+          summary: "A message of {{ $labels.subscription }} has been waiting for more than 15 minutes; `sluice explain {{ $labels.subscription }}` shows why"
 
       - alert: SluiceDeadLettersLost
         expr: increase(sluice_subscription_dead_lettered_unread_total[15m]) > 0

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Adds the server to the wheel: the folder of packaging/bundle, installed into the environment's prefix.
 
-The program is $SLUICE_BINARY, or built from this tree.
+packaging/build passes its bundle in $SLUICE_BUNDLE, and the output of packaging/bundle in $SLUICE_BUNDLE_PLATFORM.
+Otherwise the hook bundles $SLUICE_BINARY, or builds the server from this tree.
 """
 
 from __future__ import annotations
@@ -19,15 +20,13 @@ class ServerBuildHook(BuildHookInterface[Any]):
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         if self.target_name != "wheel":
             return
-        root = pathlib.Path(self.root)
-        binary = os.environ.get("SLUICE_BINARY")
-        if not binary:
-            subprocess.run(["make", "release"], cwd=root, check=True)
-            binary = str(root / "build-release" / "sluice")
-        self._folder = tempfile.TemporaryDirectory(prefix="sluice-wheel-")
-        folder = pathlib.Path(self._folder.name)
-        machine, _, glibc = subprocess.run([str(root / "packaging" / "bundle"), binary, str(folder)], check=True,
-                                           stdout=subprocess.PIPE, text=True).stdout.split()
+        self._scratch = tempfile.TemporaryDirectory(prefix="sluice-wheel-")
+        if "SLUICE_BUNDLE" in os.environ:
+            folder, platform = pathlib.Path(os.environ["SLUICE_BUNDLE"]), os.environ["SLUICE_BUNDLE_PLATFORM"]
+        else:
+            folder = pathlib.Path(self._scratch.name)
+            platform = self._bundle(folder)
+        machine, _, glibc = platform.split()
         build_data["shared_scripts"][str(folder / "bin" / "sluice")] = "sluice"
         for name in ("lib", "share"):
             build_data["shared_data"][str(folder / name)] = name
@@ -36,4 +35,13 @@ class ServerBuildHook(BuildHookInterface[Any]):
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         if self.target_name == "wheel":
-            self._folder.cleanup()
+            self._scratch.cleanup()
+
+    def _bundle(self, folder: pathlib.Path) -> str:
+        root = pathlib.Path(self.root)
+        binary = os.environ.get("SLUICE_BINARY")
+        if not binary:
+            subprocess.run(["make", "release"], cwd=root, check=True)
+            binary = str(root / "build-release" / "sluice")
+        return subprocess.run([str(root / "packaging" / "bundle"), binary, str(folder)], check=True,
+                              stdout=subprocess.PIPE, text=True).stdout

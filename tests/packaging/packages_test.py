@@ -216,8 +216,8 @@ def test_virtual_time(sluice_server):
         # Some metrics exist only with a backlog.
         run(BINARY, "publish", "orders", "hello", "--server", server.address)
         run(BINARY, "tasks", "create", "mail", "http://127.0.0.1:9/", "--delay", "1h", "--server", server.address)
-        with urllib.request.urlopen(f"http://{server.address}/metrics") as answer:
-            page = answer.read().decode()
+        with urllib.request.urlopen(f"http://{server.address}/metrics") as response:
+            page = response.read().decode()
         server.stop()
         samples = {}
         for name, labels in re.findall(r"^(\w+)(?:{(.*)})? ", page, re.M):
