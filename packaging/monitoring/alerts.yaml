@@ -21,7 +21,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses calls, because it gets more than it can write"
+          summary: "{{ $labels.instance }} refuses calls, because they arrive faster than it can write them"
 
       - alert: SluiceQueueLate
         expr: (time() - sluice_queue_next_schedule_timestamp_seconds > 600) and on (instance, queue) (sluice_queue_running == 1)
@@ -64,7 +64,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} serves; check the brokers of its journal"
+          summary: "No node of {{ $labels.job }} is serving; check the brokers of its journal"
 
       - alert: SluiceClusterHasNoStandby
         expr: sluice_cluster_standbys == 0
