@@ -25,7 +25,7 @@ void InitialiseLibcurlOnce() {
   SLUICE_CHECK(kCode == CURLE_OK, "libcurl does not initialise");
 }
 
-/// What all transfers of a reactor share: DNS results and TLS sessions.
+/// Transfers share DNS results and TLS sessions.
 CURLSH* NewShare() {
   CURLSH* const share = curl_share_init();
   SLUICE_CHECK(share != nullptr, "cannot create a libcurl share");

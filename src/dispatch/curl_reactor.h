@@ -49,7 +49,7 @@ class CurlReactor {
   [[nodiscard]] CURL* NewHandle();
   [[nodiscard]] curl_socket_t OpenSocket(const curl_sockaddr& address);
 
-  /// Starts a transfer; it moves in the next Run. Returns its cell.
+  /// Starts a transfer, which progresses in the next Run. Returns its cell.
   std::size_t Add(CURL* easy);
   /// Ends a transfer, completed or not. Does not wait for a DNS lookup.
   void Remove(CURL* easy, std::size_t cell);

@@ -28,7 +28,7 @@ struct LookUps {
   std::condition_variable changed;
   bool is_released = false;
   int hanging = 0;
-  int answered = 0;
+  int responded = 0;
 };
 
 LookUps& State() {
@@ -51,7 +51,7 @@ extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo
     state.changed.notify_all();
     state.changed.wait(lock, [&] { return state.is_released; });
     --state.hanging;
-    ++state.answered;
+    ++state.responded;
     state.changed.notify_all();
     return EAI_AGAIN;
   }
@@ -63,7 +63,7 @@ namespace {
 
 using Kind = HttpResult::Kind;
 
-constexpr Duration kPatience = absl::Seconds(60);
+constexpr Duration kTestTimeout = absl::Seconds(60);
 constexpr Duration kShortDeadline = absl::Milliseconds(200);
 
 /// The result of one request.
@@ -80,7 +80,7 @@ class Pending {
   HttpResult Wait() {
     std::unique_lock lock(mutex_);
     EXPECT_TRUE(
-        changed_.wait_for(lock, absl::ToChronoNanoseconds(kPatience), [&] { return is_set_; }));
+        changed_.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout), [&] { return is_set_; }));
     return result_;
   }
 
@@ -119,7 +119,7 @@ class DnsTest : public testing::Test {
     state.changed.notify_all();
     state.changed.wait(lock, [&] { return state.hanging == 0; });
     state.is_released = false;
-    state.answered = 0;
+    state.responded = 0;
   }
 
   void Submit(std::string_view host, Duration deadline, Pending* pending) {
@@ -129,7 +129,7 @@ class DnsTest : public testing::Test {
   void WaitForHangingLookUps(int count) {
     LookUps& state = State();
     std::unique_lock lock(state.mutex);
-    ASSERT_TRUE(state.changed.wait_for(lock, absl::ToChronoNanoseconds(kPatience),
+    ASSERT_TRUE(state.changed.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout),
                                        [&] { return state.hanging >= count; }));
   }
 
@@ -139,7 +139,7 @@ class DnsTest : public testing::Test {
 
 TEST_F(DnsTest, AnUnknownHostIsAFailedConnection) {
   Pending pending;
-  Submit(kUnknownName, kPatience, &pending);
+  Submit(kUnknownName, kTestTimeout, &pending);
   const HttpResult result = pending.Wait();
   EXPECT_EQ(result.kind, Kind::kConnectionFailed);
   EXPECT_THAT(result.message, testing::HasSubstr("unknown.test"));
@@ -148,7 +148,7 @@ TEST_F(DnsTest, AnUnknownHostIsAFailedConnection) {
 TEST_F(DnsTest, ADeniedNameIsNotLookedUp) {
   HttpClient client({.policy = OutboundPolicy({}, {*HostPattern::Parse("*.test")})});
   Pending pending;
-  client.Submit(std::make_unique<Get>("http://hanging.test/", kPatience, &pending));
+  client.Submit(std::make_unique<Get>("http://hanging.test/", kTestTimeout, &pending));
   EXPECT_EQ(pending.Wait().message,
             "http://hanging.test: denied by the rule *.test in dispatch.deny");
 }
@@ -159,7 +159,7 @@ TEST_F(DnsTest, ANameThatOnlyTheProxyResolvesIsCheckedByTheRulesForNames) {
         {.policy = OutboundPolicy({*HostPattern::Parse(allowed)}, {*HostPattern::Parse("*")}),
          .proxies = {.for_http = *HttpProxy::Parse(target_->Url(""))}});
     Pending pending;
-    client.Submit(std::make_unique<Get>("http://unknown.test/", kPatience, &pending));
+    client.Submit(std::make_unique<Get>("http://unknown.test/", kTestTimeout, &pending));
     return pending.Wait();
   };
   EXPECT_THAT(send_with("127.0.0.0/8").message, testing::HasSubstr("denied by the rule *"));
@@ -170,11 +170,11 @@ TEST_F(DnsTest, ANameThatOnlyTheProxyResolvesIsCheckedByTheRulesForNames) {
 
 TEST_F(DnsTest, AHangingLookupDoesNotDelayOthers) {
   Pending hanging;
-  Submit(kHangingName, kPatience, &hanging);
+  Submit(kHangingName, kTestTimeout, &hanging);
   WaitForHangingLookUps(1);
   for (const std::string_view host : {kLocalName, std::string_view("127.0.0.1")}) {
     Pending pending;
-    Submit(host, kPatience, &pending);
+    Submit(host, kTestTimeout, &pending);
     EXPECT_EQ(pending.Wait().http_status, 200) << host;
   }
   client_.Stop(absl::ZeroDuration());
@@ -185,20 +185,20 @@ TEST_F(DnsTest, AHangingLookupEndsAtTheDeadline) {
   Submit(kHangingName, kShortDeadline, &pending);
   EXPECT_EQ(pending.Wait().kind, Kind::kTimedOut);
   Pending next;
-  Submit("127.0.0.1", kPatience, &next);
+  Submit("127.0.0.1", kTestTimeout, &next);
   EXPECT_EQ(next.Wait().http_status, 200);
   const std::lock_guard lock(State().mutex);
-  EXPECT_EQ(State().answered, 0);
+  EXPECT_EQ(State().responded, 0);
 }
 
 TEST_F(DnsTest, StopDoesNotWaitForALookup) {
   Pending pending;
-  Submit(kHangingName, kPatience, &pending);
+  Submit(kHangingName, kTestTimeout, &pending);
   WaitForHangingLookUps(1);
   client_.Stop(absl::ZeroDuration());
   EXPECT_EQ(client_.stats().abandoned, 1u);
   const std::lock_guard lock(State().mutex);
-  EXPECT_EQ(State().answered, 0);
+  EXPECT_EQ(State().responded, 0);
 }
 
 }  // namespace

@@ -27,11 +27,11 @@ void HeaderLines::Clear() {
 
 Status HeaderLines::Add(std::string_view name, std::string_view value) {
   if (!IsValidHeaderName(name)) {
-    return InvalidArgument("header name '{}' has a byte that may not be sent",
+    return InvalidArgument("header name '{}' contains an invalid byte",
                            name.substr(0, kNameInMessageMax));
   }
   if (!IsValidHeaderValue(value)) {
-    return InvalidArgument("the value of header '{}' has a byte that may not be sent",
+    return InvalidArgument("the value of header '{}' contains an invalid byte",
                            name.substr(0, kNameInMessageMax));
   }
   const std::string_view trimmed = Trimmed(value);

@@ -38,7 +38,7 @@ void HttpClient::Stop(Duration grace) {
     std::unique_lock lock(mutex_);
     is_accepting_ = false;
     all_closed_.wait_for(lock, absl::ToChronoNanoseconds(grace), [this] { return open_ == 0; });
-    is_ending_ = true;
+    is_stopping_ = true;
   }
   reactor_.Wake();
   if (thread_.joinable()) thread_.join();
@@ -62,7 +62,7 @@ void HttpClient::Run() {
 
   const auto is_work_waiting = [this] {
     const std::lock_guard lock(mutex_);
-    return !inbox_.empty() || is_ending_;
+    return !inbox_.empty() || is_stopping_;
   };
   const auto completed = [this](CURL* easy, CURLcode code) {
     Complete(HttpTransfer::Of(easy), code);
@@ -71,7 +71,7 @@ void HttpClient::Run() {
   for (;;) {
     {
       const std::lock_guard lock(mutex_);
-      if (is_ending_) break;
+      if (is_stopping_) break;
       batch.swap(inbox_);
     }
     for (Submitted& submitted : batch) Start(std::move(submitted));

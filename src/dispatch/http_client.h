@@ -81,9 +81,9 @@ class HttpClient {
 
   mutable std::mutex mutex_;
   std::condition_variable all_closed_;
-  std::vector<Submitted> inbox_;  // guarded by mutex_
-  bool is_accepting_ = true;      // guarded by mutex_
-  bool is_ending_ = false;        // guarded by mutex_
+  std::vector<Submitted> inbox_;
+  bool is_accepting_ = true;
+  bool is_stopping_ = false;
 
   std::atomic<std::uint64_t> open_ = 0;
   std::atomic<std::uint64_t> submitted_ = 0;

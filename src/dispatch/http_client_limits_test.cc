@@ -108,7 +108,7 @@ TEST_F(HttpClientTest, TheDeadlineCoversAllHops) {
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
   // libcurl counts whole milliseconds.
   EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
-  EXPECT_LT(result.latency, kPatience);
+  EXPECT_LT(result.latency, kTestTimeout);
 }
 
 // --- Limits and Stop ---
@@ -122,7 +122,7 @@ TEST_F(HttpClientTest, ExchangesBeyondTheLimitFail) {
   EXPECT_EQ(refused.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(refused.message, HasSubstr("3 requests open"));
   EXPECT_EQ(client().stats().refused, 1u);
-  ASSERT_TRUE(target_->WaitForRequests(kLimit, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(kLimit, kTestTimeout));
   target_->Stop();  // ends the hanging ones
   results_.Wait(kLimit + 1);
   const auto other = HttpTarget::Start();
@@ -135,7 +135,7 @@ TEST_F(HttpClientTest, ManyRequestsUseSeveralCells) {
   options_.reactor.connections_per_cell = 8;
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   for (std::size_t i = 0; i < kCalls; ++i) Submit({.url = target_->Url("/")});
-  ASSERT_TRUE(target_->WaitForRequests(kCalls, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(kCalls, kTestTimeout));
   EXPECT_EQ(target_->concurrency_max(), kCalls);
   target_->Stop();
   for (const HttpResult& result : results_.Wait(kCalls)) {
@@ -151,7 +151,7 @@ TEST_F(HttpClientTest, ManyRequestsUseSeveralCells) {
 TEST_F(HttpClientTest, StopWaitsForOpenRequests) {
   target_->SetDefault({.delay = absl::Milliseconds(100)});
   Submit({.url = target_->Url("/")});
-  client().Stop(kPatience);
+  client().Stop(kTestTimeout);
   ASSERT_EQ(results_.count(), 1u);
   EXPECT_EQ(results_.Wait(1)[0].http_status, 200);
   EXPECT_EQ(client().stats().abandoned, 0u);
@@ -161,13 +161,13 @@ TEST_F(HttpClientTest, StopEndsTheRemainingRequestsWithoutAResult) {
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   Submit({.url = target_->Url("/")});
   Submit({.url = target_->Url("/")});
-  ASSERT_TRUE(target_->WaitForRequests(2, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(2, kTestTimeout));
   client().Stop(absl::Milliseconds(1));
   EXPECT_EQ(results_.count(), 0u);
   EXPECT_EQ(results_.destroyed(), 2u);
   EXPECT_EQ(client().stats().abandoned, 2u);
   EXPECT_EQ(client().stats().open, 0u);
-  EXPECT_TRUE(target_->WaitForCancelled(2, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(2, kTestTimeout));
 }
 
 TEST_F(HttpClientTest, AfterStopNothingIsSent) {

@@ -137,7 +137,7 @@ TEST_F(HttpClientTest, AnEndlessBodyIsTruncatedAndItsStatusIsTheResult) {
                    {.status = 500, .form = ScriptedResponse::Form::kEndlessBody}});
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 200);
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 500);
-  EXPECT_TRUE(target_->WaitForCancelled(2, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(2, kTestTimeout));
 }
 
 TEST_F(HttpClientTest, ABodyAboveTheLimitClosesTheConnection) {
@@ -177,7 +177,7 @@ TEST_F(HttpClientTest, EndlessHeadersFailAtTheLimit) {
   const HttpResult result = Send({.url = target_->Url("/")});
   EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
   EXPECT_THAT(result.message, HasSubstr("262144 bytes"));
-  EXPECT_TRUE(target_->WaitForCancelled(1, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
 }
 
 TEST_F(HttpClientTest, AMalformedResponseIsAFailedConnection) {
@@ -194,13 +194,13 @@ TEST_F(HttpClientTest, AConnectionClosedWithoutAResponseFails) {
   EXPECT_EQ(target_->request_count(), 1u);
 }
 
-// The target may have processed the request. libcurl would send it again, up to five times.
-TEST_F(HttpClientTest, ARequestIsNotRepeatedWhenAReusedConnectionBreaks) {
+// The target may have processed the request. libcurl would retry it, up to five times.
+TEST_F(HttpClientTest, ARequestIsNotRetriedWhenAReusedConnectionBreaks) {
   target_->Script({{}, {.form = ScriptedResponse::Form::kClose}, {.status = 202}});
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 200);
   const HttpResult result = Send({.url = target_->Url("/")});
   EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
-  EXPECT_THAT(result.message, HasSubstr("the connection closed without an answer"));
+  EXPECT_THAT(result.message, HasSubstr("the connection closed without a response"));
   EXPECT_EQ(target_->request_count(), 2u);
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 202);
 }
@@ -240,7 +240,7 @@ TEST_F(HttpClientTest, ATargetThatHangsTimesOutAndIsCancelled) {
   // libcurl counts whole milliseconds.
   EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
   EXPECT_THAT(result.message, HasSubstr("deadline of 0.2 s"));
-  EXPECT_TRUE(target_->WaitForCancelled(1, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
 }
 
 TEST_F(HttpClientTest, ASlowHeadTimesOut) {
@@ -252,7 +252,7 @@ TEST_F(HttpClientTest, ASlowHeadTimesOut) {
 TEST_F(HttpClientTest, AHangingTargetDoesNotDelayOthers) {
   target_->Script({{.form = ScriptedResponse::Form::kHang}});
   Submit({.url = target_->Url("/")});
-  ASSERT_TRUE(target_->WaitForRequests(1, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(1, kTestTimeout));
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 200);
 }
 

@@ -258,8 +258,8 @@ bool HttpTransfer::MayConnect(const sockaddr* address) {
   return !is_looking_up_;
 }
 
-/// libcurl resends a request, up to five times, when a reused connection breaks before a response.
-/// The target may have processed it already, so only the caller may decide to send it again.
+/// libcurl retries a request, up to five times, when a reused connection breaks before a response.
+/// The target may have processed it already, so only the caller may decide to retry.
 int HttpTransfer::OnRequest(void* self, char* /*target_ip*/, char* /*own_ip*/, int /*target_port*/,
                             int /*own_port*/) {
   const bool was_sent = std::exchange(static_cast<HttpTransfer*>(self)->is_sent_, true);
@@ -342,7 +342,7 @@ void HttpTransfer::SetResult(CURLcode code) {
   }
   if (address_denial_.has_value() && !has_allowed_address_) return SetHopFailure(*address_denial_);
   if (code == CURLE_ABORTED_BY_CALLBACK) {
-    return SetHopFailure("the connection closed without an answer");
+    return SetHopFailure("the connection closed without a response");
   }
   if (is_head_too_long_) {
     return SetHopFailure(

@@ -81,12 +81,12 @@ Status AddUnwrappedHeaders(const core::StartPush& push, HeaderLines* headers) {
   return absl::OkStatus();
 }
 
-/// The publisher's trace goes on at the endpoint.
+/// Propagates the publisher's trace to the endpoint.
 void AddTraceParent(const core::MessageView& view, HeaderLines* headers) {
   const std::string_view trace =
       ValidTraceParent(view.FindAttribute(kTraceParentAttribute).value_or(""));
   if (trace.empty() || headers->Has(kTraceParentHeader)) return;
-  IgnoreError(headers->Add(kTraceParentHeader, trace), "a request can go without it");
+  IgnoreError(headers->Add(kTraceParentHeader, trace), "the header is optional");
 }
 
 core::PushOutcome::Kind KindOf(const HttpResult& result) {

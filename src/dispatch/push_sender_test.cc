@@ -103,7 +103,7 @@ TEST_F(PushSenderTest, MetadataAreSentAsHeadersIfValid) {
 }
 
 // With its own Content-Length, a message could end early and continue as another request.
-TEST_F(PushSenderTest, ThePublishersTraceGoesOnAtTheEndpoint) {
+TEST_F(PushSenderTest, ThePublishersTraceIsPropagated) {
   const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
   SetAttributes({{"googclient_traceparent", trace}});
   EXPECT_TRUE(Send());

@@ -7,7 +7,7 @@
 // libcurl's own redirects turn a POST into a GET for most codes. A 200 for that GET would complete
 // a task whose handler never received its body.
 //
-// Pure; any thread.
+// Pure functions; any thread.
 
 #include <cstdint>
 #include <optional>

@@ -33,7 +33,7 @@ TEST(Redirect, SeeOtherChangesTheMethodToGet) {
             HttpMethod::kHead);
 }
 
-TEST(Redirect, OtherStatusesAreNoRedirects) {
+TEST(Redirect, OtherStatusesAreNotRedirects) {
   for (const int status : {200, 201, 300, 304, 305, 306, 404}) {
     EXPECT_FALSE(FollowRedirect(HttpMethod::kPost, kFrom, status, "https://a/y").has_value());
   }

@@ -5,7 +5,7 @@
 // reserved for the service; then the service's headers with the names for the type of target. The
 // HTTP client adds the framing (Host, Content-Length).
 //
-// Pure; any thread.
+// Pure functions; any thread.
 
 #include "base/names.h"
 #include "core/tasks/effects.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Proves which headers leave with an attempt,
-// without a socket.
+// Tests the headers of an attempt, without a socket.
 
 #include "dispatch/request_headers.h"
 

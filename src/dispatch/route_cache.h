@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Remembers for each origin where its requests go, through which proxy, and whether the outbound
-// policy denies them. A request on a reused connection thus costs one hash lookup, however many
-// rules there are.
+// Caches for each origin its destination, its proxy, and the decision of the outbound policy. A
+// request on a reused connection thus costs one hash lookup, however many rules there are.
 //
 // The host comes from libcurl's own URL parser, so the policy sees the host that libcurl contacts.
 //

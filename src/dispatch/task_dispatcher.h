@@ -60,7 +60,7 @@ class TaskDispatcher final : public engine::Dispatcher {
   const TargetOptions targets_;
   const DispatchTokens tokens_;
   DispatchRecorder recorder_;
-  HttpClient client_;  // last: its thread uses what is above
+  HttpClient client_;  // last: its thread uses the members above
 };
 
 }  // namespace sluice::dispatch

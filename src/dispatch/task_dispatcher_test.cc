@@ -79,7 +79,7 @@ TEST_F(TaskDispatcherTest, ATimeoutIsReportedInTheHeadersOfTheRetry) {
   const core::AttemptOutcome outcome = Run();
   EXPECT_EQ(outcome.kind, Kind::kTimedOut);
   EXPECT_THAT(outcome.message, HasSubstr("deadline of 0.2 s"));
-  EXPECT_TRUE(target_->WaitForCancelled(1, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
   Retry(outcome);
   EXPECT_EQ(Run().http_status, 200);
   const ReceivedRequest retry = target_->requests().at(1);
@@ -175,7 +175,7 @@ TEST_F(TaskDispatcherTest, SpacesAreEncodedAndTheFragmentIsRemoved) {
 TEST_F(TaskDispatcherTest, AStoppedDispatcherReportsNoOutcome) {
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   Start();
-  ASSERT_TRUE(target_->WaitForRequests(1, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(1, kTestTimeout));
   dispatcher().Stop(absl::Milliseconds(1));
   Start();
   EXPECT_TRUE(outcomes_.empty());

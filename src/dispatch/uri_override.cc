@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kSchemeEnd = "://";
 
-std::string_view SchemeOf(core::UriScheme scheme) {
+std::string_view SchemeName(core::UriScheme scheme) {
   return scheme == core::UriScheme::kHttp ? "http" : "https";
 }
 
@@ -37,22 +37,22 @@ StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride&
       url.find_first_of("/?#", scheme_end + kSchemeEnd.size()) - scheme_end - kSchemeEnd.size());
   const std::size_t at = authority.rfind('@');
   std::string_view user = at == std::string_view::npos ? "" : authority.substr(0, at + 1);
-  const std::string_view place =
+  const std::string_view host_and_port =
       at == std::string_view::npos ? authority : authority.substr(at + 1);
-  const std::size_t colon = PortColon(place);
-  std::string_view host = place.substr(0, colon);
-  std::string port(colon == std::string_view::npos ? "" : place.substr(colon + 1));
+  const std::size_t colon = PortColon(host_and_port);
+  std::string_view host = host_and_port.substr(0, colon);
+  std::string port(colon == std::string_view::npos ? "" : host_and_port.substr(colon + 1));
 
   const std::size_t rest_begin = scheme_end + kSchemeEnd.size() + authority.size();
   const std::string_view whole = url.substr(0, url.find('#'));
   const std::string_view rest = whole.substr(std::min(rest_begin, whole.size()));
-  const std::size_t question = rest.find('?');
-  std::string path(rest.substr(0, question));
-  std::string_view query = question == std::string_view::npos ? "" : rest.substr(question + 1);
-  bool has_query = question != std::string_view::npos;
+  const std::size_t query_mark = rest.find('?');
+  std::string path(rest.substr(0, query_mark));
+  std::string_view query = query_mark == std::string_view::npos ? "" : rest.substr(query_mark + 1);
+  bool has_query = query_mark != std::string_view::npos;
 
   const bool always = uri.mode != core::UriEnforceMode::kIfNotExists;
-  if (uri.scheme && always) scheme = SchemeOf(*uri.scheme);
+  if (uri.scheme && always) scheme = SchemeName(*uri.scheme);
   if (uri.host && always) {
     host = *uri.host;
     user = {};

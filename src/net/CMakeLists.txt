@@ -32,7 +32,7 @@ sluice_library(sluice_net
     acceptor.cc byte_stream.cc certificate_name.cc connection.cc event_loop.cc grpc_call.cc grpc_framing.cc
     grpc_unary_call.cc grpc_wire.cc gzip.cc http.cc http1_parser.cc http1_response.cc
     http1_session.cc http2_allocator.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
-    http_answers.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc
+    http_response_queue.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc
     read_gate.cc server.cc socket_address.cc timer_heap.cc tls_client_context.cc tls_context.cc
     tls_error.cc tls_server_context.cc tls_socket.cc tls_stream.cc worker.cc
   DEPS sluice_base sluice_env absl::any_invocable absl::flat_hash_map absl::flat_hash_set
@@ -72,7 +72,7 @@ sluice_test(net_test
     socket_address_test.cc timer_heap_test.cc tls_server_context_test.cc tls_stream_test.cc token_table_test.cc
     client/clock_difference_test.cc client/grpc_channel_faults_test.cc client/grpc_channel_test.cc
     client/grpc_channel_tls_test.cc client/grpc_client_wire_test.cc client/host_connector_test.cc
-    client/http_client_test.cc client/http_client_tls_test.cc client/http_kept_connections_test.cc
+    client/http_client_test.cc client/http_client_tls_test.cc client/http_connection_pool_test.cc
     client/proxy_test.cc
   DEPS sluice_net sluice_net_testing sluice_net_http_client sluice_net_client)
 

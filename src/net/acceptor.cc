@@ -13,8 +13,8 @@
 namespace sluice::net {
 namespace {
 
-constexpr auto kRest = std::chrono::milliseconds(100);
-// So that a flood of connections does not keep the loop from those it has.
+constexpr auto kAcceptBackoff = std::chrono::milliseconds(100);
+// Keeps a flood of new connections from starving established ones.
 constexpr int kAcceptsPerRound = 64;
 
 UniqueFd Accept(int listening) {
@@ -25,11 +25,11 @@ UniqueFd OpenSpare() { return UniqueFd(::open("/dev/null", O_RDONLY | O_CLOEXEC)
 
 }  // namespace
 
-Acceptor::Acceptor(EventLoop* loop, UniqueFd listening, Take take,
+Acceptor::Acceptor(EventLoop* loop, UniqueFd listening, Callback on_accept,
                    std::atomic<std::int64_t>* refused)
     : loop_(loop),
       listening_(std::move(listening)),
-      take_(std::move(take)),
+      on_accept_(std::move(on_accept)),
       refused_(refused),
       spare_(OpenSpare()) {}
 
@@ -54,39 +54,39 @@ void Acceptor::OnReady(std::uint32_t /*events*/) {
     if (socket) {
       const int on = 1;
       ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-      take_(std::move(socket));
+      on_accept_(std::move(socket));
       continue;
     }
     if (errno == EAGAIN) return;
     if (errno == EMFILE || errno == ENFILE) {
-      if (!CloseNext()) return;
+      if (!RejectNext()) return;
     } else if (errno == ENOBUFS || errno == ENOMEM) {
-      Rest();
+      BackOff();
     }
-    // Any other error is that of one connection, which failed in the backlog.
+    // Any other error concerns a single connection that failed in the backlog.
   }
 }
 
-// An empty backlog is only noticed here, since accept looks for a free descriptor first.
-bool Acceptor::CloseNext() {
+// An empty backlog is only detected here, since accept checks for a free descriptor first.
+bool Acceptor::RejectNext() {
   spare_.Reset();
   UniqueFd refused = Accept(listening_.get());
   // Counted before the close, so that the count is right when the client sees it.
   if (refused && refused_ != nullptr) ++*refused_;
-  const bool is_taken = static_cast<bool>(refused);
-  const bool is_backlog_empty = !is_taken && errno == EAGAIN;
+  const bool is_accepted = static_cast<bool>(refused);
+  const bool is_backlog_empty = !is_accepted && errno == EAGAIN;
   refused.Reset();
   spare_ = OpenSpare();
-  if (!spare_ || (!is_taken && !is_backlog_empty)) Rest();
+  if (!spare_ || (!is_accepted && !is_backlog_empty)) BackOff();
   return !is_backlog_empty;
 }
 
-void Acceptor::Rest() {
-  loop_->timers().Set(this, loop_->now() + kRest);
+void Acceptor::BackOff() {
+  loop_->timers().Set(this, loop_->now() + kAcceptBackoff);
   Watch();
 }
 
-void Acceptor::OnTime() {
+void Acceptor::OnTimer() {
   if (!spare_) spare_ = OpenSpare();
   Watch();
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Takes the connections of a listening socket on an event loop. How many there may be, and which
-// protocol they speak, is for whoever gets them.
+// Accepts connections from a listening socket on an event loop. Connection limits and protocol
+// detection are up to the callback.
 //
-// When the process is out of descriptors, connections are accepted with a spare one and closed:
-// left in the backlog, they would be reported again and again, and their clients would wait.
+// When the process is out of descriptors, connections are accepted with a spare one and closed.
+// Otherwise epoll would keep reporting them, and their clients would hang in the backlog.
 //
 // Threading: the loop's thread, or while no thread runs the loop.
-// Failure: rests for a moment when the system is short of memory.
+// Failure: backs off briefly when the kernel is out of memory.
 
 #include <atomic>
 #include <cstdint>
@@ -21,33 +21,32 @@ namespace sluice::net {
 
 class Acceptor final : private FdWatcher, private Timer {
  public:
-  using Take = std::function<void(UniqueFd socket)>;
+  using Callback = std::function<void(UniqueFd socket)>;
 
-  /// `listening` does not block. `take` gets sockets that do not block and send at once. It may
-  /// pause the acceptor. `refused` counts the connections that were closed for want of a
-  /// descriptor.
-  Acceptor(EventLoop* loop, UniqueFd listening, Take take,
+  /// `listening` is non-blocking. `on_accept` gets non-blocking sockets with TCP_NODELAY, and may
+  /// pause the acceptor. `refused` counts the connections closed for lack of a descriptor.
+  Acceptor(EventLoop* loop, UniqueFd listening, Callback on_accept,
            std::atomic<std::int64_t>* refused = nullptr);
   ~Acceptor() override;
 
-  /// False when the system cannot watch one more descriptor.
+  /// Returns false if the socket cannot be added to epoll.
   [[nodiscard]] bool Start();
-  /// While it is paused, clients wait in the backlog of the kernel.
+  /// While paused, clients wait in the kernel's backlog.
   void SetPaused(bool is_paused);
 
  private:
   void OnReady(std::uint32_t events) override;
-  void OnTime() override;
+  void OnTimer() override;
 
   [[nodiscard]] bool IsAccepting() const { return !is_paused_ && !IsSet(); }
-  void Rest();
-  /// False when there are no more.
-  bool CloseNext();
+  void BackOff();
+  /// Returns false if the backlog is empty.
+  bool RejectNext();
   void Watch();
 
   EventLoop* const loop_;
   const UniqueFd listening_;
-  const Take take_;
+  const Callback on_accept_;
   std::atomic<std::int64_t>* const refused_;
   UniqueFd spare_;
   bool is_paused_ = false;

@@ -13,7 +13,7 @@ Status SocketError(int error) { return Unavailable("{}", std::system_category().
 
 IoResult SocketStream::Handshake() {
   pollfd socket{socket_.get(), POLLOUT, 0};
-  if (::poll(&socket, 1, 0) <= 0) return IoResult::kWaitToWrite;  // still connecting
+  if (::poll(&socket, 1, 0) <= 0) return IoResult::kWantWrite;  // still connecting
   if ((socket.revents & (POLLERR | POLLHUP)) == 0) return IoResult::kDone;
   int error = 0;
   socklen_t size = sizeof error;
@@ -30,19 +30,19 @@ IoResult SocketStream::Read(std::span<char> buffer, std::size_t* size) {
     }
     if (count == 0) return IoResult::kEnd;
     if (errno == EINTR) continue;
-    return errno == EAGAIN ? IoResult::kWaitToRead : Fail(errno);
+    return errno == EAGAIN ? IoResult::kWantRead : Fail(errno);
   }
 }
 
 IoResult SocketStream::Write(Output* output) {
   while (output->size() > 0) {
     if (output->Send(socket_.get()) >= 0 || errno == EINTR) continue;
-    return errno == EAGAIN ? IoResult::kWaitToWrite : Fail(errno);
+    return errno == EAGAIN ? IoResult::kWantWrite : Fail(errno);
   }
   return IoResult::kDone;
 }
 
-IoResult SocketStream::EndWriting() {
+IoResult SocketStream::ShutdownWrite() {
   ::shutdown(socket_.get(), SHUT_WR);
   return IoResult::kDone;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The bytes of a connection: a plain socket here, an encrypted one in tls_stream.h.
+// The byte stream of a connection. SocketStream is plain text; tls_stream.h is encrypted.
 //
 // Threading: the thread of the connection's loop.
 // Ownership: owns its socket.
-// Failure: an error of the socket or of the encryption ends the stream; error() says which.
+// Failure: a socket or TLS error ends the stream; error() has the cause.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,9 +24,9 @@ namespace sluice::net {
 
 enum class IoResult : std::uint8_t {
   kDone,
-  kWaitToRead,   ///< Call again when the socket is readable.
-  kWaitToWrite,  ///< Call again when the socket is writable.
-  kEnd,          ///< The stream has ended, or failed.
+  kWantRead,   ///< Call again when the socket is readable.
+  kWantWrite,  ///< Call again when the socket is writable.
+  kEnd,        ///< The stream has ended, or failed.
 };
 
 class ByteStream {
@@ -36,56 +36,53 @@ class ByteStream {
   ByteStream& operator=(const ByteStream&) = delete;
   virtual ~ByteStream() = default;
 
-  /// The socket, which does not block.
+  /// The non-blocking socket.
   [[nodiscard]] virtual int fd() const = 0;
   /// Must return kDone before the first Read or Write. The socket may still be connecting.
   virtual IoResult Handshake() { return IoResult::kDone; }
-  /// What the handshake has chosen by ALPN: "h2", "http/1.1", or empty.
+  /// The protocol negotiated by ALPN: "h2", "http/1.1", or empty.
   [[nodiscard]] virtual std::string_view protocol() const { return {}; }
-  /// The name in the certificate that the peer has shown and the handshake has verified
-  /// (certificate_name.h); empty without one.
+  /// The name in the peer's verified certificate (certificate_name.h); empty without one.
   [[nodiscard]] virtual std::string peer_name() const { return {}; }
   /// Reads into the front of `buffer`; `*size` is valid for kDone and at least 1.
   virtual IoResult Read(std::span<char> buffer, std::size_t* size) = 0;
-  /// Whether Read may return something that the socket will not report: bytes that were received
-  /// before, or the end.
-  [[nodiscard]] virtual bool HasMore() const { return false; }
+  /// Whether Read may return buffered bytes or an EOF that epoll will not report.
+  [[nodiscard]] virtual bool HasPending() const { return false; }
   /// Sends from `output` until it is empty.
   virtual IoResult Write(Output* output) = 0;
-  /// Tells the peer that nothing follows. Reading remains possible.
-  virtual IoResult EndWriting() = 0;
+  /// Half-closes the stream. Reading remains possible.
+  virtual IoResult ShutdownWrite() = 0;
 
-  /// Why the stream has ended: UNAVAILABLE with the cause, or OK if the peer has ended it properly.
+  /// Why the stream ended: UNAVAILABLE with the cause, or OK if the peer closed it cleanly.
   [[nodiscard]] virtual Status error() const { return absl::OkStatus(); }
-  /// Memory of the stream beyond its Output, for the budget.
+  /// The stream's memory usage without its Output, for the budget.
   [[nodiscard]] virtual std::size_t held_bytes() const { return 0; }
 };
 
 class SocketStream final : public ByteStream {
  public:
-  /// `socket` does not block.
+  /// `socket` is non-blocking.
   explicit SocketStream(UniqueFd socket) : socket_(std::move(socket)) {}
 
   [[nodiscard]] int fd() const override { return socket_.get(); }
   IoResult Handshake() override;
   IoResult Read(std::span<char> buffer, std::size_t* size) override;
   IoResult Write(Output* output) override;
-  IoResult EndWriting() override;
+  IoResult ShutdownWrite() override;
   [[nodiscard]] Status error() const override;
 
  private:
   IoResult Fail(int error);
 
   const UniqueFd socket_;
-  int error_ = 0;  // of the system
+  int error_ = 0;  // errno
 };
 
-/// Encrypts a client's socket that leads to `host`, which its handshake verifies
-/// (TlsClientContext::Connect).
+/// Wraps a client socket in TLS and verifies the server as `host` (TlsClientContext::Connect).
 using MakeSecureStream =
     std::function<StatusOr<std::unique_ptr<ByteStream>>(UniqueFd socket, const std::string& host)>;
 
-/// UNAVAILABLE with the system's words for `error`, a value of errno.
+/// UNAVAILABLE with the description of an errno value.
 [[nodiscard]] Status SocketError(int error);
 
 }  // namespace sluice::net

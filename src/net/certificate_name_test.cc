@@ -23,7 +23,7 @@ TEST(CertificateName, AnEmailAddressComesBeforeOtherNames) {
   EXPECT_EQ(NameWith("IP:127.0.0.1,DNS:h,DNS:i"), "h");
 }
 
-TEST(CertificateName, LongNamesAreNone) {
+TEST(CertificateName, LongNamesAreIgnored) {
   EXPECT_EQ(NameWith("URI:x:" + std::string(511, 'a') + ",DNS:h"), "h");
 }
 

@@ -13,16 +13,16 @@
 namespace sluice::net {
 namespace {
 
-// How long a peer may take to end its side after we ended ours.
+// How long the peer may take to close after our half-close.
 constexpr auto kLingerMax = std::chrono::seconds(2);
-// So that a peer that reads as fast as we write does not keep the loop for itself.
+// Keeps a fast reader from starving other connections.
 constexpr int kWritesPerRound = 8;
 
 }  // namespace
 
-void Session::WantOutput() { connection_->WriteSoon(); }
+void Session::WantOutput() { connection_->ScheduleWrite(); }
 void Session::AccountNow() { connection_->Account(); }
-void Session::EndConnection() { connection_->EndSoon(); }
+void Session::CloseConnection() { connection_->ScheduleClose(); }
 
 Connection::Connection(EventLoop* loop, MemoryBudget* budget, std::unique_ptr<ByteStream> stream,
                        const KeepAlive& keep_alive, Owner* owner)
@@ -31,32 +31,32 @@ Connection::Connection(EventLoop* loop, MemoryBudget* budget, std::unique_ptr<By
       keep_alive_(keep_alive),
       owner_(owner),
       share_(budget),
-      begin_by_(env::After(loop->now(), keep_alive.handshake_max)),
-      alive_at_(loop->now()) {
+      handshake_deadline_(env::After(loop->now(), keep_alive.handshake_max)),
+      last_activity_(loop->now()) {
   share_.Set(kBytesMin + stream_->held_bytes());
 }
 
 Connection::~Connection() {
   loop_->timers().Clear(this);
-  if (is_writing_soon_) loop_->Withdraw(this);
+  if (is_write_scheduled_) loop_->Unschedule(this);
   loop_->Unwatch(stream_->fd(), this);
 }
 
 bool Connection::Start() {
   if (!loop_->Watch(stream_->fd(), events_, this)) return false;
-  loop_->timers().Set(this, begin_by_);
-  WriteSoon();  // begins the handshake
+  loop_->timers().Set(this, handshake_deadline_);
+  ScheduleWrite();  // begins the handshake
   return true;
 }
 
-void Connection::WriteSoon() {
-  if (std::exchange(is_writing_soon_, true)) return;
+void Connection::ScheduleWrite() {
+  if (std::exchange(is_write_scheduled_, true)) return;
   loop_->RunAtEnd(this);
 }
 
-void Connection::EndSoon() {
-  is_ending_soon_ = true;
-  WriteSoon();
+void Connection::ScheduleClose() {
+  is_close_scheduled_ = true;
+  ScheduleWrite();
 }
 
 void Connection::Account() {
@@ -68,26 +68,26 @@ void Connection::Account() {
 void Connection::OnReady(std::uint32_t events) {
   const bool is_writable = (events & EPOLLOUT) != 0;
   const bool is_readable = (events & ~static_cast<std::uint32_t>(EPOLLOUT)) != 0;
-  if (is_writable) NoteLife();  // the peer has taken something
+  if (is_writable) RecordActivity();  // the peer has read some output
   if (is_lingering_) {
-    if (is_writable && !EndWriting()) return;
-    if (is_readable) ReadAndDrop();
+    if (is_writable && !ShutdownWrite()) return;
+    if (is_readable) DiscardInput();
     return;
   }
   if (session_ != nullptr && is_readable) {
     if (IsReading()) {
       if (!Read()) return;
     } else if ((events & (EPOLLHUP | EPOLLERR)) != 0) {
-      End(Unavailable("the peer has reset the connection"));  // epoll would report it for ever
+      End(Unavailable("the peer has reset the connection"));  // epoll would keep reporting it
       return;
     }
   }
-  WriteSoon();
+  ScheduleWrite();
 }
 
 void Connection::Run() {
-  is_writing_soon_ = false;
-  if (is_ending_soon_) {
+  is_write_scheduled_ = false;
+  if (is_close_scheduled_) {
     End(absl::OkStatus());
     return;
   }
@@ -100,17 +100,18 @@ void Connection::Run() {
 bool Connection::Handshake() {
   const IoResult result = stream_->Handshake();
   if (result == IoResult::kEnd) return End(stream_->error());
-  const bool is_blocked = result == IoResult::kWaitToWrite;
+  const bool is_blocked = result == IoResult::kWantWrite;
   Watch(!is_blocked, is_blocked);
   if (result != IoResult::kDone) return true;
   session_ = owner_->MakeSession(this);
   if (session_ == nullptr) return End(absl::OkStatus());
   session_->connection_ = this;
-  NoteLife();
+  RecordActivity();
   if (session_->HasOwnDeadlines()) {
     loop_->timers().Clear(this);
   } else {
-    loop_->timers().Set(this, std::min(begin_by_, env::After(alive_at_, keep_alive_.silence_max)));
+    loop_->timers().Set(
+        this, std::min(handshake_deadline_, env::After(last_activity_, keep_alive_.ping_after)));
   }
   session_->Start();
   return true;
@@ -123,24 +124,24 @@ bool Connection::Read() {
     const IoResult result = stream_->Read(buffer, &size);
     if (result == IoResult::kEnd) {
       has_peer_ended_ = true;
-      return session_->ReceiveEnd() || End(stream_->error());
+      return session_->ReceiveEof() || End(stream_->error());
     }
     if (result != IoResult::kDone) return true;
-    // A peer that sends but never reads would make us hold its answers for ever.
-    if (!IsBlocked()) NoteLife();
+    // A peer that sends but never reads must time out, or its responses would stay buffered.
+    if (!IsBlocked()) RecordActivity();
     session_->Receive({buffer.data(), size});
-  } while (stream_->HasMore() && IsReading());
+  } while (stream_->HasPending() && IsReading());
   return true;
 }
 
 bool Connection::Serve() {
   if (!Write()) return false;
-  // From the handshake, or from before the session rested: epoll does not report these bytes.
-  if (stream_->HasMore() && IsReading()) {
-    WriteSoon();
+  // Bytes buffered during the handshake or a read pause, which epoll does not report.
+  if (stream_->HasPending() && IsReading()) {
+    ScheduleWrite();
     return Read();
   }
-  return output_.size() > 0 || !session_->IsOver() || Linger();
+  return output_.size() > 0 || !session_->IsFinished() || Linger();
 }
 
 bool Connection::Write() {
@@ -148,21 +149,21 @@ bool Connection::Write() {
   for (int i = 0; result == IoResult::kDone; ++i) {
     if (!output_.IsHigh()) session_->Produce(&output_);
     if (output_.size() == 0) break;
-    // After the last one epoll reports the socket in the next round.
-    result = i < kWritesPerRound ? stream_->Write(&output_) : IoResult::kWaitToWrite;
+    // At the limit, epoll reports the socket again in the next round.
+    result = i < kWritesPerRound ? stream_->Write(&output_) : IoResult::kWantWrite;
   }
   if (result == IoResult::kEnd) {
     const Status cause = stream_->error();
-    ReadRest();
+    ReadRemaining();
     return End(cause);
   }
-  Watch(IsReading(), result == IoResult::kWaitToWrite);
+  Watch(IsReading(), result == IoResult::kWantWrite);
   return true;
 }
 
-// The peer has closed before it took everything. What it said before that may tell why: a server
-// that refuses a request need not read it to the end.
-void Connection::ReadRest() {
+// The peer closed before reading everything. Its last bytes may explain why: a server can reject a
+// request without reading all of it.
+void Connection::ReadRemaining() {
   const std::span<char> buffer = loop_->input_buffer();
   std::size_t size = 0;
   while (IsReading() && stream_->Read(buffer, &size) == IoResult::kDone) {
@@ -178,68 +179,68 @@ void Connection::Watch(bool is_reading, bool is_blocked) {
 
 bool Connection::Linger() {
   is_lingering_ = true;
-  is_asked_ = false;
+  is_ping_pending_ = false;
   loop_->timers().Set(this, loop_->now() + kLingerMax);
-  return EndWriting();
+  return ShutdownWrite();
 }
 
-bool Connection::EndWriting() {
-  const bool is_blocked = stream_->EndWriting() == IoResult::kWaitToWrite;
+bool Connection::ShutdownWrite() {
+  const bool is_blocked = stream_->ShutdownWrite() == IoResult::kWantWrite;
   if (has_peer_ended_ && !is_blocked) return End(absl::OkStatus());
   Watch(!has_peer_ended_, is_blocked);
   return true;
 }
 
-void Connection::ReadAndDrop() {
+void Connection::DiscardInput() {
   const std::span<char> buffer = loop_->input_buffer();
   IoResult result = IoResult::kDone;
   do {
     std::size_t size = 0;
     result = stream_->Read(buffer, &size);
-  } while (result == IoResult::kDone && stream_->HasMore());
+  } while (result == IoResult::kDone && stream_->HasPending());
   if (result == IoResult::kEnd) End(absl::OkStatus());
 }
 
-void Connection::NoteLife() {
-  alive_at_ = loop_->now();
-  if (!std::exchange(is_asked_, false)) return;
-  loop_->timers().Set(this, env::After(alive_at_, keep_alive_.silence_max));
+void Connection::RecordActivity() {
+  last_activity_ = loop_->now();
+  if (!std::exchange(is_ping_pending_, false)) return;
+  loop_->timers().Set(this, env::After(last_activity_, keep_alive_.ping_after));
 }
 
-// What waits in the kernel until the peer acknowledges it.
-int Connection::UntakenBytes() const {
+// Bytes in the kernel's send queue that the peer has not acknowledged.
+int Connection::UnackedBytes() const {
   int bytes = 0;
   ::ioctl(stream_->fd(), SIOCOUTQ, &bytes);
   return bytes;
 }
 
-// Nothing is set when something arrives; the timer checks how long ago that was.
-void Connection::OnTime() {
+// Activity does not reset the timer; the timer checks when the last activity was.
+void Connection::OnTimer() {
   if (is_lingering_) {
     End(absl::OkStatus());
     return;
   }
-  if (session_ == nullptr || !session_->HasBegun()) {
-    if (loop_->now() < begin_by_) return loop_->timers().Set(this, begin_by_);
+  if (session_ == nullptr || !session_->IsEstablished()) {
+    if (loop_->now() < handshake_deadline_) return loop_->timers().Set(this, handshake_deadline_);
     End(Unavailable("the connection was not established within {}",
                     absl::FormatDuration(keep_alive_.handshake_max)));
     return;
   }
-  // epoll reports a blocked socket only when much of its buffer is free; a slow peer lives, too.
-  const bool is_taking = is_asked_ && IsBlocked() && UntakenBytes() != untaken_bytes_;
-  const bool is_unheard = !IsBlocked() && !IsReading();  // by our own choice
-  if (is_taking || is_unheard) NoteLife();
-  if (is_asked_) {
-    End(Unavailable("the peer has shown no sign of life for {}",
-                    absl::FormatDuration(keep_alive_.silence_max + keep_alive_.answer_within)));
+  // epoll reports a blocked socket only when much of its buffer is free, so check for slow readers.
+  const bool is_peer_reading = is_ping_pending_ && IsBlocked() && UnackedBytes() != unacked_bytes_;
+  const bool is_read_paused = !IsBlocked() && !IsReading();  // our choice, not the peer's fault
+  if (is_peer_reading || is_read_paused) RecordActivity();
+  if (is_ping_pending_) {
+    End(Unavailable("keepalive timeout: the peer was inactive for {}",
+                    absl::FormatDuration(keep_alive_.ping_after + keep_alive_.ping_timeout)));
     return;
   }
-  env::MonotonicTime next = env::After(alive_at_, keep_alive_.silence_max);
+  env::MonotonicTime next = env::After(last_activity_, keep_alive_.ping_after);
   if (next <= loop_->now()) {
-    is_asked_ = true;
-    untaken_bytes_ = UntakenBytes();
+    is_ping_pending_ = true;
+    unacked_bytes_ = UnackedBytes();
     session_->Ping();
-    next = env::After(loop_->now(), keep_alive_.answer_within);
+    next = env::After(loop_->now(), keep_alive_.ping_timeout);
   }
   loop_->timers().Set(this, next);
 }

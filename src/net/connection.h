@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A socket, accepted or connecting, and the session of its protocol. Reads once a round, writes at
-// the end of the round. It reads on while the peer takes nothing: two sides that both waited for
-// the other to read would wait for ever. What that may hold is bounded by the budget.
+// An accepted or connecting socket with its protocol session. Reads once per loop round and writes
+// at the end of the round. It keeps reading while writes are blocked, since two peers that each
+// wait for the other to read would deadlock. The memory budget bounds what that buffers.
 //
-// A session that is over leaves in an orderly way: the rest is sent, the sending side is closed,
-// and what still comes is read and dropped for a moment. A socket that is closed with unread input
-// makes the kernel send a reset, which may overtake the last answer.
+// A finished session closes gracefully: the output is flushed, the socket is half-closed, and input
+// is discarded for a short time. Closing a socket with unread input makes the kernel send a reset,
+// which can overtake the last response.
 //
-// A peer must show that it is still there: by taking what waits for it, or, when nothing does, by
-// sending something, if only the answer to a ping.
+// Keepalive: a peer must read its pending output or, if there is none, send at least a ping ack.
 //
 // Threading: the loop's thread.
-// Ownership: owns socket and session; its owner deletes it when it hears that it has ended.
-// Failure: error() names the cause.
+// Ownership: owns the socket and the session. The owner deletes the connection in OnEnd.
+// Failure: error() has the cause.
 
 #include <cstddef>
 #include <cstdint>
@@ -31,78 +30,74 @@
 namespace sluice::net {
 
 struct KeepAlive {
-  /// From the start of the connection until its stream and its session have begun. For a client
-  /// that includes the time to connect.
+  /// The time to establish the stream and the session. For a client it includes connecting.
   Duration handshake_max = absl::Seconds(10);
-  /// A peer that shows no sign of life for this time is pinged, and its connection is closed if
-  /// there is none in the time after that either.
-  Duration silence_max = absl::Seconds(60);
-  Duration answer_within = absl::Seconds(20);
+  /// An inactive peer is pinged after this time, and disconnected after a further `ping_timeout`.
+  Duration ping_after = absl::Seconds(60);
+  Duration ping_timeout = absl::Seconds(20);
 };
 
 class Connection final : private FdWatcher, private LoopTask, private Timer {
  public:
   class Owner {
    public:
-    /// Returns the session for the protocol that the stream's handshake has chosen (see
-    /// ByteStream::protocol). Null closes the connection.
+    /// Returns the session for ByteStream::protocol. Null closes the connection.
     virtual std::unique_ptr<Session> MakeSession(Connection* connection) = 0;
-    /// The connection is of no more use and is to be deleted.
+    /// The connection has closed and must be deleted.
     virtual void OnEnd(Connection* connection) = 0;
-    /// The budget is exceeded. The connection must not go before this returns.
+    /// The budget is exceeded. Must not destroy the connection synchronously.
     virtual void OnMemoryExceeded() = 0;
 
    protected:
     ~Owner() = default;
   };
 
-  /// What a connection holds at least: its session's tables and its own.
+  /// The fixed memory charge for a connection and its session.
   static constexpr std::size_t kBytesMin = std::size_t{16} * 1024;
 
   Connection(EventLoop* loop, MemoryBudget* budget, std::unique_ptr<ByteStream> stream,
              const KeepAlive& keep_alive, Owner* owner);
   ~Connection() override;
 
-  /// Begins to read and write. False when the system cannot watch one more descriptor.
+  /// Starts reading and writing. Returns false if the socket cannot be added to epoll.
   [[nodiscard]] bool Start();
   [[nodiscard]] std::size_t held_bytes() const { return share_.bytes(); }
   [[nodiscard]] const ByteStream& stream() const { return *stream_; }
-  /// Null during the handshake of the stream.
+  /// Null during the stream's handshake.
   [[nodiscard]] Session* session() { return session_.get(); }
-  /// For OnEnd: UNAVAILABLE with the reason why the connection was lost or never came about; OK if
-  /// the session or the peer has ended it.
+  /// For OnEnd: UNAVAILABLE if the connection failed or was lost; OK if the session or the peer
+  /// closed it.
   [[nodiscard]] const Status& error() const { return error_; }
 
  private:
   friend class Session;
 
-  void WriteSoon();
-  void EndSoon();
+  void ScheduleWrite();
+  void ScheduleClose();
   void Account();
 
   void OnReady(std::uint32_t events) override;
   void Run() override;  // writes
-  void OnTime() override;
+  void OnTimer() override;
 
-  /// These return false when the connection has ended and is gone.
+  /// These return false if the connection has closed and was destroyed.
   bool Handshake();
   bool Read();
   bool Serve();
   bool Write();
   bool Linger();
-  bool EndWriting();
+  bool ShutdownWrite();
   bool End(Status cause);
 
-  void ReadAndDrop();
-  void ReadRest();
+  void DiscardInput();
+  void ReadRemaining();
 
-  /// Whether the session takes what comes.
   [[nodiscard]] bool IsReading() const { return !has_peer_ended_ && session_->WantsInput(); }
-  /// Whether epoll is to tell when the socket takes more.
+  /// Whether the connection is waiting for the socket to become writable.
   [[nodiscard]] bool IsBlocked() const { return (events_ & EPOLLOUT) != 0; }
   void Watch(bool is_reading, bool is_blocked);
-  void NoteLife();
-  [[nodiscard]] int UntakenBytes() const;
+  void RecordActivity();
+  [[nodiscard]] int UnackedBytes() const;
 
   EventLoop* const loop_;
   const std::unique_ptr<ByteStream> stream_;
@@ -112,15 +107,15 @@ class Connection final : private FdWatcher, private LoopTask, private Timer {
   MemoryShare share_;
   Output output_;
   Status error_;
-  const env::MonotonicTime begin_by_;
-  env::MonotonicTime alive_at_;  // when the peer last gave a sign of life
-  int untaken_bytes_ = 0;        // when it was asked for one
+  const env::MonotonicTime handshake_deadline_;
+  env::MonotonicTime last_activity_;
+  int unacked_bytes_ = 0;  // when the ping was sent
   std::uint32_t events_ = EPOLLIN;
-  bool is_asked_ = false;  // for a sign of life, since the last one
-  bool is_writing_soon_ = false;
-  bool is_ending_soon_ = false;
+  bool is_ping_pending_ = false;  // no activity since the ping
+  bool is_write_scheduled_ = false;
+  bool is_close_scheduled_ = false;
   bool has_peer_ended_ = false;
-  bool is_lingering_ = false;  // nothing more is said, and what comes is dropped
+  bool is_lingering_ = false;  // half-closed; input is discarded
 };
 
 }  // namespace sluice::net

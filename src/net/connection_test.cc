@@ -47,26 +47,26 @@ class ConnectionTest : public ::testing::Test {
   testing::ConnectionHost host_;
 };
 
-TEST_F(ConnectionTest, ASessionThatIsOverHasItsRestSent) {
+TEST_F(ConnectionTest, AFinishedSessionIsFlushed) {
   Serve();
   ASSERT_TRUE(client_.Send("hello"));
   ASSERT_TRUE(HasReceived(5));
-  const std::string answer(20 * kMegabyte, 'x');
+  const std::string response(20 * kMegabyte, 'x');
   host_.Run([&] {
-    script_->is_over = true;
-    script_->act(answer);
+    script_->is_finished = true;
+    script_->act(response);
   });
-  // More than it reads: the answer arrives all the same.
+  // The server reads only part of it; the response still arrives.
   ASSERT_TRUE(client_.Send("more that nobody wants"));
-  EXPECT_EQ(client_.ReceiveToEnd(), answer);
+  EXPECT_EQ(client_.ReceiveToEnd(), response);
   client_.FinishSending();
   EXPECT_EQ(Error(), "");
   EXPECT_EQ(host_.budget().used(), 0u);
 }
 
-TEST_F(ConnectionTest, APeerThatNeverEndsItsSideIsNotWaitedForLong) {
+TEST_F(ConnectionTest, LingeringHasATimeout) {
   Serve();
-  host_.Run([&] { script_->is_over = true; });
+  host_.Run([&] { script_->is_finished = true; });
   ASSERT_TRUE(client_.Send("x"));
   EXPECT_TRUE(client_.IsClosedByPeer());
   EXPECT_EQ(Error(), "");
@@ -79,14 +79,14 @@ TEST_F(ConnectionTest, ASessionMustBeginInTime) {
 }
 
 TEST_F(ConnectionTest, ASilentPeerIsPingedAndThenClosed) {
-  Serve({.handshake_max = kShort, .silence_max = kShort, .answer_within = kShort});
+  Serve({.handshake_max = kShort, .ping_after = kShort, .ping_timeout = kShort});
   EXPECT_EQ(Error(), "the peer has shown no sign of life for 100ms");
   EXPECT_EQ(script_->pings, 1);
 }
 
-TEST_F(ConnectionTest, APeerThatAnswersPingsStays) {
+TEST_F(ConnectionTest, APeerThatAcknowledgesPingsStaysConnected) {
   script_->ping = "?";
-  Serve({.handshake_max = kShort, .silence_max = kShort});
+  Serve({.handshake_max = kShort, .ping_after = kShort});
   for (int i = 0; i < 3; ++i) {
     ASSERT_EQ(client_.Receive(), "?");
     ASSERT_TRUE(client_.Send("!"));
@@ -97,12 +97,12 @@ TEST_F(ConnectionTest, APeerThatAnswersPingsStays) {
 
 TEST_F(ConnectionTest, ASessionWithDeadlinesOfItsOwnIsNotPinged) {
   script_->has_own_deadlines = true;
-  Serve({.handshake_max = kShort, .silence_max = kShort, .answer_within = kShort});
+  Serve({.handshake_max = kShort, .ping_after = kShort, .ping_timeout = kShort});
   // Another connection on the same loop shows that the time has passed.
   TestSocket other(static_cast<std::uint16_t>(listening_.port));
   const auto silent = std::make_shared<SessionScript>();
   host_.Add(std::make_unique<SocketStream>(testing::Accept(listening_)), silent,
-            {.handshake_max = kShort, .silence_max = kShort, .answer_within = kShort});
+            {.handshake_max = kShort, .ping_after = kShort, .ping_timeout = kShort});
   ASSERT_TRUE(host_.WaitUntil([&] { return silent->has_ended; }));
   host_.Run([this] {
     EXPECT_FALSE(script_->has_ended);
@@ -110,16 +110,16 @@ TEST_F(ConnectionTest, ASessionWithDeadlinesOfItsOwnIsNotPinged) {
   });
 }
 
-TEST_F(ConnectionTest, APeerThatSendsButTakesNothingIsClosed) {
-  Serve({.handshake_max = kShort, .silence_max = kShort, .answer_within = kShort});
+TEST_F(ConnectionTest, APeerThatSendsButNeverReadsIsClosed) {
+  Serve({.handshake_max = kShort, .ping_after = kShort, .ping_timeout = kShort});
   host_.Run([this] { script_->act(std::string(40 * kMegabyte, 'x')); });
   while (client_.Send("still here")) {
   }
   EXPECT_THAT(Error(), HasSubstr("no sign of life"));
 }
 
-TEST_F(ConnectionTest, APeerThatTakesLittleStays) {
-  Serve({.handshake_max = kShort, .silence_max = kShort, .answer_within = absl::Seconds(2)});
+TEST_F(ConnectionTest, ASlowReaderStaysConnected) {
+  Serve({.handshake_max = kShort, .ping_after = kShort, .ping_timeout = absl::Seconds(2)});
   host_.Run([this] { script_->act(std::string(40 * kMegabyte, 'x')); });
   ASSERT_TRUE(host_.WaitUntil([this] { return script_->pings == 1; }));
   // Enough for the client's kernel to open its window, and far less than ours waits for.
@@ -128,7 +128,7 @@ TEST_F(ConnectionTest, APeerThatTakesLittleStays) {
   host_.Run([this] { EXPECT_FALSE(script_->has_ended); });
 }
 
-TEST_F(ConnectionTest, APeerThatHasEndedItsSideGetsItsAnswer) {
+TEST_F(ConnectionTest, AHalfClosedPeerGetsItsResponse) {
   script_->stays_after_end = true;
   Serve();
   ASSERT_TRUE(client_.Send("question"));
@@ -136,7 +136,7 @@ TEST_F(ConnectionTest, APeerThatHasEndedItsSideGetsItsAnswer) {
   ASSERT_TRUE(host_.WaitUntil([this] { return script_->has_peer_ended; }));
   host_.Run([this] {
     EXPECT_EQ(script_->received, "question");
-    script_->is_over = true;
+    script_->is_finished = true;
     script_->act("answer");
   });
   EXPECT_EQ(client_.ReceiveToEnd(), "answer");
@@ -152,17 +152,17 @@ TEST_F(ConnectionTest, AResetIsNoticedWhileNothingIsRead) {
   EXPECT_EQ(Error(), "the peer has reset the connection");
 }
 
-TEST_F(ConnectionTest, ARefusalBeforeThePeerHasTakenEverythingIsRead) {
+TEST_F(ConnectionTest, AnEarlyRejectionIsRead) {
   Serve();
   host_.Run([this] { script_->act(std::string(40 * kMegabyte, 'x')); });
-  ASSERT_TRUE(client_.IsReadable(testing::kPatience));
+  ASSERT_TRUE(client_.IsReadable(testing::kTestTimeout));
   ASSERT_TRUE(client_.Send("413"));
   client_ = TestSocket::Unconnected();  // closes with unread input
   EXPECT_NE(Error(), "");
   EXPECT_EQ(script_->received, "413");
 }
 
-TEST_F(ConnectionTest, ARestingSessionLeavesTheBytesToThePeer) {
+TEST_F(ConnectionTest, APausedSessionAppliesBackpressure) {
   script_->wants_input = false;
   Serve();
   ASSERT_EQ(::fcntl(client_.fd(), F_SETFL, O_NONBLOCK), 0);
@@ -181,7 +181,7 @@ TEST_F(ConnectionTest, ARestingSessionLeavesTheBytesToThePeer) {
   EXPECT_TRUE(HasReceived(sent));
 }
 
-TEST_F(ConnectionTest, WhatIsHeldIsAccountedForAndTheOwnerHearsOfTooMuch) {
+TEST_F(ConnectionTest, MemoryIsCountedAndAnExcessIsReported) {
   Serve();
   host_.Run([this] { script_->act(std::string(40 * kMegabyte, 'x')); });
   EXPECT_TRUE(host_.WaitUntil([this] { return host_.budget().used() > 20 * kMegabyte; }));

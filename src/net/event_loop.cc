@@ -36,11 +36,11 @@ class FunctionTask final : public LoopTask {
 StatusOr<std::unique_ptr<EventLoop>> EventLoop::Make() {
   UniqueFd epoll(::epoll_create1(EPOLL_CLOEXEC));
   UniqueFd wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  if (!epoll || !wake) return Unavailable("event loop: the system gives no more descriptors");
+  if (!epoll || !wake) return Unavailable("event loop: out of file descriptors");
   std::unique_ptr<EventLoop> loop(new EventLoop(std::move(epoll), std::move(wake)));
-  // Edge-triggered: each write wakes anew, and nobody has to read the counter.
+  // Edge-triggered: every write wakes the loop, so the counter never has to be read.
   if (!loop->Watch(loop->wake_.get(), EPOLLIN | EPOLLET, nullptr)) {
-    return Unavailable("event loop: the system cannot watch one more descriptor");
+    return Unavailable("event loop: cannot add a file descriptor to epoll");
   }
   return loop;
 }
@@ -62,15 +62,15 @@ void EventLoop::Run() {
       is_asleep_ = may_sleep;
     }
     Wait(may_sleep);
-    for (int i = 0; i < event_count_ && !is_round_cut_; ++i) {
+    for (int i = 0; i < event_count_ && !is_round_ending_; ++i) {
       const epoll_event& event = events_[static_cast<std::size_t>(i)];
       if (event.data.ptr != nullptr) static_cast<FdWatcher*>(event.data.ptr)->OnReady(event.events);
     }
     event_count_ = 0;
     RunPosted();
     timers_.RunDue(now_);
-    RunPutOff();
-    is_round_cut_ = false;
+    RunDeferred();
+    is_round_ending_ = false;
   }
   thread_ = std::thread::id();
 }
@@ -80,14 +80,14 @@ void EventLoop::Wait(bool may_sleep) {
   if (may_sleep) {
     timeout_ms = -1;
     if (timers_.next() != env::MonotonicTime::max()) {
-      // Rounded up: waking a fraction of a millisecond early would make a round in vain.
+      // Rounded up, since waking slightly early would waste a round.
       const auto left =
           std::chrono::ceil<std::chrono::milliseconds>(timers_.next() - SteadyClock::now());
       timeout_ms = static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, 3'600'000));
     }
   }
   event_count_ = ::epoll_wait(epoll_.get(), events_.data(), kEventsPerRound, timeout_ms);
-  SLUICE_CHECK(event_count_ >= 0 || errno == EINTR, "epoll_wait fails on descriptors of our own");
+  SLUICE_CHECK(event_count_ >= 0 || errno == EINTR, "epoll_wait failed");
   now_ = SteadyClock::now();
   rounds_.store(rounds() + 1, std::memory_order_relaxed);
 }
@@ -98,18 +98,18 @@ void EventLoop::RunPosted() {
     is_asleep_ = false;
     if (running_.empty()) running_.swap(posted_);
   }
-  while (running_at_ < running_.size() && !is_round_cut_) running_[running_at_++]->Run();
+  while (running_at_ < running_.size() && !is_round_ending_) running_[running_at_++]->Run();
   if (running_at_ < running_.size()) return;
   running_.clear();
   running_at_ = 0;
 }
 
-void EventLoop::RunPutOff() {
-  // By index: tasks may put off others, or withdraw them.
-  for (std::size_t i = 0; i < at_end_.size(); ++i) {
-    if (at_end_[i] != nullptr) std::exchange(at_end_[i], nullptr)->Run();
+void EventLoop::RunDeferred() {
+  // By index: tasks may schedule or unschedule others.
+  for (std::size_t i = 0; i < deferred_.size(); ++i) {
+    if (deferred_[i] != nullptr) std::exchange(deferred_[i], nullptr)->Run();
   }
-  at_end_.clear();
+  deferred_.clear();
 }
 
 void EventLoop::Stop() {
@@ -119,7 +119,7 @@ void EventLoop::Stop() {
 }
 
 void EventLoop::Post(LoopTask* task) {
-  // The task may be what ends the loop, so the descriptor is only safe while this holds the lock.
+  // The task may destroy the loop, so the descriptor is only safe to use under the lock.
   const std::lock_guard lock(mutex_);
   posted_.push_back(task);
   if (!is_asleep_) return;
@@ -154,8 +154,8 @@ void EventLoop::Unwatch(int fd, FdWatcher* watcher) {
   }
 }
 
-void EventLoop::Withdraw(LoopTask* task) {
-  std::replace(at_end_.begin(), at_end_.end(), task, static_cast<LoopTask*>(nullptr));
+void EventLoop::Unschedule(LoopTask* task) {
+  std::replace(deferred_.begin(), deferred_.end(), task, static_cast<LoopTask*>(nullptr));
 }
 
 }  // namespace sluice::net

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One thread's loop over epoll: descriptors that are ready, work from other threads, timers, and
-// what was put off to the end of the round, in this order. The last is where connections write,
-// so that all answers of a round leave with one system call a connection.
+// A single-threaded epoll loop. Each round handles ready descriptors, posted tasks, timers and
+// deferred tasks, in this order. Connections write in deferred tasks, so that all responses of a
+// round take one system call per connection.
 //
-// Threading: Post, Stop and IsOwnThread from any thread; the rest on the thread that runs the
-// loop, or before it runs.
-// Ownership: watchers, tasks and timers belong to who made them, and are withdrawn before they go.
-// Failure: Make says when the system gives no more descriptors.
+// Threading: Post, Stop and IsOwnThread from any thread; the rest on the thread that runs the loop,
+// or before it runs.
+// Ownership: callers own their watchers, tasks and timers, and unregister them before destruction.
+// Failure: Make fails if the process is out of descriptors.
 
 #include <sys/epoll.h>
 
@@ -29,10 +29,9 @@
 
 namespace sluice::net {
 
-/// Who hears of a descriptor.
 class FdWatcher {
  public:
-  /// `events` are those of epoll. The watcher may withdraw and go meanwhile.
+  /// `events` is an epoll mask. The watcher may unregister and destroy itself.
   virtual void OnReady(std::uint32_t events) = 0;
 
  protected:
@@ -41,7 +40,7 @@ class FdWatcher {
 
 class LoopTask {
  public:
-  /// On the loop's thread. The task may be gone when it returns.
+  /// Runs on the loop's thread. The task may destroy itself.
   virtual void Run() = 0;
 
  protected:
@@ -57,40 +56,38 @@ class EventLoop {
   /// Runs until Stop, on the calling thread. Tasks that were posted before Stop still run.
   void Run();
   void Stop();
-  /// Runs what has been posted; Run does it each round. Called by others only when no thread runs
-  /// the loop any more.
+  /// Runs the posted tasks. Run calls it each round; others may call it only after Run returned.
   void RunPosted();
   [[nodiscard]] bool IsOwnThread() const {
     return thread_.load(std::memory_order_relaxed) == std::this_thread::get_id();
   }
 
-  /// Lets the task run on the loop's thread. Tasks run in the order of their posts; what is posted
-  /// while the loop is busy costs no system call.
+  /// Queues a task for the loop's thread, in FIFO order. Needs no system call if the loop is busy.
   void Post(LoopTask* task);
-  /// The same for what is done now and then, at the cost of an allocation.
+  /// The same for infrequent work, at the cost of an allocation.
   void Post(absl::AnyInvocable<void()> function);
 
-  /// Watches a descriptor, level-triggered. False when the system cannot watch one more.
+  /// Registers a descriptor, level-triggered. Returns false if it cannot be added to epoll.
   [[nodiscard]] bool Watch(int fd, std::uint32_t events, FdWatcher* watcher);
   void Rewatch(int fd, std::uint32_t events, FdWatcher* watcher);
-  /// Also drops what this round still has for the watcher.
+  /// Also drops the watcher's pending events of this round.
   void Unwatch(int fd, FdWatcher* watcher);
 
-  /// Lets the task run at the end of the round; one that is withdrawn does not run.
-  void RunAtEnd(LoopTask* task) { at_end_.push_back(task); }
-  void Withdraw(LoopTask* task);
+  /// Defers a task to the end of the round. Unschedule cancels it.
+  void RunAtEnd(LoopTask* task) { deferred_.push_back(task); }
+  void Unschedule(LoopTask* task);
 
-  /// Lets no other watcher or posted task run in this round; they follow in the next one. For those
-  /// that have left so much to be written that it should leave before more is added.
-  /// Requires: all descriptors are watched level-triggered, so that epoll reports them again.
-  void CutRound() { is_round_cut_ = true; }
+  /// Postpones the remaining watchers and posted tasks to the next round, so that a large amount of
+  /// output is flushed before more is produced.
+  /// Requires: all descriptors are level-triggered, so that epoll reports them again.
+  void EndRoundEarly() { is_round_ending_ = true; }
 
   [[nodiscard]] TimerHeap& timers() { return timers_; }
-  /// Rounds since the loop began to run; from any thread.
+  /// The number of rounds so far. Thread-safe.
   [[nodiscard]] std::int64_t rounds() const { return rounds_.load(std::memory_order_relaxed); }
   /// When this round began.
   [[nodiscard]] env::MonotonicTime now() const { return now_; }
-  /// Where whoever hears that a descriptor is ready may read to, until it returns.
+  /// A scratch buffer for reads, valid until the watcher's OnReady returns.
   [[nodiscard]] std::span<char> input_buffer() { return input_buffer_; }
 
  private:
@@ -100,25 +97,25 @@ class EventLoop {
   EventLoop(UniqueFd epoll, UniqueFd wake);
 
   void Wait(bool may_sleep);
-  void RunPutOff();
+  void RunDeferred();
 
   const UniqueFd epoll_;
   const UniqueFd wake_;
   std::atomic<std::thread::id> thread_;
   std::atomic<std::int64_t> rounds_ = 0;
 
-  std::mutex mutex_;  // guards the three below
+  std::mutex mutex_;
   std::vector<LoopTask*> posted_;
-  bool is_asleep_ = false;  // or about to: a post must wake it
+  bool is_asleep_ = false;  // or about to sleep: Post must wake it
   bool is_stopping_ = false;
 
-  // The thread's own.
+  // Used by the loop's thread only.
   std::array<epoll_event, kEventsPerRound> events_;
   int event_count_ = 0;
   std::vector<LoopTask*> running_;
-  std::size_t running_at_ = 0;  // what a cut round has left begins here
-  bool is_round_cut_ = false;
-  std::vector<LoopTask*> at_end_;
+  std::size_t running_at_ = 0;  // the first task that has not run yet
+  bool is_round_ending_ = false;
+  std::vector<LoopTask*> deferred_;
   TimerHeap timers_;
   env::MonotonicTime now_;
   std::vector<char> input_buffer_;

@@ -42,7 +42,7 @@ TEST(EventLoop, RunsPostsOfOtherThreadsInOrderAndAllBeforeItStops) {
   EXPECT_FALSE(loop->IsOwnThread());
 }
 
-TEST(EventLoop, WhatIsPutOffRunsAfterThePostsOfTheRoundUnlessWithdrawn) {
+TEST(EventLoop, DeferredTasksRunAfterPostsUnlessUnscheduled) {
   const std::unique_ptr<EventLoop> loop = MakeLoop();
   std::vector<int> ran;
   TestTask late(&ran, 3);
@@ -53,7 +53,7 @@ TEST(EventLoop, WhatIsPutOffRunsAfterThePostsOfTheRoundUnlessWithdrawn) {
     ran.push_back(1);
   });
   loop->Post([&] {
-    loop->Withdraw(&withdrawn);
+    loop->Unschedule(&withdrawn);
     ran.push_back(2);
   });
   loop->Stop();
@@ -61,13 +61,13 @@ TEST(EventLoop, WhatIsPutOffRunsAfterThePostsOfTheRoundUnlessWithdrawn) {
   EXPECT_EQ(ran, (std::vector{1, 2, 3}));
 }
 
-TEST(EventLoop, ACutRoundPutsOffThePostsThatAreLeft) {
+TEST(EventLoop, EndingARoundEarlyPostponesTheRemainingPosts) {
   const std::unique_ptr<EventLoop> loop = MakeLoop();
   std::vector<int> ran;
   TestTask at_end(&ran, 2);
   loop->Post([&] {
     loop->RunAtEnd(&at_end);
-    loop->CutRound();
+    loop->EndRoundEarly();
     ran.push_back(1);
   });
   loop->Post([&] { ran.push_back(3); });
@@ -81,7 +81,7 @@ TEST(EventLoop, SleepsUntilTheNextTimer) {
   class Stopper final : public Timer {
    public:
     explicit Stopper(EventLoop* loop) : loop_(loop) {}
-    void OnTime() override { loop_->Stop(); }
+    void OnTimer() override { loop_->Stop(); }
 
    private:
     EventLoop* const loop_;
@@ -94,8 +94,8 @@ TEST(EventLoop, SleepsUntilTheNextTimer) {
   EXPECT_GE(std::chrono::steady_clock::now(), when);
 }
 
-// Two pipes are ready in one round; whichever is heard first withdraws the other.
-TEST(EventLoop, AWatcherThatWithdrewHearsNothingMore) {
+// Two pipes are ready in one round; the first callback unregisters the other.
+TEST(EventLoop, AnUnregisteredWatcherGetsNoMoreEvents) {
   struct Watcher final : FdWatcher {
     void OnReady(std::uint32_t /*events*/) override {
       ++heard;

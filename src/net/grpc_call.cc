@@ -17,14 +17,14 @@ namespace {
 
 using absl::StatusCode;
 
-// While memory is short, larger messages arrive one after the other.
+// Under memory pressure, larger messages are received one at a time.
 constexpr std::size_t kSmallMessageBytes = std::size_t{16} * 1024;
 
 constexpr HeaderField kStatus200{":status", "200", true};
 constexpr HeaderField kContentType{"content-type", "application/grpc", true};
 
 GrpcStatus NoMemory() {
-  return {StatusCode::kUnavailable, "the server has no memory for the request now"};
+  return {StatusCode::kUnavailable, "the server has insufficient memory for the request"};
 }
 
 }  // namespace
@@ -33,10 +33,10 @@ GrpcCall::GrpcCall(GrpcContext* context, const PeerInfo* peer)
     : context_(context), peer_(peer), reader_(context->message_bytes_max) {}
 
 GrpcCall::~GrpcCall() {
-  if (is_settled_) return;
+  if (is_finished_) return;
   GrpcHandler* const handler = handler_;
-  Settle();
-  if (handler != nullptr) handler->OnOver();
+  MarkFinished();
+  if (handler != nullptr) handler->OnCancel();
 }
 
 void GrpcCall::SendInitialHeaders() {
@@ -49,7 +49,7 @@ void GrpcCall::Send(Payload message) {
 }
 
 void GrpcCall::Finish(const GrpcStatus& status) {
-  Settle();
+  MarkFinished();
   if (!has_headers_sent_) {
     if (status.code != StatusCode::kOk) return SendStatus(status, true);
     SendResponseHeaders();
@@ -59,7 +59,7 @@ void GrpcCall::Finish(const GrpcStatus& status) {
 }
 
 void GrpcCall::Abort() {
-  Settle();
+  MarkFinished();
   Reset(NGHTTP2_CANCEL);
 }
 
@@ -83,7 +83,7 @@ void GrpcCall::AddTrailer(std::string_view name, std::string value) {
 }
 
 Token GrpcCall::token() {
-  if (token_.generation == 0 && !is_settled_) token_ = context_->calls.Add(this);
+  if (token_.generation == 0 && !is_finished_) token_ = context_->calls.Add(this);
   return token_;
 }
 
@@ -104,7 +104,7 @@ void GrpcCall::ReadField(std::string_view name, std::string_view value) {
       deadline_ = env::After(context_->loop->now(), *timeout);
     } else {
       error_ = std::make_unique<GrpcStatus>(
-          GrpcStatus{StatusCode::kInternal, fmt::format("grpc-timeout is {}", value)});
+          GrpcStatus{StatusCode::kInternal, fmt::format("invalid grpc-timeout: {}", value)});
     }
   }
 }
@@ -112,7 +112,7 @@ void GrpcCall::ReadField(std::string_view name, std::string_view value) {
 void GrpcCall::OnHeaders(const HeaderBlock& headers) {
   for (std::size_t i = 0; i < headers.size(); ++i) ReadField(headers.name(i), headers.value(i));
   if (!is_post_) {
-    Settle();
+    MarkFinished();
     return SendHeaders(std::array{HeaderField{":status", "405", true}}, true);
   }
   if (error_ != nullptr) return Finish(*std::exchange(error_, nullptr));
@@ -122,15 +122,15 @@ void GrpcCall::OnHeaders(const HeaderBlock& headers) {
   const bool is_admitted = guard == nullptr || guard->Admit(headers.Find(":path"), this);
   GrpcHandler* const handler = is_admitted ? method_->Begin(this) : nullptr;
   request_headers_ = nullptr;
-  if (!is_settled_) handler_ = handler;
+  if (!is_finished_) handler_ = handler;
 }
 
 void GrpcCall::OnData(std::string_view bytes) {
-  if (is_settled_) return;  // the window stays shut, and a reset follows the answer
+  if (is_finished_) return;  // the window stays closed, and a reset follows the response
   if (!is_paused_) ReadMessages(&bytes);
-  if (is_settled_) return;
+  if (is_finished_) return;
   if (!bytes.empty()) {
-    // Moves what is left at most once for each byte that was read.
+    // Compacts at amortised constant cost per byte read.
     if (2 * unread_begin_ >= unread_.size()) unread_.erase(0, std::exchange(unread_begin_, 0));
     unread_.append(bytes);
   }
@@ -140,40 +140,40 @@ void GrpcCall::OnData(std::string_view bytes) {
 void GrpcCall::ReadMessages(std::string_view* bytes) {
   const std::size_t size = bytes->size();
   is_reading_ = true;
-  while (!is_settled_ && !is_paused_) {
+  while (!is_finished_ && !is_paused_) {
     const GrpcMessageReader::Result result = reader_.Next(bytes);
     if (result == GrpcMessageReader::Result::kNeedMore) break;
-    TakeMessage(result);
+    HandleMessage(result);
   }
   is_reading_ = false;
-  if (!is_settled_) OpenWindowInTurn(size - bytes->size());
+  if (!is_finished_) OpenWindowWhenAllowed(size - bytes->size());
 }
 
-void GrpcCall::OpenWindowInTurn(std::size_t bytes) {
-  shut_bytes_ += bytes;
+void GrpcCall::OpenWindowWhenAllowed(std::size_t bytes) {
+  withheld_window_bytes_ += bytes;
   const std::size_t held = reader_.held_bytes();
   if (held > kSmallMessageBytes && IsMemoryTight()) {
     if (!context_->gate.MayRead(this)) return;
-    // What others hold is not given back before this call's turn has ended.
+    // Other readers release no memory before this message is complete.
     const std::size_t missing = kGrpcPrefixBytes + reader_.message_bytes() - held;
-    if (missing > context_->budget->room()) return FinishOver(NoMemory());
+    if (missing > context_->budget->room()) return FinishAndCancel(NoMemory());
   } else {
     context_->gate.Leave(this);
   }
-  ReadOn();
+  OnReadAllowed();
 }
 
-void GrpcCall::ReadOn() { OpenWindow(std::exchange(shut_bytes_, 0)); }
+void GrpcCall::OnReadAllowed() { OpenWindow(std::exchange(withheld_window_bytes_, 0)); }
 
-void GrpcCall::GiveUp() { FinishOver(NoMemory()); }
+void GrpcCall::OnReadTimeout() { FinishAndCancel(NoMemory()); }
 
 void GrpcCall::ResumeReading() {
   is_paused_ = false;
-  if (is_reading_ || is_settled_) return;  // ReadMessages has called the handler and goes on
+  if (is_reading_ || is_finished_) return;  // ReadMessages is on the stack and continues
   if (!unread_.empty()) {
     std::string_view rest = std::string_view(unread_).substr(unread_begin_);
     ReadMessages(&rest);
-    if (is_settled_) return;
+    if (is_finished_) return;
     unread_begin_ = unread_.size() - rest.size();
     if (rest.empty()) {
       std::string().swap(unread_);
@@ -184,42 +184,44 @@ void GrpcCall::ResumeReading() {
   if (is_end_unread_ && !is_paused_) EndRequest();
 }
 
-void GrpcCall::TakeMessage(GrpcMessageReader::Result result) {
+void GrpcCall::HandleMessage(GrpcMessageReader::Result result) {
   if (result == GrpcMessageReader::Result::kTooLarge) {
-    return FinishOver({StatusCode::kResourceExhausted,
-                       fmt::format("the message has {} bytes; at most {} are allowed",
-                                   reader_.message_bytes(), context_->message_bytes_max)});
+    return FinishAndCancel({StatusCode::kResourceExhausted,
+                            fmt::format("the message has {} bytes; at most {} are allowed",
+                                        reader_.message_bytes(), context_->message_bytes_max)});
   }
   if (result == GrpcMessageReader::Result::kInvalid) {
-    return FinishOver({StatusCode::kInternal, "the request's body is not cut into messages"});
+    return FinishAndCancel({StatusCode::kInternal, "the request body has invalid gRPC framing"});
   }
-  if (reader_.is_compressed()) return TakeCompressed();
+  if (reader_.is_compressed()) return HandleCompressed();
   handler_->OnMessage(reader_.message());
 }
 
-void GrpcCall::TakeCompressed() {
+void GrpcCall::HandleCompressed() {
   if (!is_gzip_) {
-    return FinishOver({StatusCode::kUnimplemented, "messages may be compressed with gzip alone"});
+    return FinishAndCancel({StatusCode::kUnimplemented, "only gzip compression is supported"});
   }
-  // How much it unpacks to is known only afterwards, so there must be room for it. Small messages
-  // always have it.
+  // The decompressed size is not known in advance, so the free budget limits it. Small messages are
+  // always allowed.
   const std::size_t room = std::max(context_->budget->room(), kSmallMessageBytes);
   std::string message;
   switch (Gunzip(reader_.message(), std::min(context_->message_bytes_max, room), &message)) {
     case GunzipResult::kDone:
       return handler_->OnMessage(message);
     case GunzipResult::kInvalid:
-      return FinishOver({StatusCode::kInternal, "the message is marked as gzip and is none"});
+      return FinishAndCancel(
+          {StatusCode::kInternal, "the message is marked as gzip but is not valid gzip"});
     case GunzipResult::kTooLarge:
-      if (room < context_->message_bytes_max) return FinishOver(NoMemory());
-      return FinishOver({StatusCode::kResourceExhausted,
-                         fmt::format("the message unpacks to more than the {} bytes allowed",
-                                     context_->message_bytes_max)});
+      if (room < context_->message_bytes_max) return FinishAndCancel(NoMemory());
+      return FinishAndCancel(
+          {StatusCode::kResourceExhausted,
+           fmt::format("the message decompresses to more than the {} bytes allowed",
+                       context_->message_bytes_max)});
   }
 }
 
 void GrpcCall::OnEnd() {
-  if (is_settled_) return;
+  if (is_finished_) return;
   is_end_unread_ = is_paused_;
   if (!is_paused_) EndRequest();
 }
@@ -227,33 +229,33 @@ void GrpcCall::OnEnd() {
 void GrpcCall::EndRequest() {
   is_end_unread_ = false;
   if (reader_.held_bytes() > 0) {
-    return FinishOver({StatusCode::kInternal, "the request ends within a message"});
+    return FinishAndCancel({StatusCode::kInternal, "the request ends within a message"});
   }
   handler_->OnHalfClose();
 }
 
 void GrpcCall::OnStop() {
-  if (!is_settled_) FinishOver({StatusCode::kUnavailable, "the server is stopping"});
+  if (!is_finished_) FinishAndCancel({StatusCode::kUnavailable, "the server is stopping"});
 }
 
-void GrpcCall::OnBodyTaken() { SendStatus(error_ != nullptr ? *error_ : GrpcStatus{}, false); }
+void GrpcCall::OnBodyConsumed() { SendStatus(error_ != nullptr ? *error_ : GrpcStatus{}, false); }
 
 void GrpcCall::OnDrained() {
-  if (!is_settled_) handler_->OnDrained();
+  if (!is_finished_) handler_->OnDrained();
 }
 
-void GrpcCall::OnTime() {
-  FinishOver({StatusCode::kDeadlineExceeded, "the call's deadline has passed"});
+void GrpcCall::OnTimer() {
+  FinishAndCancel({StatusCode::kDeadlineExceeded, "the call's deadline has passed"});
 }
 
-void GrpcCall::FinishOver(const GrpcStatus& status) {
+void GrpcCall::FinishAndCancel(const GrpcStatus& status) {
   GrpcHandler* const handler = handler_;
   Finish(status);
-  handler->OnOver();
+  handler->OnCancel();
 }
 
-void GrpcCall::Settle() {
-  is_settled_ = true;
+void GrpcCall::MarkFinished() {
+  is_finished_ = true;
   handler_ = nullptr;
   context_->loop->timers().Clear(this);
   context_->gate.Leave(this);
@@ -268,10 +270,10 @@ void GrpcCall::SendResponseHeaders() {
   SendHeaders({fields.data(), count}, false);
 }
 
-void GrpcCall::SendStatus(const GrpcStatus& status, bool is_only) {
+void GrpcCall::SendStatus(const GrpcStatus& status, bool is_trailers_only) {
   std::array<HeaderField, 6 + kMetadataFieldsMax> fields;
   std::size_t count = 0;
-  if (is_only) {
+  if (is_trailers_only) {
     fields[count++] = kStatus200;
     fields[count++] = kContentType;
   }
@@ -289,7 +291,7 @@ void GrpcCall::SendStatus(const GrpcStatus& status, bool is_only) {
     for (const auto& [name, value] : metadata_->trailers) fields[count++] = {name, value};
   }
   const HeaderFields all(fields.data(), count);
-  if (is_only) {
+  if (is_trailers_only) {
     SendHeaders(all, true);
   } else {
     SendTrailers(all);

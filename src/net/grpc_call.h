@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One call as a server has it: finds the method, cuts the request's body into messages, keeps the
-// deadline, and writes messages and status. What the call means is its handler's.
+// The server side of a gRPC call: looks up the method, splits the request body into messages,
+// enforces the deadline, and writes messages and the status. The handler implements the method.
 //
 // Threading: the thread of the connection's loop. Other threads keep the call's token, post to the
-// loop and look there whether the call still exists.
-// Ownership: of the HTTP/2 session.
+// loop, and check there whether the call still exists.
+// Ownership: owned by the HTTP/2 session.
 
 #include <cstddef>
 #include <memory>
@@ -28,7 +28,7 @@
 
 namespace sluice::net {
 
-/// What the calls of one loop share.
+/// State shared by the calls of one loop.
 struct GrpcContext {
   EventLoop* loop = nullptr;
   MemoryBudget* budget = nullptr;
@@ -37,12 +37,12 @@ struct GrpcContext {
   TokenTable<GrpcCall> calls = {};
   ReadGate gate{loop, budget};
 
-  /// Around work that another thread will end by a post: the loop runs on until all is done.
-  void BeginWork() { ++works; }
+  /// Bracket work that another thread completes with a Post. The loop does not stop during it.
+  void BeginWork() { ++pending_work; }
   void EndWork() {
-    if (--works == 0 && is_stopping) loop->Stop();
+    if (--pending_work == 0 && is_stopping) loop->Stop();
   }
-  std::size_t works = 0;
+  std::size_t pending_work = 0;
   bool is_stopping = false;
 };
 
@@ -53,33 +53,32 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   ~GrpcCall() override;
 
   // --- For the handler ---
-  /// Sends the response's headers before its first message, for clients that wait for them.
+  /// Sends the response headers before the first message, for clients that wait for them.
   void SendInitialHeaders();
-  /// Queues a message that has its prefix (grpc_message.h).
+  /// Queues a length-prefixed message (grpc_message.h).
   void Send(Payload message);
-  /// Ends the call after what is queued. The handler hears nothing more.
+  /// Finishes the call after the queued messages. The handler gets no more callbacks.
   void Finish(const GrpcStatus& status);
-  /// Ends the call as if it had been broken off on the way. The handler hears nothing more.
+  /// Resets the stream without a status. The handler gets no more callbacks.
   void Abort();
-  /// The handler holds so many bytes for the call from now on.
+  /// Sets the memory that the handler holds for this call.
   void HoldRequest(std::size_t bytes);
   /// Until ResumeReading, the handler gets neither messages nor the half-close, and the stream's
-  /// window stays shut: the client can send what it has room for, and no more.
+  /// flow control window is not replenished.
   void PauseReading() { is_paused_ = true; }
-  /// May call the handler for what has arrived in the meantime.
+  /// May call the handler for buffered input.
   void ResumeReading();
-  /// Adds a field to the response's headers, before the first Send, or to its trailers, before
-  /// Finish. At most kMetadataFieldsMax each. `name`: in small letters, and a constant of the
-  /// program.
+  /// Adds a response header (before the first Send) or trailer (before Finish), at most
+  /// kMetadataFieldsMax of each. `name` is lower case and has static storage.
   void AddHeader(std::string_view name, std::string value);
   void AddTrailer(std::string_view name, std::string value);
   static constexpr std::size_t kMetadataFieldsMax = 2;
 
-  /// What the guard knows of the client, for the handler; null without a guard.
+  /// The client's identity, set by the guard for the handler; null without a guard.
   void SetCaller(std::shared_ptr<const void> caller) { caller_ = std::move(caller); }
   [[nodiscard]] const std::shared_ptr<const void>& caller() const { return caller_; }
 
-  /// Names the client for which a trusted proxy makes the call.
+  /// Sets the client on whose behalf a trusted proxy makes the call.
   void SetPeer(PeerInfo client) {
     proxied_peer_ = std::make_unique<PeerInfo>(std::move(client));
     peer_ = proxied_peer_.get();
@@ -90,9 +89,9 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
 
   [[nodiscard]] GrpcContext& context() { return *context_; }
   [[nodiscard]] const PeerInfo& peer() const { return *peer_; }
-  /// Leads to the call until it is ended, by whomever.
+  /// Resolves to this call until it finishes, for any reason.
   [[nodiscard]] Token token();
-  /// The last time there is when the client sets none.
+  /// MonotonicTime::max() if the client set none.
   [[nodiscard]] env::MonotonicTime deadline() const { return deadline_; }
 
  private:
@@ -100,27 +99,27 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   void OnData(std::string_view bytes) override;
   void OnEnd() override;
   void OnStop() override;
-  void OnBodyTaken() override;
+  void OnBodyConsumed() override;
   void OnDrained() override;
-  void OnTime() override;
-  void ReadOn() override;
-  void GiveUp() override;
+  void OnTimer() override;
+  void OnReadAllowed() override;
+  void OnReadTimeout() override;
 
-  /// Ends the call in the handler's place.
-  void FinishOver(const GrpcStatus& status);
-  /// The call is decided: from now on it has neither handler, deadline nor token.
-  void Settle();
+  /// Finishes the call with an error and notifies the handler.
+  void FinishAndCancel(const GrpcStatus& status);
+  /// Releases the handler, the deadline timer and the token.
+  void MarkFinished();
   void ReadField(std::string_view name, std::string_view value);
-  /// Removes whole messages from the front of `bytes`, until reading is paused.
+  /// Consumes complete messages from the front of `bytes`, until reading is paused.
   void ReadMessages(std::string_view* bytes);
-  /// Lets the client send so many bytes more, at once or when it is this call's turn.
-  void OpenWindowInTurn(std::size_t bytes);
-  void TakeMessage(GrpcMessageReader::Result result);
-  void TakeCompressed();
+  /// Replenishes the flow control window by `bytes`, now or when the read gate allows it.
+  void OpenWindowWhenAllowed(std::size_t bytes);
+  void HandleMessage(GrpcMessageReader::Result result);
+  void HandleCompressed();
   void EndRequest();
   void AccountForRequest();
   void SendResponseHeaders();
-  void SendStatus(const GrpcStatus& status, bool is_only);
+  void SendStatus(const GrpcStatus& status, bool is_trailers_only);
 
   struct Metadata {
     std::vector<std::pair<std::string_view, std::string>> headers;
@@ -139,21 +138,21 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   GrpcMessageReader reader_;
   const HeaderBlock* request_headers_ = nullptr;
   std::shared_ptr<const void> caller_;
-  std::unique_ptr<Metadata> metadata_;  // of the response, when the handler has added some
-  std::unique_ptr<GrpcStatus> error_;   // found in the headers, or waits for queued messages
+  std::unique_ptr<Metadata> metadata_;  // of the response; null if there is none
+  std::unique_ptr<GrpcStatus> error_;   // found in the headers, or sent after the messages
   env::MonotonicTime deadline_ = env::MonotonicTime::max();
   std::size_t request_bytes_ = 0;
-  std::size_t shut_bytes_ = 0;    // of the stream's window
-  std::string unread_;            // arrived while reading was paused
-  std::size_t unread_begin_ = 0;  // what lies before it was read
+  std::size_t withheld_window_bytes_ = 0;
+  std::string unread_;            // received while reading was paused
+  std::size_t unread_begin_ = 0;  // the bytes before it are consumed
   Token token_;
-  bool is_gzip_ = false;  // what messages that are marked as compressed are
+  bool is_gzip_ = false;  // the encoding of compressed messages
   bool is_post_ = false;
   bool has_headers_sent_ = false;
   bool is_paused_ = false;
   bool is_reading_ = false;
-  bool is_end_unread_ = false;  // the half-close came while reading was paused
-  bool is_settled_ = false;
+  bool is_end_unread_ = false;  // the half-close arrived while reading was paused
+  bool is_finished_ = false;
 };
 
 }  // namespace sluice::net

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What clients send that no library would, and what leaves the server byte by byte.
+// Requests that no library would send, and the exact bytes of the responses.
 
 #include "net/grpc_call.h"
 
@@ -25,8 +25,8 @@ namespace {
 
 using testing::Frame;
 using testing::Framed;
-using testing::RawAnswer;
 using testing::RawClient;
+using testing::RawResponse;
 using testing::TestCall;
 using testing::TestServer;
 
@@ -52,12 +52,12 @@ class GrpcCallTest : public ::testing::Test {
     client_->Begin();
   }
 
-  // The answer to a request with this body.
-  RawAnswer Ask(std::string_view body, const RawClient::Fields& fields = {}) {
+  // The response to a request with this body.
+  RawResponse Ask(std::string_view body, const RawClient::Fields& fields = {}) {
     client_->Open(next_, "/test/Echo", fields);
     client_->Data(next_, body, true);
     next_ += 2;
-    return client_->ReadAnswer(next_ - 2);
+    return client_->ReadResponse(next_ - 2);
   }
 
   void ExpectAlive() { EXPECT_EQ(Ask(Framed("alive")).data, Framed("alive")); }
@@ -67,24 +67,24 @@ class GrpcCallTest : public ::testing::Test {
   std::int32_t next_ = 1;
 };
 
-TEST_F(GrpcCallTest, AnAnswerHasHeadersMessageAndTrailers) {
+TEST_F(GrpcCallTest, AResponseHasHeadersMessageAndTrailers) {
   Start();
-  const RawAnswer answer = Ask(Framed("text"));
-  EXPECT_EQ(answer.data, Framed("text"));
-  EXPECT_TRUE(answer.is_ended);
+  const RawResponse response = Ask(Framed("text"));
+  EXPECT_EQ(response.data, Framed("text"));
+  EXPECT_TRUE(response.is_ended);
   const std::map<std::string, std::string> fields{
       {":status", "200"}, {"content-type", "application/grpc"}, {"grpc-status", "0"}};
-  EXPECT_EQ(answer.fields, fields);
+  EXPECT_EQ(response.fields, fields);
 }
 
-TEST_F(GrpcCallTest, BodiesThatAreNoMessageAreRefused) {
+TEST_F(GrpcCallTest, MalformedBodiesAreRefused) {
   Start();
   const auto status = [this](std::string_view body) { return Ask(body).fields["grpc-status"]; };
   EXPECT_EQ(status(""), "12");                           // no request
   EXPECT_EQ(status(Framed("a") + Framed("b")), "12");    // two
-  EXPECT_EQ(status(Framed("text").substr(0, 7)), "13");  // cut short
+  EXPECT_EQ(status(Framed("text").substr(0, 7)), "13");  // truncated
   EXPECT_EQ(status(std::string("\7\0\0\0\1x", 6)), "13");
-  EXPECT_EQ(status(std::string("\1\0\0\0\1x", 6)), "12");  // compressed, nobody says how
+  EXPECT_EQ(status(std::string("\1\0\0\0\1x", 6)), "12");  // compressed, without grpc-encoding
   ExpectAlive();
 }
 
@@ -95,25 +95,26 @@ TEST_F(GrpcCallTest, RequestsOfOtherProtocolsGetAStatusOfHttp) {
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, ATimeoutThatIsNoneIsNamed) {
+TEST_F(GrpcCallTest, AnInvalidTimeoutIsNamed) {
   Start();
-  RawAnswer answer = Ask(Framed(""), {{"grpc-timeout", "soon"}});
-  EXPECT_EQ(answer.fields["grpc-status"], "13");
-  EXPECT_EQ(answer.fields["grpc-message"], "grpc-timeout is soon");
+  RawResponse response = Ask(Framed(""), {{"grpc-timeout", "soon"}});
+  EXPECT_EQ(response.fields["grpc-status"], "13");
+  EXPECT_EQ(response.fields["grpc-message"], "grpc-timeout is soon");
   EXPECT_EQ(Ask(Framed(""), {{"grpc-timeout", "99999999H"}}).fields["grpc-status"], "0");
 }
 
-TEST_F(GrpcCallTest, AMessageAboveTheLimitIsRefusedBeforeItCame) {
+TEST_F(GrpcCallTest, AMessageAboveTheLimitIsRefusedByItsPrefix) {
   ServerOptions options;
   options.message_bytes_max = 1000;
   Start(options);
   EXPECT_EQ(Ask(Framed(std::string(1000, 'x'))).fields["grpc-status"], "0");
   client_->Open(101, "/test/Echo");
   client_->Data(101, Framed(std::string(1001, 'x')).substr(0, 5), false);
-  RawAnswer answer = client_->ReadAnswer(101);
-  EXPECT_EQ(answer.fields["grpc-status"], "8");
-  EXPECT_EQ(answer.fields["grpc-message"], "the message has 1001 bytes; at most 1000 are allowed");
-  // The client is told not to send the rest, and that this is no error.
+  RawResponse response = client_->ReadResponse(101);
+  EXPECT_EQ(response.fields["grpc-status"], "8");
+  EXPECT_EQ(response.fields["grpc-message"],
+            "the message has 1001 bytes; at most 1000 are allowed");
+  // The client is told to stop sending, with NO_ERROR.
   const std::optional<Frame> reset = client_->ReadUntil(NGHTTP2_RST_STREAM);
   ASSERT_TRUE(reset);
   EXPECT_EQ(reset->stream, 101);
@@ -127,7 +128,7 @@ TEST_F(GrpcCallTest, HeadersAboveTheLimitResetTheCallAlone) {
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, APeerThatSpeaksNoHttp2IsClosed) {
+TEST_F(GrpcCallTest, APeerThatDoesNotSpeakHttp2IsClosed) {
   Start();
   RawClient other(server_.port());
   other.Write("GET / HTTP/1.1\r\nHost: test\r\n\r\n");
@@ -147,12 +148,12 @@ TEST_F(GrpcCallTest, ABrokenFrameEndsTheConnectionWithItsReason) {
 TEST_F(GrpcCallTest, DataForAClosedStreamHarmsNothing) {
   Start();
   ExpectAlive();
-  // More than the connection's window, which must open again for what nobody takes.
+  // More than the connection's window, which must also be replenished for discarded bytes.
   for (int i = 0; i < 400; ++i) client_->Data(1, std::string(16'000, 'x'), false);
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, ManyCallsInOnePacketAreAnsweredTogether) {
+TEST_F(GrpcCallTest, ResponsesToCallsInOnePacketAreBatched) {
   Start();
   for (std::int32_t i = 0; i < 100; ++i) {
     client_->Open(2 * i + 1, "/test/Echo");
@@ -168,7 +169,7 @@ TEST_F(GrpcCallTest, ManyCallsInOnePacketAreAnsweredTogether) {
   for (std::int32_t i = 0; i < 100; ++i) EXPECT_EQ(data[2 * i + 1], Framed(std::to_string(i)));
 }
 
-TEST_F(GrpcCallTest, GzipIsUnpackedNoFurtherThanItsLimit) {
+TEST_F(GrpcCallTest, GzipIsDecompressedUpToTheLimit) {
   ServerOptions options;
   options.message_bytes_max = 1000;
   Start(options);
@@ -185,9 +186,9 @@ TEST_F(GrpcCallTest, GzipIsUnpackedNoFurtherThanItsLimit) {
   EXPECT_EQ(ask("text").fields["grpc-status"], "13");
 }
 
-// --- The end of connections ---
+// --- Closing connections ---
 
-TEST_F(GrpcCallTest, ADrainLosesNoCallThatIsUnderWayOrOnItsWay) {
+TEST_F(GrpcCallTest, ADrainLosesNoCallInFlight) {
   std::atomic<TestCall*> waiting = nullptr;
   server_.Add("/test/Wait", [&](TestCall& call) { waiting = &call; });
   Start();
@@ -207,16 +208,16 @@ TEST_F(GrpcCallTest, ADrainLosesNoCallThatIsUnderWayOrOnItsWay) {
   ASSERT_TRUE(last);
   EXPECT_EQ(last->payload.substr(0, 4), std::string("\0\0\0\3", 4));
   waiting.load()->Reply("done");
-  EXPECT_EQ(client_->ReadAnswer(1).data, Framed("done"));
+  EXPECT_EQ(client_->ReadResponse(1).data, Framed("done"));
   EXPECT_FALSE(client_->Read());
   client_.reset();
   stopper.join();
 }
 
-TEST_F(GrpcCallTest, ASilentClientIsAskedAndClosedWhenItDoesNotAnswer) {
+TEST_F(GrpcCallTest, ASilentClientIsPingedAndThenClosed) {
   ServerOptions options;
-  options.keep_alive.silence_max = absl::Milliseconds(20);
-  options.keep_alive.answer_within = absl::Seconds(1);
+  options.keep_alive.ping_after = absl::Milliseconds(20);
+  options.keep_alive.ping_timeout = absl::Seconds(1);
   Start(options);
   for (int i = 0; i < 3; ++i) {
     const std::optional<Frame> ping = client_->ReadUntil(NGHTTP2_PING);
@@ -228,7 +229,7 @@ TEST_F(GrpcCallTest, ASilentClientIsAskedAndClosedWhenItDoesNotAnswer) {
 
 // --- Memory ---
 
-TEST_F(GrpcCallTest, WhenMemoryIsShortNewCallsAreRefusedAndMayBeTriedAgain) {
+TEST_F(GrpcCallTest, WhenMemoryIsTightNewCallsAreRefusedAndCanBeRetried) {
   ServerOptions options;
   options.memory_bytes_max = 1'000'000;
   std::atomic<TestCall*> waiting = nullptr;
@@ -243,34 +244,34 @@ TEST_F(GrpcCallTest, WhenMemoryIsShortNewCallsAreRefusedAndMayBeTriedAgain) {
   while (waiting == nullptr) std::this_thread::yield();
   while (server_.server().memory_bytes() < 875'000) std::this_thread::yield();
   client_->Open(5, "/test/Echo");
-  EXPECT_EQ(client_->ReadAnswer(5).reset, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
+  EXPECT_EQ(client_->ReadResponse(5).reset, static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
   waiting.load()->Reply("done");
-  EXPECT_EQ(client_->ReadAnswer(3).data, Framed("done"));
+  EXPECT_EQ(client_->ReadResponse(3).data, Framed("done"));
   large->Reply("");
-  EXPECT_EQ(client_->ReadAnswer(1).fields["grpc-status"], "0");
+  EXPECT_EQ(client_->ReadResponse(1).fields["grpc-status"], "0");
   next_ = 7;
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, WhenMemoryIsShortLargeRequestsAreGivenUp) {
+TEST_F(GrpcCallTest, WhenMemoryIsTightLargeRequestsFail) {
   ServerOptions options;
   options.memory_bytes_max = 4'000'000;  // an eighth of it is more than one read
   Start(options);
   client_->Open(1, "/test/Echo");
   client_->Data(1, Framed(std::string(8'000'000, 'x')).substr(0, 4'000'000), false);
-  EXPECT_EQ(client_->ReadAnswer(1).fields["grpc-status"], "14");
+  EXPECT_EQ(client_->ReadResponse(1).fields["grpc-status"], "14");
   next_ = 3;
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, AClientThatReadsNoAnswersIsRefusedAndTheOthersAreServed) {
+TEST_F(GrpcCallTest, AClientThatNeverReadsIsRefusedAndOthersAreServed) {
   ServerOptions options;
   options.memory_bytes_max = 1'000'000;
   server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(200'000, 'x')); });
   Start(options);
   RawClient lazy(server_.port());
   lazy.Begin();
-  // Its windows stay at 64 KiB, so that the answers wait here.
+  // Its windows stay at 64 KiB, so that the responses wait here.
   for (std::int32_t i = 0; i < 10; ++i) {
     lazy.Open(2 * i + 1, "/test/Much");
     lazy.Data(2 * i + 1, Framed(""), true);

@@ -6,8 +6,8 @@
 namespace sluice::net {
 namespace {
 
-// Room is made for what came, not for what a prefix promises: that costs the peer nothing.
-// The buffer quadruples up to the size of a frame, and doubles from there on.
+// The buffer grows with the bytes received, not with the declared length, which costs the peer
+// nothing. It quadruples up to the size of a frame, and then doubles.
 constexpr std::size_t kFastGrowthBytesMax = std::size_t{16} * 1024;
 
 }  // namespace
@@ -30,8 +30,8 @@ Payload ToGrpcPayload(std::span<const std::string_view> parts) {
 }
 
 GrpcMessageReader::Result GrpcMessageReader::Next(std::string_view* input) {
-  if (is_given_out_) {
-    is_given_out_ = false;
+  if (is_delivered_) {
+    is_delivered_ = false;
     std::string().swap(held_);  // assigning would keep the buffer
   }
   if (held_.empty() && input->size() >= kGrpcPrefixBytes) {
@@ -62,7 +62,7 @@ GrpcMessageReader::Result GrpcMessageReader::Next(std::string_view* input) {
   input->remove_prefix(part);
   if (held_.size() < size) return Result::kNeedMore;
   message_ = std::string_view(held_).substr(kGrpcPrefixBytes);
-  is_given_out_ = true;
+  is_delivered_ = true;
   return Result::kMessage;
 }
 

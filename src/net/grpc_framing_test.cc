@@ -27,7 +27,7 @@ std::vector<std::string> ReadInPieces(std::string_view bytes, std::size_t piece_
   return messages;
 }
 
-TEST(GrpcMessageReader, FindsTheSameMessagesHoweverTheyAreCut) {
+TEST(GrpcMessageReader, FindsTheSameMessagesHoweverTheyAreSplit) {
   const std::vector<std::string> messages{"first", "", std::string(700, 'x'), "last"};
   std::string bytes;
   for (const std::string& message : messages) bytes += Framed(message);
@@ -60,14 +60,14 @@ TEST(GrpcMessageReader, TheLimitItselfIsAllowedAndOneByteMoreIsNot) {
   }
 }
 
-TEST(GrpcMessageReader, HoldsWhatCameAndNotWhatAPrefixPromises) {
+TEST(GrpcMessageReader, BuffersReceivedBytesAndNotTheDeclaredLength) {
   GrpcMessageReader reader(std::size_t{1} << 31U);
   std::string_view input("\0\x7f\xff\xff\xff+", 6);
   EXPECT_EQ(reader.Next(&input), Result::kNeedMore);
   EXPECT_EQ(reader.held_bytes(), 6u);
 }
 
-TEST(GrpcMessageReader, ReadsTheMarkOfCompressionAndNoOther) {
+TEST(GrpcMessageReader, AcceptsOnlyValidCompressionFlags) {
   GrpcMessageReader reader(10);
   std::string_view input("\1\0\0\0\1x\2\0\0\0\1x", 12);
   ASSERT_EQ(reader.Next(&input), Result::kMessage);

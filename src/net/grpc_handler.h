@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a server does with the calls of a method, whatever their kind. For unary calls there is
-// grpc_unary_call.h.
+// The interfaces that a gRPC method implements. For unary methods see grpc_unary_call.h.
 //
-// Threading: methods and handlers are called on the threads of the server's loops; a handler
-// always on that of its call.
-// Ownership: the server owns its methods. A handler belongs to itself: it may go after it ended its
-// call or heard that the call is over. One of the two happens, never both.
+// Threading: methods and handlers run on the server's loop threads; a handler on that of its call.
+// Ownership: the server owns its methods. A handler owns itself, and may delete itself after it
+// finishes its call or gets OnCancel. Exactly one of the two happens.
 
 #include <memory>
 #include <string>
@@ -25,14 +23,14 @@ class GrpcCall;
 
 class GrpcHandler {
  public:
-  /// A whole message, there until the function returns.
+  /// `message` is valid until the function returns.
   virtual void OnMessage(std::string_view message) = 0;
   /// The client sends no more messages.
   virtual void OnHalfClose() = 0;
-  /// What waits to be sent has become little again.
+  /// The send queue has dropped below its high watermark.
   virtual void OnDrained() {}
-  /// The call ended without the handler: the client left, or the deadline passed.
-  virtual void OnOver() = 0;
+  /// The transport ended the call, for example on a disconnect or at the deadline.
+  virtual void OnCancel() = 0;
 
  protected:
   ~GrpcHandler() = default;
@@ -41,23 +39,22 @@ class GrpcHandler {
 class GrpcMethod {
  public:
   virtual ~GrpcMethod() = default;
-  /// A call begins; its handler may end it at once.
+  /// Starts a call, which may finish immediately.
   virtual GrpcHandler* Begin(GrpcCall* call) = 0;
-  /// The server is stopping: ends the calls that have no natural end, and refuses new ones. From
-  /// any thread.
+  /// The server is stopping: ends long-lived streams and rejects new ones. Thread-safe.
   virtual void BeginDrain() {}
 };
 
-/// Decides which calls may begin, before anything of their bodies is read.
+/// Admits or rejects calls before their bodies are read.
 class GrpcGuard {
  public:
   virtual ~GrpcGuard() = default;
-  /// Returns true, or ends the call (GrpcCall::Finish). `path`: as sent, of a method that exists.
-  /// What it finds out about the client can be attached to the call (GrpcCall::SetCaller).
+  /// Returns true, or finishes the call (GrpcCall::Finish). `path` is as sent, and names an
+  /// existing method. May attach the client's identity to the call (GrpcCall::SetCaller).
   virtual bool Admit(std::string_view path, GrpcCall* call) = 0;
 };
 
-/// The methods that a server has, by path: "/google.pubsub.v1.Publisher/Publish".
+/// A server's methods by path, such as "/google.pubsub.v1.Publisher/Publish".
 class GrpcMethods {
  public:
   /// Requires: the path has no method yet.
@@ -65,7 +62,7 @@ class GrpcMethods {
     SLUICE_CHECK(methods_.emplace(std::move(path), std::move(method)).second,
                  "a method is served once");
   }
-  /// Asks `guard` about each call; it must outlive the server.
+  /// `guard` checks each call, and must outlive the server.
   void SetGuard(GrpcGuard* guard) { guard_ = guard; }
   [[nodiscard]] GrpcGuard* guard() const { return guard_; }
   void BeginDrain() const {
@@ -76,7 +73,7 @@ class GrpcMethods {
     const auto found = methods_.find(absl::string_view(path.data(), path.size()));
     return found != methods_.end() ? found->second.get() : nullptr;
   }
-  /// In no order; valid until a method is added.
+  /// Unordered; valid until a method is added.
   [[nodiscard]] std::vector<std::string_view> Paths() const {
     std::vector<std::string_view> paths;
     paths.reserve(methods_.size());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Protocol Buffers as gRPC sends them. Threading: pure function, any thread.
+// Serialises Protocol Buffers for gRPC. Threading: pure function, any thread.
 
 #include <google/protobuf/message_lite.h>
 
@@ -14,7 +14,7 @@
 
 namespace sluice::net {
 
-/// The message with its prefix, written once.
+/// Serialises the message directly behind its prefix.
 [[nodiscard]] inline Payload ToGrpcPayload(const google::protobuf::MessageLite& message) {
   const std::size_t size = message.ByteSizeLong();
   Payload payload = Payload::OfSize(kGrpcPrefixBytes + size);

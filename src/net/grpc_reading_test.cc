@@ -24,7 +24,7 @@ using testing::Framed;
 using testing::RawClient;
 using testing::TestServer;
 
-// Reads a message whenever the test asks for one, and answers with all of them.
+// Reads a message whenever the test asks for one, and responds with all of them.
 class Reader final : public GrpcHandler, public GrpcMethod {
  public:
   GrpcHandler* Begin(GrpcCall* call) override {
@@ -53,7 +53,7 @@ class Reader final : public GrpcHandler, public GrpcMethod {
     call_.load()->Send(ToGrpcPayload(all_));
     call_.exchange(nullptr)->Finish({});
   }
-  void OnOver() override {
+  void OnCancel() override {
     call_ = nullptr;
     is_over = true;
   }
@@ -76,7 +76,7 @@ class GrpcReadingTest : public ::testing::Test {
     client_->Open(1, "/test/Read");
     while (!reader_->has_begun) std::this_thread::yield();
   }
-  /// Returns when the server has taken all that was sent before.
+  /// Returns when the server has processed all earlier input.
   void Synchronize() {
     client_->WriteFrame(NGHTTP2_PING, NGHTTP2_FLAG_NONE, 0, "12345678");
     while (true) {
@@ -104,9 +104,9 @@ TEST_F(GrpcReadingTest, MessagesAndTheHalfCloseWaitUntilTheyAreRead) {
     EXPECT_EQ(reader_->messages, i);
   }
   reader_->ReadNext();
-  const testing::RawAnswer answer = client_->ReadAnswer(1);
-  EXPECT_EQ(answer.data, Framed("abc"));
-  EXPECT_TRUE(answer.is_ended);
+  const testing::RawResponse response = client_->ReadResponse(1);
+  EXPECT_EQ(response.data, Framed("abc"));
+  EXPECT_TRUE(response.is_ended);
 }
 
 TEST_F(GrpcReadingTest, TheWindowOpensWhenMessagesAreRead) {

@@ -6,7 +6,7 @@
 namespace sluice::net {
 namespace {
 
-// What a call's messages and the work on them take beside the request's bytes.
+// The estimated memory of a call's messages and work, in addition to the request bytes.
 constexpr std::size_t kCallWorkBytes = 4096;
 
 }  // namespace
@@ -19,7 +19,7 @@ GrpcUnaryCall::GrpcUnaryCall(GrpcCall* call)
 
 void GrpcUnaryCall::OnMessage(std::string_view message) {
   GrpcStatus status = has_request_ ? GrpcStatus{absl::StatusCode::kUnimplemented,
-                                                "the method takes one request, and more came"}
+                                                "the method takes one request, but received more"}
                                    : Parse(message);
   has_request_ = true;
   if (status.code != absl::StatusCode::kOk) {
@@ -33,7 +33,8 @@ void GrpcUnaryCall::OnMessage(std::string_view message) {
 
 void GrpcUnaryCall::OnHalfClose() {
   if (!has_request_) {
-    call_->Finish({absl::StatusCode::kUnimplemented, "the method takes a request, and none came"});
+    call_->Finish(
+        {absl::StatusCode::kUnimplemented, "the method takes a request, but received none"});
     delete this;
     return;
   }
@@ -43,14 +44,14 @@ void GrpcUnaryCall::OnHalfClose() {
   Work();
 }
 
-void GrpcUnaryCall::OnOver() {
+void GrpcUnaryCall::OnCancel() {
   if (!is_working_) {
     delete this;
     return;
   }
-  is_over_.store(true, std::memory_order_relaxed);
+  is_cancelled_.store(true, std::memory_order_relaxed);
   share_.Set(request_bytes_);
-  OnLeft();
+  OnAbandoned();
 }
 
 void GrpcUnaryCall::Done() {
@@ -59,7 +60,7 @@ void GrpcUnaryCall::Done() {
 }
 
 void GrpcUnaryCall::Run() {
-  if (GrpcCall* const call = context_->calls.Find(token_); call != nullptr) Answer(call);
+  if (GrpcCall* const call = context_->calls.Find(token_); call != nullptr) Respond(call);
   context_->EndWork();
   delete this;
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handler of a call with one request and one response, which may come later and from any
-// thread. It lives until its work is done, also when the client has left, and accounts for its
-// memory until then.
+// The handler of a unary call, whose response may come later and from any thread. It lives and
+// accounts for its memory until its work is done, even if the call is cancelled.
 //
-// Threading: Done, is_over and deadline from any thread; the rest on the loop's.
-// Ownership: made with new by a GrpcMethod; deletes itself.
+// Threading: Done, is_cancelled and deadline from any thread; the rest on the loop's thread.
+// Ownership: allocated with new by a GrpcMethod; deletes itself.
 
 #include <atomic>
 #include <cstddef>
@@ -21,44 +20,42 @@ namespace sluice::net {
 
 class GrpcUnaryCall : public GrpcHandler, private LoopTask {
  public:
-  /// Nobody waits for the response any more.
-  [[nodiscard]] bool is_over() const { return is_over_.load(std::memory_order_relaxed); }
+  [[nodiscard]] bool is_cancelled() const { return is_cancelled_.load(std::memory_order_relaxed); }
   [[nodiscard]] env::MonotonicTime deadline() const { return deadline_; }
 
  protected:
   explicit GrpcUnaryCall(GrpcCall* call);
   virtual ~GrpcUnaryCall() = default;
 
-  /// Keeps what it needs of the request. Anything but OK ends the call.
+  /// Stores the request. An error finishes the call.
   virtual GrpcStatus Parse(std::string_view request) = 0;
-  /// The memory that Parse has kept, if that can be more than the size of the request.
+  /// The memory that Parse has retained, if that can exceed the size of the request.
   [[nodiscard]] virtual std::size_t ParsedBytes() const { return 0; }
-  /// Does the work, which leads to exactly one Done.
+  /// Starts the work, which must call Done exactly once.
   virtual void Work() = 0;
-  /// Nobody waits for the response of the work under way any more. It still leads to Done.
-  virtual void OnLeft() {}
-  /// Ends the call with what the work came to: Send and Finish, or Abort.
-  virtual void Answer(GrpcCall* call) = 0;
+  /// The call was cancelled while the work is in progress. The work must still call Done.
+  virtual void OnAbandoned() {}
+  /// Completes the call with the result: Send and Finish, or Abort.
+  virtual void Respond(GrpcCall* call) = 0;
 
-  /// The work is done: Answer follows if somebody still waits. The object may be gone when it
-  /// returns.
+  /// Completes the work. Respond follows unless the call was cancelled. May delete this object.
   void Done();
 
  private:
   void OnMessage(std::string_view message) final;
   void OnHalfClose() final;
-  void OnOver() final;
+  void OnCancel() final;
   void Run() final;
 
   GrpcContext* const context_;
-  GrpcCall* call_;  // while the request comes
-  Token token_;     // while the work is under way
+  GrpcCall* call_;  // while the request is being received
+  Token token_;     // while the work is in progress
   const env::MonotonicTime deadline_;
-  std::atomic<bool> is_over_ = false;
+  std::atomic<bool> is_cancelled_ = false;
   bool has_request_ = false;
   bool is_working_ = false;
   std::size_t request_bytes_ = 0;
-  MemoryShare share_;  // of work whose call is over
+  MemoryShare share_;  // charged after a cancellation
 };
 
 }  // namespace sluice::net

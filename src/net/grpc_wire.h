@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How gRPC writes a status and a deadline into header fields, for both sides of a call.
+// The encoding of a gRPC status and deadline in header fields, for clients and servers.
 //
 // Threading: pure functions, any thread.
 
@@ -14,20 +14,20 @@
 
 namespace sluice::net {
 
-/// What a call came to. The codes' numbers are those of gRPC.
+/// The result of a call. The codes have the same numbers as in gRPC.
 struct GrpcStatus {
   absl::StatusCode code = absl::StatusCode::kOk;
   std::string message = {};
-  std::string details = {};  ///< A serialised google.rpc.Status, or nothing.
+  std::string details = {};  ///< A serialised google.rpc.Status, or empty.
 };
 
-/// The value of grpc-message: all but printable ASCII as %XX, and '%' too.
+/// The value of grpc-message: percent-encodes '%' and everything but printable ASCII.
 [[nodiscard]] std::string EncodeGrpcMessage(std::string_view text);
 
-/// A value of a field whose name ends in "-bin": base64 without padding, which all clients read.
+/// The value of a "-bin" field: base64 without padding, which all clients accept.
 [[nodiscard]] std::string EncodeBinaryField(std::string_view bytes);
 
-/// The value of grpc-timeout: at most eight digits and a unit. Nothing when it is none.
+/// Parses grpc-timeout: at most eight digits and a unit. Returns nullopt if it is invalid.
 [[nodiscard]] std::optional<Duration> ParseGrpcTimeout(std::string_view text);
 
 }  // namespace sluice::net

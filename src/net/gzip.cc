@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/gzip.h"
 
-#define ZLIB_CONST  // its input is only read
+#define ZLIB_CONST  // makes next_in const
 #include <zlib.h>
 
 #include <array>
@@ -10,7 +10,7 @@
 namespace sluice::net {
 
 GunzipResult Gunzip(std::string_view bytes, std::size_t bytes_max, std::string* out) {
-  constexpr int kGzipWindowBits = 15 + 16;  // the largest window, and gzip's own format
+  constexpr int kGzipWindowBits = 15 + 16;  // the largest window, with a gzip header
   z_stream stream{};
   if (::inflateInit2(&stream, kGzipWindowBits) != Z_OK) return GunzipResult::kInvalid;
   const std::unique_ptr<z_stream, int (*)(z_stream*)> end(&stream, &::inflateEnd);

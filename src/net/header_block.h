@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The fields of one header as they arrive. Their text lies in one buffer that is used again for the
-// next header of the connection, so that reading a request allocates nothing.
+// The fields of a received header block. They share one buffer that the connection reuses, so that
+// reading a request allocates nothing.
 //
 // Threading: one thread.
 
@@ -25,7 +25,7 @@ class HeaderBlock {
   }
 
   [[nodiscard]] std::size_t size() const { return fields_.size(); }
-  /// Lower case in HTTP/2; the pseudo fields such as ":path" come first.
+  /// Lower case in HTTP/2; pseudo-headers such as ":path" come first.
   [[nodiscard]] std::string_view name(std::size_t i) const {
     return std::string_view(text_).substr(fields_[i].begin, fields_[i].name_size);
   }

@@ -99,7 +99,7 @@ class HiddenMemoryTest : public ::testing::Test {
   void ExpectAllCounted() { EXPECT_LE(Growth(), Counted() + Counted() / 4 + kMiB); }
 
   testing::TestHandler handler_;
-  testing::TestServer server_;  // stops before the handler goes
+  testing::TestServer server_;  // stops before the handler is destroyed
   std::size_t heap_before_ = 0;
 };
 
@@ -107,7 +107,7 @@ TEST_F(HiddenMemoryTest, AClientThatProvokesResetsAndReadsNothingIsDisconnected)
   ServerOptions options;
   options.http2.streams_max = 1;
   options.keep_alive.handshake_max = absl::InfiniteDuration();
-  options.keep_alive.silence_max = absl::InfiniteDuration();
+  options.keep_alive.ping_after = absl::InfiniteDuration();
   Start(options);
   RawClient client(server_.port());
   client.Write(NGHTTP2_CLIENT_MAGIC);
@@ -270,8 +270,7 @@ TEST_F(HiddenMemoryTest, AnEmptyOutputKeepsNoLargeBuffer) {
   EXPECT_LT(Growth(), kMiB);
 }
 
-// Until it has acknowledged our settings a server may push, and each promise is answered by a
-// reset.
+// Until it has acknowledged our settings a server may push, and each promise provokes a reset.
 TEST(HiddenClientMemory, AServerThatProvokesResetsAndReadsNothingIsDisconnected) {
   std::atomic<bool> is_disconnected = false;
   std::size_t frames = 0;

@@ -31,12 +31,12 @@ const std::string* HttpRequest::FindHeader(std::string_view name) const {
 HttpResponder::HttpResponder(std::shared_ptr<Target> target) : target_(std::move(target)) {}
 
 HttpResponder::~HttpResponder() {
-  if (target_) target_->Answer(ErrorResponse(500, "the request was dropped without an answer"));
+  if (target_) target_->Respond(ErrorResponse(500, "the request was dropped without a response"));
 }
 
 void HttpResponder::Send(HttpResponse response) {
-  SLUICE_CHECK(target_ != nullptr, "an HTTP request was answered twice");
-  std::exchange(target_, nullptr)->Answer(std::move(response));
+  SLUICE_CHECK(target_ != nullptr, "an HTTP response was sent twice");
+  std::exchange(target_, nullptr)->Respond(std::move(response));
 }
 
 HttpResponse ErrorResponse(int status, std::string_view text) {

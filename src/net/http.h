@@ -41,7 +41,7 @@ struct HttpRequest {
   bool is_tls = false;
   bool is_loopback_listener = false;  ///< Received on a loopback address.
   std::string certificate_name;       ///< As in PeerInfo.
-  /// For handlers that pass the request on: what the first one knows of the client.
+  /// The client's identity, for handlers that delegate the request.
   std::shared_ptr<const void> caller;
 
   /// The first header of that name, case-insensitive, or nullptr.
@@ -63,7 +63,7 @@ class HttpResponder {
   class Target {
    public:
     virtual ~Target() = default;
-    virtual void Answer(HttpResponse response) = 0;
+    virtual void Respond(HttpResponse response) = 0;
   };
 
   explicit HttpResponder(std::shared_ptr<Target> target);
@@ -88,9 +88,9 @@ class HttpHandler {
   /// Called on the thread of the connection, which serves others as well. Must not block. With more
   /// than one thread, calls are concurrent.
   virtual void Handle(HttpRequest request, HttpResponder responder) = 0;
-  /// Asked about each gRPC call with an Origin header, which only web pages send. A response
-  /// refuses the call. `header` has no body. Threading as for Handle.
-  [[nodiscard]] virtual std::optional<HttpResponse> RefusePage(const HttpRequest& /*header*/) {
+  /// Called for each gRPC call with an Origin header, which only browsers send. A response rejects
+  /// the call. `header` has no body. Threading as for Handle.
+  [[nodiscard]] virtual std::optional<HttpResponse> CheckOrigin(const HttpRequest& /*header*/) {
     return std::nullopt;
   }
 };

@@ -31,7 +31,7 @@ std::string Post(std::size_t body_bytes) {
 
 TEST_F(Http1LimitsTest, BodyAtTheLimitIsAcceptedAndALargerOneGets413) {
   StartServer({.body_bytes_max = 1000});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   TestSocket client(port());
   ASSERT_TRUE(client.Send(Post(1000) + std::string(1000, 'b')));
   EXPECT_EQ(ReceiveReply(client).body, "1000 bbbbbbbbbb");
@@ -39,7 +39,7 @@ TEST_F(Http1LimitsTest, BodyAtTheLimitIsAcceptedAndALargerOneGets413) {
   const HttpReply refused = ReceiveReply(client);
   EXPECT_EQ(refused.status, 413);
   EXPECT_THAT(refused.body, HasSubstr("1000"));
-  // The body was read to its end, so the connection is of use.
+  // The body was read to its end, so the connection is reusable.
   ASSERT_TRUE(client.Send(Post(1) + "b"));
   EXPECT_EQ(ReceiveReply(client).body, "1 b");
   // Too large to be discarded.
@@ -52,7 +52,7 @@ TEST_F(Http1LimitsTest, BodyAtTheLimitIsAcceptedAndALargerOneGets413) {
 
 TEST_F(Http1LimitsTest, ChunkedBodyAboveTheLimitGets413AndAnEndlessOneIsClosed) {
   StartServer({.body_bytes_max = 1000});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   const std::string chunk = "3e8\r\n" + std::string(1000, 'c') + "\r\n";
   const std::string head = "POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n";
   EXPECT_EQ(Ask(head + chunk + "0\r\n\r\n").status, 200);
@@ -66,7 +66,7 @@ TEST_F(Http1LimitsTest, ChunkedBodyAboveTheLimitGets413AndAnEndlessOneIsClosed) 
 
 TEST_F(Http1LimitsTest, HeaderAboveTheLimitGets431) {
   StartServer({.header_bytes_max = 4096});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   const auto get = [this](std::size_t bytes) {
     return Ask("GET / HTTP/1.1\r\nHost: h\r\nX: " + std::string(bytes, 'x') + "\r\n\r\n").status;
   };
@@ -87,7 +87,7 @@ TEST_F(Http1LimitsTest, HeaderDeadlineAppliesToSlowClients) {
 
 TEST_F(Http1LimitsTest, HeaderDeadlineAppliesToASlowRequestLine) {
   StartServer({.header_deadline = kSoon});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   TestSocket client(port());
   ASSERT_TRUE(client.Send("GET /"));
   EXPECT_TRUE(IsClosedWhileSendingSlowly(client));
@@ -107,7 +107,7 @@ TEST_F(Http1LimitsTest, BodyDeadlineAppliesToSlowClients) {
 
 TEST_F(Http1LimitsTest, IdleConnectionIsClosed) {
   StartServer({.idle_deadline = kSoon});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   TestSocket client(port());
   ASSERT_TRUE(client.Send("GET / HTTP/1.1\r\nHost: h\r\n\r\n"));
   EXPECT_EQ(ReceiveReply(client).status, 200);
@@ -117,7 +117,7 @@ TEST_F(Http1LimitsTest, IdleConnectionIsClosed) {
 constexpr std::size_t kMoreThanTheKernelBuffers = std::size_t{16} * 1024 * 1024;
 
 TEST_F(Http1LimitsTest, ClientThatDoesNotReadItsResponseIsClosed) {
-  StartServer({.answer_deadline = kSoon});
+  StartServer({.response_deadline = kSoon});
   std::atomic<int> handled = 0;
   handler_.set_function([&handled](const HttpRequest&, HttpResponder responder) {
     responder.Send(Text(std::string(kMoreThanTheKernelBuffers, 'a')));
@@ -187,8 +187,8 @@ TEST_F(Http1LimitsTest, RequestsBeginWhileTheBudgetIsNotExceeded) {
   EXPECT_LE(most, kMemoryBytes);
 }
 
-// A handler that holds a large request keeps memory short until it responds. Many connections make
-// an equal share of it small, below which nobody has to wait.
+// A handler that holds a large request keeps memory tight until it responds. Many connections lower
+// the fair share, below which nobody has to wait.
 class ShortOfMemoryTest : public Http1LimitsTest {
  protected:
   static constexpr std::size_t kKiB = 1024;
@@ -197,7 +197,7 @@ class ShortOfMemoryTest : public Http1LimitsTest {
   static constexpr std::size_t kFirstBodyBytes = 2800 * kKiB;
   static constexpr std::size_t kPartBytes = 100 * kKiB;
 
-  void BeShortOfMemory(const HttpOptions& options) {
+  void MakeMemoryTight(const HttpOptions& options) {
     StartServer(options, kMemoryBytes);
     idle_.reserve(kConnections);
     for (std::size_t i = 0; i < kConnections; ++i) {
@@ -217,11 +217,11 @@ class ShortOfMemoryTest : public Http1LimitsTest {
 };
 
 TEST_F(ShortOfMemoryTest, LargerBodyWaitsUntilThereIsRoom) {
-  BeShortOfMemory({});
+  MakeMemoryTight({});
   const std::string part(kPartBytes, 'b');
   TestSocket& reading = *idle_[0];
   TestSocket& waiting = *idle_[1];
-  // The first larger body goes on, and is never finished here.
+  // The first large body is admitted, and never completes.
   ASSERT_TRUE(reading.Send(Post(2 * kPartBytes) + part));
   ASSERT_TRUE(waiting.Send(Post(2 * kPartBytes) + part));
   TestSocket& small_client = *idle_[2];
@@ -241,8 +241,8 @@ TEST_F(ShortOfMemoryTest, LargerBodyWaitsUntilThereIsRoom) {
   EXPECT_EQ(ReceiveReply(waiting).body, "done");
 }
 
-TEST_F(ShortOfMemoryTest, BodyThatWaitsInVainGets503) {
-  BeShortOfMemory({.body_deadline = absl::Milliseconds(500)});
+TEST_F(ShortOfMemoryTest, BodyThatTimesOutWaitingForMemoryGets503) {
+  MakeMemoryTight({.body_deadline = absl::Milliseconds(500)});
   const std::string part(kPartBytes, 'b');
   TestSocket& reading = *idle_[0];
   TestSocket& waiting = *idle_[1];

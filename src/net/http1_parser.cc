@@ -15,7 +15,7 @@ constexpr std::size_t kFieldSyntaxBytes = 4;  // ": " and CR LF
 // A field takes 64 bytes however short it is.
 constexpr std::size_t kFieldsMax = 500;
 constexpr std::size_t kUsualFields = 12;
-// No part of a value begins here.
+// A sentinel address that matches no input.
 constexpr char kNowhere = 0;
 
 // A request line may contain an absolute URL (RFC 9112 section 3.2.2). Reduces `target` to its path
@@ -105,7 +105,7 @@ Http1Parser::Http1Parser(std::size_t header_bytes_max) : header_bytes_max_(heade
 Http1Parser::Result Http1Parser::Next(std::string_view* bytes) {
   if (llhttp_get_errno(&parser_) == HPE_PAUSED) llhttp_resume(&parser_);
   if (value_end_ != nullptr) {
-    // A value whose last part ended with the bytes before goes on at the start of these.
+    // A value that reached the end of the previous input continues at the start of this one.
     value_end_ = value_end_ == bytes_end_ ? bytes->data() : &kNowhere;
   }
   bytes_end_ = bytes->data() + bytes->size();
@@ -172,7 +172,7 @@ int Http1Parser::AddToValue(std::string_view part) {
 
 int Http1Parser::EndHeader() {
   if (parser_.http_major != 1) return Refuse("the version of HTTP is not 1.0 or 1.1");
-  parser_.upgrade = 0;  // another protocol is offered, and may be declined silently
+  parser_.upgrade = 0;  // an upgrade may be declined silently
   has_header_ = true;
   is_http_1_0_ = parser_.http_minor == 0;
   is_kept_alive_ = llhttp_should_keep_alive(&parser_) != 0;

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the requests of an HTTP/1.x connection, one after the other. Framing is llhttp's; what a
-// request may hold is decided here and by the caller, who hears of each header before its body is
-// read.
+// Parses the requests of an HTTP/1.x connection in sequence. llhttp does the framing; limits are
+// enforced here and by the caller, which sees each header before its body is read.
 //
-// Stricter than llhttp: only HTTP/1.x is read, and a value that continues on the next line is
-// refused, since proxies disagree about it. Trailers are read and dropped.
+// Stricter than llhttp: accepts only HTTP/1.x, and rejects folded header values, since proxies
+// disagree about them. Trailers are read and discarded.
 //
 // Threading: one thread.
-// Failure: after kInvalid and kHeaderTooLarge nothing more can be read.
+// Failure: kInvalid and kHeaderTooLarge are final.
 
 #include <llhttp.h>
 
@@ -26,28 +25,28 @@ namespace sluice::net {
 class Http1Parser {
  public:
   enum class Result : std::uint8_t {
-    kNeedMore,  ///< All bytes are taken.
-    kHeader,    ///< The request is complete but for its body.
-    kRequest,   ///< It is complete. The next call begins another one.
+    kNeedMore,  ///< The input is consumed.
+    kHeader,    ///< The request is complete except for its body.
+    kRequest,   ///< The request is complete. The next call starts another.
     kInvalid,   ///< See error().
     kHeaderTooLarge,
   };
 
-  /// `header_bytes_max`: for the target, names and values, with 4 bytes a field.
+  /// `header_bytes_max` covers the target, names and values, plus 4 bytes per field.
   explicit Http1Parser(std::size_t header_bytes_max);
   Http1Parser(const Http1Parser&) = delete;
   Http1Parser& operator=(const Http1Parser&) = delete;
 
   /// Reads up to the next result, and removes what was read from the front of `*bytes`.
   Result Next(std::string_view* bytes);
-  /// Drops the body of the current request, and what follows of it.
+  /// Discards the body of the current request, including the part still to come.
   void DiscardBody();
 
   /// The current request; the caller may move it away after kRequest.
   [[nodiscard]] HttpRequest& request() { return request_; }
   /// Whether a byte of the current request was read.
   [[nodiscard]] bool has_begun() const { return has_begun_; }
-  /// Of the body, with discarded ones.
+  /// Includes discarded bytes.
   [[nodiscard]] std::size_t body_bytes() const { return body_bytes_; }
   [[nodiscard]] bool is_http_1_0() const { return is_http_1_0_; }
   /// Whether the client allows another request on the connection. Valid from kHeader on.
@@ -58,10 +57,10 @@ class Http1Parser {
   [[nodiscard]] std::size_t held_bytes() const;
 
  private:
-  struct Callbacks;  // what llhttp calls
+  struct Callbacks;  // for llhttp
 
   void Begin();
-  // These return what the callbacks of llhttp do.
+  // These return llhttp error codes.
   int CountHeader(std::size_t bytes);
   int AddToValue(std::string_view part);
   int EndHeader();
@@ -74,7 +73,7 @@ class Http1Parser {
   std::size_t header_bytes_ = 0;
   std::size_t body_bytes_ = 0;
   const char* value_end_ = nullptr;  // where the next part of a value must begin; null: anywhere
-  const char* bytes_end_ = nullptr;  // of the call before
+  const char* bytes_end_ = nullptr;  // of the previous input
   bool has_begun_ = false;
   bool has_header_ = false;
   bool is_in_name_ = false;

@@ -12,7 +12,7 @@
 namespace sluice::net {
 namespace {
 
-// The usual head with some room.
+// Enough for a typical head.
 constexpr std::size_t kHeadBytes = 512;
 
 // RFC 9110 section 15. Others get no phrase, which is optional.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes responses of HTTP/1.1. The head is copied into the output, a large body leaves from where
-// it lies.
+// Writes HTTP/1.1 responses. The head is copied into the output; a large body is sent in place.
 //
 // Threading: one thread.
 
@@ -16,8 +15,8 @@ namespace sluice::net {
 
 struct Http1ResponseOptions {
   std::string_view date;
-  bool is_head = false;  ///< The answer to a HEAD request: its body is not sent.
-  /// What the Connection header says. HTTP/1.0 closes unless it is told otherwise.
+  bool is_head = false;  ///< The response to a HEAD request, whose body is omitted.
+  /// The Connection header. HTTP/1.0 closes by default.
   enum class ConnectionOption : std::uint8_t { kNone, kClose, kKeepAlive };
   ConnectionOption connection = ConnectionOption::kNone;
 };

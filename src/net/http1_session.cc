@@ -18,8 +18,7 @@ namespace {
 // A body that is too large is read and dropped up to this multiple of the limit: the client may
 // read the response only after it has sent everything.
 constexpr std::size_t kDiscardFactor = 2;
-// How often a request that waits for the budget looks at it.
-constexpr auto kAskAgain = std::chrono::milliseconds(50);
+constexpr auto kBudgetPollInterval = std::chrono::milliseconds(50);
 
 }  // namespace
 
@@ -29,7 +28,7 @@ Http1Session::Http1Session(HttpContext* context, const PeerInfo* peer)
 Http1Session::~Http1Session() {
   context_->loop->timers().Clear(this);
   context_->gate.Leave(this);
-  if (exchange_ != nullptr) exchange_->Leave();
+  if (exchange_ != nullptr) exchange_->Abandon();
 }
 
 void Http1Session::Start() {
@@ -39,11 +38,11 @@ void Http1Session::Start() {
 
 void Http1Session::Receive(std::string_view bytes) {
   Read(&bytes);
-  if (!is_last_) later_.append(bytes);
+  if (!is_last_) pipelined_.append(bytes);
   SetTimer();
 }
 
-bool Http1Session::ReceiveEnd() {
+bool Http1Session::ReceiveEof() {
   if (phase_ != Phase::kWork && phase_ != Phase::kResponse) return false;
   is_last_ = true;
   return true;
@@ -53,57 +52,57 @@ void Http1Session::Produce(Output* output) {
   if (std::exchange(must_send_continue_, false)) output->Add("HTTP/1.1 100 Continue\r\n\r\n");
   while (phase_ == Phase::kResponse) {
     if (response_) Write(output);
-    if (output->size() > 0) break;  // called again when all of it has left
-    Enter(is_last_ ? Phase::kOver : Phase::kIdle);
-    if (!is_last_) ReadLater();
+    if (output->size() > 0) break;  // called again when the output is flushed
+    Enter(is_last_ ? Phase::kClosed : Phase::kIdle);
+    if (!is_last_) ReadPipelined();
   }
   SetTimer();
 }
 
-void Http1Session::BeginEnd() {
+void Http1Session::BeginDrain() {
   is_last_ = true;
-  if (IsRequestOpen() || phase_ == Phase::kOver) return;
-  Enter(Phase::kOver);
-  EndConnection();
+  if (IsRequestOpen() || phase_ == Phase::kClosed) return;
+  Enter(Phase::kClosed);
+  CloseConnection();
 }
 
 void Http1Session::Cancel() {
-  if (phase_ == Phase::kResponse || !IsRequestOpen()) return BeginEnd();
-  if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->Leave();
+  if (phase_ == Phase::kResponse || !IsRequestOpen()) return BeginDrain();
+  if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->Abandon();
   Refuse(ServerIsStopping());
 }
 
 std::size_t Http1Session::held_bytes() const {
-  return later_.size() + parser_.held_bytes() + (response_ ? response_->body.size() : 0) +
+  return pipelined_.size() + parser_.held_bytes() + (response_ ? response_->body.size() : 0) +
          (exchange_ != nullptr ? exchange_->request_bytes() : 0);
 }
 
-void Http1Session::OnTime() {
+void Http1Session::OnTimer() {
   timer_at_ = env::MonotonicTime::max();
   if (phase_ == Phase::kReady && context_->loop->now() < deadline_) {
     BeginWork();
   } else if (has_waited_for_memory_) {
     Refuse(NoMemoryForRequest());
   } else {
-    Enter(Phase::kOver);
-    return EndConnection();
+    Enter(Phase::kClosed);
+    return CloseConnection();
   }
   SetTimer();
 }
 
-void Http1Session::AskToReadOn() {
+void Http1Session::UpdateReadGate() {
   const bool is_small = parser_.request().body.size() <= kSmallBodyBytes;
   if (is_small || !context_->budget->IsTightFor(held_bytes())) return context_->gate.Leave(this);
-  is_reading_put_off_ = !context_->gate.MayRead(this);
-  if (is_reading_put_off_) has_waited_for_memory_ = true;
+  is_read_paused_ = !context_->gate.MayRead(this);
+  if (is_read_paused_) has_waited_for_memory_ = true;
 }
 
-void Http1Session::ReadOn() {
-  is_reading_put_off_ = false;
-  WantOutput();  // the connection asks again whether to read
+void Http1Session::OnReadAllowed() {
+  is_read_paused_ = false;
+  WantOutput();  // makes the connection check WantsInput again
 }
 
-void Http1Session::GiveUp() {
+void Http1Session::OnReadTimeout() {
   Refuse(NoMemoryForRequest());
   SetTimer();
 }
@@ -114,13 +113,14 @@ void Http1Session::OnResponse(HttpResponse response) {
 }
 
 bool Http1Session::IsRequestOpen() const {
-  if (phase_ == Phase::kHeader) return parser_.has_begun();  // the first one may not have
-  return phase_ != Phase::kIdle && phase_ != Phase::kOver;
+  if (phase_ == Phase::kHeader)
+    return parser_.has_begun();  // the first request may not have started
+  return phase_ != Phase::kIdle && phase_ != Phase::kClosed;
 }
 
 void Http1Session::Enter(Phase phase) {
   context_->gate.Leave(this);
-  is_reading_put_off_ = has_waited_for_memory_ = false;
+  is_read_paused_ = has_waited_for_memory_ = false;
   phase_ = phase;
   deadline_ = env::After(context_->loop->now(), DeadlineOf(phase));
 }
@@ -135,18 +135,19 @@ Duration Http1Session::DeadlineOf(Phase phase) const {
     case Phase::kReady:
       return context_->options.body_deadline;
     case Phase::kResponse:
-      return context_->options.answer_deadline;
+      return context_->options.response_deadline;
     case Phase::kWork:
-    case Phase::kOver:
+    case Phase::kClosed:
       return absl::InfiniteDuration();
   }
   return absl::InfiniteDuration();
 }
 
-// Called once for all phases that a request went through with the same bytes.
+// Called once per input, however many phases it caused.
 void Http1Session::SetTimer() {
   const env::MonotonicTime when =
-      phase_ == Phase::kReady ? std::min(deadline_, context_->loop->now() + kAskAgain) : deadline_;
+      phase_ == Phase::kReady ? std::min(deadline_, context_->loop->now() + kBudgetPollInterval)
+                              : deadline_;
   if (std::exchange(timer_at_, when) == when) return;
   if (when == env::MonotonicTime::max()) {
     context_->loop->timers().Clear(this);
@@ -160,13 +161,13 @@ void Http1Session::Read(std::string_view* bytes) {
     switch (parser_.Next(bytes)) {
       case Http1Parser::Result::kNeedMore:
         if (phase_ == Phase::kIdle && parser_.has_begun()) Enter(Phase::kHeader);
-        if (phase_ == Phase::kBody && CheckBody()) AskToReadOn();
+        if (phase_ == Phase::kBody && CheckBody()) UpdateReadGate();
         return;
       case Http1Parser::Result::kHeader:
-        TakeHeader(!bytes->empty());
+        HandleHeader(!bytes->empty());
         break;
       case Http1Parser::Result::kRequest:
-        if (CheckBody()) TakeRequest();
+        if (CheckBody()) HandleRequest();
         break;
       case Http1Parser::Result::kInvalid: {
         const HeaderFault fault = parser_.error();
@@ -180,16 +181,16 @@ void Http1Session::Read(std::string_view* bytes) {
   }
 }
 
-void Http1Session::ReadLater() {
-  std::string_view rest = std::string_view(later_).substr(later_at_);
+void Http1Session::ReadPipelined() {
+  std::string_view rest = std::string_view(pipelined_).substr(pipelined_offset_);
   Read(&rest);
-  later_at_ = later_.size() - rest.size();
+  pipelined_offset_ = pipelined_.size() - rest.size();
   if (!rest.empty() && !is_last_) return;
-  std::string().swap(later_);
-  later_at_ = 0;
+  std::string().swap(pipelined_);
+  pipelined_offset_ = 0;
 }
 
-void Http1Session::TakeHeader(bool has_more) {
+void Http1Session::HandleHeader(bool has_more) {
   Enter(Phase::kBody);
   const HttpRequest& request = parser_.request();
   const HttpOptions& options = context_->options;
@@ -203,15 +204,15 @@ void Http1Session::TakeHeader(bool has_more) {
   }
   const std::size_t length = BodyLengthOf(request).value_or(0);
   const std::string* const expect = request.FindHeader("Expect");
-  const bool is_asking_first =
+  const bool expects_continue =
       !parser_.is_http_1_0() && expect != nullptr && IsSameHeader(*expect, "100-continue");
   if (length <= options.body_bytes_max) {
     const bool has_body = length > 0 || request.FindHeader("Transfer-Encoding") != nullptr;
-    must_send_continue_ = is_asking_first && has_body && !has_more;
+    must_send_continue_ = expects_continue && has_body && !has_more;
     if (must_send_continue_) WantOutput();
     return;
   }
-  if (is_asking_first || length > options.body_bytes_max * kDiscardFactor) {
+  if (expects_continue || length > options.body_bytes_max * kDiscardFactor) {
     return Refuse(BodyTooLarge(options));
   }
   refusal_ = BodyTooLarge(options);
@@ -221,8 +222,8 @@ void Http1Session::TakeHeader(bool has_more) {
 bool Http1Session::CheckBody() {
   const HttpOptions& options = context_->options;
   if (parser_.body_bytes() > options.body_bytes_max * kDiscardFactor) {
-    Enter(Phase::kOver);
-    EndConnection();
+    Enter(Phase::kClosed);
+    CloseConnection();
     return false;
   }
   if (parser_.body_bytes() > options.body_bytes_max && !refusal_) {
@@ -232,7 +233,7 @@ bool Http1Session::CheckBody() {
   return true;
 }
 
-void Http1Session::TakeRequest() {
+void Http1Session::HandleRequest() {
   if (refusal_) return Respond(*std::exchange(refusal_, std::nullopt));
   Enter(Phase::kReady);
   BeginWork();

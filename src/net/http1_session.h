@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The server's side of an HTTP/1.1 connection. Requests may be pipelined; one is served at a time,
-// and the next begins when the response before it has been passed to the kernel. So a client that
-// reads nothing costs one response, however much it asks for.
+// The server side of an HTTP/1.1 connection. Requests may be pipelined, but are served one at a
+// time: the next starts when the previous response has been passed to the kernel. A client that
+// never reads therefore costs one response, however many requests it sends.
 //
-// While memory is short, the session stops reading a larger body until it is its turn
-// (read_gate.h). If that does not come before the body's deadline, the client gets status 503.
+// Under memory pressure, reading a large body pauses until the read gate allows it (read_gate.h).
+// If the body deadline passes first, the client gets status 503.
 //
 // Threading: the thread of the connection's loop.
-// Ownership: of the connection.
-// Failure: malformed, ambiguous and too large requests are refused, and the connection closes when
+// Ownership: owned by the connection.
+// Failure: malformed, ambiguous and oversized requests are rejected, and the connection closes if
 // the end of the request is unknown. Clients that exceed a deadline are disconnected.
 
 #include <cstddef>
@@ -39,14 +39,14 @@ class Http1Session final : public Session,
 
   void Start() override;
   void Receive(std::string_view bytes) override;
-  bool ReceiveEnd() override;
-  [[nodiscard]] bool WantsInput() const override { return later_.empty() && !is_reading_put_off_; }
+  bool ReceiveEof() override;
+  [[nodiscard]] bool WantsInput() const override { return pipelined_.empty() && !is_read_paused_; }
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
   void Produce(Output* output) override;
-  void BeginEnd() override;
+  void BeginDrain() override;
   void Cancel() override;
   void Ping() override {}
-  [[nodiscard]] bool IsOver() const override { return phase_ == Phase::kOver; }
+  [[nodiscard]] bool IsFinished() const override { return phase_ == Phase::kClosed; }
   [[nodiscard]] std::size_t held_bytes() const override;
 
  private:
@@ -54,34 +54,34 @@ class Http1Session final : public Session,
     kIdle,
     kHeader,  ///< Also from the start of the connection to its first request.
     kBody,
-    kReady,  ///< The request is complete, and begins when the budget is not exceeded.
+    kReady,  ///< The request is complete, and waits while the budget is exceeded.
     kWork,   ///< The handler has it.
     kResponse,
-    kOver,
+    kClosed,
   };
 
-  void OnTime() override;
+  void OnTimer() override;
   void OnResponse(HttpResponse response) override;
-  void ReadOn() override;
-  void GiveUp() override;
+  void OnReadAllowed() override;
+  void OnReadTimeout() override;
 
   [[nodiscard]] bool IsRequestOpen() const;
-  /// Begins the phase with its deadline, which SetTimer applies.
+  /// Enters the phase and computes its deadline, which SetTimer applies.
   void Enter(Phase phase);
   [[nodiscard]] Duration DeadlineOf(Phase phase) const;
   void SetTimer();
-  /// Reads until a request is complete or the bytes are used up.
+  /// Reads until a request is complete or the input is consumed.
   void Read(std::string_view* bytes);
-  void ReadLater();
-  void TakeHeader(bool has_more);
-  /// False when the connection has ended, because the client sends more than is dropped for it.
+  void ReadPipelined();
+  void HandleHeader(bool has_more);
+  /// Returns false if it closed the connection because the body exceeds the discard limit.
   bool CheckBody();
-  void TakeRequest();
-  void AskToReadOn();
-  /// Unless the budget is exceeded, which ends as soon as the heaviest clients are closed.
+  void HandleRequest();
+  void UpdateReadGate();
+  /// Waits while the budget is exceeded, which ends when the largest connections are closed.
   void BeginWork();
   void Respond(HttpResponse response);
-  /// Responds, and closes the connection since the rest of the request is of no use.
+  /// Responds and closes the connection, ignoring the rest of the request.
   void Refuse(HttpResponse response);
   void Write(Output* output);
 
@@ -94,9 +94,9 @@ class Http1Session final : public Session,
   std::optional<HttpResponse> refusal_;     // for a body that is read to its end and dropped
   std::shared_ptr<HttpExchange> exchange_;  // while the handler works
   std::optional<HttpResponse> response_;    // until it is written
-  std::string later_;                       // what came after the request that is served
-  std::size_t later_at_ = 0;                // the part of it that is read
-  bool is_reading_put_off_ = false;         // until there is memory for the body
+  std::string pipelined_;                   // input after the current request
+  std::size_t pipelined_offset_ = 0;        // the bytes before it are consumed
+  bool is_read_paused_ = false;             // until there is memory for the body
   bool has_waited_for_memory_ = false;      // in this phase
   bool must_send_continue_ = false;
   bool is_head_ = false;

@@ -50,10 +50,10 @@ TEST_F(Http1SessionTest, RequestArrivesCompleteAndUnchanged) {
   EXPECT_EQ(*held->request.FindHeader("X-TWO"), "1");
   EXPECT_EQ(held->request.FindHeader("X-Three"), nullptr);
 
-  HttpResponse answer = Text("done");
-  answer.status = 404;
-  answer.headers = {{"X-Reason", "none"}};
-  held->responder.Send(std::move(answer));
+  HttpResponse response = Text("done");
+  response.status = 404;
+  response.headers = {{"X-Reason", "none"}};
+  held->responder.Send(std::move(response));
   const HttpReply reply = ReceiveReply(client);
   EXPECT_EQ(reply.status, 404);
   EXPECT_EQ(reply.body, "done");
@@ -66,7 +66,7 @@ TEST_F(Http1SessionTest, RequestArrivesCompleteAndUnchanged) {
 
 TEST_F(Http1SessionTest, ChunkedBodyArrivesComplete) {
   StartServer();
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   EXPECT_EQ(Ask("POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
                 "3\r\nabc\r\n4\r\ndefg\r\n0\r\n\r\n")
                 .body,
@@ -84,7 +84,7 @@ TEST_F(Http1SessionTest, ConnectionServesManyRequestsInOrder) {
         client.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n" + std::string(body)));
     EXPECT_EQ(ReceiveReply(client).body, std::string("/") + body + ";");
   }
-  // Pipelined: all requests are in the socket before the first is answered.
+  // Pipelined: all requests are in the socket before the first response.
   std::string requests;
   for (int i = 0; i < 50; ++i) {
     requests += "GET /" + std::to_string(i) + " HTTP/1.1\r\nHost: h\r\n\r\n";
@@ -149,7 +149,7 @@ TEST_F(Http1SessionTest, HeadAndStatus204HaveNoBody) {
 
 TEST_F(Http1SessionTest, OldClientsAreServed) {
   StartServer();
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   TestSocket client(port());
   ASSERT_TRUE(client.Send("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"));
   EXPECT_THAT(ReceiveReply(client).header, HasSubstr("Connection: keep-alive\r\n"));
@@ -159,9 +159,9 @@ TEST_F(Http1SessionTest, OldClientsAreServed) {
   EXPECT_THAT(reply.header, HasSubstr("Connection: close\r\n"));
 }
 
-TEST_F(Http1SessionTest, ClientThatAsksFirstIsToldToContinue) {
+TEST_F(Http1SessionTest, ExpectContinueGetsStatus100) {
   StartServer();
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   TestSocket client(port());
   ASSERT_TRUE(client.Send(
       "POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n"));
@@ -172,7 +172,7 @@ TEST_F(Http1SessionTest, ClientThatAsksFirstIsToldToContinue) {
 
 TEST_F(Http1SessionTest, MissingHostIsRefused) {
   StartServer();
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   const HttpReply reply = Ask("GET / HTTP/1.1\r\n\r\n");
   EXPECT_EQ(reply.status, 400);
   EXPECT_THAT(reply.body, HasSubstr("INVALID_ARGUMENT"));
@@ -235,14 +235,14 @@ TEST_F(Http1SessionTest, ClientThatHasEndedItsSideGetsItsResponse) {
   auto held = handler_.Next();
   ASSERT_TRUE(held);
   client.FinishSending();
-  // Another connection on the same thread: the end of the first was seen when this is answered.
+  // Another connection on the same thread: its response proves that the first EOF was seen.
   EXPECT_EQ(Ask("GET / HTTP/1.1\r\n\r\n").status, 400);
   held->responder.Send(Text("still here"));
   EXPECT_EQ(ParseReply(client.ReceiveToEnd()).body, "still here");
   EXPECT_TRUE(HasNoConnections());
 }
 
-TEST_F(Http1SessionTest, ResponseToADisconnectedClientReleasesItsPlace) {
+TEST_F(Http1SessionTest, ResponseToADisconnectedClientReleasesItsMemory) {
   StartServer();
   TestSocket client(port());
   ASSERT_TRUE(client.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 100000\r\n\r\n" +

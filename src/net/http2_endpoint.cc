@@ -22,7 +22,7 @@ struct Http2Endpoint::Callbacks {
     auto& self = *static_cast<Http2Endpoint*>(user);
     stream->OnClose(error);
     self.Delete(stream);
-    self.OnStreamGone();
+    self.OnStreamClosed();
     return 0;
   }
 };
@@ -35,7 +35,7 @@ void Http2Endpoint::SetCallbacks(nghttp2_session_callbacks* callbacks) {
 
 nghttp2_option* Http2Endpoint::MakeOptions() {
   nghttp2_option* options = nullptr;
-  SLUICE_CHECK(nghttp2_option_new(&options) == 0, "there is memory");
+  SLUICE_CHECK(nghttp2_option_new(&options) == 0, "out of memory");
   nghttp2_option_set_no_auto_window_update(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
   // Error details list failed acknowledgements by id, possibly thousands.
@@ -53,12 +53,12 @@ void Http2Endpoint::Receive(std::string_view bytes) {
   if (is_broken_) return;
   const auto* const data = reinterpret_cast<const std::uint8_t*>(bytes.data());
   accounted_bytes_ = held_bytes();
-  // Fails on a peer that speaks no HTTP/2, or floods us with pings or settings; other mistakes are
-  // answered by frames.
+  // Fails if the peer does not speak HTTP/2, or floods us with pings or settings. Other errors are
+  // reported in frames.
   if (nghttp2_session_mem_recv(nghttp2, data, bytes.size()) < 0) is_broken_ = true;
   if (HasTooManyQueuedFrames()) {
     is_broken_ = true;
-    EndConnection();  // without GOAWAY, which the peer would not read
+    CloseConnection();  // without GOAWAY, which the peer would not read
   }
 }
 
@@ -89,7 +89,7 @@ void Http2Endpoint::Ping() {
   WantOutput();
 }
 
-bool Http2Endpoint::IsOver() const {
+bool Http2Endpoint::IsFinished() const {
   return is_broken_ ||
          (nghttp2_session_want_read(nghttp2) == 0 && nghttp2_session_want_write(nghttp2) == 0);
 }
@@ -107,7 +107,7 @@ void Http2Endpoint::BeginHeaders() {
   if (header_bytes_ > kKeptBytesMax) std::exchange(headers_, {});  // assigning keeps the buffer
   headers_.Clear();
   header_bytes_ = 0;
-  // Compressed headers expand a thousandfold, so one read can bring more than the whole budget.
+  // Compressed headers can expand a thousandfold, so one read can exceed the whole budget.
   constexpr std::size_t kUnaccountedBytesMax = std::size_t{256} * 1024;
   if (held_bytes() > accounted_bytes_ + kUnaccountedBytesMax) {
     accounted_bytes_ = held_bytes();
@@ -126,7 +126,7 @@ void Http2Endpoint::Add(std::unique_ptr<Http2Stream> stream, std::int32_t id) {
   stream_bytes += kStreamBytes;
 }
 
-void Http2Endpoint::Pass(Header header, bool is_end, Http2Stream* stream) {
+void Http2Endpoint::Deliver(Header header, bool is_end, Http2Stream* stream) {
   if (is_end) stream->has_peer_ended_ = true;
   if (header == Header::kFirst) stream->OnHeaders(headers_);
   if (header == Header::kTrailers) stream->OnTrailers(headers_);

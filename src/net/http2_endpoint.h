@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What both sides of an HTTP/2 connection share, on libnghttp2: bytes in and out, the bodies of
-// streams, flow control. Http2Session is a server's side, Http2ClientSession a client's.
+// The part of an HTTP/2 connection that clients and servers share, on libnghttp2: I/O, stream
+// bodies and flow control. Http2Session is the server side, Http2ClientSession the client side.
 //
-// Windows are opened by hand: the connection's as bytes arrive, since they are accounted for then;
-// a stream's when the stream has taken them.
+// Flow control is manual. The connection window is replenished as bytes arrive, since the budget
+// counts them from then on; a stream's window when the stream has consumed them.
 //
-// Frames for a stream that is closed are ignored. RFC 7540 had them answered with errors, RFC 9113
-// leaves it to the receiver. libnghttp2 would remember as many closed streams as may be open at
-// once, which costs more than all else it does for a call, and drops these frames without a word.
-// (A low limit of streams that rises with their number is no way out: gRPC C++ does not start its
-// waiting calls when the limit rises.)
+// Frames for closed streams are ignored, as RFC 9113 allows (RFC 7540 required errors). To detect
+// them, libnghttp2 would remember as many closed streams as may be open at once, which costs more
+// than the rest of a call, and it would still drop the frames silently. Starting with a low stream
+// limit and raising it does not help: gRPC C++ does not start queued calls when the limit rises.
 //
 // Threading: the thread of the connection's loop.
 // Ownership: owns its streams.
-// Failure: a peer that breaks the protocol is told so, and the session is over. One that provokes
+// Failure: a protocol error is reported to the peer and finishes the session. A peer that provokes
 // frames without reading them is disconnected.
 
 #include <nghttp2/nghttp2.h>
@@ -41,7 +40,7 @@ class Http2Endpoint : public Session, protected Http2Link {
   void Receive(std::string_view bytes) final;
   void Produce(Output* output) final;
   void Ping() final;
-  [[nodiscard]] bool IsOver() const final;
+  [[nodiscard]] bool IsFinished() const final;
   [[nodiscard]] std::size_t held_bytes() const final {
     return stream_bytes + allocator_.bytes() + header_bytes_;
   }
@@ -49,31 +48,33 @@ class Http2Endpoint : public Session, protected Http2Link {
  protected:
   explicit Http2Endpoint(const Http2Options& options) : options_(options) {}
 
-  /// Sets the callbacks that do not depend on the side. Their user pointer is an Http2Endpoint.
+  /// Sets the callbacks common to clients and servers. Their user data is an Http2Endpoint.
   static void SetCallbacks(nghttp2_session_callbacks* callbacks);
-  /// The options that do not depend on the side. The caller owns them.
+  /// The options common to clients and servers. The caller owns them.
   static nghttp2_option* MakeOptions();
   static Http2Stream* StreamOf(nghttp2_session* session, std::int32_t id) {
     return static_cast<Http2Stream*>(nghttp2_session_get_stream_user_data(session, id));
   }
 
-  void PassTooLarge(Http2Stream* stream) { stream->OnHeaderTooLarge(options_.header_bytes_max); }
+  void DeliverHeaderTooLarge(Http2Stream* stream) {
+    stream->OnHeaderTooLarge(options_.header_bytes_max);
+  }
   static bool HasPeerEnded(const Http2Stream& stream) { return stream.has_peer_ended_; }
 
   /// Adds a field to `headers_`. False when the header is larger than allowed.
   [[nodiscard]] bool AddField(std::string_view name, std::string_view value);
   /// Call it before each header that is received.
   void BeginHeaders();
-  /// Takes a stream that is the user data of libnghttp2's.
+  /// Takes ownership of a stream that is already registered as libnghttp2's stream user data.
   void Add(std::unique_ptr<Http2Stream> stream, std::int32_t id);
   static nghttp2_data_provider BodyOf(Http2Stream* stream) { return stream->Body(); }
   enum class Header : std::uint8_t { kNone, kFirst, kTrailers };
-  /// Tells a stream what a frame brought: `headers_`, and the end of the peer's side.
-  void Pass(Header header, bool is_end, Http2Stream* stream);
+  /// Passes `headers_` and the END_STREAM flag of a frame to its stream.
+  void Deliver(Header header, bool is_end, Http2Stream* stream);
   /// Ends all streams (Http2Stream::OnStop).
   void StopStreams();
   /// A stream was closed and deleted.
-  virtual void OnStreamGone() {}
+  virtual void OnStreamClosed() {}
 
   const Http2Options options_;
   Http2Allocator allocator_;  // of `nghttp2`
@@ -82,10 +83,10 @@ class Http2Endpoint : public Session, protected Http2Link {
  private:
   struct Callbacks;
 
-  /// What a stream and its handler hold at least.
+  /// The fixed memory charge for a stream and its handler.
   static constexpr std::size_t kStreamBytes = 768;
 
-  void SendSoon() final { WantOutput(); }
+  void ScheduleSend() final { WantOutput(); }
   void Account() final { AccountNow(); }
   void Delete(Http2Stream* stream);
   [[nodiscard]] bool HasTooManyQueuedFrames() const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the streams of an HTTP/2 connection use of their session.
+// The interface of an HTTP/2 session to its streams.
 //
 // Threading: the thread of the connection's loop.
 
@@ -20,15 +20,15 @@ class Http2Link {
   Http2Link& operator=(const Http2Link&) = delete;
 
   /// Frames were submitted, or a stream has data again.
-  virtual void SendSoon() = 0;
-  /// `stream_bytes` has grown by much.
+  virtual void ScheduleSend() = 0;
+  /// `stream_bytes` has grown substantially.
   virtual void Account() = 0;
-  /// Whether memory is short and this connection holds more than its share.
+  /// Whether the budget is tight and this connection exceeds its fair share.
   [[nodiscard]] virtual bool IsMemoryTight() const { return false; }
 
   nghttp2_session* nghttp2 = nullptr;
-  Output* output = nullptr;      ///< Where frames go while they are produced.
-  std::size_t stream_bytes = 0;  ///< What all streams hold.
+  Output* output = nullptr;      ///< The destination of frames, during Produce.
+  std::size_t stream_bytes = 0;  ///< The memory of all streams.
 
  protected:
   ~Http2Link() = default;

@@ -19,7 +19,7 @@ namespace {
 // :status, date, content-type and content-length.
 constexpr std::size_t kOwnFields = 4;
 
-// The request as HTTP/1.1 would have it (RFC 9113 section 8.3.1).
+// Converts the request to its HTTP/1.1 form (RFC 9113 section 8.3.1).
 HttpRequest ToRequest(const HeaderBlock& headers, const PeerInfo& peer) {
   HttpRequest request;
   request.headers.reserve(headers.size());
@@ -48,10 +48,10 @@ HttpRequest ToRequest(const HeaderBlock& headers, const PeerInfo& peer) {
 
 }  // namespace
 
-std::unique_ptr<Http2Stream> Http2Request::RefusePage(HttpContext* context, const PeerInfo* peer,
-                                                      const HeaderBlock& headers) {
+std::unique_ptr<Http2Stream> Http2Request::CheckOrigin(HttpContext* context, const PeerInfo* peer,
+                                                       const HeaderBlock& headers) {
   if (headers.Find("origin").empty()) return nullptr;
-  std::optional<HttpResponse> refusal = context->handler->RefusePage(ToRequest(headers, *peer));
+  std::optional<HttpResponse> refusal = context->handler->CheckOrigin(ToRequest(headers, *peer));
   if (!refusal) return nullptr;
   auto request = std::make_unique<Http2Request>(context, peer);
   request->refusal_ = std::move(refusal);
@@ -61,7 +61,7 @@ std::unique_ptr<Http2Stream> Http2Request::RefusePage(HttpContext* context, cons
 Http2Request::~Http2Request() {
   context_->loop->timers().Clear(this);
   context_->gate.Leave(this);
-  if (exchange_ != nullptr) exchange_->Leave();
+  if (exchange_ != nullptr) exchange_->Abandon();
 }
 
 void Http2Request::OnHeaders(const HeaderBlock& headers) {
@@ -81,13 +81,13 @@ void Http2Request::OnHeaders(const HeaderBlock& headers) {
 }
 
 void Http2Request::OnData(std::string_view bytes) {
-  if (is_decided_) return;  // the window stays shut, and a reset follows the response
+  if (is_read_finished_) return;  // the window stays closed, and a reset follows the response
   if (request_.body.size() + bytes.size() > context_->options.body_bytes_max) {
     return Respond(BodyTooLarge(context_->options));
   }
   request_.body.append(bytes);
   SetHeldBytes(head_bytes_ + request_.body.size());
-  shut_bytes_ += bytes.size();
+  withheld_window_bytes_ += bytes.size();
   if (request_.body.size() > kSmallBodyBytes && IsMemoryTight()) {
     if (!context_->gate.MayRead(this)) {
       has_waited_ = true;
@@ -96,28 +96,28 @@ void Http2Request::OnData(std::string_view bytes) {
   } else {
     context_->gate.Leave(this);
   }
-  ReadOn();
+  OnReadAllowed();
 }
 
-void Http2Request::ReadOn() { OpenWindow(std::exchange(shut_bytes_, 0)); }
+void Http2Request::OnReadAllowed() { OpenWindow(std::exchange(withheld_window_bytes_, 0)); }
 
-void Http2Request::GiveUp() { Respond(NoMemoryForRequest()); }
+void Http2Request::OnReadTimeout() { Respond(NoMemoryForRequest()); }
 
 void Http2Request::OnEnd() {
-  if (is_decided_) return;
+  if (is_read_finished_) return;
   EndReading();
   exchange_ = HttpExchange::Begin(*context_, std::move(request_), this);
   SetHeldBytes(exchange_->request_bytes());
 }
 
 void Http2Request::OnStop() {
-  if (is_decided_ && exchange_ == nullptr) return;  // the response is on its way
-  if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->Leave();
+  if (is_read_finished_ && exchange_ == nullptr) return;  // the response is being sent
+  if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->Abandon();
   Respond(ServerIsStopping());
 }
 
-void Http2Request::OnTime() {
-  if (!is_decided_ && has_waited_) return Respond(NoMemoryForRequest());
+void Http2Request::OnTimer() {
+  if (!is_read_finished_ && has_waited_) return Respond(NoMemoryForRequest());
   Reset(NGHTTP2_CANCEL);
 }
 
@@ -131,7 +131,7 @@ void Http2Request::SetTimer(Duration from_now) {
 }
 
 void Http2Request::EndReading() {
-  is_decided_ = true;
+  is_read_finished_ = true;
   context_->loop->timers().Clear(this);
   context_->gate.Leave(this);
 }
@@ -143,7 +143,7 @@ void Http2Request::Respond(HttpResponse response) {
   if (response.headers.size() + kOwnFields > kHeaderFieldsMax) {
     response = ErrorResponse(500, "the response has too many headers");
   }
-  SetTimer(context_->options.answer_deadline);
+  SetTimer(context_->options.response_deadline);
 
   std::array<HeaderField, kHeaderFieldsMax> fields;
   std::size_t count = 0;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A request over HTTP/2 that is no gRPC call, for the HTTP handler. Limits and deadlines are those
-// of HTTP/1.1. While memory is short, the window of a larger body stays shut.
+// An HTTP/2 request that is not a gRPC call, for the HTTP handler. Limits and deadlines are as for
+// HTTP/1.1. Under memory pressure, window updates for a large body are withheld.
 //
 // Threading: the thread of the connection's loop.
-// Ownership: of the HTTP/2 session.
-// Failure: refused requests get the responses of HTTP/1.1. Clients that exceed a deadline have
-// their stream reset.
+// Ownership: owned by the HTTP/2 session.
+// Failure: rejected requests get the same responses as in HTTP/1.1. A missed deadline resets the
+// stream.
 
 #include <cstddef>
 #include <memory>
@@ -30,21 +30,21 @@ class Http2Request final : public Http2Stream,
   Http2Request(HttpContext* context, const PeerInfo* peer) : context_(context), peer_(peer) {}
   ~Http2Request() override;
 
-  /// For a gRPC call with the header `headers`. If it comes from a web page that may not use the
-  /// server, returns a stream that refuses it; otherwise null.
-  static std::unique_ptr<Http2Stream> RefusePage(HttpContext* context, const PeerInfo* peer,
-                                                 const HeaderBlock& headers);
+  /// Returns a stream that rejects the gRPC call with these headers if it comes from a web page
+  /// whose origin is not allowed; otherwise null.
+  static std::unique_ptr<Http2Stream> CheckOrigin(HttpContext* context, const PeerInfo* peer,
+                                                  const HeaderBlock& headers);
 
  private:
   void OnHeaders(const HeaderBlock& headers) override;
   void OnData(std::string_view bytes) override;
   void OnEnd() override;
   void OnStop() override;
-  void OnTime() override;
+  void OnTimer() override;
   void OnResponse(HttpResponse response) override;
 
-  void ReadOn() override;
-  void GiveUp() override;
+  void OnReadAllowed() override;
+  void OnReadTimeout() override;
 
   void SetTimer(Duration from_now);
   void EndReading();
@@ -56,10 +56,10 @@ class Http2Request final : public Http2Stream,
   std::optional<HttpResponse> refusal_;     // decided before the stream began
   std::shared_ptr<HttpExchange> exchange_;  // while the handler works
   std::size_t head_bytes_ = 0;              // of `request_`
-  std::size_t shut_bytes_ = 0;              // for which the window is still to be opened
-  bool has_waited_ = false;                 // for memory
+  std::size_t withheld_window_bytes_ = 0;
+  bool has_waited_ = false;  // for memory
   bool is_head_ = false;
-  bool is_decided_ = false;  // the body is complete or of no use
+  bool is_read_finished_ = false;  // the body is complete or no longer needed
 };
 
 }  // namespace sluice::net

@@ -17,8 +17,8 @@ namespace sluice::net::http2_request_test {
 namespace {
 
 using ::testing::HasSubstr;
-using testing::RawAnswer;
 using testing::RawClient;
+using testing::RawResponse;
 using testing::Text;
 using testing::WaitUntil;
 
@@ -38,7 +38,7 @@ class Http2RequestTest : public ::testing::Test {
   }
 
   testing::TestHandler handler_;
-  testing::TestServer server_;  // stops before the handler goes
+  testing::TestServer server_;  // stops before the handler is destroyed
 };
 
 TEST_F(Http2RequestTest, RequestArrivesCompleteAndUnchanged) {
@@ -63,14 +63,14 @@ TEST_F(Http2RequestTest, RequestArrivesCompleteAndUnchanged) {
   response.status = 404;
   response.headers = {{"X-Reason", "none"}};
   held->responder.Send(std::move(response));
-  const RawAnswer answer = client.ReadAnswer(1);
-  EXPECT_TRUE(answer.is_ended);
-  EXPECT_EQ(answer.fields.at(":status"), "404");
-  EXPECT_EQ(answer.fields.at("x-reason"), "none");
-  EXPECT_EQ(answer.fields.at("content-type"), "text/plain");
-  EXPECT_EQ(answer.fields.at("content-length"), "4");
-  EXPECT_THAT(answer.fields.at("date"), HasSubstr("GMT"));
-  EXPECT_EQ(answer.data, "done");
+  const RawResponse response = client.ReadResponse(1);
+  EXPECT_TRUE(response.is_ended);
+  EXPECT_EQ(response.fields.at(":status"), "404");
+  EXPECT_EQ(response.fields.at("x-reason"), "none");
+  EXPECT_EQ(response.fields.at("content-type"), "text/plain");
+  EXPECT_EQ(response.fields.at("content-length"), "4");
+  EXPECT_THAT(response.fields.at("date"), HasSubstr("GMT"));
+  EXPECT_EQ(response.data, "done");
 }
 
 TEST_F(Http2RequestTest, RequestsAndCallsShareAConnection) {
@@ -82,9 +82,9 @@ TEST_F(Http2RequestTest, RequestsAndCallsShareAConnection) {
   ASSERT_TRUE(held);
   client.Open(3, "/test/Echo");
   client.Data(3, std::string("\0\0\0\0\x02hi", 7), true);
-  EXPECT_EQ(client.ReadAnswer(3).fields.at("grpc-status"), "0");
+  EXPECT_EQ(client.ReadResponse(3).fields.at("grpc-status"), "0");
   held->responder.Send(Text("slow"));
-  EXPECT_EQ(client.ReadAnswer(1).data, "slow");
+  EXPECT_EQ(client.ReadResponse(1).data, "slow");
 }
 
 TEST_F(Http2RequestTest, HeadGetsNoBody) {
@@ -94,10 +94,10 @@ TEST_F(Http2RequestTest, HeadGetsNoBody) {
   RawClient client(server_.port());
   client.Begin();
   Open(client, 1, "HEAD", "/", {}, kIsAll);
-  const RawAnswer answer = client.ReadAnswer(1);
-  EXPECT_TRUE(answer.is_ended);
-  EXPECT_EQ(answer.fields.at("content-length"), "4");
-  EXPECT_EQ(answer.data, "");
+  const RawResponse response = client.ReadResponse(1);
+  EXPECT_TRUE(response.is_ended);
+  EXPECT_EQ(response.fields.at("content-length"), "4");
+  EXPECT_EQ(response.data, "");
 }
 
 TEST_F(Http2RequestTest, MistakesOfTheHandlerGet500) {
@@ -111,37 +111,37 @@ TEST_F(Http2RequestTest, MistakesOfTheHandlerGet500) {
   RawClient client(server_.port());
   client.Begin();
   Open(client, 1, "GET", "/dropped", {}, kIsAll);
-  EXPECT_EQ(client.ReadAnswer(1).fields.at(":status"), "500");
+  EXPECT_EQ(client.ReadResponse(1).fields.at(":status"), "500");
   Open(client, 3, "GET", "/", {}, kIsAll);
-  EXPECT_EQ(client.ReadAnswer(3).fields.at(":status"), "500");
+  EXPECT_EQ(client.ReadResponse(3).fields.at(":status"), "500");
 }
 
 TEST_F(Http2RequestTest, BodyAtTheLimitIsAcceptedAndALargerOneGets413) {
   StartServer({.body_bytes_max = 1000});
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   RawClient client(server_.port());
   client.Begin();
   Open(client, 1, "POST", "/");
   client.Data(1, std::string(1000, 'b'), true);
-  EXPECT_EQ(client.ReadAnswer(1).data, "1000 bbbbbbbbbb");
+  EXPECT_EQ(client.ReadResponse(1).data, "1000 bbbbbbbbbb");
   Open(client, 3, "POST", "/");
   client.Data(3, std::string(1001, 'b'), false);
-  const RawAnswer refused = client.ReadAnswer(3);
+  const RawResponse refused = client.ReadResponse(3);
   EXPECT_EQ(refused.fields.at(":status"), "413");
   EXPECT_THAT(refused.data, HasSubstr("1000"));
   Open(client, 5, "POST", "/", {{"content-length", "1001"}});
-  EXPECT_EQ(client.ReadAnswer(5).fields.at(":status"), "413");
+  EXPECT_EQ(client.ReadResponse(5).fields.at(":status"), "413");
 }
 
 TEST_F(Http2RequestTest, AmbiguousHeaderIsRefused) {
   StartServer();
-  handler_.AnswerBodies();
+  handler_.EchoBodies();
   RawClient client(server_.port());
   client.Begin();
   Open(client, 1, "GET", "/", {{"host", "other"}}, kIsAll);
-  EXPECT_EQ(client.ReadAnswer(1).fields.at(":status"), "400");
+  EXPECT_EQ(client.ReadResponse(1).fields.at(":status"), "400");
   Open(client, 3, "GET", "/", {{"host", "test"}}, kIsAll);
-  EXPECT_EQ(client.ReadAnswer(3).fields.at(":status"), "200");
+  EXPECT_EQ(client.ReadResponse(3).fields.at(":status"), "200");
 }
 
 TEST_F(Http2RequestTest, LargeBodiesPassBothWays) {
@@ -158,20 +158,20 @@ TEST_F(Http2RequestTest, LargeBodiesPassBothWays) {
   const std::string more("\x00\x40\x00\x00", 4);
   client.WriteFrame(NGHTTP2_WINDOW_UPDATE, 0, 0, more);
   client.WriteFrame(NGHTTP2_WINDOW_UPDATE, 0, 1, more);
-  EXPECT_EQ(client.ReadAnswer(1).data.size(), body.size());
+  EXPECT_EQ(client.ReadResponse(1).data.size(), body.size());
 }
 
 TEST_F(Http2RequestTest, SlowBodiesAndReadersAreReset) {
-  StartServer({.body_deadline = kShortly, .answer_deadline = kShortly});
+  StartServer({.body_deadline = kShortly, .response_deadline = kShortly});
   handler_.set_function([](const HttpRequest&, HttpResponder responder) {
     responder.Send(Text(std::string(100'000, 'a')));  // more than the client's window
   });
   RawClient client(server_.port());
   client.Begin();
   Open(client, 1, "POST", "/");
-  EXPECT_EQ(client.ReadAnswer(1).reset, NGHTTP2_CANCEL);
+  EXPECT_EQ(client.ReadResponse(1).reset, NGHTTP2_CANCEL);
   Open(client, 3, "GET", "/", {}, kIsAll);
-  EXPECT_EQ(client.ReadAnswer(3).reset, NGHTTP2_CANCEL);
+  EXPECT_EQ(client.ReadResponse(3).reset, NGHTTP2_CANCEL);
 }
 
 TEST_F(Http2RequestTest, RequestOfAResetStreamIsCountedUntilItsResponse) {
@@ -195,7 +195,7 @@ class PageRefuser final : public HttpHandler {
   void Handle(HttpRequest /*request*/, HttpResponder responder) override {
     responder.Send(Text("handled"));
   }
-  std::optional<HttpResponse> RefusePage(const HttpRequest& header) override {
+  std::optional<HttpResponse> CheckOrigin(const HttpRequest& header) override {
     if (*header.FindHeader("Origin") == "https://good") return std::nullopt;
     return ErrorResponse(403, "not for " + *header.FindHeader("Host"));
   }
@@ -210,15 +210,15 @@ TEST_F(Http2RequestTest, CallsFromWebPagesNeedTheHandlersConsent) {
   const std::string message("\0\0\0\0\x02hi", 7);
   client.Open(1, "/test/Echo", {{"origin", "https://bad"}});
   client.Data(1, message, true);
-  const RawAnswer refused = client.ReadAnswer(1);
+  const RawResponse refused = client.ReadResponse(1);
   EXPECT_EQ(refused.fields.at(":status"), "403");
   EXPECT_THAT(refused.data, HasSubstr("not for test"));
   client.Open(3, "/test/Echo", {{"origin", "https://good"}});
   client.Data(3, message, true);
-  EXPECT_EQ(client.ReadAnswer(3).fields.at("grpc-status"), "0");
+  EXPECT_EQ(client.ReadResponse(3).fields.at("grpc-status"), "0");
   client.Open(5, "/test/Echo");  // no page
   client.Data(5, message, true);
-  EXPECT_EQ(client.ReadAnswer(5).fields.at("grpc-status"), "0");
+  EXPECT_EQ(client.ReadResponse(5).fields.at("grpc-status"), "0");
 }
 
 }  // namespace

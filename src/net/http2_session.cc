@@ -24,7 +24,7 @@ struct Http2Session::Callbacks {
     self.BeginHeaders();
     self.is_refusing_ = self.IsMemoryTight();
     if (self.is_refusing_) {
-      // The client knows that nothing was done and that the call may be tried again.
+      // Tells the client that nothing was processed, so that it can retry.
       return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
                                        NGHTTP2_REFUSED_STREAM);
     }
@@ -34,7 +34,7 @@ struct Http2Session::Callbacks {
   static int OnHeader(nghttp2_session* /*session*/, const nghttp2_frame* frame,
                       const std::uint8_t* name, std::size_t name_size, const std::uint8_t* value,
                       std::size_t value_size, std::uint8_t /*flags*/, void* user) {
-    if (!IsRequest(frame)) return 0;  // trailers of a request say nothing to us
+    if (!IsRequest(frame)) return 0;  // request trailers are ignored
     const bool is_added = Self(user).AddField({reinterpret_cast<const char*>(name), name_size},
                                               {reinterpret_cast<const char*>(value), value_size});
     return is_added ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // resets the stream
@@ -44,31 +44,31 @@ struct Http2Session::Callbacks {
     Http2Session& self = Self(user);
     // libnghttp2 accepts an acknowledgement only after the peer's own settings.
     if (frame->hd.type == NGHTTP2_SETTINGS && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
-      self.has_begun_ = true;
+      self.is_established_ = true;
     }
     if (frame->hd.type == NGHTTP2_PING) self.OnPing(frame->ping);
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
     if (IsRequest(frame) && !self.is_refusing_) {
-      std::unique_ptr<Http2Stream> made = self.factory_->MakeStream(self.headers_);
-      nghttp2_session_set_stream_user_data(session, frame->hd.stream_id, made.get());
-      self.Add(std::move(made), frame->hd.stream_id);
+      std::unique_ptr<Http2Stream> created = self.factory_->MakeStream(self.headers_);
+      nghttp2_session_set_stream_user_data(session, frame->hd.stream_id, created.get());
+      self.Add(std::move(created), frame->hd.stream_id);
     }
     Http2Stream* const stream = StreamOf(session, frame->hd.stream_id);
     if (stream == nullptr) return 0;
     const bool is_end = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    self.Pass(IsRequest(frame) ? Header::kFirst : Header::kNone, is_end, stream);
+    self.Deliver(IsRequest(frame) ? Header::kFirst : Header::kNone, is_end, stream);
     return 0;
   }
 
-  // The first word of BeginEnd is out. libnghttp2 sends pings before all else, so the one that asks
-  // whether the peer has heard it can only follow now.
+  // libnghttp2 sends pings before other frames, so the ping that confirms the first GOAWAY can only
+  // be submitted after that has been sent.
   static int OnGoawaySent(nghttp2_session* session, const nghttp2_goaway& goaway) {
     constexpr std::int32_t kNoLastStream = 0x7fffffff;
     if (goaway.last_stream_id != kNoLastStream) return 0;
-    return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kEndMark.data());
+    return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kDrainPingData.data());
   }
 
-  // An answer that is complete before its request asks for the rest not to be sent.
+  // If the response completes before its request, tell the client to stop sending.
   static int OnSent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
     if (frame->hd.type == NGHTTP2_GOAWAY) return OnGoawaySent(session, frame->goaway);
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
@@ -82,7 +82,7 @@ struct Http2Session::Callbacks {
   static const nghttp2_session_callbacks* All() {
     static const nghttp2_session_callbacks* const callbacks = [] {
       nghttp2_session_callbacks* all = nullptr;
-      SLUICE_CHECK(nghttp2_session_callbacks_new(&all) == 0, "there is memory");
+      SLUICE_CHECK(nghttp2_session_callbacks_new(&all) == 0, "out of memory");
       SetCallbacks(all);
       nghttp2_session_callbacks_set_on_begin_headers_callback(all, OnBegin);
       nghttp2_session_callbacks_set_on_header_callback(all, OnHeader);
@@ -96,15 +96,16 @@ struct Http2Session::Callbacks {
   static const nghttp2_option* Options() {
     static const nghttp2_option* const options = [] {
       nghttp2_option* const all = MakeOptions();
-      // Clients reset each call that they no longer wait for, so a busy one does it often.
+      // Clients reset every call that they cancel, so a busy one does it often.
       nghttp2_option_set_stream_reset_rate_limit(all, kResetsAtOnceMax, kResetsPerSecondMax);
       return all;
     }();
     return options;
   }
 
-  // Of the ping that asks whether the peer has heard of the end.
-  static constexpr std::array<std::uint8_t, 8> kEndMark{'t', 'h', 'e', ' ', 'e', 'n', 'd', '.'};
+  // Identifies the ping that follows the first GOAWAY.
+  static constexpr std::array<std::uint8_t, 8> kDrainPingData{'t', 'h', 'e', ' ',
+                                                              'e', 'n', 'd', '.'};
 
  private:
   static constexpr std::uint64_t kResetsAtOnceMax = 20'000;
@@ -117,7 +118,7 @@ Http2Session::Http2Session(const Http2Options& options, const MemoryBudget* budg
   SLUICE_CHECK(
       nghttp2_session_server_new3(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
                                   Callbacks::Options(), allocator_.functions()) == 0,
-      "there is memory");
+      "out of memory");
   allocator_.SetBaseline();
   const std::array<nghttp2_settings_entry, 3> settings{{
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, options.streams_max},
@@ -130,33 +131,33 @@ Http2Session::Http2Session(const Http2Options& options, const MemoryBudget* budg
                                         options.connection_window_bytes);
 }
 
-void Http2Session::BeginEnd() {
-  if (std::exchange(is_ending_, true)) {
-    NameLastStream();
+void Http2Session::BeginDrain() {
+  if (std::exchange(is_draining_, true)) {
+    SendFinalGoaway();
   } else {
     nghttp2_submit_shutdown_notice(nghttp2);
   }
   WantOutput();
 }
 
-// The answer to the ping of the end: every call that the peer began before it knew is here.
+// After the ack of the drain ping, every call that the peer started before GOAWAY has arrived.
 void Http2Session::OnPing(const nghttp2_ping& ping) {
-  if (!is_ending_ || (ping.hd.flags & NGHTTP2_FLAG_ACK) == 0) return;
-  const auto& mark = Callbacks::kEndMark;
-  if (std::equal(mark.begin(), mark.end(), ping.opaque_data)) NameLastStream();
+  if (!is_draining_ || (ping.hd.flags & NGHTTP2_FLAG_ACK) == 0) return;
+  const auto& mark = Callbacks::kDrainPingData;
+  if (std::equal(mark.begin(), mark.end(), ping.opaque_data)) SendFinalGoaway();
 }
 
-void Http2Session::NameLastStream() {
-  if (std::exchange(has_named_last_, true)) return;
+void Http2Session::SendFinalGoaway() {
+  if (std::exchange(has_sent_final_goaway_, true)) return;
   nghttp2_submit_goaway(nghttp2, NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(nghttp2), NGHTTP2_NO_ERROR, nullptr,
                         0);
 }
 
 void Http2Session::Cancel() {
-  is_ending_ = true;
+  is_draining_ = true;
   StopStreams();
-  NameLastStream();
+  SendFinalGoaway();
   WantOutput();
 }
 

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The server's side of an HTTP/2 connection. What a request means is for the streams that its
-// factory makes.
+// The server side of an HTTP/2 connection. A factory creates the stream for each request.
 //
 // Threading: the thread of the connection's loop.
 // Ownership: owns its streams.
-// Failure: a peer that breaks the protocol is told so, and the session is over.
+// Failure: a protocol error is reported to the peer and finishes the session.
 
 #include <memory>
 
@@ -21,7 +20,7 @@ class Http2Session final : public Http2Endpoint {
  public:
   class Factory {
    public:
-    /// A stream for the request with this header, which it gets by OnHeaders next.
+    /// Creates the stream for a request. OnHeaders follows with the same headers.
     virtual std::unique_ptr<Http2Stream> MakeStream(const HeaderBlock& headers) = 0;
 
    protected:
@@ -31,27 +30,26 @@ class Http2Session final : public Http2Endpoint {
   /// New streams are refused while `budget` is tight and the connection holds more than its share.
   Http2Session(const Http2Options& options, const MemoryBudget* budget, Factory* factory);
 
-  /// Says twice that the session ends: first without naming a last call, and when the peer has
-  /// heard that, with the last one that counts. So no call that was on its way is lost. Called
-  /// again, it says the second word without the peer's answer.
-  void BeginEnd() override;
+  /// Sends GOAWAY twice, so that no call in flight is lost: first without a last stream id, and
+  /// with one after the peer has acknowledged a ping. A second call does not wait for that ack.
+  void BeginDrain() override;
   void Cancel() override;
-  [[nodiscard]] bool HasBegun() const override { return has_begun_; }
+  [[nodiscard]] bool IsEstablished() const override { return is_established_; }
 
  private:
-  struct Callbacks;  // what libnghttp2 calls
+  struct Callbacks;  // for libnghttp2
 
   [[nodiscard]] bool IsMemoryTight() const override { return budget_->IsTightFor(held_bytes()); }
   void OnPing(const nghttp2_ping& ping);
-  /// Names the last call that counts; those that follow are ignored.
-  void NameLastStream();
+  /// Announces the last stream that will be served; later ones are ignored.
+  void SendFinalGoaway();
 
   const MemoryBudget* const budget_;
   Factory* const factory_;
-  bool has_begun_ = false;    // the peer has sent its settings and acknowledged ours
-  bool is_refusing_ = false;  // the request that is being read
-  bool is_ending_ = false;
-  bool has_named_last_ = false;
+  bool is_established_ = false;  // the peer has sent its settings and acknowledged ours
+  bool is_refusing_ = false;     // the request that is being read
+  bool is_draining_ = false;
+  bool has_sent_final_goaway_ = false;
 };
 
 }  // namespace sluice::net

@@ -10,26 +10,26 @@
 namespace sluice::net {
 namespace {
 
-// Less is accounted for at the end of the round with all else.
+// Smaller amounts are accounted for at the end of the round.
 constexpr std::size_t kLargeBytes = std::size_t{64} * 1024;
 
 using NghttpFields = std::array<nghttp2_nv, kHeaderFieldsMax>;
 
-// libnghttp2 only reads what the pointers lead to.
+// libnghttp2 does not write through these pointers.
 std::uint8_t* Bytes(std::string_view text) {
   return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
 }
 
 std::size_t Convert(HeaderFields fields, NghttpFields* out) {
-  SLUICE_CHECK(fields.size() <= out->size(), "an answer has few header fields");
+  SLUICE_CHECK(fields.size() <= out->size(), "a response has few header fields");
   for (std::size_t i = 0; i < fields.size(); ++i) {
     (*out)[i] = ToNghttp2(fields[i]);
   }
   return fields.size();
 }
 
-// The submit functions fail only for want of memory, on a stream that is being closed, and on
-// misuse. The second needs no care: the stream is deleted soon.
+// The submit functions fail only when out of memory, on misuse, and on a closing stream, which is
+// about to be deleted anyway.
 void Ignore(int /*result*/) {}
 
 }  // namespace
@@ -59,7 +59,7 @@ ssize_t Http2Stream::ReadBody(nghttp2_session* /*session*/, std::int32_t /*id*/,
   }
   *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
   if (stream.is_body_ended_ && size == stream.queue_.size()) {
-    stream.OnBodyTaken();
+    stream.OnBodyConsumed();
     *flags |= NGHTTP2_DATA_FLAG_EOF;
     if (stream.has_trailers_) *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
   }
@@ -83,16 +83,16 @@ int Http2Stream::SendBody(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
 void Http2Stream::ResumeBody() {
   if (!std::exchange(is_waiting_for_data_, false)) return;
   nghttp2_session_resume_data(link_->nghttp2, id_);
-  link_->SendSoon();
+  link_->ScheduleSend();
 }
 
-void Http2Stream::SendHeaders(HeaderFields fields, bool is_all) {
+void Http2Stream::SendHeaders(HeaderFields fields, bool is_end_stream) {
   NghttpFields converted;
   const std::size_t count = Convert(fields, &converted);
   const nghttp2_data_provider body = Body();
   Ignore(nghttp2_submit_response(link_->nghttp2, id_, converted.data(), count,
-                                 is_all ? nullptr : &body));
-  link_->SendSoon();
+                                 is_end_stream ? nullptr : &body));
+  link_->ScheduleSend();
 }
 
 void Http2Stream::SendData(Payload data) {
@@ -117,12 +117,12 @@ void Http2Stream::SendTrailers(HeaderFields fields) {
 
 void Http2Stream::Reset(std::uint32_t code) {
   Ignore(nghttp2_submit_rst_stream(link_->nghttp2, NGHTTP2_FLAG_NONE, id_, code));
-  link_->SendSoon();
+  link_->ScheduleSend();
 }
 
 void Http2Stream::OpenWindow(std::size_t bytes) {
   Ignore(nghttp2_session_consume_stream(link_->nghttp2, id_, bytes));
-  link_->SendSoon();
+  link_->ScheduleSend();
 }
 
 void Http2Stream::SetHeldBytes(std::size_t bytes) {

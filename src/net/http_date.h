@@ -14,7 +14,7 @@ namespace sluice::net {
 
 class HttpDate {
  public:
-  /// Such as `Sun, 06 Nov 1994 08:49:37 GMT`. `now` is the time that passes on this thread.
+  /// Such as `Sun, 06 Nov 1994 08:49:37 GMT`. `now` is the loop's time.
   std::string_view At(env::MonotonicTime now);
 
  private:

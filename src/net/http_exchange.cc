@@ -9,7 +9,7 @@
 namespace sluice::net {
 namespace {
 
-// What a handler needs for any request: parsed messages, a command, a place in a queue.
+// The estimated memory that a handler needs per request: parsed messages, a command, a queue entry.
 constexpr std::size_t kRequestWorkBytes = 4096;
 
 bool IsValid(const HttpResponse& response) {
@@ -32,22 +32,22 @@ std::size_t HeadBytesOf(const HttpRequest& request) {
 std::shared_ptr<HttpExchange> HttpExchange::Begin(const HttpContext& context, HttpRequest request,
                                                   HttpResponseReceiver* client) {
   const std::size_t bytes = kRequestWorkBytes + HeadBytesOf(request) + request.body.size();
-  auto exchange = std::make_shared<HttpExchange>(context.answers, bytes, client);
+  auto exchange = std::make_shared<HttpExchange>(context.responses, bytes, client);
   context.handler->Handle(std::move(request), HttpResponder(exchange));
   return exchange;
 }
 
-void HttpExchange::Answer(HttpResponse response) {
-  answers_->Post(shared_from_this(), std::move(response));
+void HttpExchange::Respond(HttpResponse response) {
+  responses_->Post(shared_from_this(), std::move(response));
 }
 
-void HttpExchange::Leave() {
+void HttpExchange::Abandon() {
   client_ = nullptr;
-  answers_->Hold(request_bytes_);
+  responses_->Hold(request_bytes_);
 }
 
 void HttpExchange::OnResponse(HttpResponse response) {
-  if (client_ == nullptr) return answers_->Release(request_bytes_);
+  if (client_ == nullptr) return responses_->Release(request_bytes_);
   if (!IsValid(response)) response = ErrorResponse(500, "the response has an invalid header");
   client_->OnResponse(std::move(response));
 }

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A request that its handler works on, whichever version of HTTP it came by.
+// A request that a handler is processing, in any version of HTTP.
 //
-// Threading: Answer from any thread; the rest on the thread of the loop.
-// Ownership: shared by the client's side, which leaves when the connection ends, and the responder.
+// Threading: Respond from any thread; the rest on the loop's thread.
+// Ownership: shared by the responder and the session, which abandons it if the connection closes.
 // Failure: a response with an invalid header is a bug of the handler; the client gets status 500.
 
 #include <cstddef>
 #include <memory>
 
 #include "net/http.h"
-#include "net/http_answers.h"
 #include "net/http_context.h"
+#include "net/http_response_queue.h"
 
 namespace sluice::net {
 
@@ -23,25 +23,25 @@ class HttpExchange final : public HttpResponder::Target,
                            public HttpResponseReceiver,
                            public std::enable_shared_from_this<HttpExchange> {
  public:
-  /// Passes the request to the handler. `client` hears of the response, never before this returns.
+  /// Passes the request to the handler. `client` gets the response, never before this returns.
   static std::shared_ptr<HttpExchange> Begin(const HttpContext& context, HttpRequest request,
                                              HttpResponseReceiver* client);
 
-  HttpExchange(std::shared_ptr<HttpAnswers> answers, std::size_t request_bytes,
+  HttpExchange(std::shared_ptr<HttpResponseQueue> responses, std::size_t request_bytes,
                HttpResponseReceiver* client)
-      : answers_(std::move(answers)), request_bytes_(request_bytes), client_(client) {}
+      : responses_(std::move(responses)), request_bytes_(request_bytes), client_(client) {}
 
-  void Answer(HttpResponse response) override;
-  /// The client is gone. Its request takes memory until the handler has responded.
-  void Leave();
+  void Respond(HttpResponse response) override;
+  /// The client has disconnected. The request stays charged until the handler responds.
+  void Abandon();
   [[nodiscard]] std::size_t request_bytes() const { return request_bytes_; }
 
  private:
   void OnResponse(HttpResponse response) override;
 
-  const std::shared_ptr<HttpAnswers> answers_;
+  const std::shared_ptr<HttpResponseQueue> responses_;
   const std::size_t request_bytes_;
-  HttpResponseReceiver* client_;  // null once it left
+  HttpResponseReceiver* client_;  // null once abandoned
 };
 
 }  // namespace sluice::net

@@ -25,10 +25,10 @@ std::ptrdiff_t CountOf(const HttpRequest& request, std::string_view name) {
 std::optional<HeaderFault> FindHeaderFault(const HttpRequest& request, bool is_http_1_0) {
   for (const HttpHeader& header : request.headers) {
     if (!IsValidHeaderName(header.name)) {
-      return HeaderFault{400, fmt::format("\"{}\" is no name of a header", header.name)};
+      return HeaderFault{400, fmt::format("\"{}\" is not a valid header name", header.name)};
     }
     if (!IsValidHeaderValue(header.value)) {
-      return HeaderFault{400, fmt::format("header {} holds a control character", header.name)};
+      return HeaderFault{400, fmt::format("header {} contains a control character", header.name)};
     }
   }
   for (const std::string_view name : kSingle) {
@@ -39,13 +39,13 @@ std::optional<HeaderFault> FindHeaderFault(const HttpRequest& request, bool is_h
   const std::string* const coding = request.FindHeader("Transfer-Encoding");
   if (coding == nullptr) return std::nullopt;
   if (request.FindHeader("Content-Length") != nullptr) {
-    return HeaderFault{400, "Content-Length and Transfer-Encoding exclude each other"};
+    return HeaderFault{400, "Content-Length and Transfer-Encoding are mutually exclusive"};
   }
   if (is_http_1_0) return HeaderFault{400, "HTTP/1.0 has no Transfer-Encoding"};
   // Names of codings are case-insensitive, too.
   if (!IsSameHeader(*coding, "chunked")) {
-    return HeaderFault{
-        501, fmt::format("Transfer-Encoding {}: only chunked is understood here", *coding)};
+    return HeaderFault{501,
+                       fmt::format("Transfer-Encoding {}: only chunked is supported", *coding)};
   }
   return std::nullopt;
 }

@@ -24,7 +24,7 @@ struct HttpOptions {
   /// From the end of the header to the end of the body.
   Duration body_deadline = absl::Seconds(60);
   /// From the response of the handler until all bytes are passed to the kernel.
-  Duration answer_deadline = absl::Seconds(60);
+  Duration response_deadline = absl::Seconds(60);
   /// From the end of a response to the first line of the next request.
   Duration idle_deadline = absl::Seconds(75);
 };

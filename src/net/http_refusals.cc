@@ -21,7 +21,7 @@ HttpResponse BodyTooLarge(const HttpOptions& options) {
 }
 
 HttpResponse NoMemoryForRequest() {
-  return ErrorResponse(503, "the server has no memory for the request now");
+  return ErrorResponse(503, "the server has insufficient memory for the request");
 }
 
 HttpResponse ServerIsStopping() { return ErrorResponse(503, "the server is shutting down"); }

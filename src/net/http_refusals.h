@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The responses to requests that do not reach the handler, alike in all versions of HTTP.
+// The responses to requests that do not reach the handler, in all versions of HTTP.
 //
 // Threading: pure functions, any thread.
 
@@ -13,7 +13,7 @@
 
 namespace sluice::net {
 
-/// Bodies up to this size are read even while memory is short.
+/// Bodies up to this size are read even under memory pressure.
 inline constexpr std::size_t kSmallBodyBytes = std::size_t{16} * 1024;
 
 [[nodiscard]] HttpResponse HeaderTooLarge(const HttpOptions& options);
@@ -21,7 +21,7 @@ inline constexpr std::size_t kSmallBodyBytes = std::size_t{16} * 1024;
 [[nodiscard]] HttpResponse NoMemoryForRequest();
 [[nodiscard]] HttpResponse ServerIsStopping();
 
-/// The value of Content-Length, the largest number if it is none; nullopt without the header.
+/// The value of Content-Length; the maximum if it is invalid; nullopt without the header.
 [[nodiscard]] std::optional<std::size_t> BodyLengthOf(const HttpRequest& request);
 
 }  // namespace sluice::net

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One budget for the memory of all that is on its way in or out. Connections and calls that
-// outlive theirs account for what they hold; they ask before they begin something, and what
-// exists already is always counted. So the sum may pass the maximum for a moment, by one message
-// or one answer a thread.
+// One memory budget for all inbound and outbound data. Connections, and calls that outlive their
+// connection, account for what they hold. They check the budget before starting new work, but
+// existing memory is always counted, so usage can briefly exceed the maximum by one message or
+// response per thread.
 //
-// The budget protects clients from each other. An equal share is what each holder could have of
-// three quarters if one more came; only who holds more is limited:
+// The budget isolates clients from each other. The fair share is three quarters of the budget,
+// divided by the number of holders plus one. Only holders above it are limited:
 //
-// - tight (seven eighths are used): its new calls and its large unfinished messages are refused;
-// - exceeded: its connection is closed, the heaviest first (worker.h).
+// - tight (seven eighths used): their new calls and large incomplete messages are rejected;
+// - exceeded: their connections are closed, largest first (worker.h).
 //
-// Whoever holds less goes on as if there were room, and the last eighth is for them.
+// The last eighth is reserved for the other holders, which are not affected.
 //
-// Threading: a budget is for any thread, a share for one at a time.
+// Threading: a budget is thread-safe; a share is used by one thread at a time.
 // Ownership: the budget outlives its shares.
 
 #include <algorithm>
@@ -36,12 +36,12 @@ class MemoryBudget {
   [[nodiscard]] bool IsExceeded() const { return used() > bytes_max_; }
   [[nodiscard]] std::size_t room() const { return bytes_max_ - std::min(used(), bytes_max_); }
 
-  [[nodiscard]] std::size_t equal_share() const {
+  [[nodiscard]] std::size_t fair_share() const {
     return bytes_max_ / 4 * 3 / (holders_.load(std::memory_order_relaxed) + 1);
   }
-  /// Whether a holder of `bytes` should begin nothing new.
+  /// Whether a holder of `bytes` should start no new work.
   [[nodiscard]] bool IsTightFor(std::size_t bytes) const {
-    return IsTight() && bytes > equal_share();
+    return IsTight() && bytes > fair_share();
   }
 
  private:
@@ -52,7 +52,7 @@ class MemoryBudget {
   std::atomic<std::size_t> holders_{0};  // shares that are not empty
 };
 
-/// What one holder has of a budget; given back on destruction.
+/// One holder's part of a budget; released on destruction.
 class MemoryShare {
  public:
   explicit MemoryShare(MemoryBudget* budget) : budget_(budget) {}
@@ -62,12 +62,12 @@ class MemoryShare {
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] MemoryBudget& budget() const { return *budget_; }
-  /// Accounts for `bytes` instead of what was held before.
+  /// Replaces the charged amount.
   void Set(std::size_t bytes) {
     if (bytes == bytes_) return;
     if (bytes_ == 0) budget_->holders_.fetch_add(1, std::memory_order_relaxed);
     if (bytes == 0) budget_->holders_.fetch_sub(1, std::memory_order_relaxed);
-    // Unsigned: what is given back wraps around to the right sum.
+    // A decrease wraps around to the correct unsigned sum.
     budget_->used_.fetch_add(bytes - std::exchange(bytes_, bytes), std::memory_order_relaxed);
   }
 

@@ -39,7 +39,7 @@ ssize_t Output::Send(int fd) {
   std::size_t copied_at = copied_at_;
   for (std::size_t i = first_; i < pieces_.size() && count < parts.size(); ++i) {
     const std::string_view bytes = View(pieces_[i], &copied_at);
-    // The kernel only reads; iovec has no constant form.
+    // The kernel only reads; iovec has no const variant.
     parts[count++] = {const_cast<char*>(bytes.data()), bytes.size()};
   }
   msghdr message{};
@@ -86,7 +86,7 @@ void Output::Drop(std::size_t size) {
   first_ = copied_at_ = 0;
 }
 
-// The output for a slow reader may never be empty. No more is moved than was sent.
+// The output for a slow reader may never become empty. Moves no more bytes than were sent.
 void Output::Compact() {
   if (copied_at_ >= kBusyBytesMin && 2 * copied_at_ >= copied_.size()) {
     copied_.substr(std::exchange(copied_at_, 0)).swap(copied_);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a connection has to send, in order. Small pieces are copied behind each other; large ones
-// are sent from where they were serialised, since copying them costs more than all the rest.
+// The send buffer of a connection. Small pieces are copied into one buffer. Large ones are sent in
+// place, since copying them would dominate the cost.
 //
 // Threading: one thread.
 // Ownership: holds the payloads it refers to until they are sent.
@@ -22,7 +22,7 @@ namespace sluice::net {
 
 class Output {
  public:
-  /// Who fills an output stops above this; the rest waits where it is.
+  /// The high watermark, above which producers stop.
   static constexpr std::size_t kHighBytes = std::size_t{256} * 1024;
 
   [[nodiscard]] std::size_t size() const { return size_; }
@@ -32,38 +32,38 @@ class Output {
   /// Adds a part of a payload.
   void Add(const Payload& payload, std::size_t offset, std::size_t size);
 
-  /// Offers all to the socket once and drops what it took. Returns what sendmsg does.
+  /// Calls sendmsg once, removes the bytes that were sent, and returns its result.
   ssize_t Send(int fd);
 
-  /// The next bytes as one piece: at least as many as `room` has, or all. They stay where they lie
-  /// if they are one piece already, and are copied to `room` otherwise. A later call returns no
-  /// fewer, unless some were dropped meanwhile.
+  /// The next bytes as one contiguous piece: at least the size of `room`, or all. They are copied
+  /// to `room` only if they are not contiguous already. A later call returns at least as many,
+  /// unless Drop was called.
   [[nodiscard]] std::string_view Gather(std::span<char> room) const;
-  /// Removes the next bytes, which were sent.
+  /// Removes sent bytes from the front.
   void Drop(std::size_t size);
 
  private:
-  /// Up to this size copying is cheaper than an entry of its own.
+  /// Up to this size, copying is cheaper than a separate piece.
   static constexpr std::size_t kCopyBytesMax = 4096;
-  /// An idle connection keeps no more.
+  /// The largest buffer that an idle connection keeps.
   static constexpr std::size_t kIdleBytesMax = 4096;
-  /// A buffer that outgrows that takes this size at once.
+  /// The size to which a buffer grows when it exceeds that.
   static constexpr std::size_t kBusyBytesMin = std::size_t{32} * 1024;
 
   struct Piece {
-    std::shared_ptr<char[]> owner;  // null: the bytes lie in `copied_`
+    std::shared_ptr<char[]> owner;  // null: the bytes are in `copied_`
     const char* data = nullptr;
     std::size_t size = 0;
   };
 
-  /// The bytes of a piece. `copied_at` is where the copied ones begin, and moves behind them.
+  /// The bytes of a piece. `copied_at` is its offset in `copied_`, and is advanced past it.
   [[nodiscard]] std::string_view View(const Piece& piece, std::size_t* copied_at) const;
-  /// Frees what was sent, while more is waiting.
+  /// Frees the sent bytes of a non-empty output.
   void Compact();
 
   std::vector<Piece> pieces_;
   std::string copied_;
-  std::size_t first_ = 0;      // of the pieces that are left
+  std::size_t first_ = 0;      // the first unsent piece
   std::size_t copied_at_ = 0;  // where in `copied_` the next copied piece begins
   std::size_t size_ = 0;
 };

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Bytes that were written once and leave from where they are. Frames that carry parts of them
-// share them.
+// An immutable buffer that is sent without copying. The frames that carry parts of it share it.
 //
 // Threading: a value belongs to one thread at a time; copies may be on several.
 
@@ -18,11 +17,11 @@ struct Payload {
   std::shared_ptr<char[]> bytes;
   std::size_t size = 0;
 
-  /// Room for `size` bytes, not yet written.
+  /// Allocates `size` uninitialised bytes.
   [[nodiscard]] static Payload OfSize(std::size_t size) {
     return {std::make_shared_for_overwrite<char[]>(size), size};
   }
-  /// Takes the text over without copying it.
+  /// Takes ownership of the text without copying it.
   [[nodiscard]] static Payload Of(std::string text) {
     const auto owner = std::make_shared<std::string>(std::move(text));
     return {std::shared_ptr<char[]>(owner, owner->data()), owner->size()};

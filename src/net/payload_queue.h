@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Payloads that wait to be sent, taken in parts of any size. Nearly always there is one at most,
-// which needs no allocation.
+// A queue of payloads to send, consumed in parts of any size. The common case of a single payload
+// needs no allocation.
 //
 // Threading: one thread.
 
@@ -19,7 +19,7 @@ namespace sluice::net {
 class PayloadQueue {
  public:
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// A payload stays in memory as a whole until its last byte is taken.
+  /// A payload stays in memory until its last byte is consumed.
   [[nodiscard]] std::size_t held_bytes() const { return size_ + offset_; }
 
   void Push(Payload payload) {
@@ -32,7 +32,7 @@ class PayloadQueue {
     }
   }
 
-  /// Moves the next `size` bytes to the output. Requires: there are so many.
+  /// Moves the next `size` bytes to the output. Requires: size <= size().
   void MoveTo(Output* output, std::size_t size) {
     size_ -= size;
     while (size > 0) {
@@ -58,7 +58,7 @@ class PayloadQueue {
   }
 
   Payload first_;
-  std::size_t offset_ = 0;  // of what is left of `first_`
+  std::size_t offset_ = 0;  // the consumed bytes of `first_`
   std::vector<Payload> more_;
   std::size_t more_at_ = 0;
   std::size_t size_ = 0;

@@ -6,21 +6,21 @@
 namespace sluice::net {
 namespace {
 
-constexpr auto kCheckEvery = std::chrono::milliseconds(50);
-constexpr int kSilentChecksMax = 20;  // a second
+constexpr auto kCheckInterval = std::chrono::milliseconds(50);
+constexpr int kIdleChecksMax = 20;  // a second
 
 }  // namespace
 
 bool ReadGate::MayRead(Reader* reader) {
-  if (!IsSet()) loop_->timers().Set(this, loop_->now() + kCheckEvery);
+  if (!IsSet()) loop_->timers().Set(this, loop_->now() + kCheckInterval);
   if (reading_ == nullptr) reading_ = reader;
   if (reading_ == reader) {
-    silent_checks_ = 0;
+    idle_checks_ = 0;
     return true;
   }
   if (!reader->is_waiting_) {
     reader->is_waiting_ = true;
-    reader->place_ = waiting_.insert(waiting_.end(), reader);
+    reader->position_ = waiting_.insert(waiting_.end(), reader);
   }
   return false;
 }
@@ -29,7 +29,7 @@ void ReadGate::Leave(Reader* reader) {
   if (reading_ == reader) reading_ = nullptr;
   if (!reader->is_waiting_) return;
   reader->is_waiting_ = false;
-  waiting_.erase(reader->place_);
+  waiting_.erase(reader->position_);
 }
 
 ReadGate::Reader* ReadGate::TakeFirst() {
@@ -38,21 +38,21 @@ ReadGate::Reader* ReadGate::TakeFirst() {
   return first;
 }
 
-void ReadGate::OnTime() {
+void ReadGate::OnTimer() {
   if (!budget_->IsTight()) {
     reading_ = nullptr;
-    while (!waiting_.empty()) TakeFirst()->ReadOn();
+    while (!waiting_.empty()) TakeFirst()->OnReadAllowed();
     return;
   }
-  if (reading_ != nullptr && !waiting_.empty() && ++silent_checks_ > kSilentChecksMax) {
-    reading_->GiveUp();
+  if (reading_ != nullptr && !waiting_.empty() && ++idle_checks_ > kIdleChecksMax) {
+    reading_->OnReadTimeout();
   }
   if (reading_ == nullptr && !waiting_.empty()) {
     reading_ = TakeFirst();
-    silent_checks_ = 0;
-    reading_->ReadOn();
+    idle_checks_ = 0;
+    reading_->OnReadAllowed();
   }
-  if (reading_ != nullptr) loop_->timers().Set(this, loop_->now() + kCheckEvery);
+  if (reading_ != nullptr) loop_->timers().Set(this, loop_->now() + kCheckInterval);
 }
 
 }  // namespace sluice::net

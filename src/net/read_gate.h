@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides which large messages may go on arriving while memory is short. One at a time does, in the
-// part of the budget that is left for what is under way; if all waited for each other, none would
-// ever be complete and give its memory back. Whoever has the turn and sends nothing is given up.
+// Under memory pressure, lets one large message at a time be received, using the reserve of the
+// budget. Otherwise all could wait for each other, and none would complete and release its memory.
+// An active reader that receives nothing while others wait times out.
 //
-// Threading: the thread of the loop.
-// Ownership: readers leave before they go.
+// Threading: the loop's thread.
+// Ownership: readers call Leave before they are destroyed.
 
 #include <list>
 
@@ -20,10 +20,10 @@ class ReadGate final : public Timer {
  public:
   class Reader {
    public:
-    /// There is memory again, or it is this reader's turn.
-    virtual void ReadOn() = 0;
-    /// Others waited for this reader, and nothing came. It leaves.
-    virtual void GiveUp() = 0;
+    /// Memory is available again, or it is this reader's turn.
+    virtual void OnReadAllowed() = 0;
+    /// This reader received nothing while others were waiting. It must call Leave.
+    virtual void OnReadTimeout() = 0;
 
    protected:
     virtual ~Reader() = default;  // since ReadGate is a friend
@@ -31,19 +31,19 @@ class ReadGate final : public Timer {
    private:
     friend class ReadGate;
     bool is_waiting_ = false;
-    std::list<Reader*>::iterator place_;  // among those who wait
+    std::list<Reader*>::iterator position_;  // in `waiting_`
   };
 
   ReadGate(EventLoop* loop, const MemoryBudget* budget) : loop_(loop), budget_(budget) {}
   ~ReadGate() override { loop_->timers().Clear(this); }
 
-  /// Something came for `reader` while memory is short. When it returns false, the reader lets its
-  /// peer send no more until ReadOn.
+  /// Call it when `reader` receives data under memory pressure. If it returns false, the reader
+  /// applies backpressure until OnReadAllowed.
   [[nodiscard]] bool MayRead(Reader* reader);
-  /// The message is complete or of no more use.
+  /// The message is complete or no longer needed.
   void Leave(Reader* reader);
-  /// Gives the next turn, or all of them.
-  void OnTime() override;
+  /// Resumes the next reader, or all of them.
+  void OnTimer() override;
 
  private:
   Reader* TakeFirst();
@@ -52,7 +52,7 @@ class ReadGate final : public Timer {
   const MemoryBudget* const budget_;
   std::list<Reader*> waiting_;
   Reader* reading_ = nullptr;  // has the turn
-  int silent_checks_ = 0;      // since something came for it
+  int idle_checks_ = 0;        // since it last received data
 };
 
 }  // namespace sluice::net

@@ -11,8 +11,8 @@ namespace {
 class TestReader final : public ReadGate::Reader {
  public:
   explicit TestReader(ReadGate* gate) : gate_(gate) {}
-  void ReadOn() override { ++turns; }
-  void GiveUp() override {
+  void OnReadAllowed() override { ++turns; }
+  void OnReadTimeout() override {
     is_given_up = true;
     gate_->Leave(this);
   }
@@ -28,11 +28,11 @@ class ReadGateTest : public ::testing::Test {
  protected:
   ReadGateTest() { share_.Set(budget_.bytes_max()); }
 
-  // Lets the time of the gate's next checks come.
+  // Advances to the gate's next checks.
   void Check(int times = 1) {
     for (; times > 0 && gate_.IsSet(); --times) {
       loop_->timers().Clear(&gate_);
-      gate_.OnTime();
+      gate_.OnTimer();
     }
   }
 
@@ -58,7 +58,7 @@ TEST_F(ReadGateTest, OneReadsAtATimeInTheOrderInWhichTheyCame) {
   EXPECT_TRUE(gate_.MayRead(&second_));
 }
 
-TEST_F(ReadGateTest, AllReadOnWhenThereIsMemoryAgain) {
+TEST_F(ReadGateTest, AllResumeWhenMemoryIsAvailable) {
   EXPECT_TRUE(gate_.MayRead(&first_));
   EXPECT_FALSE(gate_.MayRead(&second_));
   EXPECT_FALSE(gate_.MayRead(&third_));
@@ -69,7 +69,7 @@ TEST_F(ReadGateTest, AllReadOnWhenThereIsMemoryAgain) {
   EXPECT_EQ(loop_->timers().next(), env::MonotonicTime::max()) << "nobody waits any more";
 }
 
-TEST_F(ReadGateTest, WhoSendsNothingWhileOthersWaitIsGivenUp) {
+TEST_F(ReadGateTest, AnIdleReaderTimesOutWhileOthersWait) {
   EXPECT_TRUE(gate_.MayRead(&first_));
   Check(100);
   EXPECT_FALSE(first_.is_given_up) << "nobody waits";
@@ -83,7 +83,7 @@ TEST_F(ReadGateTest, WhoSendsNothingWhileOthersWaitIsGivenUp) {
   EXPECT_EQ(second_.turns, 1);
 }
 
-TEST_F(ReadGateTest, WhoHasLeftGetsNoTurn) {
+TEST_F(ReadGateTest, AReaderThatLeftIsNotResumed) {
   EXPECT_TRUE(gate_.MayRead(&first_));
   EXPECT_FALSE(gate_.MayRead(&second_));
   gate_.Leave(&second_);

@@ -7,7 +7,7 @@
 namespace sluice::net {
 namespace {
 
-// Of a server that has nothing but gRPC.
+// The HTTP handler of a gRPC-only server.
 class GrpcOnly final : public HttpHandler {
  public:
   void Handle(HttpRequest /*request*/, HttpResponder responder) override {
@@ -29,35 +29,35 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, Gr
   std::vector<std::unique_ptr<Worker>> workers;
   for (int i = 0; i < options.threads; ++i) {
     SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<EventLoop> loop, EventLoop::Make());
-    workers.push_back(std::make_unique<Worker>(std::move(loop), &server->team_));
+    workers.push_back(std::make_unique<Worker>(std::move(loop), &server->group_));
   }
   server->workers_ = std::move(workers);
-  server->team_.relieve = [all = &server->workers_] {
-    for (const auto& worker : *all) worker->RelieveSoon();
+  server->group_.shed_memory = [all = &server->workers_] {
+    for (const auto& worker : *all) worker->RequestShedding();
   };
   for (const auto& worker : server->workers_) worker->Start();
   return server;
 }
 
 void Server::Serve(IncomingConnection incoming) {
-  // Of those with equally few connections each has its turn.
+  // Ties are broken round-robin.
   const std::size_t turn = next_worker_++;
-  Worker* fewest = workers_[turn % workers_.size()].get();
+  Worker* least_loaded = workers_[turn % workers_.size()].get();
   for (std::size_t i = 1; i < workers_.size(); ++i) {
     Worker* const other = workers_[(turn + i) % workers_.size()].get();
-    if (other->connections() < fewest->connections()) fewest = other;
+    if (other->connections() < least_loaded->connections()) least_loaded = other;
   }
-  fewest->Serve(std::move(incoming));
+  least_loaded->Serve(std::move(incoming));
 }
 
 void Server::Stop(Duration within) {
   if (workers_.empty()) return;
   if (within > absl::ZeroDuration()) {
-    team_.notices_due = static_cast<int>(workers_.size());
+    group_.pending_drain_notices = static_cast<int>(workers_.size());
     for (const auto& worker : workers_) worker->BeginDrain();
-    std::unique_lock lock(team_.mutex);
-    team_.none_left.wait_for(lock, absl::ToChronoNanoseconds(within),
-                             [this] { return team_.connections == 0; });
+    std::unique_lock lock(group_.mutex);
+    group_.all_closed.wait_for(lock, absl::ToChronoNanoseconds(within),
+                               [this] { return group_.connections == 0; });
   }
   for (const auto& worker : workers_) worker->BeginStop();
   for (const auto& worker : workers_) worker->Join();

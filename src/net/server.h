@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A server of gRPC and HTTP on connections that it is handed. Each connection stays with one of a
-// few threads, the one that has the fewest. All share one budget of memory (memory_budget.h).
+// A gRPC and HTTP server for connections that the caller accepts. Each connection is pinned to the
+// worker thread that has the fewest. All share one memory budget (memory_budget.h).
 //
 // Threading: any thread.
-// Ownership: the handler outlives the server, and so does what the methods refer to.
+// Ownership: the handler, and everything that the methods refer to, outlive the server.
 
 #include <atomic>
 #include <cstddef>
@@ -25,8 +25,8 @@ namespace sluice::net {
 
 class Server {
  public:
-  /// `handler` serves requests that are no gRPC calls. Without one they get status 415.
-  /// Errors: UNAVAILABLE when the system has no more descriptors.
+  /// `handler` serves requests that are not gRPC calls. Without one they get status 415.
+  /// Errors: UNAVAILABLE if the process is out of descriptors.
   static StatusOr<std::unique_ptr<Server>> Start(const ServerOptions& options, GrpcMethods methods,
                                                  HttpHandler* handler);
   Server(const Server&) = delete;
@@ -35,23 +35,22 @@ class Server {
 
   /// Serves a connection. Requires: Stop was not called.
   void Serve(IncomingConnection incoming);
-  /// Waits at most `within` for open calls and requests, and for those already on their way; then
-  /// answers the rest with an error and waits for its work. Idle connections whose clients do not
-  /// react delay it by three seconds at most. Idempotent, from one thread.
+  /// Drains for at most `within`, then fails the remaining calls and requests and waits for their
+  /// work. Unresponsive idle clients add at most three seconds. Idempotent; not thread-safe.
   void Stop(Duration within = absl::ZeroDuration());
 
-  [[nodiscard]] std::size_t connections() const { return team_.connections; }
-  /// Connections since the start that have chosen HTTP/2, and HTTP/1.1.
-  [[nodiscard]] std::int64_t http2_total() const { return team_.http2_total; }
-  [[nodiscard]] std::int64_t http1_total() const { return team_.http1_total; }
-  /// What is held of `memory_bytes_max`.
-  [[nodiscard]] std::size_t memory_bytes() const { return team_.budget.used(); }
+  [[nodiscard]] std::size_t connections() const { return group_.connections; }
+  /// The total numbers of HTTP/2 and HTTP/1.1 connections.
+  [[nodiscard]] std::int64_t http2_total() const { return group_.http2_total; }
+  [[nodiscard]] std::int64_t http1_total() const { return group_.http1_total; }
+  /// The used part of `memory_bytes_max`.
+  [[nodiscard]] std::size_t memory_bytes() const { return group_.budget.used(); }
 
  private:
   Server(const ServerOptions& options, GrpcMethods methods, HttpHandler* handler)
-      : team_(options, std::move(methods), handler) {}
+      : group_(options, std::move(methods), handler) {}
 
-  Team team_;
+  WorkerGroup group_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::atomic<std::size_t> next_worker_ = 0;
 };

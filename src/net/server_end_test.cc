@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How connections come to the threads of a server, and how drain and stop end them.
+// How connections are assigned to the threads of a server, and how drain and stop close them.
 
 #include <gtest/gtest.h>
 
@@ -25,8 +25,8 @@ namespace sluice::net {
 namespace {
 
 using testing::Frame;
-using testing::RawAnswer;
 using testing::RawClient;
+using testing::RawResponse;
 using testing::TestCall;
 using testing::TestServer;
 using testing::WaitUntil;
@@ -59,7 +59,7 @@ TEST(ServerEnd, EachThreadHasEquallyManyConnectionsAlsoWhenSomeHaveEnded) {
     for (std::size_t i = 0; i < count; ++i) {
       std::unique_ptr<RawClient> client = ConnectRaw(server);
       Call(client.get(), 1, "/test/Thread");
-      by_thread[client->ReadAnswer(1).data].push_back(std::move(client));
+      by_thread[client->ReadResponse(1).data].push_back(std::move(client));
     }
   };
   const auto expect_even = [&] {
@@ -74,7 +74,7 @@ TEST(ServerEnd, EachThreadHasEquallyManyConnectionsAlsoWhenSomeHaveEnded) {
   expect_even();
 }
 
-TEST(ServerEnd, AClientThatDoesNotAnswerDelaysADrainForAMomentOnly) {
+TEST(ServerEnd, AnUnresponsiveClientDelaysADrainOnlyBriefly) {
   TestServer server;
   server.Start();
   const std::unique_ptr<RawClient> silent = ConnectRaw(server);
@@ -88,7 +88,7 @@ TEST(ServerEnd, AClientThatDoesNotAnswerDelaysADrainForAMomentOnly) {
   stopper.join();
 }
 
-TEST(ServerEnd, AConnectionThatSaysNothingDelaysADrainForAMomentOnly) {
+TEST(ServerEnd, ASilentConnectionDelaysADrainOnlyBriefly) {
   TestServer server;
   server.Start();
   const UniqueFd silent = testing::ConnectToLoopback(server.port());
@@ -108,7 +108,7 @@ class UntilDrain final : public GrpcMethod {
       method_->context_ = &call_->context();
       method_->token_ = call_->token();
     }
-    void OnOver() override { delete this; }
+    void OnCancel() override { delete this; }
 
     void End() {
       call_->Finish({absl::StatusCode::kUnavailable, "open it anew"});
@@ -139,7 +139,7 @@ class UntilDrain final : public GrpcMethod {
   Token token_;
 };
 
-TEST(ServerEnd, StreamsEndAfterTheClientHasHeardThatTheConnectionDoes) {
+TEST(ServerEnd, StreamsEndAfterTheFirstGoaway) {
   TestServer server;
   auto added = std::make_unique<UntilDrain>();
   UntilDrain* const method = added.get();
@@ -155,11 +155,11 @@ TEST(ServerEnd, StreamsEndAfterTheClientHasHeardThatTheConnectionDoes) {
     frame = client->Read();
   }
   EXPECT_TRUE(frame);
-  EXPECT_EQ(client->ReadAnswer(1).fields["grpc-message"], "open it anew");
+  EXPECT_EQ(client->ReadResponse(1).fields["grpc-message"], "open it anew");
   stopper.join();
 }
 
-TEST(ServerEnd, AStopAnswersOpenCallsAndWaitsForTheirWork) {
+TEST(ServerEnd, AStopFailsOpenCallsAndWaitsForTheirWork) {
   TestServer server;
   std::promise<TestCall*> began;
   server.Add("/test/Wait", [&](TestCall& call) { began.set_value(&call); });
@@ -172,10 +172,10 @@ TEST(ServerEnd, AStopAnswersOpenCallsAndWaitsForTheirWork) {
     server.Stop();
     is_stopped = true;
   });
-  RawAnswer answer = client->ReadAnswer(1);
-  EXPECT_EQ(answer.fields["grpc-status"], "14");
-  EXPECT_EQ(answer.fields["grpc-message"], "the server is stopping");
-  EXPECT_TRUE(WaitUntil([&] { return work->is_over(); }));
+  RawResponse response = client->ReadResponse(1);
+  EXPECT_EQ(response.fields["grpc-status"], "14");
+  EXPECT_EQ(response.fields["grpc-message"], "the server is stopping");
+  EXPECT_TRUE(WaitUntil([&] { return work->is_cancelled(); }));
   EXPECT_FALSE(is_stopped);
   work->Reply("too late");
   stopper.join();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that make the server hold as much as they can: calls without a message, answers that
+// Clients that make the server hold as much as they can: calls without a message, responses that
 // nobody reads, messages that unpack to a thousand times their size. The budget must hold, the
 // process must not grow by much more than the budget, and other clients must be served meanwhile.
 
@@ -32,8 +32,8 @@ namespace {
 
 using testing::Frame;
 using testing::Framed;
-using testing::RawAnswer;
 using testing::RawClient;
+using testing::RawResponse;
 using testing::TestCall;
 using testing::TestServer;
 using testing::WaitUntil;
@@ -41,7 +41,7 @@ using testing::WaitUntil;
 constexpr std::size_t kMiB = std::size_t{1} << 20;
 constexpr std::size_t kBudget = 32 * kMiB;
 constexpr std::size_t kAnswerBytes = 2 * kMiB;
-// Each thread may answer a few calls before the connections that hold the most are closed.
+// Each thread may respond to a few calls before the largest connections are closed.
 constexpr std::size_t kSlack = 4 * kAnswerBytes;
 
 std::string Gzip(const std::string& bytes) {
@@ -80,7 +80,7 @@ class ServerMemoryTest : public ::testing::Test {
     server_.Start(options);
     resident_before_ = ResidentBytes();
     watcher_ = std::thread([this] {
-      while (!is_over_) {
+      while (!is_cancelled_) {
         held_max_ = std::max(held_max_, server_.server().memory_bytes());
         resident_max_ = std::max(resident_max_, ResidentBytes());
         env::SleepFor(absl::Milliseconds(1));
@@ -88,14 +88,14 @@ class ServerMemoryTest : public ::testing::Test {
     });
   }
 
-  // Another client, which has done nothing to be refused for.
+  // A well-behaved client, which must still be served.
   void ExpectServed() {
     RawClient client(server_.port());
     client.Begin();
     client.Open(1, "/test/Echo");
     client.Data(1, Framed("hello"), true);
-    const RawAnswer answer = client.ReadAnswer(1);
-    EXPECT_EQ(answer.data, Framed("hello"));
+    const RawResponse response = client.ReadResponse(1);
+    EXPECT_EQ(response.data, Framed("hello"));
   }
 
   // `own_bytes`: what the test itself holds.
@@ -103,7 +103,7 @@ class ServerMemoryTest : public ::testing::Test {
     EndWatch();
     EXPECT_LE(held_max_, kBudget + kSlack);
     if (kIsSanitized) return;  // sanitizers keep freed memory
-    // Allocators keep some of what was freed, and hold small blocks at a price.
+    // Allocators keep some freed memory, and have an overhead for small blocks.
     EXPECT_LE(resident_max_ - resident_before_, 2 * kBudget + kSlack + own_bytes);
   }
 
@@ -111,11 +111,11 @@ class ServerMemoryTest : public ::testing::Test {
 
  private:
   void EndWatch() {
-    is_over_ = true;
+    is_cancelled_ = true;
     if (watcher_.joinable()) watcher_.join();
   }
 
-  std::atomic<bool> is_over_ = false;
+  std::atomic<bool> is_cancelled_ = false;
   std::thread watcher_;
   std::size_t held_max_ = 0;
   std::size_t resident_before_ = 0;
@@ -128,7 +128,7 @@ bool IsClosed(const RawClient& client) {
   return ::poll(&waiting, 1, 0) == 1;
 }
 
-TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryIsGone) {
+TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryRunsOut) {
   constexpr int kClients = kIsSanitized ? 5 : 20;
   constexpr int kCalls = 10'000;
   Start();
@@ -144,7 +144,7 @@ TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryIsGone) {
   ExpectBounded();
 }
 
-TEST_F(ServerMemoryTest, ClientsThatReadNoLargeAnswersAreClosed) {
+TEST_F(ServerMemoryTest, ClientsThatDoNotReadLargeResponsesAreClosed) {
   constexpr int kClients = kIsSanitized ? 40 : 100;
   server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(kAnswerBytes, 'x')); });
   Start();
@@ -159,7 +159,7 @@ TEST_F(ServerMemoryTest, ClientsThatReadNoLargeAnswersAreClosed) {
     if (i % 10 == 0) ExpectServed();
   }
   ExpectServed();
-  // The budget has room for the answers of a few.
+  // The budget has room for the responses of a few.
   EXPECT_TRUE(WaitUntil([&clients] {
     return std::count_if(clients.begin(), clients.end(),
                          [](const auto& client) { return IsClosed(*client); }) > kClients / 2;
@@ -167,7 +167,7 @@ TEST_F(ServerMemoryTest, ClientsThatReadNoLargeAnswersAreClosed) {
   ExpectBounded();
 }
 
-// Sends as long as there is room, for ever.
+// Sends endlessly, as fast as flow control allows.
 class EndlessHandler final : public GrpcHandler {
  public:
   explicit EndlessHandler(GrpcCall* call) : call_(call) {}
@@ -178,7 +178,7 @@ class EndlessHandler final : public GrpcHandler {
       call_->Send(ToGrpcPayload(std::string(100'000, 'x')));
     }
   }
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
 
  private:
   GrpcCall* const call_;
@@ -219,8 +219,8 @@ void SendInWindow(RawClient* client, std::int32_t stream, std::string_view bytes
   }
 }
 
-// The windows that were opened before memory became short may be used all the same, so calls may be
-// refused. Whoever tries again is served.
+// Windows that were opened before memory became tight can still be used, so calls may be refused. A
+// retry succeeds.
 TEST_F(ServerMemoryTest, LargeMessagesThatComeAtOnceAreReceivedOrRefused) {
   constexpr std::size_t kCalls = 27;  // memory is short before one message is complete
   const std::string message = Framed(std::string(2 * kMiB, 'x'));
@@ -232,7 +232,7 @@ TEST_F(ServerMemoryTest, LargeMessagesThatComeAtOnceAreReceivedOrRefused) {
   };
   const auto finish = [&](RawClient* client) {
     SendInWindow(client, 1, std::string_view(message).substr(kMiB));
-    return client->ReadAnswer(1);
+    return client->ReadResponse(1);
   };
   server_.Add("/test/Size",
               [](TestCall& call) { call.Reply(std::to_string(call.request().size())); });
@@ -246,9 +246,9 @@ TEST_F(ServerMemoryTest, LargeMessagesThatComeAtOnceAreReceivedOrRefused) {
   std::vector<std::thread> senders;
   for (const auto& client : clients) {
     senders.emplace_back([&] {
-      const RawAnswer answer = finish(client.get());
-      const bool is_refused = answer.data.empty();
-      EXPECT_TRUE(is_refused || answer.data == received);
+      const RawResponse response = finish(client.get());
+      const bool is_refused = response.data.empty();
+      EXPECT_TRUE(is_refused || response.data == received);
     });
   }
   for (std::thread& sender : senders) sender.join();
@@ -258,7 +258,7 @@ TEST_F(ServerMemoryTest, LargeMessagesThatComeAtOnceAreReceivedOrRefused) {
   ExpectBounded();
 }
 
-TEST_F(ServerMemoryTest, MessagesThatUnpackToMuchAreRefusedWhenThereIsNoRoom) {
+TEST_F(ServerMemoryTest, HighlyCompressedMessagesAreRefusedWhenMemoryIsTight) {
   constexpr int kClients = 50;
   std::atomic<int> held = 0;
   std::vector<TestCall*> calls(kClients);
@@ -278,7 +278,7 @@ TEST_F(ServerMemoryTest, MessagesThatUnpackToMuchAreRefusedWhenThereIsNoRoom) {
     client.Data(1, bomb, true);
     client.Open(3, "/test/Echo");
     client.Data(3, Framed(""), true);
-    client.ReadAnswer(3);  // whatever it is, the first call has been decided before
+    client.ReadResponse(3);  // whatever it is, the first call has been decided before
     if (held == held_before) ++refused;
   }
   ExpectServed();

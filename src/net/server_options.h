@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The limits of a server, and the connections that it is handed.
+// The limits of a server, and the connections that are passed to it.
 
 #include <cstddef>
 #include <memory>
@@ -30,7 +30,7 @@ struct IncomingConnection {
   bool is_http2 = true;
   PeerInfo peer = {};
   /// Destroyed after the connection was closed, on the worker's thread.
-  std::shared_ptr<void> place = {};
+  std::shared_ptr<void> slot = {};
 };
 
 }  // namespace sluice::net

@@ -114,7 +114,7 @@ TEST(Server, MessagesOfAllSizesComeBack) {
   }
 }
 
-TEST(Server, AnErrorBringsCodeMessageAndDetails) {
+TEST(Server, AnErrorHasCodeMessageAndDetails) {
   TestServer server;
   const std::string details("\0\1binary\xff", 9);
   server.Add("/test/Fail", [&](TestCall& call) {
@@ -135,16 +135,16 @@ TEST(Server, AnUnknownMethodIsNamed) {
   EXPECT_EQ(call->status.error_message(), "there is no method /test/None");
 }
 
-TEST(Server, ACallCanBeBrokenOff) {
+TEST(Server, ACallCanBeAborted) {
   TestServer server;
-  server.Add("/test/Drop", [](TestCall& call) { call.BreakOff(); });
+  server.Add("/test/Drop", [](TestCall& call) { call.ResetStream(); });
   server.Start();
   Client client(server.port());
   EXPECT_EQ(client.Call("/test/Drop", "")->status.error_code(), grpc::StatusCode::CANCELLED);
   EXPECT_TRUE(client.Call("/test/Echo", "")->status.ok());
 }
 
-TEST(Server, AnswersComeFromOtherThreadsInAnyOrder) {
+TEST(Server, ResponsesComeFromOtherThreadsInAnyOrder) {
   constexpr std::size_t kCalls = 1000;
   TestServer server;
   std::mutex mutex;
@@ -180,7 +180,7 @@ TEST(Server, AnswersComeFromOtherThreadsInAnyOrder) {
   for (std::thread& thread : threads) thread.join();
 }
 
-TEST(Server, ADeadlineEndsTheCallAndTheWorkHearsOfIt) {
+TEST(Server, ADeadlineCancelsTheCallAndItsWork) {
   TestServer server;
   std::promise<TestCall*> began;
   server.Add("/test/Never", [&](TestCall& call) { began.set_value(&call); });
@@ -190,7 +190,7 @@ TEST(Server, ADeadlineEndsTheCallAndTheWorkHearsOfIt) {
   EXPECT_EQ(call->status.error_code(), grpc::StatusCode::DEADLINE_EXCEEDED);
   TestCall* const work = began.get_future().get();
   EXPECT_LT(work->deadline(), env::MonotonicTime::max());
-  while (!work->is_over()) std::this_thread::yield();
+  while (!work->is_cancelled()) std::this_thread::yield();
   work->Reply("too late");  // nobody waits, and nothing happens
   EXPECT_TRUE(client.Call("/test/Echo", "")->status.ok());
 }
@@ -208,7 +208,7 @@ TEST(Server, WorkOutlivesItsClientAndStopWaitsForIt) {
     call->context.TryCancel();
     EXPECT_EQ(call->Wait().status.error_code(), grpc::StatusCode::CANCELLED);
   }
-  while (!work->is_over()) std::this_thread::yield();
+  while (!work->is_cancelled()) std::this_thread::yield();
   while (server.server().connections() > 0) std::this_thread::yield();
   EXPECT_GT(server.server().memory_bytes(), 1000u);  // of the work alone
   std::atomic<bool> is_done = false;
@@ -221,7 +221,7 @@ TEST(Server, WorkOutlivesItsClientAndStopWaitsForIt) {
   stopper.join();
 }
 
-TEST(Server, MemoryIsGivenBack) {
+TEST(Server, MemoryIsReleased) {
   TestServer server;
   server.Start();
   {
@@ -234,7 +234,7 @@ TEST(Server, MemoryIsGivenBack) {
 
 // --- Streams ---
 
-// Answers a number with so many messages, as fast as the client takes them.
+// Responds with the requested number of messages, as fast as the client reads them.
 class CountHandler final : public GrpcHandler {
  public:
   CountHandler(GrpcCall* call, std::atomic<std::size_t>* queued_max)
@@ -255,7 +255,7 @@ class CountHandler final : public GrpcHandler {
     call_->Finish({absl::StatusCode::kOutOfRange, "that is all"});
     delete this;
   }
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
 
  private:
   GrpcCall* const call_;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a protocol makes of a connection's bytes, on either side of it. A session knows no socket:
-// the connection reads for it, asks it for what is to be sent, and ends when it is over.
+// The protocol of a connection, for clients and servers. A session does no I/O: the connection
+// feeds it input, asks it for output, and closes when it is finished.
 //
 // Threading: the thread of the connection's loop.
 // Ownership: the connection owns its session.
@@ -25,39 +25,39 @@ class Session {
 
   /// Called once, when the connection can send and receive.
   virtual void Start() {}
-  /// Bytes of the peer, in order.
+  /// Input from the peer, in order.
   virtual void Receive(std::string_view bytes) = 0;
-  /// The peer has closed its sending side. True keeps the connection for what is still to be sent.
-  virtual bool ReceiveEnd() { return false; }
-  /// While false, what the peer sends stays in the socket. Asked after each Receive and Produce.
+  /// The peer has half-closed. Returning true keeps the connection open for the remaining output.
+  virtual bool ReceiveEof() { return false; }
+  /// While false, input stays in the socket. Checked after each Receive and Produce.
   [[nodiscard]] virtual bool WantsInput() const { return true; }
-  /// The session ends the connections of silent peers itself: they are not pinged.
+  /// The session times out inactive peers itself, so the connection does not ping them.
   [[nodiscard]] virtual bool HasOwnDeadlines() const { return false; }
-  /// Adds what can be sent now, until there is no more or the output is high.
+  /// Appends pending output, up to the high watermark.
   virtual void Produce(Output* output) = 0;
-  /// Whether the peer has said all that the protocol begins with. It must within handshake_max.
-  [[nodiscard]] virtual bool HasBegun() const { return true; }
-  /// The peer is to begin nothing new. The session is over when what is under way has ended. May be
-  /// called again: then the peer has had its time to hear of the end, and is not waited for.
-  virtual void BeginEnd() = 0;
-  /// The server stops now: open requests are answered with an error as far as the protocol has one.
-  /// The connection is closed soon after, whether or not that could be sent.
+  /// Whether the peer has completed the protocol's preface. It must do so within handshake_max.
+  [[nodiscard]] virtual bool IsEstablished() const { return true; }
+  /// Tells the peer to start no new requests. The session finishes after those in flight. A second
+  /// call stops waiting for the peer to acknowledge the first.
+  virtual void BeginDrain() = 0;
+  /// The server is stopping: fails open requests, if the protocol can. The connection is closed
+  /// soon after, whether or not the errors were sent.
   virtual void Cancel() {}
-  /// Asks a silent peer for a sign of life.
+  /// Sends a keepalive ping.
   virtual void Ping() = 0;
-  /// Nothing will be produced any more, and what comes is of no use.
-  [[nodiscard]] virtual bool IsOver() const = 0;
-  /// Memory for what came and is unfinished and for what waits to be produced.
+  /// No more output will be produced, and further input is ignored.
+  [[nodiscard]] virtual bool IsFinished() const = 0;
+  /// The memory of incomplete input and pending output.
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;
 
  protected:
-  /// Has Produce called at the end of the loop's round.
+  /// Schedules Produce for the end of the loop's round.
   void WantOutput();
-  /// Accounts for held_bytes() now instead of at the end of the round. For large answers, many of
-  /// which may come in one round.
+  /// Accounts for held_bytes() now instead of at the end of the round, in which many large
+  /// responses may accumulate.
   void AccountNow();
-  /// Closes the connection at the end of the loop's round, without sending what is left.
-  void EndConnection();
+  /// Closes the connection at the end of the loop's round, without flushing the output.
+  void CloseConnection();
 
  private:
   friend class Connection;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Threads of a server leave signals to the main thread; SIGPIPE in particular
-// must not end the process because a TLS peer hung up.
+// Server threads leave signals to the main thread. In particular, SIGPIPE from a closed TLS
+// connection must not end the process.
 
 #include <pthread.h>
 #include <signal.h>

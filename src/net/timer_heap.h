@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Timers of one event loop. Each call has a deadline that is nearly always cleared before it
-// comes, so setting and clearing must cost little: a binary heap in which each timer knows its
-// place, without allocations a timer.
+// The timers of one event loop. Every call has a deadline that is nearly always cleared before it
+// expires, so setting and clearing must be cheap: an intrusive binary heap, without an allocation
+// per timer.
 //
 // Threading: the loop's thread.
-// Ownership: a timer belongs to who made it, and is cleared before it goes.
+// Ownership: the caller owns a timer, and clears it before destroying it.
 
 #include <cstddef>
 #include <vector>
@@ -21,36 +21,36 @@ class Timer {
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
 
-  /// The time has come; the timer is no longer set and may be set again or go.
-  virtual void OnTime() = 0;
-  [[nodiscard]] bool IsSet() const { return place_ != kNowhere; }
+  /// Called on expiry. The timer is no longer set, and may set or destroy itself.
+  virtual void OnTimer() = 0;
+  [[nodiscard]] bool IsSet() const { return index_ != kNotInHeap; }
 
  protected:
   virtual ~Timer() = default;  // since TimerHeap is a friend
 
  private:
   friend class TimerHeap;
-  static constexpr std::size_t kNowhere = static_cast<std::size_t>(-1);
+  static constexpr std::size_t kNotInHeap = static_cast<std::size_t>(-1);
 
   env::MonotonicTime when_;
-  std::size_t place_ = kNowhere;
+  std::size_t index_ = kNotInHeap;
 };
 
 class TimerHeap {
  public:
-  /// Sets the timer, anew if it was set.
+  /// Sets or resets the timer.
   void Set(Timer* timer, env::MonotonicTime when);
   /// Does nothing when the timer is not set.
   void Clear(Timer* timer);
-  /// The next timer's time, or the last time there is.
+  /// The earliest expiry, or MonotonicTime::max().
   [[nodiscard]] env::MonotonicTime next() const;
-  /// Lets all timers happen whose time is not after `now`.
+  /// Fires all timers that expire at or before `now`.
   void RunDue(env::MonotonicTime now);
 
  private:
-  void Put(Timer* timer, std::size_t place);
-  void Rise(std::size_t place);
-  void Sink(std::size_t place);
+  void Put(Timer* timer, std::size_t index);
+  void SiftUp(std::size_t index);
+  void SiftDown(std::size_t index);
 
   std::vector<Timer*> heap_;
 };

@@ -19,13 +19,13 @@ env::MonotonicTime At(int ms) { return env::MonotonicTime(std::chrono::milliseco
 class TestTimer final : public Timer {
  public:
   explicit TestTimer(std::function<void()> function) : function_(std::move(function)) {}
-  void OnTime() override { function_(); }
+  void OnTimer() override { function_(); }
 
  private:
   const std::function<void()> function_;
 };
 
-TEST(TimerHeap, TimersHappenInOrderAndClearedOnesDoNot) {
+TEST(TimerHeap, TimersFireInOrderAndClearedOnesDoNot) {
   constexpr std::uint32_t kSeed = 7;
   std::mt19937 random(kSeed);
   TimerHeap heap;
@@ -55,7 +55,7 @@ TEST(TimerHeap, TimersHappenInOrderAndClearedOnesDoNot) {
   EXPECT_EQ(heap.next(), env::MonotonicTime::max());
 }
 
-TEST(TimerHeap, ATimerMayClearAndSetOthersWhenItHappens) {
+TEST(TimerHeap, ATimerMayClearAndSetOthersWhenItFires) {
   TimerHeap heap;
   int count = 0;
   TestTimer second([&] { count += 10; });

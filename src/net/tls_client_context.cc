@@ -38,7 +38,7 @@ Status TrustFile(const std::string& path, SSL_CTX* context) {
                          TakeTlsError());
 }
 
-Status Present(const ClientCertificate& own, SSL_CTX* context) {
+Status UseClientCertificate(const ClientCertificate& own, SSL_CTX* context) {
   for (const std::string& path : {own.certificate_file, own.key_file}) {
     if (!IsReadable(path.c_str()))
       return NotFound("the client's certificate needs {:?}, which cannot be read", path);
@@ -47,16 +47,16 @@ Status Present(const ClientCertificate& own, SSL_CTX* context) {
       SSL_CTX_use_PrivateKey_file(context, own.key_file.c_str(), SSL_FILETYPE_PEM) == 1) {
     return absl::OkStatus();
   }
-  return InvalidArgument("{} and {} are no certificate and its key: {}", own.certificate_file,
+  return InvalidArgument("{} and {} are not a certificate and its key: {}", own.certificate_file,
                          own.key_file, TakeTlsError());
 }
 
-// Has the certificate checked for `host`. An address is never sent as the server's name (RFC 6066).
-bool Expect(std::string host, SSL* ssl) {
+// Verifies the certificate against `host`. An address is never sent as SNI (RFC 6066).
+bool SetExpectedHost(std::string host, SSL* ssl) {
   X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
   if (X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1) return true;
   if (host.ends_with('.')) host.pop_back();  // of an absolute name; certificates have none
-  // With an empty name OpenSSL would accept the certificate of anybody.
+  // With an empty name, OpenSSL would accept any certificate.
   if (host.empty() || host.find('\0') != std::string::npos) return false;
   X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   return X509_VERIFY_PARAM_set1_host(expected, host.data(), host.size()) == 1 &&
@@ -72,7 +72,7 @@ StatusOr<std::shared_ptr<const TlsClientContext>> TlsClientContext::Make(
   SLUICE_RETURN_IF_ERROR(root_file.empty() ? TrustSystem(context.get())
                                            : TrustFile(root_file, context.get()));
   if (!own.certificate_file.empty() || !own.key_file.empty()) {
-    SLUICE_RETURN_IF_ERROR(Present(own, context.get()));
+    SLUICE_RETURN_IF_ERROR(UseClientCertificate(own, context.get()));
   }
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   return std::shared_ptr<const TlsClientContext>(new TlsClientContext(std::move(context)));
@@ -84,15 +84,15 @@ StatusOr<std::unique_ptr<ByteStream>> TlsClientContext::Connect(UniqueFd socket,
   SslPtr ssl = MakeSsl(context_.get());
   SSL_set_connect_state(ssl.get());
   ERR_clear_error();
-  if (!Expect(host, ssl.get())) {
-    return InvalidArgument("TLS: {:?} is no host name that a certificate can be for", host);
+  if (!SetExpectedHost(host, ssl.get())) {
+    return InvalidArgument("TLS: {:?} is not a valid host name for a certificate", host);
   }
   std::string offer(1, static_cast<char>(protocol.size()));
   offer += protocol;
   // Unlike all others, this function returns 0 for success.
   SLUICE_CHECK(SSL_set_alpn_protos(ssl.get(), reinterpret_cast<const unsigned char*>(offer.data()),
                                    static_cast<unsigned>(offer.size())) == 0,
-               "there is memory");
+               "out of memory");
   return std::make_unique<TlsStream>(std::move(socket), std::move(ssl), protocol == "h2");
 }
 

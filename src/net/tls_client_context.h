@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Trusted certificates, and TLS for connections to servers, whose certificates are verified against
-// them and the name of the host.
+// The TLS configuration of a client. Verifies servers by trusted certificates and host name.
 //
 // Threading: any thread.
-// Ownership: streams do not need the context to live on.
+// Ownership: streams may outlive the context.
 
 #include <memory>
 #include <string>
@@ -18,9 +17,9 @@
 
 namespace sluice::net {
 
-/// PEM files by which a server knows its client. Empty: the client has none.
+/// The PEM files of a client certificate. Empty: none.
 struct ClientCertificate {
-  std::string certificate_file;  // with the certificates between it and the authority
+  std::string certificate_file;  // including intermediate certificates
   std::string key_file;
 };
 
@@ -28,20 +27,19 @@ class TlsClientContext {
  public:
   /// `root_file`: the trusted certificates in PEM format; empty: those of the system, which
   /// SSL_CERT_FILE and SSL_CERT_DIR replace.
-  /// Errors: NOT_FOUND when a file cannot be read, INVALID_ARGUMENT when it has no certificate or
-  /// `own` has no key that fits.
+  /// Errors: NOT_FOUND if a file cannot be read; INVALID_ARGUMENT if it has no certificate, or the
+  /// key of `own` does not match.
   static StatusOr<std::shared_ptr<const TlsClientContext>> Make(const std::string& root_file,
                                                                 const ClientCertificate& own = {});
 
-  /// `socket` does not block and may still be connecting. `host`: the name or the address, without
-  /// brackets, that the certificate must be for. `protocol`: "h2" or "http/1.1"; the handshake
-  /// fails when "h2" is not offered by the server. Errors: INVALID_ARGUMENT for a `host` that no
-  /// certificate can be for.
+  /// `socket` is non-blocking and may still be connecting. `host` is the name or address, without
+  /// brackets, that the certificate must match. `protocol` is "h2" or "http/1.1"; with "h2", the
+  /// handshake fails unless the server supports it. Errors: INVALID_ARGUMENT for an invalid `host`.
   [[nodiscard]] StatusOr<std::unique_ptr<ByteStream>> Connect(UniqueFd socket,
                                                               const std::string& host,
                                                               std::string_view protocol) const;
 
-  /// Connect with this context and `protocol`, a constant.
+  /// Binds Connect to `context` and `protocol`, which has static storage.
   static MakeSecureStream ConnectWith(std::shared_ptr<const TlsClientContext> context,
                                       std::string_view protocol);
 

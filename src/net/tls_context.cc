@@ -7,14 +7,14 @@ namespace sluice::net {
 
 SslContextPtr MakeTlsContext(const SSL_METHOD* method) {
   SslContextPtr context(SSL_CTX_new(method));
-  SLUICE_CHECK(context != nullptr, "there is memory");
+  SLUICE_CHECK(context != nullptr, "out of memory");
   SLUICE_CHECK(SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) == 1 &&
                    SSL_CTX_set_cipher_list(context.get(), "ECDHE+AESGCM:ECDHE+CHACHA20") == 1,
                "OpenSSL has these versions and ciphers");
-  // A peer that ends without close_notify has ended all the same; TlsStream tells them apart.
+  // Treats an EOF without close_notify as an EOF; TlsStream reports the difference.
   SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-  // Idle connections keep no buffers. A write may be repeated from another address, since what is
-  // small is gathered anew.
+  // Idle connections keep no buffers. A write may be retried from another address, since small
+  // pieces are gathered again.
   SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                       SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   // One system call for a record, not one for its header and one for the rest.
@@ -26,7 +26,7 @@ SslContextPtr MakeTlsContext(const SSL_METHOD* method) {
 
 SslPtr MakeSsl(SSL_CTX* context) {
   SslPtr ssl(SSL_new(context));
-  SLUICE_CHECK(ssl != nullptr, "there is memory");
+  SLUICE_CHECK(ssl != nullptr, "out of memory");
   return ssl;
 }
 

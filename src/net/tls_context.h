@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What both sides of TLS have in common: OpenSSL's objects with their owners, versions and ciphers.
+// The TLS settings and OpenSSL smart pointers that clients and servers share.
 //
 // Versions: TLS 1.2 and 1.3. Ciphers: those of TLS 1.3, and of TLS 1.2 the ones with forward
 // secrecy and authenticated encryption, since HTTP/2 forbids the others (RFC 9113, 9.2.2).

@@ -12,9 +12,9 @@
 namespace sluice::net {
 namespace {
 
-// The host name or address that the peer's certificate was to be for.
+// The host name or address that the peer's certificate had to match.
 std::string ExpectedPeer(const SSL* ssl) {
-  // OpenSSL has no constant form.
+  // OpenSSL has no const variant.
   X509_VERIFY_PARAM* const expected = SSL_get0_param(const_cast<SSL*>(ssl));
   if (const char* const host = X509_VERIFY_PARAM_get0_host(expected, 0)) return host;
   const auto free = [](char* text) { OPENSSL_free(text); };
@@ -23,7 +23,7 @@ std::string ExpectedPeer(const SSL* ssl) {
   return address != nullptr ? address.get() : "the peer";
 }
 
-// Certificates seem to be out of date where the clock is wrong.
+// A wrong clock makes certificates appear expired or not yet valid.
 std::string TimeOfClock() {
   return absl::FormatTime("%Y-%m-%dT%H:%MZ", env::SystemClock().Now(), absl::UTCTimeZone());
 }
@@ -77,7 +77,7 @@ Status TakeHandshakeError(const SSL* ssl) {
       return Unavailable("{}", CertificateProblem(ssl));
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
-    case SSL_R_WRONG_VERSION_NUMBER:  // of the first record, which has none if it is no TLS
+    case SSL_R_WRONG_VERSION_NUMBER:  // the first record is not TLS
       ERR_clear_error();
       return Unavailable("the peer does not speak TLS on this port");
     default:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// OpenSSL's errors in words that help the user. OpenSSL keeps them in a queue for each thread,
-// which must be empty before a call whose result is looked at.
+// Readable messages for OpenSSL's errors. OpenSSL keeps them in a per-thread queue, which must be
+// empty before any call whose result is checked.
 
 #include <openssl/ssl.h>
 
@@ -12,11 +12,11 @@
 
 namespace sluice::net {
 
-/// The last error in OpenSSL's words. Empties the queue.
+/// OpenSSL's description of the last error. Clears the queue.
 [[nodiscard]] std::string TakeTlsError();
 
-/// Why a handshake has failed that OpenSSL has given up: UNAVAILABLE with the cause, for example
-/// that the peer's certificate has expired. Empties the queue.
+/// UNAVAILABLE with the cause of a failed handshake, such as an expired certificate. Clears the
+/// queue.
 [[nodiscard]] Status TakeHandshakeError(const SSL* ssl);
 
 }  // namespace sluice::net

@@ -17,7 +17,7 @@ namespace {
 // By preference. Clients of HTTP/1.0 are served like those of HTTP/1.1.
 constexpr std::array<std::string_view, 3> kProtocols{"h2", "http/1.1", "http/1.0"};
 
-// `offered`: names, each behind a byte with its length. OpenSSL has checked the lengths.
+// `offered` is a list of length-prefixed names. OpenSSL has checked the lengths.
 int ChooseProtocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
                    const unsigned char* offered, unsigned offered_size, void* /*unused*/) {
   for (const std::string_view protocol : kProtocols) {
@@ -34,11 +34,11 @@ int ChooseProtocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* ch
 
 BioPtr BioOf(const std::string& text) {
   BioPtr reader(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-  SLUICE_CHECK(reader != nullptr, "there is memory");
+  SLUICE_CHECK(reader != nullptr, "out of memory");
   return reader;
 }
 
-// OpenSSL would ask for it on the terminal.
+// By default, OpenSSL would prompt on the terminal.
 int NoPassphrase(char* /*buffer*/, int /*size*/, int /*is_writing*/, void* is_asked) {
   *static_cast<bool*>(is_asked) = true;
   return -1;
@@ -66,11 +66,13 @@ Status UseCertificates(const std::string& pem, SSL_CTX* context) {
   }
   while ((certificate = next()) != nullptr) {
     if (SSL_CTX_add1_chain_cert(context, certificate.get()) != 1) {
-      return InvalidArgument("TLS certificate: an issuer's cannot be used ({})", TakeTlsError());
+      return InvalidArgument("TLS certificate: an issuer's certificate cannot be used ({})",
+                             TakeTlsError());
     }
   }
   if (!IsAtEnd()) {
-    return InvalidArgument("TLS certificate: an issuer's is damaged ({})", TakeTlsError());
+    return InvalidArgument("TLS certificate: an issuer's certificate is damaged ({})",
+                           TakeTlsError());
   }
   return absl::OkStatus();
 }
@@ -85,7 +87,8 @@ Status UseKey(const std::string& pem, SSL_CTX* context) {
   const KeyPtr key(
       PEM_read_bio_PrivateKey(reader.get(), nullptr, &NoPassphrase, &is_passphrase_asked));
   if (is_passphrase_asked) {
-    return InvalidArgument("TLS private key: it is protected by a passphrase; store it without");
+    return InvalidArgument(
+        "TLS private key: it is protected by a passphrase; store it unencrypted");
   }
   if (key == nullptr) {
     return InvalidArgument("TLS private key: it is damaged ({})", TakeTlsError());

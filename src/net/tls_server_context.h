@@ -5,15 +5,14 @@
 // client offers it, otherwise HTTP/1; a client that offers neither is refused with the alert
 // no_application_protocol, and one that does not use ALPN gets HTTP/1.1.
 //
-// With authorities for clients, a client may show a certificate of one of them
-// (ByteStream::peer_name). One that does not belong to them ends the handshake. Sessions are not
-// resumed then, since a resumed one would keep a certificate that may have expired.
+// With client CAs, a client may present a certificate (ByteStream::peer_name). One from another CA
+// fails the handshake. Session resumption is then disabled, since a resumed session could keep an
+// expired certificate.
 //
-// A context does not change. To replace the certificate, make a new one for new connections; open
-// ones keep theirs.
+// A context is immutable. To rotate the certificate, create a new context for new connections.
 //
 // Threading: any thread.
-// Ownership: streams do not need the context to live on.
+// Ownership: streams may outlive the context.
 
 #include <memory>
 #include <string>
@@ -35,7 +34,7 @@ class TlsServerContext {
       const std::string& certificate_chain_pem, const std::string& private_key_pem,
       const std::string& client_authorities_pem = {});
 
-  /// `socket` does not block.
+  /// `socket` is non-blocking.
   [[nodiscard]] std::unique_ptr<ByteStream> Accept(UniqueFd socket) const;
 
  private:

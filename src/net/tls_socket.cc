@@ -20,7 +20,7 @@ struct TlsSocket::Functions {
       const ssize_t count = ::recv(self.fd(), data, size_max, 0);
       if (count > 0) {
         *size = static_cast<std::size_t>(count);
-        // Fewer than asked for: the socket is empty. What comes from now on is reported anew.
+        // A short read means that the socket is empty; epoll reports further input.
         self.is_readable_ = *size == size_max;
         return 1;
       }
@@ -54,7 +54,7 @@ struct TlsSocket::Functions {
   }
 
   static long Control(BIO* bio, int command, long /*number*/, void* /*pointer*/) {
-    if (command == BIO_CTRL_FLUSH) return 1;  // nothing is held back
+    if (command == BIO_CTRL_FLUSH) return 1;  // nothing is buffered
     if (command == BIO_CTRL_EOF) return Self(bio).has_ended_ ? 1 : 0;
     return 0;
   }
@@ -66,19 +66,19 @@ struct TlsSocket::Functions {
       SLUICE_CHECK(all != nullptr && BIO_meth_set_read_ex(all, Read) == 1 &&
                        BIO_meth_set_write_ex(all, Write) == 1 &&
                        BIO_meth_set_ctrl(all, Control) == 1,
-                   "there is memory");
+                   "out of memory");
       return all;
     }();
     return methods;
   }
 };
 
-void TlsSocket::Serve(SSL* ssl) {
+void TlsSocket::AttachTo(SSL* ssl) {
   BIO* const bio = BIO_new(Functions::All());
-  SLUICE_CHECK(bio != nullptr, "there is memory");
+  SLUICE_CHECK(bio != nullptr, "out of memory");
   BIO_set_data(bio, this);
   BIO_set_init(bio, 1);
-  SSL_set_bio(ssl, bio, bio);  // owns it now
+  SSL_set_bio(ssl, bio, bio);  // takes ownership
 }
 
 }  // namespace sluice::net

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A socket as OpenSSL reads and writes it. OpenSSL's own socket BIO raises SIGPIPE when the peer
-// has closed, and asks an empty socket once more after each read.
+// A socket BIO for OpenSSL. The built-in one raises SIGPIPE when the peer has closed, and makes an
+// extra system call on an empty socket after each read.
 //
 // Threading: the thread of the connection's loop.
-// Ownership: owns the socket. Outlives the SSL that it serves, and does not move.
+// Ownership: owns the socket, and outlives the SSL that it is attached to. Not movable.
 
 #include <openssl/ssl.h>
 
@@ -18,17 +18,16 @@ namespace sluice::net {
 
 class TlsSocket {
  public:
-  /// `socket` does not block.
+  /// `socket` is non-blocking.
   explicit TlsSocket(UniqueFd socket) : socket_(std::move(socket)) {}
   TlsSocket(const TlsSocket&) = delete;
   TlsSocket& operator=(const TlsSocket&) = delete;
 
   /// Lets `ssl` read from and write to this socket.
-  void Serve(SSL* ssl);
+  void AttachTo(SSL* ssl);
 
   [[nodiscard]] int fd() const { return socket_.get(); }
-  /// Before OpenSSL reads: whether it may take from the socket until that is empty, or only use
-  /// what it already has.
+  /// Call it before OpenSSL reads. Without `may_receive`, OpenSSL can only use its buffered input.
   void BeginReading(bool may_receive) { is_readable_ = may_receive; }
   /// The peer has closed its side of the socket.
   [[nodiscard]] bool has_ended() const { return has_ended_; }
@@ -36,7 +35,7 @@ class TlsSocket {
   [[nodiscard]] int error() const { return error_; }
 
  private:
-  struct Functions;  // what OpenSSL calls
+  struct Functions;  // for OpenSSL
 
   const UniqueFd socket_;
   bool is_readable_ = true;

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An encrypted connection, on either side, on OpenSSL. Made by TlsServerContext and
-// TlsClientContext.
+// A TLS stream on OpenSSL, created by TlsServerContext or TlsClientContext.
 //
-// A peer may end without close_notify, which is an end like any other here, since messages of HTTP
-// carry their own length. Who reads a message that only the end delimits looks at error().
+// An EOF without close_notify counts as a normal EOF, since HTTP messages carry their own length. A
+// reader of a message that is delimited only by EOF must check error().
 //
 // Threading: the thread of the connection's loop.
-// Failure: error() names the cause, for a handshake also what is wrong with the certificate.
+// Failure: error() has the cause, including certificate problems.
 
 #include <cstddef>
 #include <span>
@@ -25,8 +24,8 @@ namespace sluice::net {
 
 class TlsStream final : public ByteStream {
  public:
-  /// `ssl` knows its side and has not begun. `needs_http2`: the handshake fails unless ALPN chooses
-  /// "h2"; gRPC has no other way to know that the server speaks HTTP/2.
+  /// `ssl` is in the connect or accept state. With `needs_http2`, the handshake fails unless ALPN
+  /// selects "h2"; gRPC has no other way to know that the server speaks HTTP/2.
   TlsStream(UniqueFd socket, SslPtr ssl, bool needs_http2);
 
   [[nodiscard]] int fd() const override { return socket_.fd(); }
@@ -35,18 +34,18 @@ class TlsStream final : public ByteStream {
   [[nodiscard]] std::string_view protocol() const override;
   [[nodiscard]] std::string peer_name() const override;
   IoResult Read(std::span<char> buffer, std::size_t* size) override;
-  [[nodiscard]] bool HasMore() const override { return has_more_; }
+  [[nodiscard]] bool HasPending() const override { return has_pending_; }
   IoResult Write(Output* output) override;
-  IoResult EndWriting() override;
+  IoResult ShutdownWrite() override;
   [[nodiscard]] Status error() const override { return error_; }
   [[nodiscard]] std::size_t held_bytes() const override;
 
  private:
-  /// What a call that did not succeed, with its result, means for the stream.
+  /// Translates the result of a failed OpenSSL call.
   IoResult Outcome(int result);
   [[nodiscard]] Status Explain(int ssl_error) const;
 
-  /// What OpenSSL keeps of a client's handshake messages, beyond the usual.
+  /// The extra memory that OpenSSL retains for an unusual client handshake.
   [[nodiscard]] std::size_t ClientHandshakeBytes() const;
 
   TlsSocket socket_;
@@ -55,8 +54,8 @@ class TlsStream final : public ByteStream {
   std::size_t client_handshake_bytes_ = 0;
   bool is_open_ = false;  // the handshake is done
   bool has_ended_ = false;
-  bool has_more_ = false;
-  bool is_record_pending_ = false;  // encrypted, and not taken by the socket
+  bool has_pending_ = false;
+  bool is_record_pending_ = false;  // encrypted, but not yet written to the socket
   Status error_;
 };
 

@@ -239,7 +239,7 @@ TEST_F(TlsStreamTest, AnEndWithoutCloseNotifyIsToldApart) {
     ASSERT_TRUE(host_.WaitUntil([this] { return client_->act && server_->act; }));
     host_.Run([&] {
       if (!is_proper) ::shutdown(fd, SHUT_WR);
-      if (is_proper) server_->is_over = true;
+      if (is_proper) server_->is_finished = true;
       if (is_proper) server_->act("all");
     });
     EXPECT_THAT(ClientError(), HasSubstr(is_proper ? "" : "without ending its TLS stream"));
@@ -249,7 +249,7 @@ TEST_F(TlsStreamTest, AnEndWithoutCloseNotifyIsToldApart) {
   }
 }
 
-TEST_F(TlsStreamTest, BytesThatCameBeforeTheSessionRestedAreNotLost) {
+TEST_F(TlsStreamTest, BytesBufferedBeforeAReadPauseAreNotLost) {
   TestSocket socket(port());
   TestTlsClient client(&socket, {"http/1.1"});
   server_->wants_input = false;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Names for objects of one thread that other threads may keep for as long as they like: a token
-// leads to its object while that exists, and to nothing afterwards.
+// Weak handles to the objects of one thread, which other threads may keep indefinitely. A token
+// resolves to its object while that exists, and to null afterwards.
 //
 // Threading: the table belongs to one thread; tokens are plain values.
-// Ownership: objects belong to who added them, and are removed before they go.
+// Ownership: callers own the objects, and remove them before destroying them.
 
 #include <cstddef>
 #include <cstdint>
@@ -13,9 +13,9 @@
 
 namespace sluice::net {
 
-/// The default leads to nothing.
+/// The default token resolves to null.
 struct Token {
-  std::uint32_t place = 0;
+  std::uint32_t index = 0;
   std::uint32_t generation = 0;
 };
 
@@ -27,24 +27,24 @@ class TokenTable {
       free_.push_back(static_cast<std::uint32_t>(entries_.size()));
       entries_.emplace_back();
     }
-    const std::uint32_t place = free_.back();
+    const std::uint32_t index = free_.back();
     free_.pop_back();
-    entries_[place].object = object;
-    return {place, entries_[place].generation};
+    entries_[index].object = object;
+    return {index, entries_[index].generation};
   }
 
   [[nodiscard]] T* Find(Token token) const {
-    if (token.place >= entries_.size()) return nullptr;
-    const Entry& entry = entries_[token.place];
+    if (token.index >= entries_.size()) return nullptr;
+    const Entry& entry = entries_[token.index];
     return entry.generation == token.generation ? entry.object : nullptr;
   }
 
   void Remove(Token token) {
     if (Find(token) == nullptr) return;
-    Entry& entry = entries_[token.place];
+    Entry& entry = entries_[token.index];
     entry.object = nullptr;
     if (++entry.generation == 0) entry.generation = 1;
-    free_.push_back(token.place);
+    free_.push_back(token.index);
   }
 
  private:

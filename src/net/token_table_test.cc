@@ -6,7 +6,7 @@
 namespace sluice::net {
 namespace {
 
-TEST(TokenTable, ATokenLeadsToItsObjectAndNeverToALaterOne) {
+TEST(TokenTable, ATokenResolvesToItsObjectAndNeverToALaterOne) {
   TokenTable<int> table;
   int first = 1;
   int second = 2;
@@ -15,13 +15,13 @@ TEST(TokenTable, ATokenLeadsToItsObjectAndNeverToALaterOne) {
   table.Remove(old);
   EXPECT_EQ(table.Find(old), nullptr);
   const Token reused = table.Add(&second);
-  EXPECT_EQ(reused.place, old.place);
+  EXPECT_EQ(reused.index, old.index);
   EXPECT_EQ(table.Find(old), nullptr);
   table.Remove(old);
   EXPECT_EQ(table.Find(reused), &second);
 }
 
-TEST(TokenTable, TheDefaultTokenLeadsToNothing) {
+TEST(TokenTable, TheDefaultTokenResolvesToNull) {
   TokenTable<int> table;
   EXPECT_EQ(table.Find({}), nullptr);
   int object = 0;

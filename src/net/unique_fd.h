@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A file descriptor with one owner. Closing is its only behaviour.
+// An owned file descriptor.
 //
 // Threading: a value belongs to one thread at a time.
-// Failure: errors of close() are ignored; for sockets they carry nothing.
+// Failure: errors of close() are ignored; for sockets they are meaningless.
 
 #include <unistd.h>
 
@@ -31,7 +31,7 @@ class UniqueFd {
   [[nodiscard]] int get() const { return fd_; }
   explicit operator bool() const { return fd_ >= 0; }
 
-  /// Gives the descriptor away; the caller closes it.
+  /// Releases ownership; the caller closes the descriptor.
   [[nodiscard]] int Release() { return std::exchange(fd_, -1); }
   void Reset() {
     if (fd_ >= 0) ::close(std::exchange(fd_, -1));

@@ -13,30 +13,30 @@
 namespace sluice::net {
 namespace {
 
-// For clients to hear that their connection ends, and to have told of the calls they began before.
-constexpr Duration kNoticeMoment = absl::Seconds(1);
-// For the errors that end open calls and requests to reach their clients.
-constexpr Duration kLastAnswersMoment = absl::Milliseconds(500);
+// For clients to receive the drain notice, and for their earlier calls to arrive.
+constexpr Duration kDrainNoticeTimeout = absl::Seconds(1);
+// For the errors of open calls and requests to reach their clients.
+constexpr Duration kStopFlushTimeout = absl::Milliseconds(500);
 
 }  // namespace
 
-// A connection with what its sessions refer to. On HTTP/2, gRPC calls and other requests may use
-// the same connection.
-struct Worker::Served final : Http2Session::Factory {
-  Served(Worker* owner, IncomingConnection incoming)
+// A connection with the state that its session refers to. On HTTP/2, gRPC calls and other requests
+// may share a connection.
+struct Worker::Entry final : Http2Session::Factory {
+  Entry(Worker* owner, IncomingConnection incoming)
       : worker(owner),
-        place(std::move(incoming.place)),
+        slot(std::move(incoming.slot)),
         peer(std::move(incoming.peer)),
         is_http2(incoming.is_http2) {
     Connection::Owner* const as_owner = owner;
-    connection = std::make_unique<Connection>(owner->loop_.get(), &owner->team_->budget,
+    connection = std::make_unique<Connection>(owner->loop_.get(), &owner->group_->budget,
                                               std::move(incoming.stream),
-                                              owner->team_->options.keep_alive, as_owner);
+                                              owner->group_->options.keep_alive, as_owner);
   }
 
   std::unique_ptr<Http2Stream> MakeStream(const HeaderBlock& headers) override {
     if (headers.Find("content-type").starts_with("application/grpc")) {
-      auto refused = Http2Request::RefusePage(&worker->http_, &peer, headers);
+      auto refused = Http2Request::CheckOrigin(&worker->http_, &peer, headers);
       if (refused != nullptr) return refused;
       return std::make_unique<GrpcCall>(&worker->grpc_, &peer);
     }
@@ -44,17 +44,17 @@ struct Worker::Served final : Http2Session::Factory {
   }
 
   Worker* const worker;
-  const std::shared_ptr<void> place;  // released last
+  const std::shared_ptr<void> slot;  // released last
   PeerInfo peer;
   const bool is_http2;
   std::unique_ptr<Connection> connection;
 };
 
-Worker::Worker(std::unique_ptr<EventLoop> loop, Team* team)
+Worker::Worker(std::unique_ptr<EventLoop> loop, WorkerGroup* group)
     : loop_(std::move(loop)),
-      team_(team),
-      grpc_{loop_.get(), &team->budget, &team->methods, team->options.message_bytes_max},
-      http_{loop_.get(), &team->budget, team->handler, team->options.http} {}
+      group_(group),
+      grpc_{loop_.get(), &group->budget, &group->methods, group->options.message_bytes_max},
+      http_{loop_.get(), &group->budget, group->handler, group->options.http} {}
 
 Worker::~Worker() { loop_->RunPosted(); }
 
@@ -70,127 +70,126 @@ void Worker::Start() {
 
 void Worker::Serve(IncomingConnection incoming) {
   ++connection_count_;
-  ++team_->connections;
+  ++group_->connections;
   loop_->Post([this, incoming = std::move(incoming)]() mutable { Add(std::move(incoming)); });
 }
 
 void Worker::Add(IncomingConnection incoming) {
-  // Memory is no reason to refuse a connection: those that hold the most are closed for it.
-  if (phase_ == Phase::kStopping) return Leave();  // closes it by going out of scope
-  auto served = std::make_unique<Served>(this, std::move(incoming));
-  Connection* const connection = served->connection.get();
-  if (!connection->Start()) return Leave();
-  connections_.emplace(connection, std::move(served));
+  // Connections are accepted even under memory pressure; the largest ones are closed instead.
+  if (phase_ == Phase::kStopping) return CountClosed();  // closes it by going out of scope
+  auto entry = std::make_unique<Entry>(this, std::move(incoming));
+  Connection* const connection = entry->connection.get();
+  if (!connection->Start()) return CountClosed();
+  connections_.emplace(connection, std::move(entry));
 }
 
 std::unique_ptr<Session> Worker::MakeSession(Connection* connection) {
-  Served& served = *connections_.at(connection);
+  Entry& entry = *connections_.at(connection);
   const std::string_view protocol = connection->stream().protocol();
-  const bool is_http2 = protocol.empty() ? served.is_http2 : protocol == "h2";
-  served.peer.certificate_name = connection->stream().peer_name();
-  ++(is_http2 ? team_->http2_total : team_->http1_total);
-  if (!is_http2) return std::make_unique<Http1Session>(&http_, &served.peer);
-  Http2Session::Factory* const factory = &served;
-  return std::make_unique<Http2Session>(team_->options.http2, &team_->budget, factory);
+  const bool is_http2 = protocol.empty() ? entry.is_http2 : protocol == "h2";
+  entry.peer.certificate_name = connection->stream().peer_name();
+  ++(is_http2 ? group_->http2_total : group_->http1_total);
+  if (!is_http2) return std::make_unique<Http1Session>(&http_, &entry.peer);
+  Http2Session::Factory* const factory = &entry;
+  return std::make_unique<Http2Session>(group_->options.http2, &group_->budget, factory);
 }
 
 void Worker::OnEnd(Connection* connection) {
   connections_.erase(connection);
-  Leave();
+  CountClosed();
   StopIfDone();
 }
 
-void Worker::Leave() {
+void Worker::CountClosed() {
   --connection_count_;
-  if (--team_->connections > 0) return;
-  const std::lock_guard lock(team_->mutex);
-  team_->none_left.notify_all();
+  if (--group_->connections > 0) return;
+  const std::lock_guard lock(group_->mutex);
+  group_->all_closed.notify_all();
 }
 
 // --- Memory ---
 
 void Worker::OnMemoryExceeded() {
-  loop_->CutRound();
-  RelieveAtEnd();
-  team_->relieve();
+  loop_->EndRoundEarly();
+  ScheduleShedding();
+  group_->shed_memory();
 }
 
-void Worker::RelieveSoon() {
-  if (loop_->IsOwnThread() || is_relief_posted_.exchange(true)) return;
+void Worker::RequestShedding() {
+  if (loop_->IsOwnThread() || is_shedding_posted_.exchange(true)) return;
   loop_->Post([this] {
-    is_relief_posted_ = false;
-    RelieveAtEnd();
+    is_shedding_posted_ = false;
+    ScheduleShedding();
   });
 }
 
-void Worker::RelieveAtEnd() {
-  if (relief_ != Relief::kNone) return;
-  relief_ = Relief::kPutOff;
+void Worker::ScheduleShedding() {
+  if (shedding_ != Shedding::kNone) return;
+  shedding_ = Shedding::kScheduled;
   loop_->RunAtEnd(this);
 }
 
 void Worker::Run() {
-  if (relief_ == Relief::kPutOff) {
-    // Once more, behind the connections of this round, which write what their clients take and
-    // account for what is left.
-    relief_ = Relief::kLast;
+  if (shedding_ == Shedding::kScheduled) {
+    // Run after the connections of this round, which flush their output and update their usage.
+    shedding_ = Shedding::kRescheduled;
     return loop_->RunAtEnd(this);
   }
-  relief_ = Relief::kNone;
-  if (!team_->budget.IsExceeded()) return;
-  const std::size_t equal_share = team_->budget.equal_share();
-  std::vector<Connection*> heavy;
-  for (const auto& [connection, served] : connections_) {
-    if (connection->held_bytes() > equal_share) heavy.push_back(connection);
+  shedding_ = Shedding::kNone;
+  if (!group_->budget.IsExceeded()) return;
+  const std::size_t fair_share = group_->budget.fair_share();
+  std::vector<Connection*> oversized;
+  for (const auto& [connection, entry] : connections_) {
+    if (connection->held_bytes() > fair_share) oversized.push_back(connection);
   }
-  std::sort(heavy.begin(), heavy.end(),
+  std::sort(oversized.begin(), oversized.end(),
             [](auto* a, auto* b) { return a->held_bytes() > b->held_bytes(); });
-  for (Connection* connection : heavy) {
-    if (!team_->budget.IsExceeded()) return;
+  for (Connection* connection : oversized) {
+    if (!group_->budget.IsExceeded()) return;
     OnEnd(connection);
   }
 }
 
-// --- The end ---
+// --- Shutdown ---
 
 void Worker::BeginDrain() {
   loop_->Post([this] {
     phase_ = Phase::kDraining;
-    EndSessions();
-    // The next round begins when this one has sent the notices.
+    DrainSessions();
+    // Runs in the next round, after this one has sent the notices.
     loop_->Post([this] {
-      if (--team_->notices_due == 0) team_->methods.BeginDrain();
+      if (--group_->pending_drain_notices == 0) group_->methods.BeginDrain();
     });
   });
 }
 
-// Each time a session is told that it ends, it waits less for its client.
-void Worker::EndSessions() {
-  for (const auto& [connection, served] : connections_) {
-    if (connection->session() != nullptr) connection->session()->BeginEnd();
+// From the second call on, sessions no longer wait for their clients.
+void Worker::DrainSessions() {
+  for (const auto& [connection, entry] : connections_) {
+    if (connection->session() != nullptr) connection->session()->BeginDrain();
   }
-  loop_->timers().Set(this, env::After(loop_->now(), kNoticeMoment));
+  loop_->timers().Set(this, env::After(loop_->now(), kDrainNoticeTimeout));
 }
 
 void Worker::BeginStop() {
   loop_->Post([this] {
     phase_ = Phase::kStopping;
     CloseAll(/*with_session=*/false);
-    for (const auto& [connection, served] : connections_) connection->session()->Cancel();
-    loop_->timers().Set(this, env::After(loop_->now(), kLastAnswersMoment));
+    for (const auto& [connection, entry] : connections_) connection->session()->Cancel();
+    loop_->timers().Set(this, env::After(loop_->now(), kStopFlushTimeout));
     StopIfDone();
   });
 }
 
-void Worker::OnTime() {
-  // Handshakes that have not ended by now are no request on its way.
+void Worker::OnTimer() {
+  // A connection that is still in its handshake has no request in flight.
   CloseAll(/*with_session=*/phase_ == Phase::kStopping);
-  if (phase_ == Phase::kDraining) EndSessions();
+  if (phase_ == Phase::kDraining) DrainSessions();
 }
 
 void Worker::CloseAll(bool with_session) {
   std::vector<Connection*> closed;
-  for (const auto& [connection, served] : connections_) {
+  for (const auto& [connection, entry] : connections_) {
     if (with_session || connection->session() == nullptr) closed.push_back(connection);
   }
   for (Connection* connection : closed) OnEnd(connection);
@@ -200,7 +199,7 @@ void Worker::StopIfDone() {
   if (phase_ != Phase::kStopping || !connections_.empty()) return;
   loop_->timers().Clear(this);
   grpc_.is_stopping = true;
-  if (grpc_.works == 0) loop_->Stop();
+  if (grpc_.pending_work == 0) loop_->Stop();
 }
 
 }  // namespace sluice::net

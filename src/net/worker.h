@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A thread of a server, with its event loop and its connections.
+// A server thread with its event loop and its connections.
 //
-// A worker ends in two steps. While it drains, clients are told to start nothing new, and
-// connections end after their last request. When it stops, open calls and requests are answered
-// with an error, and connections are closed after a moment for these answers. The thread ends when
-// the work that other threads do for its calls has been done too.
+// A worker shuts down in two steps. While it drains, clients are told to start no new requests, and
+// connections close after their last one. When it stops, open calls and requests fail, and
+// connections close after a short time to flush those errors. The thread exits when other threads
+// have also completed their work for its calls.
 //
-// Threading: Serve, RelieveSoon, BeginDrain, BeginStop, connections and Join from any thread; the
-// rest is on the worker's thread.
+// Threading: the public methods from any thread; the rest on the worker's thread.
 // Ownership: owned by the server.
 
 #include <atomic>
@@ -32,9 +31,9 @@
 
 namespace sluice::net {
 
-/// What the workers of a server share.
-struct Team {
-  Team(const ServerOptions& all_options, GrpcMethods all_methods, HttpHandler* http_handler)
+/// State shared by the workers of a server.
+struct WorkerGroup {
+  WorkerGroup(const ServerOptions& all_options, GrpcMethods all_methods, HttpHandler* http_handler)
       : options(all_options),
         budget(all_options.memory_bytes_max),
         methods(std::move(all_methods)),
@@ -47,62 +46,60 @@ struct Team {
   std::atomic<std::int64_t> http2_total = 0;
   std::atomic<std::int64_t> http1_total = 0;
   std::atomic<std::size_t> connections = 0;
-  std::mutex mutex;  // for threads that wait until there are none
-  std::condition_variable none_left;
-  std::atomic<int> notices_due = 0;  // workers that have not yet told their clients of the drain
-  std::function<void()> relieve;     // calls RelieveSoon on every worker
+  std::mutex mutex;  // only for `all_closed`
+  std::condition_variable all_closed;
+  std::atomic<int> pending_drain_notices = 0;  // workers that have not notified their clients
+  std::function<void()> shed_memory;           // calls RequestShedding on every worker
 };
 
 class Worker final : private Connection::Owner, private LoopTask, private Timer {
  public:
-  Worker(std::unique_ptr<EventLoop> loop, Team* team);
+  Worker(std::unique_ptr<EventLoop> loop, WorkerGroup* group);
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
-  /// Requires: no worker of the team runs any more.
+  /// Requires: no worker of the group is running.
   ~Worker() override;
 
   void Start();
   /// Requires: BeginStop was not called.
   void Serve(IncomingConnection incoming);
-  /// Including those that the worker's thread has yet to take.
+  /// Includes connections that are still queued for the worker's thread.
   [[nodiscard]] std::size_t connections() const { return connection_count_; }
-  /// While the budget is exceeded, closes the connections that hold more than an equal share.
-  void RelieveSoon();
-  /// Asks all clients to start no more requests. Connections end after their last one. When all
-  /// workers have done so, streams without a natural end are ended (GrpcMethod::BeginDrain), so
-  /// that clients open them anew on other connections.
+  /// While the budget is exceeded, closes the connections that exceed their fair share.
+  void RequestShedding();
+  /// Tells all clients to start no more requests. When all workers have done so, long-lived streams
+  /// are ended (GrpcMethod::BeginDrain), so that clients reopen them on other connections.
   void BeginDrain();
-  /// Answers what is open with an error and closes all connections. The thread ends when all work
-  /// has been done.
+  /// Fails open requests and closes all connections. The thread exits when all work is done.
   void BeginStop();
   void Join() { thread_.join(); }
 
  private:
-  struct Served;
+  struct Entry;
   enum class Phase : std::uint8_t { kServing, kDraining, kStopping };
-  enum class Relief : std::uint8_t { kNone, kPutOff, kLast };
+  enum class Shedding : std::uint8_t { kNone, kScheduled, kRescheduled };
 
   std::unique_ptr<Session> MakeSession(Connection* connection) override;
   void OnEnd(Connection* connection) override;
   void OnMemoryExceeded() override;
-  void Run() override;     // relieves the budget
-  void OnTime() override;  // the end of a step of drain or stop
+  void Run() override;      // sheds memory
+  void OnTimer() override;  // a drain or stop step timed out
 
   void Add(IncomingConnection incoming);
-  void Leave();  // of one connection
-  void RelieveAtEnd();
-  void EndSessions();
+  void CountClosed();
+  void ScheduleShedding();
+  void DrainSessions();
   void CloseAll(bool with_session);
   void StopIfDone();
 
   const std::unique_ptr<EventLoop> loop_;
-  Team* const team_;
+  WorkerGroup* const group_;
   GrpcContext grpc_;
   HttpContext http_;
-  absl::flat_hash_map<Connection*, std::unique_ptr<Served>> connections_;
+  absl::flat_hash_map<Connection*, std::unique_ptr<Entry>> connections_;
   std::atomic<std::size_t> connection_count_ = 0;
-  std::atomic<bool> is_relief_posted_ = false;
-  Relief relief_ = Relief::kNone;
+  std::atomic<bool> is_shedding_posted_ = false;
+  Shedding shedding_ = Shedding::kNone;
   Phase phase_ = Phase::kServing;
   std::thread thread_;
 };

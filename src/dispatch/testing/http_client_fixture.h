@@ -14,7 +14,7 @@
 
 #include "dispatch/http_client.h"
 #include "dispatch/testing/http_target.h"
-#include "dispatch/testing/patience.h"
+#include "dispatch/testing/timeouts.h"
 
 namespace sluice::dispatch {
 
@@ -26,7 +26,7 @@ struct Call {
   std::string url;
   std::vector<core::Header> headers;
   std::string body;
-  Duration deadline = kPatience;
+  Duration deadline = kTestTimeout;
 };
 
 /// Collects results of calls, in order of completion.
@@ -48,7 +48,7 @@ class Results {
   }
   std::vector<HttpResult> Wait(std::size_t count) {
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, absl::ToChronoNanoseconds(kPatience),
+    changed_.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout),
                       [&] { return results_.size() >= count; });
     EXPECT_GE(results_.size(), count);
     return results_;

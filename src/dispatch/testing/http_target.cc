@@ -79,23 +79,23 @@ std::optional<ReceivedRequest> TakeRequest(std::string* bytes) {
   return request;
 }
 
-std::string HeadOf(const ScriptedResponse& answer, std::optional<std::size_t> body_bytes) {
-  std::string head = fmt::format("HTTP/1.1 {} Scripted\r\n", answer.status);
-  for (const auto& [name, value] : answer.headers) {
+std::string HeadOf(const ScriptedResponse& response, std::optional<std::size_t> body_bytes) {
+  std::string head = fmt::format("HTTP/1.1 {} Scripted\r\n", response.status);
+  for (const auto& [name, value] : response.headers) {
     head += fmt::format("{}: {}\r\n", name, value);
   }
   if (body_bytes.has_value()) head += fmt::format("Content-Length: {}\r\n", *body_bytes);
-  if (answer.closes) head += "Connection: close\r\n";
+  if (response.closes) head += "Connection: close\r\n";
   return head;
 }
 
 /// Sends the response. True: it is complete and the connection can be reused. Sets `is_cancelled`
 /// if the client disconnected before the end.
-bool SendAnswer(Connection& connection, const ReceivedRequest& request,
-                const ScriptedResponse& answer, bool* is_cancelled) {
+bool SendResponse(Connection& connection, const ReceivedRequest& request,
+                  const ScriptedResponse& response, bool* is_cancelled) {
   *is_cancelled = true;
-  if (answer.delay > absl::ZeroDuration() && !connection.Linger(answer.delay)) return false;
-  switch (answer.form) {
+  if (response.delay > absl::ZeroDuration() && !connection.Linger(response.delay)) return false;
+  switch (response.form) {
     case ScriptedResponse::Form::kHang:
       connection.Linger(absl::InfiniteDuration());
       return false;
@@ -106,39 +106,39 @@ bool SendAnswer(Connection& connection, const ReceivedRequest& request,
       *is_cancelled = !connection.Write("220 not the protocol you expect\r\n\r\n");
       return false;
     case ScriptedResponse::Form::kSlowHead:
-      for (const char c : HeadOf(answer, 0) + "\r\n") {
-        if (!connection.Linger(answer.pace) || !connection.Write({&c, 1})) return false;
+      for (const char c : HeadOf(response, 0) + "\r\n") {
+        if (!connection.Linger(response.pace) || !connection.Write({&c, 1})) return false;
       }
       break;
     case ScriptedResponse::Form::kEndlessHead:
-      for (std::string part = HeadOf(answer, std::nullopt); connection.Write(part);) {
+      for (std::string part = HeadOf(response, std::nullopt); connection.Write(part);) {
         part = fmt::format("X-More: {}\r\n", std::string(kEndlessPartBytes, 'm'));
-        if (!connection.Linger(answer.pace)) return false;
+        if (!connection.Linger(response.pace)) return false;
       }
       return false;
     case ScriptedResponse::Form::kEndlessBody:
-      for (std::string part = HeadOf(answer, std::nullopt) + "\r\n"; connection.Write(part);) {
+      for (std::string part = HeadOf(response, std::nullopt) + "\r\n"; connection.Write(part);) {
         part.assign(kEndlessPartBytes, 'b');
-        if (!connection.Linger(answer.pace)) return false;
+        if (!connection.Linger(response.pace)) return false;
       }
       return false;
     case ScriptedResponse::Form::kTruncatedBody:
       *is_cancelled =
-          !connection.Write(HeadOf(answer, 2 * answer.body.size()) + "\r\n" + answer.body);
+          !connection.Write(HeadOf(response, 2 * response.body.size()) + "\r\n" + response.body);
       return false;
     case ScriptedResponse::Form::kComplete: {
       const bool has_body =
-          request.method != "HEAD" && answer.status != 204 && answer.status != 304;
+          request.method != "HEAD" && response.status != 204 && response.status != 304;
       std::string bytes =
-          HeadOf(answer, has_body ? std::optional(answer.body.size()) : std::nullopt);
+          HeadOf(response, has_body ? std::optional(response.body.size()) : std::nullopt);
       bytes += "\r\n";
-      if (has_body) bytes += answer.body;
+      if (has_body) bytes += response.body;
       if (!connection.Write(bytes)) return false;
       break;
     }
   }
   *is_cancelled = false;
-  return !answer.closes;
+  return !response.closes;
 }
 
 class ThreadedHttpTarget final : public HttpTarget {
@@ -158,13 +158,13 @@ class ThreadedHttpTarget final : public HttpTarget {
   }
   [[nodiscard]] const std::string& certificate() const override { return identity_.certificate; }
 
-  void Script(std::vector<ScriptedResponse> answers) override {
+  void Script(std::vector<ScriptedResponse> responses) override {
     const std::lock_guard lock(mutex_);
-    script_.insert(script_.end(), answers.begin(), answers.end());
+    script_.insert(script_.end(), responses.begin(), responses.end());
   }
-  void SetDefault(ScriptedResponse answer) override {
+  void SetDefault(ScriptedResponse response) override {
     const std::lock_guard lock(mutex_);
-    default_ = std::move(answer);
+    default_ = std::move(response);
   }
   void SetHandler(Handler handler) override {
     const std::lock_guard lock(mutex_);
@@ -229,7 +229,7 @@ class ThreadedHttpTarget final : public HttpTarget {
     Served(int fd, SSL_CTX* tls) : connection(fd, tls) {}
     Connection connection;
     std::thread thread;
-    bool is_over = false;  // guarded by mutex_
+    bool is_finished = false;  // guarded by mutex_
   };
 
   void Accept() {
@@ -250,8 +250,8 @@ class ThreadedHttpTarget final : public HttpTarget {
       const int on = 1;
       ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
       served_.remove_if([](Served& served) {
-        if (served.is_over) served.thread.join();
-        return served.is_over;
+        if (served.is_finished) served.thread.join();
+        return served.is_finished;
       });
       Served& served = served_.emplace_back(fd, identity_.context.get());
       const std::uint64_t number = ++connections_;
@@ -265,12 +265,12 @@ class ThreadedHttpTarget final : public HttpTarget {
     // Closes the connection at once; the descriptor is closed with the entry.
     served.connection.Shutdown();
     const std::lock_guard lock(mutex_);
-    served.is_over = true;
+    served.is_finished = true;
   }
 
   void ServeRequests(Connection& connection, std::uint64_t number) {
     std::string bytes;
-    std::size_t answered = 0;
+    std::size_t response_count = 0;
     for (;;) {
       std::optional<ReceivedRequest> request = TakeRequest(&bytes);
       if (!request.has_value()) {
@@ -278,36 +278,36 @@ class ThreadedHttpTarget final : public HttpTarget {
         continue;
       }
       request->connection = number;
-      ScriptedResponse answer = Receive(*request);
-      ++answered;
-      if (answered == options_.requests_per_connection_max) answer.closes = true;
+      ScriptedResponse response = Receive(*request);
+      ++response_count;
+      if (response_count == options_.requests_per_connection_max) response.closes = true;
       bool is_cancelled = false;
-      const bool goes_on = SendAnswer(connection, *request, answer, &is_cancelled);
-      Answered(is_cancelled);
-      if (!goes_on) return;
+      const bool is_reusable = SendResponse(connection, *request, response, &is_cancelled);
+      RecordResponse(is_cancelled);
+      if (!is_reusable) return;
     }
   }
 
   ScriptedResponse Receive(const ReceivedRequest& request) {
     Handler handler;
-    ScriptedResponse answer;
+    ScriptedResponse response;
     {
       const std::lock_guard lock(mutex_);
       requests_.push_back(request);
       concurrency_max_ = std::max(concurrency_max_, ++concurrency_);
-      answer = default_;
+      response = default_;
       if (handler_ != nullptr) {
         handler = handler_;
       } else if (!script_.empty()) {
-        answer = std::move(script_.front());
+        response = std::move(script_.front());
         script_.pop_front();
       }
     }
     changed_.notify_all();
-    return handler != nullptr ? handler(request) : answer;
+    return handler != nullptr ? handler(request) : response;
   }
 
-  void Answered(bool is_cancelled) {
+  void RecordResponse(bool is_cancelled) {
     {
       const std::lock_guard lock(mutex_);
       --concurrency_;

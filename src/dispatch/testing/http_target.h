@@ -85,8 +85,8 @@ class HttpTarget {
   [[nodiscard]] virtual const std::string& certificate() const = 0;
 
   /// Responses to the next requests, in order of arrival; then the default response.
-  virtual void Script(std::vector<ScriptedResponse> answers) = 0;
-  virtual void SetDefault(ScriptedResponse answer) = 0;
+  virtual void Script(std::vector<ScriptedResponse> responses) = 0;
+  virtual void SetDefault(ScriptedResponse response) = 0;
   /// Replaces script and default.
   virtual void SetHandler(Handler handler) = 0;
 

@@ -13,7 +13,7 @@
 
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/testing/http_target.h"
-#include "dispatch/testing/patience.h"
+#include "dispatch/testing/timeouts.h"
 
 namespace sluice::dispatch {
 
@@ -24,7 +24,7 @@ class TaskDispatcherTest : public testing::Test {
   TaskDispatcherTest() : target_(HttpTarget::Start()) {
     body_.task_id = "my-task";
     body_.request.url = target_->Url("/task");
-    body_.dispatch_deadline = kPatience;
+    body_.dispatch_deadline = kTestTimeout;
     progress_.dispatch_count = 1;
     progress_.schedule_time = FromMicros(kScheduledUs);
   }
@@ -53,7 +53,7 @@ class TaskDispatcherTest : public testing::Test {
 
   std::vector<core::AttemptOutcome> Wait(std::size_t count) {
     std::unique_lock lock(mutex_);
-    EXPECT_TRUE(changed_.wait_for(lock, absl::ToChronoNanoseconds(kPatience),
+    EXPECT_TRUE(changed_.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout),
                                   [&] { return outcomes_.size() >= count; }));
     return outcomes_;
   }

@@ -40,7 +40,7 @@ Status KeyRing::Load() {
   }
   const auto version = json.find("version");
   if (version == json.end() || *version != kVersion) {
-    return Damaged(options_.path, "of a version this build does not know");
+    return Damaged(options_.path, "unsupported version");
   }
   for (const Json& entry : json["keys"]) {
     const auto created = entry.find("created");

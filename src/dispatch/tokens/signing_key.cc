@@ -58,7 +58,7 @@ StatusOr<SigningKey> SigningKey::Make(std::shared_ptr<evp_pkey_st> key, Time cre
   public_key.modulus = NumberOf(key.get(), OSSL_PKEY_PARAM_RSA_N);
   public_key.exponent = NumberOf(key.get(), OSSL_PKEY_PARAM_RSA_E);
   if (public_key.modulus.empty() || public_key.exponent.empty()) {
-    return DataLoss("the signing key is no RSA key");
+    return DataLoss("the signing key is not an RSA key");
   }
   public_key.id = Thumbprint(public_key);
   return SigningKey(std::move(key), std::move(public_key), created);
@@ -66,7 +66,7 @@ StatusOr<SigningKey> SigningKey::Make(std::shared_ptr<evp_pkey_st> key, Time cre
 
 StatusOr<SigningKey> SigningKey::Generate(Time created) {
   std::shared_ptr<EVP_PKEY> key = Own(EVP_RSA_gen(kKeyBits));
-  if (key == nullptr) return Internal("cannot make a signing key: {}", TakeOpenSslError());
+  if (key == nullptr) return Internal("cannot generate a signing key: {}", TakeOpenSslError());
   return Make(std::move(key), created);
 }
 

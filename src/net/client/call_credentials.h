@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Who a client is, told with each call.
+// Supplies the authorization header of each call.
 //
-// Threading: Get from any thread; its answer too.
+// Threading: Get may be called, and may complete, on any thread.
 
 #include <functional>
 #include <string>

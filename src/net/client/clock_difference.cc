@@ -6,7 +6,7 @@
 namespace sluice::net {
 namespace {
 
-constexpr Duration kTolerated = absl::Minutes(5);
+constexpr Duration kToleratedSkew = absl::Minutes(5);
 
 }  // namespace
 
@@ -17,7 +17,7 @@ std::string ClockDifference(std::string_view date, Time now) {
     return {};
   }
   const Duration ahead = absl::Trunc(now - server, absl::Seconds(1));
-  if (absl::AbsDuration(ahead) < kTolerated) return {};
+  if (absl::AbsDuration(ahead) < kToleratedSkew) return {};
   return fmt::format("; this machine's clock is {} {} the server's",
                      absl::FormatDuration(absl::AbsDuration(ahead)),
                      ahead > absl::ZeroDuration() ? "ahead of" : "behind");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Whether the clock of this machine is the reason why a server refuses credentials: signed tokens
-// and requests are valid for a few minutes around the server's time.
+// Detects clock skew as a reason for rejected credentials: signed tokens and requests are valid
+// only within a few minutes of the server's time.
 //
 // Threading: a pure function.
 
@@ -13,8 +13,8 @@
 
 namespace sluice::net {
 
-/// The end of an error message, such as `; this machine's clock is 2h ahead of the server's`.
-/// `date`: the header of the server's response. Empty without a valid one, and below five minutes.
+/// A suffix for an error message, such as `; this machine's clock is 2h ahead of the server's`.
+/// `date` is the response's Date header. Empty if that is invalid, or below five minutes of skew.
 [[nodiscard]] std::string ClockDifference(std::string_view date, Time now);
 
 }  // namespace sluice::net

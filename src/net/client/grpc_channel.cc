@@ -51,8 +51,7 @@ class StatusHandler final : public GrpcResponseHandler {
   std::size_t messages_ = 0;
 };
 
-// How gRPC names a service for credentials: without the port that is the scheme's default, and
-// without the method.
+// The service URL for credentials, as in gRPC: without the default port and the method.
 std::string ServiceUrl(std::string_view authority, std::string_view path) {
   constexpr std::string_view kPortDefault = ":443";
   if (authority.ends_with(kPortDefault)) authority.remove_suffix(kPortDefault.size());
@@ -115,11 +114,12 @@ Status GrpcChannel::OnBegin(GrpcClientCall* call) {
   calls_.emplace(call, kNotWaiting);
   if (!target_.ok()) return target_.status();
   if (calls_.size() > options_.calls_max) {
-    return ResourceExhausted("{} calls to {} are open already", options_.calls_max,
+    return ResourceExhausted("{} calls to {} are already in flight", options_.calls_max,
                              options_.target);
   }
   if (thread_->budget()->IsTight()) {
-    return ResourceExhausted("the client has no memory for more calls to {}", options_.target);
+    return ResourceExhausted("the client has insufficient memory for more calls to {}",
+                             options_.target);
   }
   return {};
 }
@@ -142,14 +142,14 @@ void GrpcChannel::FindConnection(GrpcClientCall* call) {
 }
 
 void GrpcChannel::Wait(GrpcClientCall* call) {
-  calls_.at(call) = ++last_place_;
-  waiting_.emplace(last_place_, Waiting{call, call->request_bytes()});
+  calls_.at(call) = ++last_key_;
+  waiting_.emplace(last_key_, Waiting{call, call->request_bytes()});
   waiting_share_.Set(waiting_share_.bytes() + call->request_bytes());
-  RunSoon();
+  ScheduleRun();
 }
 
-void GrpcChannel::StopWaiting(std::uint64_t* place) {
-  const auto found = waiting_.find(std::exchange(*place, kNotWaiting));
+void GrpcChannel::StopWaiting(std::uint64_t* key) {
+  const auto found = waiting_.find(std::exchange(*key, kNotWaiting));
   waiting_share_.Set(waiting_share_.bytes() - found->second.request_bytes);
   waiting_.erase(found);
 }
@@ -162,16 +162,16 @@ void GrpcChannel::OnEnd(GrpcClientCall* call) {
 
 // --- Connections ---
 
-void GrpcChannel::RunSoon() {
-  if (!std::exchange(is_running_soon_, true)) loop_->RunAtEnd(this);
+void GrpcChannel::ScheduleRun() {
+  if (!std::exchange(is_run_scheduled_, true)) loop_->RunAtEnd(this);
 }
 
-void GrpcChannel::OnRoom() {
-  if (!waiting_.empty()) RunSoon();
+void GrpcChannel::OnCapacity() {
+  if (!waiting_.empty()) ScheduleRun();
 }
 
 void GrpcChannel::Run() {
-  is_running_soon_ = false;
+  is_run_scheduled_ = false;
   while (!waiting_.empty()) {
     GrpcConnection* const connection = LeastLoaded();
     if (connection == nullptr) return Connect();
@@ -184,7 +184,7 @@ void GrpcChannel::Run() {
 GrpcConnection* GrpcChannel::LeastLoaded() {
   GrpcConnection* best = nullptr;
   for (const auto& connection : connections_) {
-    if (!connection->HasRoom()) continue;
+    if (!connection->HasCapacity()) continue;
     if (best == nullptr || connection->calls() < best->calls()) best = connection.get();
   }
   return best;
@@ -217,7 +217,7 @@ void GrpcChannel::OnEnd(GrpcConnection* connection, const Status& cause) {
     last_error_ = cause;
     connect_after_ = env::After(loop_->now(), backoff_.Next(random_));
   }
-  if (!waiting_.empty()) RunSoon();
+  if (!waiting_.empty()) ScheduleRun();
 }
 
 void GrpcChannel::Fail(const Status& cause) {
@@ -232,7 +232,7 @@ void GrpcChannel::Close() {
   }
   connections_.clear();
   loop_->timers().Clear(this);
-  loop_->Withdraw(this);
+  loop_->Unschedule(this);
 }
 
 }  // namespace sluice::net

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Calls to one gRPC server, over as many connections as they need.
+// A gRPC channel to one server, over as many connections as its calls need.
 //
 //   const auto thread = LoopThread::Start();
 //   GrpcChannel channel(*thread, {.target = "127.0.0.1:8085"});
@@ -9,14 +9,14 @@
 //                ToGrpcPayload(request),
 //                [](const GrpcStatus& status, std::string_view response) { ... });
 //
-// It connects with the first call. Calls wait in order while a connection is being made or all are
-// full. When no connection can be made, they end with UNAVAILABLE and the cause, and so do new ones
-// until the next attempt, which follows with exponential backoff.
+// Connects on the first call. Calls queue in order while it is connecting or all connections are
+// full. If connecting fails, they fail with UNAVAILABLE and the cause, and so do new calls until
+// the next attempt, which follows with exponential backoff.
 //
-// Threading: any thread; callbacks and handlers run on the loop's.
-// Ownership: destroying the channel ends its calls with UNAVAILABLE and waits for their callbacks.
-// Must not be destroyed on the loop's thread. Calls may be held for longer.
-// Failure: each call ends exactly once.
+// Threading: any thread; callbacks and handlers run on the loop's thread.
+// Ownership: the destructor fails open calls with UNAVAILABLE and waits for their callbacks. It
+// must not run on the loop's thread. Calls may outlive the channel.
+// Failure: each call finishes exactly once.
 
 #include <cstddef>
 #include <cstdint>
@@ -45,18 +45,18 @@ class GrpcChannel final : private GrpcClientCall::Channel,
                           private LoopTask,
                           private Timer {
  public:
-  /// `response` is there until the function returns; empty unless the status is OK.
+  /// `response` is valid until the function returns; empty unless the status is OK.
   using Done = absl::AnyInvocable<void(const GrpcStatus& status, std::string_view response)>;
   using StatusDone = absl::AnyInvocable<void(const GrpcStatus& status)>;
 
   GrpcChannel(std::shared_ptr<LoopThread> thread, GrpcChannelOptions options);
   ~GrpcChannel() override;
 
-  /// Sends a unary call whose message has its prefix (grpc_message.h).
+  /// Starts a unary call with a length-prefixed message (grpc_message.h).
   std::shared_ptr<GrpcClientCall> Call(GrpcRequest request, Payload message, Done done);
-  /// The same for those who need the status alone, which saves a copy of the response.
+  /// The same for callers that need only the status, which saves a copy of the response.
   std::shared_ptr<GrpcClientCall> Call(GrpcRequest request, Payload message, StatusDone done);
-  /// Begins a call with any number of messages in both directions.
+  /// Starts a bidirectional streaming call.
   std::shared_ptr<GrpcClientCall> Open(GrpcRequest request,
                                        std::unique_ptr<GrpcResponseHandler> handler);
 
@@ -77,18 +77,18 @@ class GrpcChannel final : private GrpcClientCall::Channel,
   void OnEnd(GrpcClientCall* call) override;
 
   // For connections.
-  void OnRoom() override;
+  void OnCapacity() override;
   void OnEnd(GrpcConnection* connection, const Status& cause) override;
 
-  /// Gives waiting calls to connections, and makes one more when that is not enough.
+  /// Assigns queued calls to connections, and opens another connection if necessary.
   void Run() override;
-  void OnTime() override { RunSoon(); }  // another attempt to connect may be made
-  void RunSoon();
+  void OnTimer() override { ScheduleRun(); }  // the connect backoff has expired
+  void ScheduleRun();
   void Wait(GrpcClientCall* call);
-  void StopWaiting(std::uint64_t* place);
+  void StopWaiting(std::uint64_t* key);
   GrpcConnection* LeastLoaded();
   void Connect();
-  /// Ends all waiting calls.
+  /// Fails all queued calls.
   void Fail(const Status& cause);
   void Close();
 
@@ -98,17 +98,17 @@ class GrpcChannel final : private GrpcClientCall::Channel,
   const StatusOr<HostPort> target_;
   GrpcClientCall::Common common_;
 
-  // The loop's thread.
-  absl::flat_hash_map<GrpcClientCall*, std::uint64_t> calls_;  // with their place in `waiting_`
+  // Used by the loop's thread only.
+  absl::flat_hash_map<GrpcClientCall*, std::uint64_t> calls_;  // with their key in `waiting_`
   std::map<std::uint64_t, Waiting> waiting_;                   // in order
-  std::uint64_t last_place_ = 0;
-  MemoryShare waiting_share_;  // the requests of those that wait
+  std::uint64_t last_key_ = 0;
+  MemoryShare waiting_share_;  // the requests of queued calls
   std::vector<std::unique_ptr<GrpcConnection>> connections_;
   env::SystemRandom random_;
   env::Backoff backoff_;
   env::MonotonicTime connect_after_;  // the end of the backoff
   Status last_error_;
-  bool is_running_soon_ = false;
+  bool is_run_scheduled_ = false;
 };
 
 }  // namespace sluice::net

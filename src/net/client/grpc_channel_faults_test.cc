@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The channel with servers that refuse, break off, lie or keep silent.
+// The channel with servers that refuse calls, reset them, violate the protocol or hang.
 
 #include <gtest/gtest.h>
 #define ZLIB_CONST
@@ -68,7 +68,7 @@ TEST(GrpcChannelFaults, AServerThatHangsUpAtOnceIsNamed) {
   ExpectOutcome(outcome, StatusCode::kUnavailable, "127.0.0.1:");
 }
 
-TEST(GrpcChannelFaults, AServerThatNeverSpeaksIsGivenUp) {
+TEST(GrpcChannelFaults, ASilentServerTimesOut) {
   GrpcChannelOptions options;
   options.connect_timeout = absl::Milliseconds(50);
   const Outcome outcome = CallServer(
@@ -99,7 +99,7 @@ TEST(GrpcChannelFaults, AfterAFailureCallsFailAtOnceUntilTheNextAttempt) {
   RawServer server([](RawConnection& connection) {
     if (connection.number() == 0) return;
     connection.Begin();
-    while (const std::int32_t stream = connection.ReadRequest()) connection.Answer(stream, "");
+    while (const std::int32_t stream = connection.ReadRequest()) connection.Respond(stream, "");
   });
   GrpcChannelOptions options;
   options.backoff = {absl::Milliseconds(100), absl::Milliseconds(100)};
@@ -115,14 +115,14 @@ TEST(GrpcChannelFaults, AfterAFailureCallsFailAtOnceUntilTheNextAttempt) {
   EXPECT_EQ(server.connections(), 2) << failures;
 }
 
-// --- Calls that were not begun ---
+// --- Calls that the server did not start ---
 
-TEST(GrpcChannelFaults, ARefusedCallIsSentAgain) {
+TEST(GrpcChannelFaults, ARefusedCallIsRetried) {
   const auto serve = [](RawConnection& connection) {
     connection.Begin();
     connection.Reset(connection.ReadRequest(), NGHTTP2_REFUSED_STREAM);
     const std::int32_t stream = connection.ReadRequest();
-    connection.Answer(stream, "second");
+    connection.Respond(stream, "second");
     WaitForEnd(connection);
   };
   EXPECT_EQ(CallServer(serve).response, "second");
@@ -149,7 +149,7 @@ TEST(GrpcChannelFaults, AClosingServerFinishesItsCallsAndTheOthersGoElsewhere) {
       connection.ReadRequest();
       connection.Goaway(first, NGHTTP2_NO_ERROR);
     }
-    connection.Answer(first, std::to_string(connection.number()));
+    connection.Respond(first, std::to_string(connection.number()));
     WaitForEnd(connection);
   });
   ChannelClient client(server.port());
@@ -160,7 +160,7 @@ TEST(GrpcChannelFaults, AClosingServerFinishesItsCallsAndTheOthersGoElsewhere) {
   EXPECT_EQ(server.connections(), 2);
 }
 
-TEST(GrpcChannelFaults, AServerThatOnlySaysThatItClosesIsQuoted) {
+TEST(GrpcChannelFaults, TheDebugDataOfAGoawayIsQuoted) {
   const auto serve = [](RawConnection& connection) {
     connection.Begin();
     connection.Goaway(0, NGHTTP2_ENHANCE_YOUR_CALM, "too many clients");
@@ -169,14 +169,14 @@ TEST(GrpcChannelFaults, AServerThatOnlySaysThatItClosesIsQuoted) {
   ExpectOutcome(CallServer(serve), StatusCode::kUnavailable, "too many clients");
 }
 
-// --- Calls that were begun, perhaps ---
+// --- Calls that the server may have started ---
 
 TEST(GrpcChannelFaults, ALostConnectionEndsItsCallsAndTheNextCallConnects) {
   RawServer server([](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
     if (connection.number() == 0) return;
-    connection.Answer(stream, "back");
+    connection.Respond(stream, "back");
     WaitForEnd(connection);
   });
   ChannelClient client(server.port());
@@ -185,7 +185,7 @@ TEST(GrpcChannelFaults, ALostConnectionEndsItsCallsAndTheNextCallConnects) {
   EXPECT_EQ(server.connections(), 2);
 }
 
-TEST(GrpcChannelFaults, AVanishedServerIsFoundByItsSilence) {
+TEST(GrpcChannelFaults, KeepaliveDetectsADeadServer) {
   std::atomic<bool> is_pinged = false;
   const auto serve = [&](RawConnection& connection) {
     connection.Begin();
@@ -194,8 +194,8 @@ TEST(GrpcChannelFaults, AVanishedServerIsFoundByItsSilence) {
     WaitForEnd(connection);
   };
   GrpcChannelOptions options;
-  options.silence_max = absl::Milliseconds(20);
-  options.answer_within = absl::Milliseconds(20);
+  options.ping_after = absl::Milliseconds(20);
+  options.ping_timeout = absl::Milliseconds(20);
   ExpectOutcome(CallServer(serve, options), StatusCode::kUnavailable, "no sign of life");
   EXPECT_TRUE(is_pinged);
 }
@@ -215,7 +215,7 @@ TEST(GrpcChannelFaults, AnIdleStreamIsPingedAsLongAsItSendsMessages) {
     }
   });
   GrpcChannelOptions options;
-  options.silence_max = absl::Milliseconds(1);
+  options.ping_after = absl::Milliseconds(1);
   ChannelClient client(server.port(), options);
   const auto stream = client.channel().Open({"/test/Stream"}, std::make_unique<IgnoreResponse>());
   for (int round = 1; round <= 3; ++round) {
@@ -224,18 +224,18 @@ TEST(GrpcChannelFaults, AnIdleStreamIsPingedAsLongAsItSendsMessages) {
   }
 }
 
-// --- Responses that are none ---
+// --- Invalid responses ---
 
-// Answers the first request with a header, a body, and trailers unless they are empty.
+// Responds to the first request with headers, a body, and trailers unless they are empty.
 RawServer::Serve Respond(RawConnection::Fields header, std::string body,
                          RawConnection::Fields trailers) {
   return [=](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
-    const bool is_all = body.empty() && trailers.empty();
-    connection.SendHeader(stream, header, is_all);
+    const bool is_end_stream = body.empty() && trailers.empty();
+    connection.SendHeader(stream, header, is_end_stream);
     const int flags = trailers.empty() ? NGHTTP2_FLAG_END_STREAM : NGHTTP2_FLAG_NONE;
-    if (!is_all) {
+    if (!is_end_stream) {
       connection.WriteFrame(NGHTTP2_DATA, static_cast<std::uint8_t>(flags), stream, body);
     }
     if (!trailers.empty()) connection.SendHeader(stream, trailers, true);
@@ -289,7 +289,7 @@ TEST(GrpcChannelFaults, AHeaderAboveTheLimitEndsItsCallAlone) {
   RawServer server([&](RawConnection& connection) {
     connection.Begin();
     connection.SendHeader(connection.ReadRequest(), large, false);
-    while (const std::int32_t stream = connection.ReadRequest()) connection.Answer(stream, "next");
+    while (const std::int32_t stream = connection.ReadRequest()) connection.Respond(stream, "next");
   });
   ChannelClient client(server.port(), options);
   ExpectOutcome(client.Call("/test/Get", ""), StatusCode::kResourceExhausted,
@@ -298,13 +298,13 @@ TEST(GrpcChannelFaults, AHeaderAboveTheLimitEndsItsCallAlone) {
   EXPECT_EQ(server.connections(), 1);
 }
 
-// Calls whose responses do not fit into the client's memory end, and others go on.
-TEST(GrpcChannelFaults, ResponsesWithoutEndAreLeftWhenMemoryIsShort) {
+// Calls whose responses exceed the client's budget fail, and others continue.
+TEST(GrpcChannelFaults, EndlessResponsesFailWhenMemoryIsTight) {
   RawServer server([](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
     if (connection.number() > 0) {
-      connection.Answer(stream, "small");
+      connection.Respond(stream, "small");
       return WaitForEnd(connection);
     }
     connection.SendHeader(stream, kGrpc, false);
@@ -329,12 +329,12 @@ TEST(GrpcChannelFaults, ResponsesWithoutEndAreLeftWhenMemoryIsShort) {
   EXPECT_EQ(client.Call("/test/Get", "").response, "small");
 }
 
-TEST(GrpcChannelFaults, AnInformationalHeaderIsPassedOver) {
+TEST(GrpcChannelFaults, AnInformationalHeaderIsSkipped) {
   const auto serve = [](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
     connection.SendHeader(stream, {{":status", "103"}}, false);
-    connection.Answer(stream, "after");
+    connection.Respond(stream, "after");
     WaitForEnd(connection);
   };
   EXPECT_EQ(CallServer(serve).response, "after");
@@ -356,7 +356,7 @@ std::string GzipFramed(std::string_view text) {
   return framed;
 }
 
-TEST(GrpcChannelFaults, MessagesAreReadUpToTheLimitAlsoWhenTheyArePacked) {
+TEST(GrpcChannelFaults, TheMessageLimitAlsoAppliesAfterDecompression) {
   GrpcChannelOptions options;
   options.message_bytes_max = 1000;
   const std::string most(1000, 'x');

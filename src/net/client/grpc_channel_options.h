@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How a channel reaches its server, and its limits.
+// The connection settings and limits of a channel.
 
 #include <cstddef>
 #include <memory>
@@ -18,15 +18,15 @@ namespace sluice::net {
 
 struct GrpcChannelOptions {
   std::string target;  ///< `host:port`
-  /// Its handshake fails without "h2". None: no encryption.
+  /// Its handshake must require "h2". Empty: plain text.
   MakeSecureStream secure = {};
-  std::shared_ptr<CallCredentials> credentials = {};  ///< None: calls have no `authorization`.
+  std::shared_ptr<CallCredentials> credentials = {};  ///< Null: no `authorization` header.
   HostSettings host = {};
   std::string user_agent = "sluice";
 
-  /// More are opened when all are full, which they are at the server's limit of streams.
+  /// Another connection is opened when all have reached the server's stream limit.
   std::size_t connections_max = 8;
-  /// Calls that are open at the same time, also those that wait for a connection.
+  /// Concurrent calls, including those that wait for a connection.
   std::size_t calls_max = 100'000;
   std::size_t message_bytes_max = std::size_t{64} * 1024 * 1024;  ///< Of one response.
   /// Error details list failed acknowledgements by id, possibly thousands.
@@ -36,11 +36,10 @@ struct GrpcChannelOptions {
   /// of our settings.
   Duration connect_timeout = absl::Seconds(20);
   env::BackoffPolicy backoff = {};
-  /// A server that sends nothing for this time is asked for a sign of life while there are calls,
-  /// and the connection is closed if there is none in time. It is asked twice at most until another
-  /// message is sent.
-  Duration silence_max = absl::Seconds(60);
-  Duration answer_within = absl::Seconds(20);
+  /// While there are calls, an inactive server is pinged after this time, and disconnected after a
+  /// further `ping_timeout`. At most two pings are sent between messages.
+  Duration ping_after = absl::Seconds(60);
+  Duration ping_timeout = absl::Seconds(20);
 };
 
 }  // namespace sluice::net

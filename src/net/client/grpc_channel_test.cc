@@ -46,7 +46,7 @@ TEST(GrpcChannel, MessagesOfAllSizesComeBack) {
   }
 }
 
-TEST(GrpcChannel, AnErrorBringsCodeMessageAndDetails) {
+TEST(GrpcChannel, AnErrorHasCodeMessageAndDetails) {
   TestServer server;
   const std::string details("\0\1binary\xff", 9);
   server.Add("/test/Fail", [&](TestCall& call) {
@@ -83,7 +83,7 @@ TEST(GrpcChannel, CallsComeFromManyThreads) {
   EXPECT_EQ(right, kThreads * kCalls);
 }
 
-// Holds calls until the test answers them.
+// Holds calls until the test responds to them.
 class HoldingServer {
  public:
   explicit HoldingServer(const ServerOptions& options = {}) {
@@ -94,13 +94,13 @@ class HoldingServer {
     });
     server_.Start(options);
   }
-  // Calls that their client has given up may arrive still.
+  // Calls that their client has cancelled may still arrive.
   ~HoldingServer() {
     {
       const std::lock_guard lock(mutex_);
       is_holding_ = false;
     }
-    AnswerAll();
+    RespondToAll();
   }
 
   /// The calls that are held, once there are so many.
@@ -112,7 +112,7 @@ class HoldingServer {
     const std::lock_guard lock(mutex_);
     return held_.size();
   }
-  void AnswerAll() {
+  void RespondToAll() {
     const std::lock_guard lock(mutex_);
     for (TestCall* call : held_) call->Reply("late");
     held_.clear();
@@ -173,7 +173,7 @@ TEST(GrpcChannel, CallsAboveTheServersLimitGetConnectionsAndThenWait) {
     const std::size_t expected = std::min<std::size_t>(left, 6);
     EXPECT_EQ(server.WaitFor(expected), expected);
     EXPECT_LE(server.server().server().connections(), 2U);
-    server.AnswerAll();
+    server.RespondToAll();
     left -= expected;
   }
   for (std::future<Outcome>& call : calls) EXPECT_EQ(call.get().response, "late");
@@ -187,18 +187,18 @@ TEST(GrpcChannel, TooManyCallsAreRefused) {
   std::future<Outcome> first = client.Start({"/test/Hold"}, "");
   EXPECT_EQ(client.Call("/test/Echo", "").status.code, StatusCode::kResourceExhausted);
   server.WaitFor(1);
-  server.AnswerAll();
+  server.RespondToAll();
   EXPECT_EQ(first.get().status.code, StatusCode::kOk);
   EXPECT_EQ(client.Call("/test/Echo", "").status.code, StatusCode::kOk);
 }
 
-TEST(GrpcChannel, ADrainingServerAnswersWhatItHas) {
+TEST(GrpcChannel, ADrainingServerCompletesOpenCalls) {
   HoldingServer server;
   ChannelClient client(server.server().port());
   std::future<Outcome> call = client.Start({"/test/Hold"}, "");
   server.WaitFor(1);
   std::thread stop([&] { server.server().Stop(absl::Seconds(30)); });
-  server.AnswerAll();
+  server.RespondToAll();
   EXPECT_EQ(call.get().response, "late");
   stop.join();
   const Outcome later = client.Call("/test/Echo", "");
@@ -209,7 +209,7 @@ TEST(GrpcChannel, ADrainingServerAnswersWhatItHas) {
 
 // --- Streams ---
 
-// What a stream brought, as text.
+// The events of a stream, as text.
 class Recorder final : public GrpcResponseHandler {
  public:
   struct Record {
@@ -240,7 +240,7 @@ class Recorder final : public GrpcResponseHandler {
   std::shared_ptr<GrpcClientCall>* const call_;
 };
 
-// Answers each message with itself.
+// Echoes each message.
 class EchoStream final : public GrpcMethod {
  public:
   GrpcHandler* Begin(GrpcCall* call) override { return new Handler(call); }
@@ -256,7 +256,7 @@ class EchoStream final : public GrpcMethod {
       call_->Finish({});
       delete this;
     }
-    void OnOver() override { delete this; }
+    void OnCancel() override { delete this; }
     GrpcCall* const call_;
   };
 };
@@ -278,7 +278,7 @@ TEST(GrpcChannel, AStreamGoesBothWaysUntilItIsClosed) {
   EXPECT_EQ(record.end.get_future().get().code, StatusCode::kOk);
 }
 
-TEST(GrpcChannel, APausedStreamBringsNothingAndKeepsItsOrder) {
+TEST(GrpcChannel, APausedStreamDeliversNothingAndKeepsItsOrder) {
   RawServer server([&](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
@@ -300,7 +300,7 @@ TEST(GrpcChannel, APausedStreamBringsNothingAndKeepsItsOrder) {
   std::future<GrpcStatus> end = record.end.get_future();
   for (const char* text : {"a", "ab", "abc"}) {
     record.WaitFor(text);
-    // Another call shows that the loop has gone on since.
+    // Another call shows that the loop has run since.
     EXPECT_EQ(client.Start({"/test/Other", absl::ZeroDuration()}, "").get().status.code,
               StatusCode::kDeadlineExceeded);
     EXPECT_EQ(record.Text(), text);
@@ -336,7 +336,7 @@ TEST(GrpcChannel, ARequestCarriesItsHeaders) {
                              "user-agent", "grpc-timeout", "authorization", "x-routing"}) {
       seen[name] = connection.Field(name);
     }
-    connection.Answer(stream, "");
+    connection.Respond(stream, "");
     connection.ReadRequest();
   });
   GrpcChannelOptions options;
@@ -390,7 +390,7 @@ TEST(GrpcChannel, ACallWithoutCredentialsSaysWhy) {
   EXPECT_EQ(outcome.status.message, "no credentials for the call: no token today");
 }
 
-// Answers when the test says so, perhaps too late.
+// Completes when the test says so, perhaps too late.
 class SlowCredentials final : public CallCredentials {
  public:
   void Get(std::string_view /*url*/, Done done) override { done_.set_value(std::move(done)); }

@@ -13,10 +13,10 @@ namespace {
 
 using absl::StatusCode;
 
-// A server that refuses a call so often is overloaded, which the caller should know.
+// A server that refuses a call this often is overloaded, which the caller should know.
 constexpr int kAttemptsMax = 3;
-// A stream that has sent more is not repeated. A single message always is: it is not copied.
-constexpr std::size_t kKeptBytesMax = std::size_t{256} * 1024;
+// A stream that has sent more is not retried. A single message always is: it is not copied.
+constexpr std::size_t kRetryBufferBytesMax = std::size_t{256} * 1024;
 
 }  // namespace
 
@@ -35,8 +35,8 @@ GrpcClientCall::~GrpcClientCall() = default;
 void GrpcClientCall::Start(Payload only_message) {
   self_ = shared_from_this();
   if (only_message.size > 0) {
-    kept_bytes_ = only_message.size;
-    kept_.push_back(std::move(only_message));
+    retry_buffer_bytes_ = only_message.size;
+    retry_buffer_.push_back(std::move(only_message));
     is_half_closed_ = true;
   }
   common_->loop->Post(this);
@@ -46,7 +46,7 @@ void GrpcClientCall::Post(absl::AnyInvocable<void(GrpcClientCall&)> function) {
   const std::lock_guard lock(mutex_);
   if (loop_ == nullptr) return;
   loop_->Post([self = shared_from_this(), function = std::move(function)]() mutable {
-    if (!self->is_over_) function(*self);
+    if (!self->is_finished_) function(*self);
   });
 }
 
@@ -54,19 +54,19 @@ void GrpcClientCall::Send(Payload message) {
   Post([message = std::move(message)](GrpcClientCall& call) mutable {
     if (call.stream_ != nullptr) {
       call.stream_->Send(message);
-      call.session_->NoteMessage();
+      call.session_->RecordMessageSent();
     }
-    if (call.stream_ != nullptr && !call.may_repeat_) return;
-    call.kept_bytes_ += message.size;
-    call.kept_.push_back(std::move(message));
-    call.KeepOrForget();
+    if (call.stream_ != nullptr && !call.may_retry_) return;
+    call.retry_buffer_bytes_ += message.size;
+    call.retry_buffer_.push_back(std::move(message));
+    call.LimitRetryBuffer();
   });
 }
 
 void GrpcClientCall::AwaitDrained() {
   Post([](GrpcClientCall& call) {
     const std::size_t waiting =
-        call.stream_ != nullptr ? call.stream_->queued_bytes() : call.kept_bytes_;
+        call.stream_ != nullptr ? call.stream_->queued_bytes() : call.retry_buffer_bytes_;
     if (waiting < Http2Stream::kQueueHighBytes) call.OnDrained();
   });
 }
@@ -134,34 +134,35 @@ void GrpcClientCall::Open(Http2ClientSession* session, const std::string* reason
   for (const HttpHeader& field : header.metadata()) {
     fields.push_back({field.name, field.value, true});
   }
-  GrpcClientStream::User* const user = this;
-  auto stream = std::make_unique<GrpcClientStream>(user, reason, request_.header);
+  GrpcClientStream::Listener* const listener = this;
+  auto stream = std::make_unique<GrpcClientStream>(listener, reason, request_.header);
   stream_ = stream.get();
   session->Open(std::move(stream), fields);
   ++attempts_;
-  for (const Payload& message : kept_) stream_->Send(message);
+  for (const Payload& message : retry_buffer_) stream_->Send(message);
   if (is_half_closed_) stream_->HalfClose();
-  KeepOrForget();
+  LimitRetryBuffer();
 }
 
-void GrpcClientCall::KeepOrForget() {
-  if (stream_ != nullptr && kept_.size() > 1 && kept_bytes_ > kKeptBytesMax) Forget();
+void GrpcClientCall::LimitRetryBuffer() {
+  if (stream_ != nullptr && retry_buffer_.size() > 1 && retry_buffer_bytes_ > kRetryBufferBytesMax)
+    ClearRetryBuffer();
 }
 
-void GrpcClientCall::Forget() {
-  may_repeat_ = false;
-  kept_.clear();
-  kept_bytes_ = 0;
+void GrpcClientCall::ClearRetryBuffer() {
+  may_retry_ = false;
+  retry_buffer_.clear();
+  retry_buffer_bytes_ = 0;
 }
 
 void GrpcClientCall::End(GrpcStatus status) {
-  if (std::exchange(is_over_, true)) return;
+  if (std::exchange(is_finished_, true)) return;
   common_->loop->timers().Clear(this);
   if (stream_ != nullptr) {
-    const bool is_answered = response_.has_status();
-    std::exchange(stream_, nullptr)->Leave(is_answered ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL);
+    const bool has_status = response_.has_status();
+    std::exchange(stream_, nullptr)->Detach(has_status ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL);
   }
-  Forget();
+  ClearRetryBuffer();
   {
     const std::lock_guard lock(mutex_);
     loop_ = nullptr;
@@ -172,10 +173,10 @@ void GrpcClientCall::End(GrpcStatus status) {
   handler->OnEnd(status);
 }
 
-void GrpcClientCall::OnTime() {
+void GrpcClientCall::OnTimer() {
   const bool is_without_token = common_->needs_tokens && authorization_.empty();
   const char* const where = response_.has_begun() ? "the response was not complete"
-                            : stream_ != nullptr  ? "the server did not answer"
+                            : stream_ != nullptr  ? "the server did not respond"
                             : attempts_ > 0       ? "the server refused the call before"
                             : is_without_token    ? "the call was still waiting for an access token"
                                                   : "the call was still waiting for a connection";
@@ -183,17 +184,17 @@ void GrpcClientCall::OnTime() {
        fmt::format("the deadline of the call to {} has passed: {}", common_->authority, where)});
 }
 
-// --- What the stream brings ---
+// --- Stream events ---
 
-void GrpcClientCall::OnHeader(const HeaderBlock& header, bool is_all) {
-  Forget();
-  response_.TakeHeader(header, is_all);
+void GrpcClientCall::OnHeader(const HeaderBlock& header, bool is_end_stream) {
+  ClearRetryBuffer();
+  response_.HandleHeader(header, is_end_stream);
   if (!response_.has_status()) handler_->OnHeader();
   Deliver({});
 }
 
 void GrpcClientCall::OnTrailers(const HeaderBlock& trailers) {
-  response_.TakeTrailers(trailers);
+  response_.HandleTrailers(trailers);
   Deliver({});
 }
 
@@ -209,7 +210,7 @@ void GrpcClientCall::OnData(std::string_view bytes) {
 }
 
 void GrpcClientCall::OnEnd() {
-  response_.TakeEnd();
+  response_.HandleEnd();
   Deliver({});
 }
 
@@ -217,7 +218,7 @@ void GrpcClientCall::Deliver(std::string_view bytes) {
   std::string_view message;
   while (!is_paused_ && response_.Next(&bytes, &message)) handler_->OnMessage(message);
   if (is_paused_) {
-    response_.Keep(bytes);
+    response_.Buffer(bytes);
   } else if (response_.has_status()) {
     return End(response_.TakeStatus());
   }
@@ -230,21 +231,22 @@ void GrpcClientCall::OnDrained() { handler_->OnDrained(); }
 
 void GrpcClientCall::OnReset(std::uint32_t code) {
   stream_ = nullptr;
-  if (code == NGHTTP2_REFUSED_STREAM && may_repeat_ && attempts_ < kAttemptsMax) {
+  if (code == NGHTTP2_REFUSED_STREAM && may_retry_ && attempts_ < kAttemptsMax) {
     return common_->channel->FindConnection(this);
   }
   if (code != NGHTTP2_REFUSED_STREAM || session_->closing_reason().empty()) {
     response_.End(StatusOfReset(code));
   } else {
-    response_.End({StatusCode::kUnavailable, fmt::format("the server closes its connections: {}",
-                                                         session_->closing_reason())});
+    response_.End(
+        {StatusCode::kUnavailable,
+         fmt::format("the server is closing its connections: {}", session_->closing_reason())});
   }
   Deliver({});
 }
 
 void GrpcClientCall::OnLost(const std::string& reason) {
   stream_ = nullptr;
-  was_cut_off_ = !response_.has_status();
+  was_disconnected_ = !response_.has_status();
   response_.End({StatusCode::kUnavailable, reason});
   Deliver({});
 }

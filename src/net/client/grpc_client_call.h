@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A gRPC call as a client has it, unary or a stream. It waits for a token and a connection, sends
-// what it has, and ends exactly once: with the server's status, at its deadline, by Cancel, or
-// because the server cannot be reached.
+// The client side of a unary or streaming gRPC call. It waits for a token and a connection, sends
+// its messages, and finishes exactly once: with the server's status, at its deadline, by Cancel, or
+// because the server is unreachable.
 //
-// A call that a server did not begin is sent again, on another connection if there is one. Nothing
-// else is: the caller knows whether a repetition does harm.
+// A call that the server did not start is retried transparently, on another connection if there is
+// one. Nothing else is retried, since only the caller knows whether that is safe.
 //
-// Threading: Send, AwaitDrained, HalfClose, Cancel and Resume from any thread, in the order of
-// each; the rest is on the loop's thread, as is the handler. Ownership: shared between the channel,
-// until the call ends, and whoever holds it, for any time.
+// Threading: Send, AwaitDrained, HalfClose, Cancel and Resume from any thread, ordered per thread;
+// the rest, and the handler, on the loop's thread.
+// Ownership: shared by the channel, until the call finishes, and by the caller, for any time.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,42 +33,42 @@
 
 namespace sluice::net {
 
-/// Hears of one call, on the loop's thread. Must not block, and not destroy the channel.
+/// The callbacks of one call, on the loop's thread. They must not block or destroy the channel.
 class GrpcResponseHandler {
  public:
   virtual ~GrpcResponseHandler() = default;
-  /// The response has begun, and is more than a status.
+  /// The response headers have arrived. Not called for a trailers-only response.
   virtual void OnHeader() {}
-  /// A message, there until the function returns.
+  /// `message` is valid until the function returns.
   virtual void OnMessage(std::string_view message) = 0;
-  /// What waits to be sent has become little again.
+  /// The send queue has dropped below its high watermark.
   virtual void OnDrained() {}
-  /// The call is over. The handler is destroyed next.
+  /// The call has finished. The handler is destroyed next.
   virtual void OnEnd(const GrpcStatus& status) = 0;
 };
 
 class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>,
-                             private GrpcClientStream::User,
+                             private GrpcClientStream::Listener,
                              private LoopTask,
                              private Timer {
  public:
-  /// What a call uses of its channel, on the loop's thread.
+  /// The channel's interface to its calls, on the loop's thread.
   class Channel {
    public:
-    /// The call begins. A status that is not OK ends it.
+    /// The call starts. An error fails it.
     virtual Status OnBegin(GrpcClientCall* call) = 0;
     /// Finds the value of `authorization`: SetToken follows, from any thread.
     virtual void FindToken(GrpcClientCall* call) = 0;
     /// Finds a connection: Open follows.
     virtual void FindConnection(GrpcClientCall* call) = 0;
-    /// The channel forgets the call.
+    /// The call has finished and must be unregistered.
     virtual void OnEnd(GrpcClientCall* call) = 0;
 
    protected:
     ~Channel() = default;
   };
 
-  /// What all calls of a channel have in common; outlives them.
+  /// State shared by the calls of a channel; outlives them.
   struct Common {
     EventLoop* loop = nullptr;
     Channel* channel = nullptr;
@@ -83,42 +83,42 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
                  std::unique_ptr<GrpcResponseHandler> handler);
   ~GrpcClientCall() override;
 
-  /// Queues a message that has its prefix (grpc_message.h).
+  /// Queues a length-prefixed message (grpc_message.h).
   void Send(Payload message);
-  /// OnDrained follows when little of what was sent so far still waits, also if that is so now.
+  /// OnDrained follows once the send queue is below its high watermark, even if it already is.
   void AwaitDrained();
   /// No more messages follow.
   void HalfClose();
-  /// Ends the call with CANCELLED unless it is over. The server may have done it nevertheless.
+  /// Fails an unfinished call with CANCELLED. The server may still process it.
   void Cancel();
-  /// Both when the call is over. Whether a server may have begun with it.
+  /// Whether a server may have started the call. Requires: the call has finished.
   [[nodiscard]] bool was_sent() const { return attempts_ > 0; }
-  /// Whether its connection ended before the response did.
-  [[nodiscard]] bool was_cut_off() const { return was_cut_off_; }
-  /// Within OnMessage: brings no more messages until Resume. The server is slowed down when the
-  /// stream's window is full.
+  /// Whether the connection closed before the response was complete. Requires the same.
+  [[nodiscard]] bool was_disconnected() const { return was_disconnected_; }
+  /// Within OnMessage: stops delivering messages until Resume. The server gets backpressure when
+  /// the stream's window is full.
   void Pause() { is_paused_ = true; }
   void Resume();
 
   // --- For the channel ---
-  /// Begins a call whose first message may be known already. Requires: called once, first.
+  /// Starts the call, with its only message if it is unary. Requires: called once, first.
   void Start(Payload only_message = {});
   void SetToken(StatusOr<std::string> authorization);
-  /// Sends the call on this connection, which takes calls. `reason`: why the connection has ended,
-  /// when it has; outlives the session.
+  /// Sends the call on a session that accepts calls. `reason` outlives the session, and holds the
+  /// cause once the connection has closed.
   void Open(Http2ClientSession* session, const std::string* reason);
   void End(GrpcStatus status);
   [[nodiscard]] const GrpcRequest& request() const { return request_; }
-  /// What is kept of the request.
-  [[nodiscard]] std::size_t request_bytes() const { return kept_bytes_; }
+  /// The size of the buffered request messages.
+  [[nodiscard]] std::size_t request_bytes() const { return retry_buffer_bytes_; }
 
  private:
-  /// Calls the function on the loop's thread unless the call is over by then.
+  /// Runs the function on the loop's thread, unless the call has finished by then.
   void Post(absl::AnyInvocable<void(GrpcClientCall&)> function);
   void Run() override;  // begins the call
-  void OnTime() override;
+  void OnTimer() override;
 
-  void OnHeader(const HeaderBlock& header, bool is_all) override;
+  void OnHeader(const HeaderBlock& header, bool is_end_stream) override;
   void OnTrailers(const HeaderBlock& trailers) override;
   void OnHeaderTooLarge(std::size_t bytes_max) override;
   void OnData(std::string_view bytes) override;
@@ -127,33 +127,33 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
   void OnReset(std::uint32_t code) override;
   void OnLost(const std::string& reason) override;
 
-  /// Hands out messages, then the status when it is known.
+  /// Delivers messages, then the status once it is known.
   void Deliver(std::string_view bytes);
-  void KeepOrForget();
-  void Forget();
+  void LimitRetryBuffer();
+  void ClearRetryBuffer();
 
   const Common* const common_;
   const GrpcRequest request_;
   std::unique_ptr<GrpcResponseHandler> handler_;
-  std::shared_ptr<GrpcClientCall> self_;  // until the call is over
+  std::shared_ptr<GrpcClientCall> self_;  // until the call finishes
   std::mutex mutex_;
-  EventLoop* loop_;  // guarded: null when the call is over
+  EventLoop* loop_;  // null once the call has finished
 
   std::string authorization_;
   env::MonotonicTime deadline_ = env::MonotonicTime::max();
   GrpcClientStream* stream_ = nullptr;     // while there is one
   Http2ClientSession* session_ = nullptr;  // of the stream
   GrpcResponse response_;
-  // The request's messages, while the call may have to be sent again.
-  absl::InlinedVector<Payload, 1> kept_;
-  std::size_t kept_bytes_ = 0;
-  std::size_t unaccepted_bytes_ = 0;  // came while paused; the stream's window is shut for them
+  // The request messages, for as long as the call may be retried.
+  absl::InlinedVector<Payload, 1> retry_buffer_;
+  std::size_t retry_buffer_bytes_ = 0;
+  std::size_t unaccepted_bytes_ = 0;  // received while paused; window update withheld
   int attempts_ = 0;
-  bool may_repeat_ = true;
+  bool may_retry_ = true;
   bool is_half_closed_ = false;
   bool is_paused_ = false;
-  bool is_over_ = false;
-  bool was_cut_off_ = false;
+  bool is_finished_ = false;
+  bool was_disconnected_ = false;
 };
 
 }  // namespace sluice::net

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One attempt of a call: the stream that its request is sent on. The call may live longer, since an
-// attempt that the server refused can be repeated.
+// The HTTP/2 stream of one attempt of a call. The call may outlive it, since a refused attempt can
+// be retried.
 //
 // Threading: the loop's thread.
-// Ownership: of the HTTP/2 session. It tells its user when it goes, unless the user left before.
+// Ownership: owned by the HTTP/2 session. Its destructor notifies the listener, unless detached.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,31 +22,31 @@ namespace sluice::net {
 
 class GrpcClientStream final : public Http2Stream {
  public:
-  class User {
+  class Listener {
    public:
-    virtual void OnHeader(const HeaderBlock& header, bool is_all) = 0;
+    virtual void OnHeader(const HeaderBlock& header, bool is_end_stream) = 0;
     virtual void OnTrailers(const HeaderBlock& trailers) = 0;
     virtual void OnData(std::string_view bytes) = 0;
     virtual void OnHeaderTooLarge(std::size_t bytes_max) = 0;
-    /// The response has ended in order.
+    /// The response has ended normally.
     virtual void OnEnd() = 0;
     virtual void OnDrained() = 0;
-    /// The stream was broken off with a code of HTTP/2, and is gone next.
+    /// The stream was reset with an HTTP/2 error code, and is destroyed next.
     virtual void OnReset(std::uint32_t code) = 0;
-    /// The connection has ended, for this reason. The stream is gone next.
+    /// The connection has closed, and the stream is being destroyed.
     virtual void OnLost(const std::string& reason) = 0;
 
    protected:
-    ~User() = default;
+    ~Listener() = default;
   };
 
-  /// `reason`: why the connection has ended, when it has; outlives the stream. `header`: kept,
-  /// since the session refers to it until the request has been sent.
-  GrpcClientStream(User* user, const std::string* reason,
+  /// `reason` outlives the stream, and holds the cause once the connection has closed. `header` is
+  /// retained, since the session refers to it until the request has been sent.
+  GrpcClientStream(Listener* listener, const std::string* reason,
                    std::shared_ptr<const GrpcRequestHeader> header)
-      : user_(user), reason_(reason), header_(std::move(header)) {}
+      : listener_(listener), reason_(reason), header_(std::move(header)) {}
   ~GrpcClientStream() override {
-    if (user_ != nullptr) user_->OnLost(*reason_);
+    if (listener_ != nullptr) listener_->OnLost(*reason_);
   }
 
   void Send(Payload message) { SendData(std::move(message)); }
@@ -54,13 +54,13 @@ class GrpcClientStream final : public Http2Stream {
     is_half_closed_ = true;
     EndBody();
   }
-  /// The user has taken bytes that OnData brought.
+  /// The listener has consumed bytes from OnData.
   void Accept(std::size_t bytes) {
     if (bytes > 0) OpenWindow(bytes);
   }
   void Hold(std::size_t bytes) { SetHeldBytes(bytes); }
-  /// The user hears nothing more. What is unfinished is broken off.
-  void Leave(std::uint32_t code);
+  /// Stops all callbacks, and resets the stream if it is incomplete.
+  void Detach(std::uint32_t code);
 
  private:
   void OnHeaders(const HeaderBlock& headers) override;
@@ -71,7 +71,7 @@ class GrpcClientStream final : public Http2Stream {
   void OnDrained() override;
   void OnClose(std::uint32_t code) override;
 
-  User* user_;  // null when it left
+  Listener* listener_;  // null once detached
   const std::string* const reason_;
   const std::shared_ptr<const GrpcRequestHeader> header_;
   bool is_half_closed_ = false;

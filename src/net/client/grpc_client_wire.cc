@@ -48,7 +48,7 @@ std::string FormatGrpcTimeout(Duration timeout) {
   constexpr std::int64_t kSecondsMax = 99'999'999;  // eight digits
   if (timeout > absl::Seconds(kSecondsMax)) return {};
   std::int64_t micros = std::max<std::int64_t>(1, absl::ToInt64Microseconds(timeout));
-  std::int64_t step = 1;  // the largest power of ten of which there are a hundred, up to a second
+  std::int64_t step = 1;  // a power of ten, at most one percent of the timeout and one second
   while (step < kSecond && micros >= 1000 * step) step *= 10;
   micros = (micros + step - 1) / step * step;
   const auto [unit, name] = micros % kSecond == 0  ? std::pair(kSecond, 'S')
@@ -68,7 +68,8 @@ GrpcStatus StatusOfFields(const HeaderBlock& fields) {
   const std::optional<int> code = ParseNumber<int>(text);
   if (!code || *code < 0 || *code > kCodeMax) {
     status.code = StatusCode::kUnknown;
-    if (status.message.empty()) status.message = fmt::format("grpc-status is {}", Quote(text));
+    if (status.message.empty())
+      status.message = fmt::format("invalid grpc-status: {}", Quote(text));
     return status;
   }
   status.code = static_cast<StatusCode>(*code);
@@ -84,7 +85,7 @@ GrpcStatus StatusOfFields(const HeaderBlock& fields) {
 GrpcStatus StatusOfHttp(std::string_view http_status) {
   GrpcStatus status{
       StatusCode::kUnknown,
-      fmt::format("the server answers with HTTP status {}, not as a gRPC server", http_status)};
+      fmt::format("the server responded with HTTP status {}, not with gRPC", http_status)};
   if (http_status == "400") status.code = StatusCode::kInternal;
   if (http_status == "401") status.code = StatusCode::kUnauthenticated;
   if (http_status == "403") status.code = StatusCode::kPermissionDenied;
@@ -96,11 +97,11 @@ GrpcStatus StatusOfHttp(std::string_view http_status) {
   return status;
 }
 
-// The table is "HTTP2 Transport Mapping" of gRPC's protocol, but for CANCEL: servers send it for
-// calls that they give up themselves.
+// The table is "HTTP2 Transport Mapping" of gRPC's protocol, except for CANCEL: servers send it for
+// calls that they abort themselves.
 GrpcStatus StatusOfReset(std::uint32_t code) {
   GrpcStatus status{StatusCode::kInternal,
-                    fmt::format("the server broke the call off: {}", nghttp2_http2_strerror(code))};
+                    fmt::format("the server reset the stream: {}", nghttp2_http2_strerror(code))};
   if (code == NGHTTP2_REFUSED_STREAM || code == NGHTTP2_CANCEL) {
     status.code = StatusCode::kUnavailable;
   }

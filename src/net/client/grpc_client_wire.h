@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How a client reads the outcome of a gRPC call, and writes its deadline (the reverse of
-// grpc_wire.h).
+// The client's counterpart of grpc_wire.h: decodes the status of a call and encodes its deadline.
 //
 // Threading: pure functions, any thread.
 
@@ -19,15 +18,15 @@ namespace sluice::net {
 /// The reverse of EncodeGrpcMessage. Invalid escapes stay as they are, as gRPC demands.
 [[nodiscard]] std::string DecodeGrpcMessage(std::string_view text);
 
-/// The value of grpc-timeout, or nothing for one too long to be written. Rounded up by less than
-/// one percent: equal timeouts then have equal values, which header compression makes one byte.
+/// The value of grpc-timeout; empty if it is too long to encode. Rounded up by less than one
+/// percent, so that equal timeouts have equal values, which HPACK compresses to one byte.
 [[nodiscard]] std::string FormatGrpcTimeout(Duration timeout);
 
-/// What grpc-status and its fields say. Requires: there is a grpc-status.
+/// Decodes grpc-status and its related fields. Requires: there is a grpc-status.
 [[nodiscard]] GrpcStatus StatusOfFields(const HeaderBlock& fields);
-/// What a response without grpc-status means, by its HTTP status.
+/// Maps the HTTP status of a response without grpc-status.
 [[nodiscard]] GrpcStatus StatusOfHttp(std::string_view http_status);
-/// What a stream means that was broken off with a code of HTTP/2.
+/// Maps the HTTP/2 error code of a stream reset.
 [[nodiscard]] GrpcStatus StatusOfReset(std::uint32_t code);
 
 }  // namespace sluice::net

@@ -31,7 +31,7 @@ TEST(GrpcClientWire, ATimeoutIsRoundedUpByLessThanOnePercent) {
   }
 }
 
-TEST(GrpcClientWire, AStatusThatIsNoneIsUnknown) {
+TEST(GrpcClientWire, AnInvalidStatusIsUnknown) {
   HeaderBlock fields;
   fields.Add("grpc-status", "17");
   EXPECT_EQ(StatusOfFields(fields).code, absl::StatusCode::kUnknown);

@@ -8,12 +8,12 @@
 namespace sluice::net {
 namespace {
 
-// Servers on gRPC close connections with more pings than this between two messages.
+// gRPC servers close connections with more pings than this between two messages.
 constexpr int kPingsMax = 2;
-// Connections that hold less are not closed when memory is short.
-constexpr std::size_t kLightBytes = std::size_t{1} << 20;
+// Smaller connections are not closed when the budget is exceeded.
+constexpr std::size_t kSmallConnectionBytes = std::size_t{1} << 20;
 
-// All deadlines are here, where the name lookup counts too and only open calls need pings.
+// This class has its own timers: they include the DNS lookup, and ping only during calls.
 KeepAlive NoKeepAlive() { return {.handshake_max = absl::InfiniteDuration()}; }
 
 }  // namespace
@@ -26,8 +26,8 @@ GrpcConnection::GrpcConnection(EventLoop* loop, MemoryBudget* budget,
       to_(to.ToString()),
       host_(to.host),
       owner_(owner),
-      connected_until_(env::After(loop->now(), options->connect_timeout)),
-      connector_(loop, options->host, to, connected_until_) {
+      connect_deadline_(env::After(loop->now(), options->connect_timeout)),
+      connector_(loop, options->host, to, connect_deadline_) {
   connector_.Start([this](StatusOr<UniqueFd> socket) { OnSocket(std::move(socket)); });
 }
 
@@ -42,8 +42,8 @@ void GrpcConnection::OnSocket(StatusOr<UniqueFd> socket) {
   Connection::Owner* const owner = this;
   connection_ =
       std::make_unique<Connection>(loop_, budget_, *std::move(stream), NoKeepAlive(), owner);
-  if (!connection_->Start()) return End("the system cannot watch one more descriptor");
-  loop_->timers().Set(this, connected_until_);
+  if (!connection_->Start()) return End("cannot add a file descriptor to epoll");
+  loop_->timers().Set(this, connect_deadline_);
 }
 
 std::unique_ptr<Session> GrpcConnection::MakeSession(Connection* /*connection*/) {
@@ -59,20 +59,20 @@ Http2ClientSession* GrpcConnection::Use() {
   return session_;
 }
 
-void GrpcConnection::OnRoom() {
-  if (session_->is_ready() && !std::exchange(was_ready_, true) && !is_too_heavy_) {
+void GrpcConnection::OnCapacity() {
+  if (session_->is_ready() && !std::exchange(was_ready_, true) && !is_over_budget_) {
     loop_->timers().Set(this, env::After(loop_->now(), options_->connect_timeout));
   }
-  if (session_->HasBegun() && !std::exchange(had_begun_, true) && !is_too_heavy_) {
-    loop_->timers().Set(this, env::After(loop_->now(), options_->silence_max));
+  if (session_->IsEstablished() && !std::exchange(was_established_, true) && !is_over_budget_) {
+    loop_->timers().Set(this, env::After(loop_->now(), options_->ping_after));
   }
-  owner_->OnRoom();
+  owner_->OnCapacity();
 }
 
-void GrpcConnection::OnPingAnswered() {
-  if (is_too_heavy_ || !std::exchange(is_asked_, false)) return;
-  session_->TakeHeard();  // the silence begins now
-  loop_->timers().Set(this, env::After(loop_->now(), options_->silence_max));
+void GrpcConnection::OnPingAck() {
+  if (is_over_budget_ || !std::exchange(is_ping_pending_, false)) return;
+  session_->TakeReadActivity();  // restarts the inactivity period
+  loop_->timers().Set(this, env::After(loop_->now(), options_->ping_after));
 }
 
 void GrpcConnection::OnEnd(Connection* connection) {
@@ -80,7 +80,7 @@ void GrpcConnection::OnEnd(Connection* connection) {
     return End(fmt::format("no connection to {}: {}", to_, Message(connection->error())));
   }
   if (!session_->closing_reason().empty()) {
-    return End(fmt::format("{} closes the connection: {}", to_, session_->closing_reason()));
+    return End(fmt::format("{} closed the connection: {}", to_, session_->closing_reason()));
   }
   if (!session_->is_ready()) return End(fmt::format("{} does not speak HTTP/2", to_));
   const Status& error = connection->error();
@@ -89,25 +89,28 @@ void GrpcConnection::OnEnd(Connection* connection) {
 }
 
 void GrpcConnection::OnMemoryExceeded() {
-  if (connection_->held_bytes() < kLightBytes || std::exchange(is_too_heavy_, true)) return;
+  if (connection_->held_bytes() < kSmallConnectionBytes || std::exchange(is_over_budget_, true))
+    return;
   loop_->timers().Set(this, loop_->now());
 }
 
-void GrpcConnection::OnTime() {
-  if (is_too_heavy_) return End(fmt::format("the client has no memory for what {} sends", to_));
-  if (!is_ready()) return End(fmt::format("{} accepted, but did not answer in time", to_));
-  if (!had_begun_) return End(fmt::format("{} did not acknowledge the HTTP/2 settings", to_));
-  if (session_->TakeMessage()) pings_ = 0;
-  Duration next = options_->silence_max;
-  if (session_->TakeHeard()) {
-    is_asked_ = false;
-  } else if (is_asked_) {
-    return End(fmt::format("{} gives no sign of life", to_));
+void GrpcConnection::OnTimer() {
+  if (is_over_budget_)
+    return End(fmt::format("the client has insufficient memory for the responses of {}", to_));
+  if (!is_ready())
+    return End(fmt::format("{} accepted the connection, but did not respond in time", to_));
+  if (!was_established_) return End(fmt::format("{} did not acknowledge the HTTP/2 settings", to_));
+  if (session_->TakeMessageSent()) pings_ = 0;
+  Duration next = options_->ping_after;
+  if (session_->TakeReadActivity()) {
+    is_ping_pending_ = false;
+  } else if (is_ping_pending_) {
+    return End(fmt::format("{} did not respond to a keepalive ping", to_));
   } else if (calls() > 0 && pings_ < kPingsMax) {
     ++pings_;
-    is_asked_ = true;
+    is_ping_pending_ = true;
     session_->Ping();
-    next = options_->answer_within;
+    next = options_->ping_timeout;
   }
   loop_->timers().Set(this, env::After(loop_->now(), next));
 }

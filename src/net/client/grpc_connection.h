@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A connection of a channel, from the name lookup to its end.
+// One connection of a channel, from the DNS lookup until it closes.
 //
 // Threading: the loop's thread.
-// Ownership: belongs to a channel, which deletes it when it hears of its end.
-// Failure: the end has a cause, which names the host.
+// Ownership: owned by a channel, which deletes it in OnEnd.
+// Failure: the cause of the close names the host.
 
 #include <cstddef>
 #include <memory>
@@ -27,9 +27,9 @@ class GrpcConnection final : private Connection::Owner,
  public:
   class Owner {
    public:
-    /// More calls may fit than before.
-    virtual void OnRoom() = 0;
-    /// The connection is of no more use and is to be deleted. `cause` is never OK.
+    /// The connection may have capacity for more calls.
+    virtual void OnCapacity() = 0;
+    /// The connection has closed and must be deleted. `cause` is never OK.
     virtual void OnEnd(GrpcConnection* connection, const Status& cause) = 0;
 
    protected:
@@ -46,14 +46,16 @@ class GrpcConnection final : private Connection::Owner,
   /// No more calls can begin.
   [[nodiscard]] bool is_closing() const { return is_ready() && session_->is_closing(); }
   /// One more call can begin now.
-  [[nodiscard]] bool HasRoom() const { return is_ready() && session_->HasRoom() && !is_closing(); }
+  [[nodiscard]] bool HasCapacity() const {
+    return is_ready() && session_->HasCapacity() && !is_closing();
+  }
   [[nodiscard]] std::size_t calls() const { return session_ == nullptr ? 0 : session_->streams(); }
   /// Whether a call was ever sent.
   [[nodiscard]] bool is_used() const { return is_used_; }
 
-  /// The session for one more call. Requires: HasRoom.
+  /// The session for one more call. Requires: HasCapacity.
   Http2ClientSession* Use();
-  /// Why the connection has ended, when it has.
+  /// Holds the cause once the connection has closed.
   [[nodiscard]] const std::string* reason() const { return &reason_; }
 
  private:
@@ -61,9 +63,9 @@ class GrpcConnection final : private Connection::Owner,
   std::unique_ptr<Session> MakeSession(Connection* connection) override;
   void OnEnd(Connection* connection) override;
   void OnMemoryExceeded() override;
-  void OnRoom() override;
-  void OnPingAnswered() override;
-  void OnTime() override;
+  void OnCapacity() override;
+  void OnPingAck() override;
+  void OnTimer() override;
   void End(const std::string& reason);
 
   EventLoop* const loop_;
@@ -72,17 +74,17 @@ class GrpcConnection final : private Connection::Owner,
   const std::string to_;    // for messages
   const std::string host_;  // to be verified
   GrpcConnection::Owner* const owner_;
-  const env::MonotonicTime connected_until_;
+  const env::MonotonicTime connect_deadline_;
   std::string reason_;
   HostConnector connector_;
   std::unique_ptr<Connection> connection_;  // null while the socket is being connected
   Http2ClientSession* session_ = nullptr;   // of the connection
   int pings_ = 0;                           // since the last message
-  bool is_asked_ = false;                   // for a sign of life
+  bool is_ping_pending_ = false;
   bool is_used_ = false;
-  bool was_ready_ = false;  // the timer is the one for the acknowledgement of our settings
-  bool had_begun_ = false;  // the timer is the one for silence
-  bool is_too_heavy_ = false;
+  bool was_ready_ = false;        // the timer is for the SETTINGS ack
+  bool was_established_ = false;  // the timer is for keepalive
+  bool is_over_budget_ = false;
 };
 
 }  // namespace sluice::net

@@ -27,7 +27,7 @@ using testing::TestServer;
 
 constexpr char kDetails[] = "\0\1binary\xff";
 
-// Sends each message back; "/test/Fail" fails, "/test/Gzip" packs its messages.
+// Echoes each message; "/test/Fail" fails, "/test/Gzip" compresses its messages.
 class EchoReactor final : public grpc::ServerGenericBidiReactor {
  public:
   explicit EchoReactor(grpc::GenericCallbackServerContext* context) {
@@ -94,7 +94,7 @@ TEST(GrpcInterop, MessagesOfAllSizesComeBack) {
   }
 }
 
-TEST(GrpcInterop, AnErrorBringsCodeMessageAndDetails) {
+TEST(GrpcInterop, AnErrorHasCodeMessageAndDetails) {
   const GrpcServer server;
   const Outcome outcome = ChannelClient(server.port()).Call("/test/Fail", "");
   EXPECT_EQ(outcome.status.code, StatusCode::kNotFound);

@@ -18,11 +18,11 @@ const std::uint8_t* Bytes(std::string_view text) {
 
 Status Check(const std::string& path, const std::vector<HttpHeader>& metadata) {
   if (!path.starts_with('/') || nghttp2_check_path(Bytes(path), path.size()) == 0) {
-    return InvalidArgument("\"{}\" is no path of a method", Quote(path));
+    return InvalidArgument("\"{}\" is not a valid method path", Quote(path));
   }
   for (const auto& [name, value] : metadata) {
     if (name.starts_with(':') || nghttp2_check_header_name(Bytes(name), name.size()) == 0) {
-      return InvalidArgument("\"{}\" is no name of metadata", Quote(name));
+      return InvalidArgument("\"{}\" is not a valid metadata name", Quote(name));
     }
     if (nghttp2_check_header_value_rfc9113(Bytes(value), value.size()) == 0) {
       return InvalidArgument("the value of {} cannot be sent as metadata", name);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a client asks of a gRPC server, apart from the messages.
+// The method, metadata and timeout of a client's gRPC call.
 //
 // Threading: values; a header may be shared by calls of any threads.
 
@@ -16,18 +16,17 @@
 
 namespace sluice::net {
 
-/// The path of a method and the metadata of its calls. Checked once, so that callers with many
-/// equal calls share one.
+/// The path and metadata of a method's calls. Validated once, so that many calls can share it.
 class GrpcRequestHeader {
  public:
-  /// `path`: `/google.pubsub.v1.Publisher/Publish`. Names of metadata are in small letters; values
-  /// of names that end in "-bin" are encoded (EncodeBinaryField).
+  /// `path`: `/google.pubsub.v1.Publisher/Publish`. Metadata names are lower case; the values of
+  /// "-bin" names are already encoded (EncodeBinaryField).
   explicit GrpcRequestHeader(std::string path, std::vector<HttpHeader> metadata = {});
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const std::vector<HttpHeader>& metadata() const { return metadata_; }
-  /// INVALID_ARGUMENT when HTTP/2 cannot carry it. Servers would break such a call off, and not say
-  /// why.
+  /// INVALID_ARGUMENT if it is not valid in HTTP/2. Servers would reset such a call without a
+  /// reason.
   [[nodiscard]] const Status& status() const { return status_; }
 
  private:

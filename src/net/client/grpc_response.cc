@@ -17,7 +17,7 @@ using absl::StatusCode;
 
 namespace {
 
-GrpcStatus StatusOfWhole(const HeaderBlock& header) {
+GrpcStatus StatusOfTrailersOnly(const HeaderBlock& header) {
   GrpcStatus status = StatusOfFields(header);
   if (status.code == StatusCode::kUnauthenticated) {
     status.message += ClockDifference(header.Find("date"), env::SystemClock().Now());
@@ -27,25 +27,26 @@ GrpcStatus StatusOfWhole(const HeaderBlock& header) {
 
 }  // namespace
 
-void GrpcResponse::TakeHeader(const HeaderBlock& header, bool is_all) {
+void GrpcResponse::HandleHeader(const HeaderBlock& header, bool is_end_stream) {
   has_begun_ = true;
-  if (is_all && !header.Find("grpc-status").empty()) return End(StatusOfWhole(header));
+  if (is_end_stream && !header.Find("grpc-status").empty())
+    return End(StatusOfTrailersOnly(header));
   const std::string_view http_status = header.Find(":status");
   if (http_status != "200") return End(StatusOfHttp(http_status));
   const std::string_view type = header.Find("content-type");
   if (!type.starts_with("application/grpc")) {
-    return End({StatusCode::kUnknown,
-                fmt::format("the server answers with content of type \"{}\", not as a gRPC server",
-                            Quote(type))});
+    return End(
+        {StatusCode::kUnknown,
+         fmt::format("the server responded with content type \"{}\", not with gRPC", Quote(type))});
   }
   is_gzip_ = header.Find("grpc-encoding") == "gzip";
 }
 
-void GrpcResponse::TakeTrailers(const HeaderBlock& trailers) {
+void GrpcResponse::HandleTrailers(const HeaderBlock& trailers) {
   if (!trailers.Find("grpc-status").empty()) End(StatusOfFields(trailers));
 }
 
-void GrpcResponse::TakeEnd() {
+void GrpcResponse::HandleEnd() {
   End({StatusCode::kInternal, "the server ended the call without a status"});
 }
 
@@ -61,22 +62,23 @@ GrpcStatus GrpcResponse::TakeStatus() {
 }
 
 bool GrpcResponse::Next(std::string_view* bytes, std::string_view* message) {
-  if (!kept_.empty()) {
-    kept_.append(*bytes);
+  if (!buffered_.empty()) {
+    buffered_.append(*bytes);
     *bytes = {};
   }
-  std::string_view rest = kept_.empty() ? *bytes : std::string_view(kept_).substr(kept_at_);
+  std::string_view rest =
+      buffered_.empty() ? *bytes : std::string_view(buffered_).substr(buffered_offset_);
   const std::size_t before = rest.size();
   GrpcMessageReader::Result result = GrpcMessageReader::Result::kNeedMore;
   if (!is_broken_) result = reader_.Next(&rest);
-  if (kept_.empty()) {
+  if (buffered_.empty()) {
     *bytes = rest;
   } else {
-    kept_at_ += before - rest.size();
+    buffered_offset_ += before - rest.size();
   }
   if (result == GrpcMessageReader::Result::kMessage) {
     *message = reader_.message();
-    if (!reader_.is_compressed() || Unpack(message)) return true;
+    if (!reader_.is_compressed() || Decompress(message)) return true;
   }
   if (result == GrpcMessageReader::Result::kTooLarge) {
     status_ = {StatusCode::kResourceExhausted,
@@ -84,29 +86,29 @@ bool GrpcResponse::Next(std::string_view* bytes, std::string_view* message) {
                            reader_.message_bytes(), message_bytes_max_)};
   }
   if (result == GrpcMessageReader::Result::kInvalid) {
-    status_ = {StatusCode::kInternal, "the response's body is not cut into messages"};
+    status_ = {StatusCode::kInternal, "the response body has invalid gRPC framing"};
   }
   is_broken_ = is_broken_ || result != GrpcMessageReader::Result::kNeedMore;
-  std::string().swap(kept_);
-  kept_at_ = 0;
+  std::string().swap(buffered_);
+  buffered_offset_ = 0;
   *bytes = {};
   return false;
 }
 
-bool GrpcResponse::Unpack(std::string_view* message) {
+bool GrpcResponse::Decompress(std::string_view* message) {
   if (!is_gzip_) {
-    status_ = {StatusCode::kInternal, "the response is compressed, and not with gzip"};
+    status_ = {StatusCode::kInternal, "the response uses an unsupported compression"};
     return false;
   }
-  const GunzipResult result = Gunzip(*message, message_bytes_max_, &unpacked_);
-  *message = unpacked_;
+  const GunzipResult result = Gunzip(*message, message_bytes_max_, &decompressed_);
+  *message = decompressed_;
   if (result == GunzipResult::kInvalid) {
-    status_ = {StatusCode::kInternal, "the response is marked as gzip and is none"};
+    status_ = {StatusCode::kInternal, "the response is marked as gzip but is not valid gzip"};
   }
   if (result == GunzipResult::kTooLarge) {
-    status_ = {
-        StatusCode::kResourceExhausted,
-        fmt::format("the response unpacks to more than the {} bytes allowed", message_bytes_max_)};
+    status_ = {StatusCode::kResourceExhausted,
+               fmt::format("the response decompresses to more than the {} bytes allowed",
+                           message_bytes_max_)};
   }
   return result == GunzipResult::kDone;
 }

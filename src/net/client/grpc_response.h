@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The response to a gRPC call as its stream brings it: messages, then a status. Messages can wait
-// here; the status comes after the last.
+// Decodes the response of a gRPC call: messages, then a status. Messages can be buffered here; the
+// status is delivered after the last one.
 //
 // Threading: one thread.
-// Failure: whatever is not a response of gRPC becomes a status that says so.
+// Failure: anything that is not a gRPC response becomes an error status.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,41 +24,41 @@ class GrpcResponse {
   explicit GrpcResponse(std::size_t message_bytes_max)
       : message_bytes_max_(message_bytes_max), reader_(message_bytes_max) {}
 
-  // --- What the stream brings ---
-  /// `is_all`: neither messages nor trailers follow.
-  void TakeHeader(const HeaderBlock& header, bool is_all);
-  void TakeTrailers(const HeaderBlock& trailers);
-  /// The stream has ended in order.
-  void TakeEnd();
-  /// The call ends after the messages that are here. Only the first status counts.
+  // --- Input from the stream ---
+  /// `is_end_stream`: neither messages nor trailers follow.
+  void HandleHeader(const HeaderBlock& header, bool is_end_stream);
+  void HandleTrailers(const HeaderBlock& trailers);
+  /// The stream has ended normally.
+  void HandleEnd();
+  /// Finishes the call after the buffered messages. Only the first status counts.
   void End(GrpcStatus status);
 
-  // --- What the call gets ---
-  /// The next message, from what was kept and `bytes`, whose front it takes. The message is there
-  /// until the next call. False when there is none; then nothing is left of `bytes`.
+  // --- Output to the call ---
+  /// Reads the next message from the buffer and the front of `bytes`. It is valid until the next
+  /// call. Returns false if there is none, and has then consumed all of `bytes`.
   bool Next(std::string_view* bytes, std::string_view* message);
-  /// Keeps bytes for a later Next.
-  void Keep(std::string_view bytes) { kept_.append(bytes); }
+  /// Buffers bytes for a later Next.
+  void Buffer(std::string_view bytes) { buffered_.append(bytes); }
 
-  /// Whether the header has come: the server has begun with the call.
+  /// Whether the headers have arrived, which means that the server has started the call.
   [[nodiscard]] bool has_begun() const { return has_begun_; }
-  /// Whether the call has come to a status. It counts when Next has returned false.
+  /// Whether the status is known. It takes effect once Next has returned false.
   [[nodiscard]] bool has_status() const { return status_.has_value(); }
   /// Requires: has_status().
   [[nodiscard]] GrpcStatus TakeStatus();
-  [[nodiscard]] std::size_t held_bytes() const { return kept_.size() + reader_.held_bytes(); }
+  [[nodiscard]] std::size_t held_bytes() const { return buffered_.size() + reader_.held_bytes(); }
 
  private:
-  bool Unpack(std::string_view* message);
+  bool Decompress(std::string_view* message);
 
   const std::size_t message_bytes_max_;
   GrpcMessageReader reader_;
-  std::string kept_;
-  std::size_t kept_at_ = 0;  // what of it was read
-  std::string unpacked_;
+  std::string buffered_;
+  std::size_t buffered_offset_ = 0;  // the bytes before it are consumed
+  std::string decompressed_;
   std::optional<GrpcStatus> status_;
   bool is_broken_ = false;  // no more messages can be read
-  bool is_gzip_ = false;    // what messages that are marked as compressed are
+  bool is_gzip_ = false;    // the encoding of compressed messages
   bool has_begun_ = false;
 };
 

@@ -11,7 +11,7 @@ HostConnector::HostConnector(EventLoop* loop, HostSettings settings, HostPort to
 
 HostConnector::~HostConnector() {
   loop_->timers().Clear(this);
-  loop_->Withdraw(this);
+  loop_->Unschedule(this);
 }
 
 void HostConnector::Start(Done done) {
@@ -42,7 +42,7 @@ void HostConnector::OpenTunnel(StatusOr<UniqueFd> socket) {
   tunnel_->Start([this](StatusOr<UniqueFd> open) { Finish(std::move(open)); });
 }
 
-void HostConnector::OnTime() {
+void HostConnector::OnTimer() {
   const std::string to = to_.ToString();
   if (tunnel_ != nullptr) {
     return Finish(

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects a socket to a host by its name: looks up its addresses, or those of the proxy that leads
-// there, tries them, and asks the proxy.
+// Connects a socket to a host: resolves its name or that of its proxy, tries the addresses, and
+// opens a tunnel through the proxy.
 //
 // Threading: the loop's thread.
-// Ownership: destroying a connector gives up.
-// Failure: UNAVAILABLE with the cause; also when the deadline passes.
+// Ownership: destroying a connector cancels it.
+// Failure: UNAVAILABLE with the cause, also when the deadline passes.
 
 #include <memory>
 #include <optional>
@@ -33,7 +33,7 @@ struct HostSettings {
 
 class HostConnector final : private LoopTask, private Timer {
  public:
-  /// The socket does not block and sends at once.
+  /// The socket is non-blocking and has TCP_NODELAY.
   using Done = absl::AnyInvocable<void(StatusOr<UniqueFd>)>;
 
   HostConnector(EventLoop* loop, HostSettings settings, HostPort to, env::MonotonicTime deadline);
@@ -46,7 +46,7 @@ class HostConnector final : private LoopTask, private Timer {
   void Run() override;
   void Connect(StatusOr<std::vector<SocketAddress>> addresses);
   void OpenTunnel(StatusOr<UniqueFd> socket);
-  void OnTime() override;
+  void OnTimer() override;
   void Finish(StatusOr<UniqueFd> result);
 
   EventLoop* const loop_;
@@ -55,7 +55,7 @@ class HostConnector final : private LoopTask, private Timer {
   const env::MonotonicTime deadline_;
   Done done_;
   std::optional<Proxy> proxy_;
-  // The steps; a finished one stays, since it may be what is calling.
+  // A finished step is kept, since it may still be on the stack.
   std::unique_ptr<NameLookup> lookup_;
   std::unique_ptr<SocketConnector> connector_;
   std::unique_ptr<ProxyTunnel> tunnel_;

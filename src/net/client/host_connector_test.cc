@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The way to a server: names, addresses and proxies.
+// Connecting to a server: names, addresses and proxies.
 
 #include "net/client/host_connector.h"
 
@@ -55,7 +55,7 @@ TEST(HostConnector, ARefusedConnectionNamesTheAddress) {
       "connecting to 127.0.0.1:" + std::to_string(closed.port()) + " failed: Connection refused");
 }
 
-TEST(HostConnector, ANameLeadsToTheFirstAddressThatAnswers) {
+TEST(HostConnector, ANameConnectsToItsFirstReachableAddress) {
   TestServer server;
   server.Start();
   const ClosedPort first("127.0.0.2:" + std::to_string(server.port()));
@@ -75,7 +75,7 @@ TEST(HostConnector, AnUnknownNameIsNamed) {
                     "the name none.test was not found");
 }
 
-TEST(HostConnector, ATargetThatIsNoneIsInvalid) {
+TEST(HostConnector, AMalformedTargetIsInvalid) {
   for (const char* target : {"", "host", "host:0", "host:70000", "http://host:80", "[::1", ":80"}) {
     const Outcome outcome = ChannelClient(std::string(target)).Call("/test/Echo", "");
     EXPECT_EQ(outcome.status.code, StatusCode::kInvalidArgument) << target;
@@ -95,7 +95,7 @@ std::string ReadConnect(RawConnection& connection) {
   return request;
 }
 
-// Names are the proxy's matter: the name server is there to hear of none.
+// The proxy resolves names, so the name server must get no query.
 GrpcChannelOptions Through(const RawServer& proxy, const NameServer& names) {
   GrpcChannelOptions options;
   options.host.name_servers = names.address();
@@ -113,7 +113,7 @@ TEST(HostConnector, AProxyIsAskedForTheHostByItsName) {
     connection.Write("HTTP/1.1 200 OK\r\nVia: test\r\n\r\n" + settings);
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();
-    connection.Answer(stream, "through");
+    connection.Respond(stream, "through");
     connection.ReadRequest();
   });
   {
@@ -137,7 +137,7 @@ TEST(HostConnector, AProxysRefusalIsQuoted) {
                     "refuses to connect to server.test:443: 407 Proxy Authentication Required");
 }
 
-TEST(HostConnector, AProxyThatTalksWithoutEndIsLeft) {
+TEST(HostConnector, AnEndlessProxyResponseFails) {
   const NameServer names({});
   RawServer proxy([](RawConnection& connection) {
     ReadConnect(connection);
@@ -147,7 +147,7 @@ TEST(HostConnector, AProxyThatTalksWithoutEndIsLeft) {
                     "header above 16384 bytes");
 }
 
-TEST(HostConnector, ASilentProxyIsGivenUp) {
+TEST(HostConnector, ASilentProxyTimesOut) {
   const NameServer names({});
   RawServer proxy([](RawConnection& connection) {
     while (!connection.ReadSome().empty()) {

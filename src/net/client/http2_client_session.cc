@@ -27,35 +27,35 @@ struct Http2ClientSession::Callbacks {
                                               {reinterpret_cast<const char*>(value), value_size});
     if (is_added) return 0;
     Http2Stream* const stream = StreamOf(session, frame->hd.stream_id);
-    if (stream != nullptr) Self(user).PassTooLarge(stream);
+    if (stream != nullptr) Self(user).DeliverHeaderTooLarge(stream);
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // resets the stream
   }
 
   static int OnFrame(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2ClientSession& self = Self(user);
-    self.is_heard_ = true;
+    self.has_read_activity_ = true;
     if (frame->hd.type == NGHTTP2_SETTINGS) {
       self.is_ready_ = true;
       if ((frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) self.are_settings_acknowledged_ = true;
-      self.owner_->OnRoom();
+      self.owner_->OnCapacity();
     }
     if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0) {
-      self.owner_->OnPingAnswered();
+      self.owner_->OnPingAck();
     }
     if (frame->hd.type == NGHTTP2_GOAWAY) self.OnGoaway(frame->goaway);
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
     Http2Stream* const stream = StreamOf(session, frame->hd.stream_id);
     if (stream == nullptr) return 0;
     const bool is_end = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    self.Pass(frame->hd.type == NGHTTP2_HEADERS ? self.KindOfHeader() : Header::kNone, is_end,
-              stream);
+    self.Deliver(frame->hd.type == NGHTTP2_HEADERS ? self.KindOfHeader() : Header::kNone, is_end,
+                 stream);
     return 0;
   }
 
   static const nghttp2_session_callbacks* All() {
     static const nghttp2_session_callbacks* const callbacks = [] {
       nghttp2_session_callbacks* all = nullptr;
-      SLUICE_CHECK(nghttp2_session_callbacks_new(&all) == 0, "there is memory");
+      SLUICE_CHECK(nghttp2_session_callbacks_new(&all) == 0, "out of memory");
       SetCallbacks(all);
       nghttp2_session_callbacks_set_on_begin_headers_callback(all, OnBegin);
       nghttp2_session_callbacks_set_on_header_callback(all, OnHeader);
@@ -76,7 +76,7 @@ Http2ClientSession::Http2ClientSession(const Http2Options& options, Owner* owner
   SLUICE_CHECK(
       nghttp2_session_client_new3(&nghttp2, Callbacks::All(), static_cast<Http2Endpoint*>(this),
                                   Callbacks::Options(), allocator_.functions()) == 0,
-      "there is memory");
+      "out of memory");
   allocator_.SetBaseline();
   const std::array<nghttp2_settings_entry, 3> settings{{
       {NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
@@ -97,10 +97,10 @@ Http2Endpoint::Header Http2ClientSession::KindOfHeader() const {
 }
 
 bool Http2ClientSession::is_closing() const {
-  return IsOver() || nghttp2_session_check_request_allowed(nghttp2) == 0;
+  return IsFinished() || nghttp2_session_check_request_allowed(nghttp2) == 0;
 }
 
-bool Http2ClientSession::HasRoom() const {
+bool Http2ClientSession::HasCapacity() const {
   return is_ready_ && streams_open_ < nghttp2_session_get_remote_settings(
                                           nghttp2, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
 }
@@ -111,28 +111,28 @@ void Http2ClientSession::Open(std::unique_ptr<Http2Stream> stream, HeaderFields 
   const nghttp2_data_provider body = BodyOf(stream.get());
   const std::int32_t id =
       nghttp2_submit_request(nghttp2, nullptr, fields_.data(), fields_.size(), &body, stream.get());
-  SLUICE_CHECK(id > 0, "there is memory, and the session takes requests");
+  SLUICE_CHECK(id > 0, "out of memory, or the session is closing");
   Add(std::move(stream), id);
   ++streams_open_;
   WantOutput();
 }
 
-void Http2ClientSession::BeginEnd() {
+void Http2ClientSession::BeginDrain() {
   nghttp2_submit_goaway(nghttp2, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, nullptr, 0);
   WantOutput();
 }
 
-void Http2ClientSession::OnStreamGone() {
+void Http2ClientSession::OnStreamClosed() {
   --streams_open_;
-  owner_->OnRoom();
+  owner_->OnCapacity();
 }
 
 void Http2ClientSession::OnGoaway(const nghttp2_goaway& goaway) {
-  const std::string_view said(reinterpret_cast<const char*>(goaway.opaque_data),
-                              goaway.opaque_data_len);
+  const std::string_view debug_data(reinterpret_cast<const char*>(goaway.opaque_data),
+                                    goaway.opaque_data_len);
   closing_reason_ = nghttp2_http2_strerror(goaway.error_code);
-  if (!said.empty()) closing_reason_ += fmt::format(" ({})", Quote(said));
-  owner_->OnRoom();
+  if (!debug_data.empty()) closing_reason_ += fmt::format(" ({})", Quote(debug_data));
+  owner_->OnCapacity();
 }
 
 }  // namespace sluice::net

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The client's side of an HTTP/2 connection: opens streams, of which each is a request, as far as
-// the server allows.
+// The client side of an HTTP/2 connection. Opens one stream per request, up to the server's limit.
 //
 // Threading: the thread of the connection's loop.
 // Ownership: owns its streams.
-// Failure: streams that the server did not begin are closed with REFUSED_STREAM: their requests may
-// be sent again elsewhere. When the connection ends, streams are deleted without OnClose.
+// Failure: streams that the server did not start are closed with REFUSED_STREAM, and may be retried
+// elsewhere. When the connection closes, streams are deleted without OnClose.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,8 +26,8 @@ class Http2ClientSession final : public Http2Endpoint {
   class Owner {
    public:
     /// The server has sent its settings or acknowledged ours, or a stream has ended.
-    virtual void OnRoom() = 0;
-    virtual void OnPingAnswered() = 0;
+    virtual void OnCapacity() = 0;
+    virtual void OnPingAck() = 0;
 
    protected:
     ~Owner() = default;
@@ -38,34 +37,34 @@ class Http2ClientSession final : public Http2Endpoint {
 
   /// The server has sent its settings, so it speaks HTTP/2.
   [[nodiscard]] bool is_ready() const { return is_ready_; }
-  /// The server begins no more streams, or there are no more numbers for them.
+  /// The server accepts no more streams, or the stream ids are exhausted.
   [[nodiscard]] bool is_closing() const;
   [[nodiscard]] std::size_t streams() const { return streams_open_; }
-  /// Whether the server would begin one more stream now.
-  [[nodiscard]] bool HasRoom() const;
-  /// What the server said when it began to close; mostly nothing.
+  /// Whether the server would accept another stream now.
+  [[nodiscard]] bool HasCapacity() const;
+  /// The error code and debug data of the server's GOAWAY; empty before it.
   [[nodiscard]] const std::string& closing_reason() const { return closing_reason_; }
 
-  /// Sends a request whose body is up to the stream. Requires: not is_closing().
+  /// Sends request headers; the stream supplies the body. Requires: not is_closing().
   void Open(std::unique_ptr<Http2Stream> stream, HeaderFields fields);
-  [[nodiscard]] bool HasBegun() const override { return are_settings_acknowledged_; }
-  /// Its connection pings, as often as servers like.
+  [[nodiscard]] bool IsEstablished() const override { return are_settings_acknowledged_; }
+  /// GrpcConnection sends the pings, at a rate that servers accept.
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
-  /// Ends when the last stream has ended.
-  void BeginEnd() override;
+  /// The session finishes after its last stream.
+  void BeginDrain() override;
 
-  /// Whether something arrived since the last call.
-  bool TakeHeard() { return std::exchange(is_heard_, false); }
+  /// Returns and clears whether a frame was received.
+  bool TakeReadActivity() { return std::exchange(has_read_activity_, false); }
   /// A stream sends a message after its first.
-  void NoteMessage() { has_message_ = true; }
-  /// Whether there was one since the last call.
-  bool TakeMessage() { return std::exchange(has_message_, false); }
+  void RecordMessageSent() { has_sent_message_ = true; }
+  /// Returns and clears whether RecordMessageSent was called.
+  bool TakeMessageSent() { return std::exchange(has_sent_message_, false); }
 
  private:
-  struct Callbacks;  // what libnghttp2 calls
+  struct Callbacks;  // for libnghttp2
 
   [[nodiscard]] Header KindOfHeader() const;
-  void OnStreamGone() override;
+  void OnStreamClosed() override;
   void OnGoaway(const nghttp2_goaway& goaway);
 
   Owner* const owner_;
@@ -74,8 +73,8 @@ class Http2ClientSession final : public Http2Endpoint {
   std::string closing_reason_;
   bool is_ready_ = false;
   bool are_settings_acknowledged_ = false;  // ours
-  bool is_heard_ = false;
-  bool has_message_ = false;
+  bool has_read_activity_ = false;
+  bool has_sent_message_ = false;
 };
 
 }  // namespace sluice::net

@@ -34,7 +34,7 @@ bool IsSameServer(const HttpUrl& a, const HttpUrl& b) {
 
 }  // namespace
 
-/// A request until its caller has heard the result.
+/// A request, until its result is delivered.
 class HttpClient::Exchange final : public Timer {
  public:
   Exchange(HttpClient* client, HttpUrl url, std::string request, Done done)
@@ -47,9 +47,9 @@ class HttpClient::Exchange final : public Timer {
   [[nodiscard]] const HttpUrl& url() const { return url_; }
   [[nodiscard]] std::string TakeRequest() { return std::move(request_); }
   [[nodiscard]] Done TakeDone() { return std::move(done_); }
-  /// Null until there is a connection, and when the response has come on one that is kept.
-  [[nodiscard]] Link* link() const { return link_; }
-  void set_link(Link* link) { link_ = link; }
+  /// Null before it is connected, and after its connection has returned to the pool.
+  [[nodiscard]] PooledConnection* link() const { return link_; }
+  void set_link(PooledConnection* link) { link_ = link; }
 
   void StartTimer() {
     EventLoop* const loop = client_->loop_;
@@ -62,29 +62,29 @@ class HttpClient::Exchange final : public Timer {
   }
 
  private:
-  void OnTime() override;
+  void OnTimer() override;
 
   HttpClient* const client_;
   const HttpUrl url_;
   std::string request_;
   Done done_;
-  Link* link_ = nullptr;
+  PooledConnection* link_ = nullptr;
 };
 
-/// A connection, with an exchange or kept for the next one.
-class HttpClient::Link final : public Connection::Owner,
-                               public HttpRequestSession::Listener,
-                               public Timer {
+/// A connection that serves an exchange or is idle.
+class HttpClient::PooledConnection final : public Connection::Owner,
+                                           public HttpRequestSession::Listener,
+                                           public Timer {
  public:
-  Link(HttpClient* client, Exchange* exchange, std::unique_ptr<ByteStream> stream)
+  PooledConnection(HttpClient* client, Exchange* exchange, std::unique_ptr<ByteStream> stream)
       : client_(client), url_(exchange->url()), exchange_(exchange) {
     // The exchange's own deadline comes first.
     const Duration never = 2 * client->options_.deadline;
-    const KeepAlive keep_alive{.handshake_max = never, .silence_max = never};
+    const KeepAlive keep_alive{.handshake_max = never, .ping_after = never};
     connection_ = std::make_unique<Connection>(client->loop_, client->budget_, std::move(stream),
                                                keep_alive, this);
   }
-  ~Link() override { client_->loop_->timers().Clear(this); }
+  ~PooledConnection() override { client_->loop_->timers().Clear(this); }
 
   [[nodiscard]] bool Start() { return connection_->Start(); }
   [[nodiscard]] const HttpUrl& url() const { return url_; }
@@ -95,7 +95,7 @@ class HttpClient::Link final : public Connection::Owner,
     exchange_ = exchange;
     session_->Send(exchange->TakeRequest());
   }
-  void Rest() {
+  void StartIdleTimer() {
     EventLoop* const loop = client_->loop_;
     loop->timers().Set(this, env::After(loop->now(), client_->options_.idle_max));
   }
@@ -104,9 +104,9 @@ class HttpClient::Link final : public Connection::Owner,
 
  private:
   std::unique_ptr<Session> MakeSession(Connection* /*connection*/) override {
-    const bool is_kept = client_->options_.idle_connections_max > 0;
+    const bool is_pooled = client_->options_.idle_connections_max > 0;
     auto session = std::make_unique<HttpRequestSession>(
-        exchange_->TakeRequest(), client_->options_.response, is_kept ? this : nullptr);
+        exchange_->TakeRequest(), client_->options_.response, is_pooled ? this : nullptr);
     session_ = session.get();
     return session;
   }
@@ -115,7 +115,7 @@ class HttpClient::Link final : public Connection::Owner,
     Exchange* const exchange = std::exchange(exchange_, nullptr);
     exchange->set_link(nullptr);
     StatusOr<HttpClientResponse> response = session_->TakeResponse();
-    client_->Keep(this);
+    client_->ReturnToPool(this);
     client_->Finish(exchange, std::move(response));  // may begin the next exchange here
   }
 
@@ -126,7 +126,7 @@ class HttpClient::Link final : public Connection::Owner,
       return;
     }
     const bool is_done = session_ != nullptr && session_->HasResponse();
-    // Also when only the end of the connection completes the response: it may be cut off.
+    // This includes a response that is delimited by EOF, which may be truncated.
     if (!is_done && !connection->error().ok()) return exchange_->Fail(connection->error());
     if (session_ == nullptr) {
       return exchange_->Fail(Unavailable("the connection was closed at once"));
@@ -136,28 +136,28 @@ class HttpClient::Link final : public Connection::Owner,
     client_->Finish(exchange_, std::move(response));
   }
 
-  void OnMemoryExceeded() override {}  // an exchange holds little, and not for long
-  void OnTime() override {             // unused for too long
+  void OnMemoryExceeded() override {}  // exchanges are small and short-lived
+  void OnTimer() override {            // idle timeout
     std::erase(client_->idle_, this);
     client_->links_.erase(this);
   }
 
   HttpClient* const client_;
   const HttpUrl url_;
-  Exchange* exchange_;  // null while the connection is kept
+  Exchange* exchange_;  // null while idle
   std::unique_ptr<Connection> connection_;
   HttpRequestSession* session_ = nullptr;  // the connection's; null during the handshake
 };
 
 void HttpClient::Exchange::OnConnected(StatusOr<std::unique_ptr<ByteStream>> stream) {
   if (!stream.ok()) return Fail(stream.status());
-  auto link = std::make_unique<Link>(client_, this, *std::move(stream));
+  auto link = std::make_unique<PooledConnection>(client_, this, *std::move(stream));
   link_ = link.get();
   client_->links_.emplace(link_, std::move(link));
-  if (!link_->Start()) Fail(Unavailable("the system cannot watch one more descriptor"));
+  if (!link_->Start()) Fail(Unavailable("cannot add a file descriptor to epoll"));
 }
 
-void HttpClient::Exchange::OnTime() {
+void HttpClient::Exchange::OnTimer() {
   const char* const missing = link_ == nullptr       ? "no connection"
                               : !link_->HasSession() ? "no TLS handshake"
                                                      : "no complete response";
@@ -183,16 +183,16 @@ void HttpClient::Send(const HttpClientRequest& request, Done done) {
   StatusOr<std::string> text = Serialize(request, *url, options_.idle_connections_max == 0);
   if (!text.ok()) return done(text.status());
   if (exchanges_.size() >= options_.exchanges_max) {
-    return done(ResourceExhausted("request to {}: {} others are open, the maximum", url->Address(),
-                                  exchanges_.size()));
+    return done(ResourceExhausted("request to {}: the limit of {} requests in flight is reached",
+                                  url->Address(), exchanges_.size()));
   }
   const auto exchange =
       std::make_shared<Exchange>(this, *std::move(url), *std::move(text), std::move(done));
   exchanges_.emplace(exchange.get(), exchange);
   exchange->StartTimer();
-  if (Link* const kept = TakeKept(exchange->url()); kept != nullptr) {
-    exchange->set_link(kept);
-    kept->Begin(exchange.get());
+  if (PooledConnection* const idle = TakeIdle(exchange->url()); idle != nullptr) {
+    exchange->set_link(idle);
+    idle->Begin(exchange.get());
     return;
   }
   const env::MonotonicTime connect_deadline = env::After(loop_->now(), options_.connect_deadline);
@@ -203,25 +203,26 @@ void HttpClient::Send(const HttpClientRequest& request, Done done) {
                       });
 }
 
-void HttpClient::Keep(Link* link) {
+void HttpClient::ReturnToPool(PooledConnection* link) {
   idle_.push_back(link);
-  link->Rest();
+  link->StartIdleTimer();
   if (idle_.size() <= options_.idle_connections_max) return;
   idle_.front()->Close();
   idle_.erase(idle_.begin());
 }
 
-HttpClient::Link* HttpClient::TakeKept(const HttpUrl& url) {
-  const auto found = std::find_if(idle_.rbegin(), idle_.rend(),
-                                  [&](const Link* link) { return IsSameServer(link->url(), url); });
+HttpClient::PooledConnection* HttpClient::TakeIdle(const HttpUrl& url) {
+  const auto found = std::find_if(idle_.rbegin(), idle_.rend(), [&](const PooledConnection* link) {
+    return IsSameServer(link->url(), url);
+  });
   if (found == idle_.rend()) return nullptr;
-  Link* const link = *found;
+  PooledConnection* const link = *found;
   idle_.erase(std::next(found).base());
   return link;
 }
 
-// The exchange no longer counts when its caller hears the result and may send another request. A
-// connection that is still its own cannot be used again.
+// Removes the exchange first, since the callback may send another request. A connection that is
+// still attached to it cannot be reused.
 void HttpClient::Finish(Exchange* exchange, StatusOr<HttpClientResponse> result) {
   Done done = exchange->TakeDone();
   links_.erase(exchange->link());

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sends HTTP/1.1 requests with short answers, such as those for access tokens and of JSON APIs.
-// Each request has a connection of its own, or one that is kept from an earlier request to the same
-// server. Redirects are returned like other responses.
+// An HTTP/1.1 client for small responses, such as access tokens and JSON APIs. Each request uses a
+// new connection, or an idle one to the same server. Redirects are not followed.
 //
-// Threading: the loop's thread; the client may also go when no thread runs the loop any more.
+// Threading: the loop's thread; the client may also be destroyed after the loop has stopped.
 // Ownership: loop, budget and connector outlive the client.
 // Failure: one deadline covers the whole exchange. Errors name the host and the cause, never the
-// path, headers or body. Nothing is retried: a server may close a kept connection just when it is
-// used again, and then whoever knows whether the request may be repeated decides.
+// path, headers or body. Nothing is retried, even if a server closes an idle connection just as it
+// is reused: only the caller knows whether a retry is safe.
 
 #include <cstddef>
 #include <memory>
@@ -29,15 +28,15 @@
 
 namespace sluice::net {
 
-/// Makes the connections of a client: names, addresses, proxies and encryption are its matter.
+/// Opens the connections of a client, including DNS, proxies and TLS.
 class HttpConnector {
  public:
   using Done = absl::AnyInvocable<void(StatusOr<std::unique_ptr<ByteStream>>)>;
 
   virtual ~HttpConnector() = default;
-  /// Connects to the host and port of `url`. The stream encrypts if the URL says so, and its
-  /// handshake verifies the host. `done` is called once, on the loop's thread, perhaps before this
-  /// returns; the client may have given up by then. Nobody waits any more after `deadline`.
+  /// Connects to the host and port of `url`, with verified TLS for https. `done` is called once, on
+  /// the loop's thread, perhaps before this returns or after the client has abandoned the request.
+  /// The result is not needed after `deadline`.
   virtual void Connect(const HttpUrl& url, env::MonotonicTime deadline, Done done) = 0;
 };
 
@@ -53,11 +52,11 @@ struct HttpClientOptions {
   HttpResponseParser::Limits response = {};
   /// From Send to the last byte of the response, including the connection.
   Duration deadline = absl::Seconds(30);
-  Duration connect_deadline = absl::Seconds(15);  ///< The part of it until there is a connection.
-  std::size_t exchanges_max = 64;                 ///< That are open at the same time.
-  /// Connections that are kept for later requests; the longest unused ones are closed first.
+  Duration connect_deadline = absl::Seconds(15);  ///< The part of it for connecting.
+  std::size_t exchanges_max = 64;                 ///< Requests in flight.
+  /// The size of the pool of idle connections. The least recently used are closed first.
   std::size_t idle_connections_max = 0;
-  Duration idle_max = absl::Seconds(60);  ///< How long a connection is kept without a request.
+  Duration idle_max = absl::Seconds(60);  ///< How long a connection stays in the pool.
 };
 
 class HttpClient {
@@ -78,21 +77,21 @@ class HttpClient {
 
  private:
   class Exchange;
-  class Link;
+  class PooledConnection;
 
   void Finish(Exchange* exchange, StatusOr<HttpClientResponse> result);
-  void Keep(Link* link);
-  /// Null if no connection to the server of `url` is kept.
-  Link* TakeKept(const HttpUrl& url);
+  void ReturnToPool(PooledConnection* link);
+  /// Null if there is no idle connection to the server of `url`.
+  PooledConnection* TakeIdle(const HttpUrl& url);
 
   EventLoop* const loop_;
   MemoryBudget* const budget_;
   HttpConnector* const connector_;
   const HttpClientOptions options_;
-  // Shared with the connector's answer, which may come too late.
+  // The connector's callback has a weak pointer, since it may run after the exchange has finished.
   absl::flat_hash_map<Exchange*, std::shared_ptr<Exchange>> exchanges_;
-  absl::flat_hash_map<Link*, std::unique_ptr<Link>> links_;
-  std::vector<Link*> idle_;  // the links without an exchange, the last used one last
+  absl::flat_hash_map<PooledConnection*, std::unique_ptr<PooledConnection>> links_;
+  std::vector<PooledConnection*> idle_;  // least recently used first
   bool is_closing_ = false;
 };
 

@@ -14,8 +14,8 @@ namespace sluice::net {
 namespace {
 
 using ::testing::HasSubstr;
-using testing::HttpAnswer;
 using testing::HttpEndpoint;
+using testing::MakeHttpResponse;
 using ::testing::StartsWith;
 
 class HttpClientTest : public ::testing::Test {
@@ -46,10 +46,10 @@ class HttpClientTest : public ::testing::Test {
     return *std::move(result);
   }
 
-  /// What a client makes of these bytes.
-  StatusOr<HttpClientResponse> Receive(const std::string& answer,
+  /// The client's result for these response bytes.
+  StatusOr<HttpClientResponse> Receive(const std::string& response,
                                        const HttpClientOptions& options = {}) {
-    const HttpEndpoint endpoint([&](const std::string&) { return answer; });
+    const HttpEndpoint endpoint([&](const std::string&) { return response; });
     return Send({.url = endpoint.Url("/")}, options);
   }
 
@@ -102,21 +102,21 @@ TEST_F(HttpClientTest, ErrorsNameHostAndCause) {
 
 TEST_F(HttpClientTest, AResponseMayBeAsLargeAsItsLimitAndNoLarger) {
   const HttpClientOptions options{.response = {.header_bytes_max = 200, .body_bytes_max = 10}};
-  EXPECT_TRUE(Receive(HttpAnswer(200, std::string(10, 'x')), options).ok());
-  const auto large = Receive(HttpAnswer(200, std::string(11, 'x')), options);
+  EXPECT_TRUE(Receive(MakeHttpResponse(200, std::string(10, 'x')), options).ok());
+  const auto large = Receive(MakeHttpResponse(200, std::string(11, 'x')), options);
   EXPECT_THAT(Message(large.status()), HasSubstr("larger than 10 bytes"));
   const auto headers =
       Receive("HTTP/1.1 200 OK\r\nA: " + std::string(200, 'x') + "\r\n\r\n", options);
   EXPECT_THAT(Message(headers.status()), HasSubstr("more than 200 bytes of headers"));
 }
 
-TEST_F(HttpClientTest, AServerThatNeverAnswersMeetsTheDeadline) {
+TEST_F(HttpClientTest, AServerThatNeverRespondsTimesOut) {
   const auto response = Receive("", {.deadline = absl::Milliseconds(50)});
   EXPECT_TRUE(absl::IsDeadlineExceeded(response.status()));
   EXPECT_THAT(Message(response.status()), HasSubstr("no complete response within 50ms"));
 }
 
-TEST_F(HttpClientTest, AConnectorThatNeverAnswersMeetsTheDeadline) {
+TEST_F(HttpClientTest, AConnectorThatNeverCompletesTimesOut) {
   class Silent final : public HttpConnector {
    public:
     void Connect(const HttpUrl& /*url*/, env::MonotonicTime /*deadline*/, Done done) override {
@@ -128,7 +128,7 @@ TEST_F(HttpClientTest, AConnectorThatNeverAnswersMeetsTheDeadline) {
   const auto response =
       SendOver(&silent, {.url = "http://host/"}, {.deadline = absl::Milliseconds(50)});
   EXPECT_EQ(Message(response.status()), "request to host:80: no connection within 50ms");
-  silent.kept(Unavailable("too late"));  // the client is gone
+  silent.kept(Unavailable("too late"));  // the client is destroyed
 }
 
 TEST_F(HttpClientTest, RefusesWhatWouldChangeTheRequestLineOrHeader) {
@@ -159,7 +159,7 @@ TEST_F(HttpClientTest, AClosedClientEndsItsExchanges) {
 }
 
 TEST_F(HttpClientTest, ConnectsToAHostByItsAddress) {
-  const HttpEndpoint endpoint([](const std::string&) { return HttpAnswer(200, "here"); });
+  const HttpEndpoint endpoint([](const std::string&) { return MakeHttpResponse(200, "here"); });
   const std::unique_ptr<EventLoop> loop = *EventLoop::Make();
   // A proxy that cannot be reached, and is not asked for plain http.
   HttpHostConnector connector(loop.get(), {.proxy = {.url = "http://127.0.0.1:1"}}, nullptr);

@@ -19,7 +19,7 @@ void HttpHostConnector::Connect(const HttpUrl& url, env::MonotonicTime deadline,
   HostConnector* const key = attempt.get();
   attempts_.emplace(key, std::move(attempt));
   key->Start([this, key, url, done = std::move(done)](StatusOr<UniqueFd> socket) mutable {
-    const auto finished = attempts_.extract(key);  // goes last, since it is what is calling
+    const auto finished = attempts_.extract(key);  // destroyed last, since it is the caller
     done(MakeStream(std::move(socket), url));
   });
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects HTTP clients to hosts by their names. Plain http URLs lead to servers of the machine or
-// its network, such as metadata servers, so they never use a proxy.
+// Connects HTTP clients to hosts by name. Plain http URLs never use a proxy, since they refer to
+// local servers such as metadata servers.
 //
-// Threading: the loop's thread; may also go when no thread runs the loop any more.
-// Ownership: the loop outlives the connector. Destroying it gives up, without an answer.
+// Threading: the loop's thread; it may also be destroyed after the loop has stopped.
+// Ownership: the loop outlives the connector. Destroying it cancels attempts without a callback.
 
 #include <memory>
 

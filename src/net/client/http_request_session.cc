@@ -4,10 +4,10 @@
 namespace sluice::net {
 
 void HttpRequestSession::Receive(std::string_view bytes) {
-  if (!parser_) return EndConnection();  // nobody has asked for these
+  if (!parser_) return CloseConnection();  // unsolicited input
   parser_->Parse(bytes);
   if (!parser_->IsDone()) return;
-  if (listener_ == nullptr || !parser_->IsConnectionKept()) return EndConnection();
+  if (listener_ == nullptr || !parser_->IsReusable()) return CloseConnection();
   listener_->OnResponse();
 }
 

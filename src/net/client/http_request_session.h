@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The client's side of an HTTP/1.1 connection: sends a request and reads its response, one exchange
-// after the other.
+// The client side of an HTTP/1.1 connection: one request and response at a time.
 //
 // Threading: the thread of the connection's loop.
 
@@ -21,8 +20,8 @@ class HttpRequestSession final : public Session {
  public:
   class Listener {
    public:
-    /// The response is complete, and the connection can take the next request, now or later. After
-    /// any other end of an exchange the connection ends.
+    /// The response is complete, and the connection can be reused. Any other end of an exchange
+    /// closes the connection.
     virtual void OnResponse() = 0;
 
    protected:
@@ -43,11 +42,11 @@ class HttpRequestSession final : public Session {
     parser_.emplace(limits_);
     WantOutput();
   }
-  /// What has come of the response, before or after its end. To be called once for each request.
+  /// Returns the response, or an error if it is incomplete. Call it once per request.
   [[nodiscard]] StatusOr<HttpClientResponse> TakeResponse();
   [[nodiscard]] bool HasResponse() const { return parser_ && parser_->IsDone(); }
   /// Closes the connection at the end of the loop's round.
-  void Close() { EndConnection(); }
+  void Close() { CloseConnection(); }
 
   void Start() override { WantOutput(); }
   void Receive(std::string_view bytes) override;
@@ -56,9 +55,9 @@ class HttpRequestSession final : public Session {
     request_ = {};
   }
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
-  void BeginEnd() override {}
+  void BeginDrain() override {}
   void Ping() override {}
-  [[nodiscard]] bool IsOver() const override { return false; }
+  [[nodiscard]] bool IsFinished() const override { return false; }
   [[nodiscard]] std::size_t held_bytes() const override {
     return request_.capacity() + (parser_ ? parser_->held_bytes() : 0);
   }
@@ -66,7 +65,7 @@ class HttpRequestSession final : public Session {
  private:
   const HttpResponseParser::Limits limits_;
   Listener* const listener_;
-  std::string request_;                       // empty once it is on its way
+  std::string request_;                       // empty once it is in the output
   std::optional<HttpResponseParser> parser_;  // none between exchanges
 };
 

@@ -56,10 +56,10 @@ void HttpResponseParser::Parse(std::string_view bytes) {
   if (IsDone()) return;
   const llhttp_errno_t result = llhttp_execute(&parser_, bytes.data(), bytes.size());
   if (is_complete_ && llhttp_get_error_pos(&parser_) != bytes.data() + bytes.size()) {
-    is_kept_ = false;
+    is_reusable_ = false;
   }
   if (result == HPE_OK || IsDone()) return;
-  error_ = Unavailable("the response is no valid HTTP ({})", llhttp_errno_name(result));
+  error_ = Unavailable("the response is not valid HTTP ({})", llhttp_errno_name(result));
 }
 
 void HttpResponseParser::ParseEnd() {
@@ -103,12 +103,12 @@ int HttpResponseParser::OnBody(std::string_view text) {
 
 int HttpResponseParser::OnMessageComplete() {
   response_.status = llhttp_get_status_code(&parser_);
-  if (response_.status < 200) {  // the response proper follows
+  if (response_.status < 200) {  // the final response follows
     response_ = {};
     return 0;
   }
   is_complete_ = true;
-  is_kept_ = llhttp_should_keep_alive(&parser_) != 0;
+  is_reusable_ = llhttp_should_keep_alive(&parser_) != 0;
   return HPE_PAUSED;
 }
 

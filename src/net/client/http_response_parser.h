@@ -5,8 +5,7 @@
 // be chunked or end with the connection.
 //
 // Threading: one thread.
-// Failure: a response that is damaged or larger than allowed ends in an error that names the cause;
-// what follows it is ignored.
+// Failure: a malformed or oversized response is an error; further input is ignored.
 
 #include <llhttp.h>
 
@@ -48,9 +47,9 @@ class HttpResponseParser {
   [[nodiscard]] bool IsDone() const { return is_complete_ || !error_.ok(); }
   /// Requires: IsDone. To be called once.
   [[nodiscard]] StatusOr<HttpClientResponse> Take();
-  /// Whether the server takes another request on the connection: the response is complete, says so,
-  /// and nothing has followed it.
-  [[nodiscard]] bool IsConnectionKept() const { return is_kept_; }
+  /// Whether the connection can be reused: the response is complete, allows keep-alive, and has no
+  /// trailing bytes.
+  [[nodiscard]] bool IsReusable() const { return is_reusable_; }
   [[nodiscard]] std::size_t held_bytes() const { return header_bytes_ + response_.body.capacity(); }
 
  private:
@@ -61,7 +60,7 @@ class HttpResponseParser {
   int OnHeaderText(std::string_view text, std::string HttpHeader::* part);
   int OnBody(std::string_view text);
   int OnMessageComplete();
-  /// Returns what makes llhttp stop.
+  /// Returns the code that stops llhttp.
   int Fail(Status error);
 
   const Limits limits_;
@@ -70,7 +69,7 @@ class HttpResponseParser {
   std::size_t header_bytes_ = 0;
   bool is_name_complete_ = true;  // of the last header; the next text begins another
   bool is_complete_ = false;
-  bool is_kept_ = false;
+  bool is_reusable_ = false;
   Status error_;
 };
 

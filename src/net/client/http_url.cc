@@ -41,7 +41,7 @@ StatusOr<HttpUrl> HttpUrl::Parse(std::string_view url) {
   HttpUrl result;
   result.is_tls = TakeScheme("https://", &url);
   if (!result.is_tls && !TakeScheme("http://", &url)) {
-    return InvalidArgument("the URL begins neither with https:// nor with http://");
+    return InvalidArgument("the URL does not begin with https:// or http://");
   }
   const std::string_view authority = url.substr(0, url.find_first_of("/?#"));
   std::string_view target = url.substr(authority.size());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An absolute http or https URL, divided into what a client needs for its request.
+// An absolute http or https URL, split into the parts that a client needs.
 //
 // Threading: values.
 // Failure: messages name the scheme, host and port at most, since paths and queries may have

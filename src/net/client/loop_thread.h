@@ -5,7 +5,7 @@
 //
 // Threading: any thread.
 // Ownership: shared by its channels. Must not be destroyed on its own thread.
-// Failure: Start says when the system gives no more descriptors.
+// Failure: Start fails if the process is out of descriptors.
 
 #include <cstddef>
 #include <memory>
@@ -21,7 +21,7 @@ class LoopThread {
  public:
   static constexpr std::size_t kMemoryBytesMax = std::size_t{512} * 1024 * 1024;
 
-  /// `memory_bytes_max`: for what is on its way in or out on all connections of the thread.
+  /// `memory_bytes_max` is the budget of all connections of the thread.
   static StatusOr<std::shared_ptr<LoopThread>> Start(
       std::size_t memory_bytes_max = kMemoryBytesMax);
   LoopThread(const LoopThread&) = delete;

@@ -48,7 +48,7 @@ std::vector<SocketAddress> AddressesOfLiteral(const std::string& host, std::uint
   return {};
 }
 
-// A socket of c-ares, for as long as c-ares waits for it.
+// Watches a socket of c-ares for as long as c-ares needs it.
 class NameLookup::Socket final : public FdWatcher {
  public:
   Socket(NameLookup* lookup, int fd) : lookup_(lookup), fd_(fd) {}
@@ -59,7 +59,7 @@ class NameLookup::Socket final : public FdWatcher {
   [[nodiscard]] int fd() const { return fd_; }
   void WaitFor(std::uint32_t events) {
     if (is_watched_) return lookup_->loop_->Rewatch(fd_, events, this);
-    // When the system cannot watch one more, the query times out.
+    // If it cannot be added to epoll, the query times out.
     is_watched_ = lookup_->loop_->Watch(fd_, events, this);
   }
 
@@ -177,6 +177,6 @@ void NameLookup::Continue() {
                                 std::chrono::milliseconds(1));
 }
 
-void NameLookup::OnTime() { Process(ARES_SOCKET_BAD, ARES_SOCKET_BAD); }
+void NameLookup::OnTimer() { Process(ARES_SOCKET_BAD, ARES_SOCKET_BAD); }
 
 }  // namespace sluice::net

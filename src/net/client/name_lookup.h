@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds the addresses of a host with c-ares, without a thread. Each lookup reads /etc/hosts and
-// /etc/resolv.conf anew, so that a process notices when its network changes.
+// Resolves a host name with c-ares, without a thread. Each lookup rereads /etc/hosts and
+// /etc/resolv.conf, so that the process notices network changes.
 //
 // Threading: the loop's thread.
 // Ownership: destroying a lookup cancels it.
-// Failure: UNAVAILABLE with the name and the reason. c-ares gives up by itself; a deadline is up to
-// the owner.
+// Failure: UNAVAILABLE with the name and the reason. c-ares has its own timeouts; an overall
+// deadline is up to the owner.
 
 #include <cstdint>
 #include <memory>
@@ -48,10 +48,10 @@ class NameLookup final : private Timer {
 
   Status Open();
   void Process(int readable, int writable);
-  /// After each call of c-ares: reports the result, or sets the timer for the next call. The lookup
-  /// may be gone when it returns.
+  /// Call it after each call of c-ares: reports the result, or sets the timer for the next call.
+  /// May destroy the lookup.
   void Continue();
-  void OnTime() override;
+  void OnTimer() override;
 
   EventLoop* const loop_;
   const std::string host_;

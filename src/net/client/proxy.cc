@@ -24,8 +24,7 @@ std::string_view Trim(std::string_view text) {
   return text;
 }
 
-// Whether `host` is the entry, or lies in the domain that it names: "example.com" and
-// ".example.com" both mean all hosts of the domain.
+// Whether `host` is the entry or in its domain. "example.com" and ".example.com" are equivalent.
 bool Matches(std::string_view entry, std::string_view host) {
   if (entry == "*") return true;
   if (entry.starts_with('.')) entry.remove_prefix(1);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Which HTTP proxy leads to a host, by the variables that gRPC and other clients read.
+// Selects the HTTP proxy for a host, from the environment variables that gRPC reads.
 //
 // Threading: values and pure functions.
 
@@ -19,10 +19,10 @@ struct HostPort {
   std::string host;  ///< A name or an address; IPv6 without brackets.
   std::uint16_t port = 0;
 
-  /// `example.com:443`, `10.0.0.1:8085`, `[::1]:8085`; without a port `port_default`, unless that
-  /// is zero. Errors: INVALID_ARGUMENT with the text.
+  /// `example.com:443`, `10.0.0.1:8085` or `[::1]:8085`. The port is optional if `port_default` is
+  /// not zero. Errors: INVALID_ARGUMENT with the text.
   static StatusOr<HostPort> Parse(std::string_view text, std::uint16_t port_default = 0);
-  /// The same form again.
+  /// The inverse of Parse.
   [[nodiscard]] std::string ToString() const;
 };
 
@@ -38,14 +38,14 @@ struct ProxySettings {
 
 struct Proxy {
   HostPort address;
-  std::string authorization;  ///< The value of Proxy-Authorization, or nothing.
+  std::string authorization;  ///< The value of Proxy-Authorization, or empty.
 
   /// `url` as in ProxySettings. Errors: INVALID_ARGUMENT, without the password.
   static StatusOr<Proxy> Parse(std::string_view url);
 };
 
-/// Nothing for hosts that are reached directly, as loopback addresses always are. Errors:
-/// INVALID_ARGUMENT for a proxy that is no HTTP proxy, without its password.
+/// Returns nullopt for a direct connection, which loopback addresses always get. Errors:
+/// INVALID_ARGUMENT, without the password, if the proxy is not an HTTP proxy.
 StatusOr<std::optional<Proxy>> ProxyFor(const std::string& host, const ProxySettings& settings);
 
 }  // namespace sluice::net

@@ -41,7 +41,7 @@ TEST(Proxy, HostsAndDomainsAreExcludedAndLoopbackAlways) {
   EXPECT_EQ(ProxyOf("one.test", {"proxy", "*"}), "direct");
 }
 
-TEST(Proxy, UrlsAreReadAndPasswordsNotRepeated) {
+TEST(Proxy, UrlsAreParsedAndErrorsOmitPasswords) {
   EXPECT_EQ(ProxyOf("a.test", {"proxy", ""}), "proxy:80");
   EXPECT_EQ(ProxyOf("a.test", {"HTTP://user:secret@[::1]:3128/", ""}), "[::1]:3128");
   EXPECT_EQ(ProxyOf("a.test", {"https://user:secret@proxy", ""}),

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kResponseBytesMax = std::size_t{16} * 1024;
 constexpr std::string_view kHeaderEnd = "\r\n\r\n";
 
-bool IsForLater(int error) { return error == EAGAIN || error == EINTR; }
+bool IsTransient(int error) { return error == EAGAIN || error == EINTR; }
 
 std::string RequestFor(const Proxy& proxy, const std::string& to) {
   std::string request = fmt::format("CONNECT {0} HTTP/1.1\r\nHost: {0}\r\n", to);
@@ -44,7 +44,7 @@ ProxyTunnel::~ProxyTunnel() {
 void ProxyTunnel::Start(Done done) {
   done_ = std::move(done);
   is_watched_ = loop_->Watch(socket_.get(), EPOLLOUT, this);
-  if (!is_watched_) Finish(Unavailable("the system cannot watch one more descriptor"));
+  if (!is_watched_) Finish(Unavailable("cannot add a file descriptor to epoll"));
 }
 
 void ProxyTunnel::OnReady(std::uint32_t /*events*/) {
@@ -55,7 +55,7 @@ void ProxyTunnel::OnReady(std::uint32_t /*events*/) {
 Status ProxyTunnel::Write() {
   const ssize_t sent = ::send(socket_.get(), request_.data(), request_.size(), MSG_NOSIGNAL);
   if (sent < 0) {
-    if (IsForLater(errno)) return {};
+    if (IsTransient(errno)) return {};
     return Unavailable("the proxy {} cannot be written to: {}", proxy_,
                        std::generic_category().message(errno));
   }
@@ -67,27 +67,27 @@ Status ProxyTunnel::Write() {
 Status ProxyTunnel::Read() {
   std::array<char, 1024> buffer;
   const ssize_t seen = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_PEEK);
-  if (seen < 0 && IsForLater(errno)) return {};
+  if (seen < 0 && IsTransient(errno)) return {};
   if (seen <= 0) return Unavailable("the proxy {} closed the connection to {}", proxy_, to_);
-  // The end may lie across what was read before and now.
+  // The terminator may span two reads.
   const std::size_t before = response_.size();
   response_.append(buffer.data(), static_cast<std::size_t>(seen));
   const std::size_t end =
       response_.find(kHeaderEnd, before - std::min(before, kHeaderEnd.size() - 1));
   if (end != std::string::npos) response_.resize(end + kHeaderEnd.size());
-  // It was seen, so it is there.
+  // The peeked bytes are available, so this read is complete.
   const std::size_t taken = response_.size() - before;
   if (::recv(socket_.get(), buffer.data(), taken, 0) != static_cast<ssize_t>(taken)) {
     return Unavailable("the proxy {} cannot be read from", proxy_);
   }
   if (end == std::string::npos) {
     if (response_.size() <= kResponseBytesMax) return {};
-    return Unavailable("the proxy {} answers with a header above {} bytes", proxy_,
+    return Unavailable("the proxy {} sent a header of more than {} bytes", proxy_,
                        kResponseBytesMax);
   }
   const std::string_view line = std::string_view(response_).substr(0, response_.find("\r\n"));
   if (!line.starts_with("HTTP/1.")) {
-    return Unavailable("the proxy {} does not answer in HTTP/1", proxy_);
+    return Unavailable("the proxy {} did not respond in HTTP/1", proxy_);
   }
   const std::string_view status = line.substr(std::min(line.find(' ') + 1, line.size()));
   if (!status.starts_with('2')) {

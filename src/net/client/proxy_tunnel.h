@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Asks an HTTP proxy to connect a socket to a host (CONNECT). Afterwards the socket is as if it led
-// there: no byte of the host has been read.
+// Opens a tunnel through an HTTP proxy (CONNECT). It reads nothing beyond the proxy's response, so
+// the socket can then be used like a direct connection.
 //
 // Threading: the loop's thread.
 // Ownership: owns the socket; destroying a tunnel closes it.
@@ -23,7 +23,7 @@ class ProxyTunnel final : private FdWatcher {
  public:
   using Done = absl::AnyInvocable<void(StatusOr<UniqueFd>)>;
 
-  /// `socket` is connected to the proxy and does not block.
+  /// `socket` is non-blocking and connected to the proxy.
   ProxyTunnel(EventLoop* loop, UniqueFd socket, const Proxy& proxy, const HostPort& to);
   ~ProxyTunnel();
 
@@ -41,7 +41,7 @@ class ProxyTunnel final : private FdWatcher {
   UniqueFd socket_;
   const std::string proxy_;  // for messages
   const std::string to_;
-  std::string request_;  // what is left of it
+  std::string request_;  // the unsent part
   std::string response_;
   bool is_watched_ = false;
   bool is_open_ = false;

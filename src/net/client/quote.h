@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a peer said, for a message: one line of printable characters, not longer than a line.
+// Escapes and truncates text from a peer to one printable line, for error messages.
 //
 // Threading: pure function, any thread.
 

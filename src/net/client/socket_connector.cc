@@ -15,7 +15,7 @@ namespace sluice::net {
 namespace {
 
 // What RFC 8305 recommends between attempts.
-constexpr auto kNextAfter = std::chrono::milliseconds(250);
+constexpr auto kAttemptDelay = std::chrono::milliseconds(250);
 constexpr int kIdleSeconds = 60;
 constexpr int kProbeSeconds = 10;
 constexpr int kProbes = 3;
@@ -32,13 +32,13 @@ class SocketConnector::Attempt final : public FdWatcher {
     if (is_watched_) connector_->loop_->Unwatch(socket_.get(), this);
   }
 
-  /// The reason of an immediate failure, or zero.
+  /// Returns the errno of an immediate failure, or zero.
   int Start() {
     if (!socket_) return errno;
     const int on = 1;
     ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    // For hosts that vanish while nothing is sent. Pings of HTTP/2 cannot do it alone, since
-    // servers do not want many.
+    // Detects dead hosts on idle connections. HTTP/2 pings are not enough, since servers limit
+    // them.
     ::setsockopt(socket_.get(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_KEEPIDLE, &kIdleSeconds, sizeof kIdleSeconds);
     ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_KEEPINTVL, &kProbeSeconds, sizeof kProbeSeconds);
@@ -87,7 +87,7 @@ void SocketConnector::TryNext() {
     const int error = attempt->Start();
     if (error == 0) {
       attempts_.push_back(std::move(attempt));
-      if (next_ < addresses_.size()) loop_->timers().Set(this, loop_->now() + kNextAfter);
+      if (next_ < addresses_.size()) loop_->timers().Set(this, loop_->now() + kAttemptDelay);
       return;
     }
     error_ = Unavailable("connecting to {} failed: {}", attempt->to().ToString(),

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects to the first of several addresses that answers. The next one is tried when the last was
-// refused or has been silent for a moment, so that an address that leads nowhere costs little.
+// Connects to the first reachable of several addresses. The next attempt starts when the previous
+// one fails or after a short delay, so that an unreachable address costs little.
 //
 // Threading: the loop's thread.
 // Ownership: destroying a connector closes its attempts.
-// Failure: UNAVAILABLE with the last address that failed and its reason. There is no deadline; the
-// kernel gives up after minutes.
+// Failure: UNAVAILABLE with the last failed address and its error. There is no deadline; the kernel
+// times out after minutes.
 
 #include <cstddef>
 #include <memory>
@@ -23,7 +23,7 @@ namespace sluice::net {
 
 class SocketConnector final : private Timer {
  public:
-  /// The socket does not block and sends at once.
+  /// The socket is non-blocking and has TCP_NODELAY.
   using Done = absl::AnyInvocable<void(StatusOr<UniqueFd>)>;
 
   /// Requires: there is an address.
@@ -36,11 +36,11 @@ class SocketConnector final : private Timer {
  private:
   class Attempt;
 
-  /// Begins attempts until one is under way, or reports that all have failed. The connector may be
-  /// gone when it returns, as after the next.
+  /// Starts attempts until one is in progress, or reports that all have failed. This and End may
+  /// destroy the connector.
   void TryNext();
   void End(Attempt* attempt, int error);
-  void OnTime() override { TryNext(); }
+  void OnTimer() override { TryNext(); }
 
   EventLoop* const loop_;
   const std::vector<SocketAddress> addresses_;

@@ -25,7 +25,7 @@ class ScriptedSession final : public Session {
     script_->received += bytes;
     if (script_->is_echo) waiting_ += bytes;
   }
-  bool ReceiveEnd() override {
+  bool ReceiveEof() override {
     script_->has_peer_ended = true;
     return script_->stays_after_end;
   }
@@ -47,11 +47,13 @@ class ScriptedSession final : public Session {
     waiting_ += script_->ping;
     WantOutput();
   }
-  void BeginEnd() override { script_->is_over = true; }
+  void BeginDrain() override { script_->is_finished = true; }
   [[nodiscard]] bool WantsInput() const override { return script_->wants_input; }
-  [[nodiscard]] bool HasBegun() const override { return script_->has_begun; }
+  [[nodiscard]] bool IsEstablished() const override { return script_->has_begun; }
   [[nodiscard]] bool HasOwnDeadlines() const override { return script_->has_own_deadlines; }
-  [[nodiscard]] bool IsOver() const override { return script_->is_over && waiting_.empty(); }
+  [[nodiscard]] bool IsFinished() const override {
+    return script_->is_finished && waiting_.empty();
+  }
   [[nodiscard]] std::size_t held_bytes() const override { return waiting_.size(); }
 
  private:
@@ -70,7 +72,7 @@ std::unique_ptr<EventLoop> MakeLoop() {
 
 UniqueFd Accept(const Listening& listening) {
   pollfd wait{listening.socket.get(), POLLIN, 0};
-  ::poll(&wait, 1, std::chrono::duration_cast<std::chrono::milliseconds>(kPatience).count());
+  ::poll(&wait, 1, std::chrono::duration_cast<std::chrono::milliseconds>(kTestTimeout).count());
   UniqueFd socket(::accept4(wait.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
   SLUICE_CHECK(static_cast<bool>(socket), "a client has connected");
   return socket;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connections on an event loop with a thread of its own, and a session that does what a test tells
-// it. All that belongs to a session is used on the loop's thread: see ConnectionHost::Run.
+// Connections on an event loop thread, with a scripted session. Session state is accessed only on
+// the loop's thread: see ConnectionHost::Run.
 
 #include <functional>
 #include <map>
@@ -23,7 +23,7 @@ namespace sluice::net::testing {
 /// What a test tells a session, and what the session has seen. Outlives it.
 struct SessionScript {
   bool is_echo = false;  ///< Sends back what it receives.
-  bool is_over = false;
+  bool is_finished = false;
   bool wants_input = true;
   bool has_begun = true;
   bool has_own_deadlines = false;

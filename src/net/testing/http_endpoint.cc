@@ -36,8 +36,8 @@ std::optional<std::size_t> SizeOf(const std::string& request) {
 
 }  // namespace
 
-HttpEndpoint::HttpEndpoint(Answer answer)
-    : answer_(std::move(answer)), stop_(::eventfd(0, EFD_CLOEXEC)) {
+HttpEndpoint::HttpEndpoint(Handler handler)
+    : handler_(std::move(handler)), stop_(::eventfd(0, EFD_CLOEXEC)) {
   Listening listening = ListenOnLoopback();
   listening_ = std::move(listening.socket);
   port_ = listening.port;
@@ -84,17 +84,17 @@ void HttpEndpoint::ServeOne(UniqueFd connection) {
     const std::lock_guard lock(mutex_);
     requests_.push_back(request);
   }
-  const std::string answer = answer_(request);
-  if (answer.empty()) {
+  const std::string response = handler_(request);
+  if (response.empty()) {
     silent_.push_back(std::move(connection));
     return;
   }
-  // A client that has left already is none of its errors.
+  // The client may have disconnected already, which is not an error.
   [[maybe_unused]] const ssize_t sent =
-      ::send(connection.get(), answer.data(), answer.size(), MSG_NOSIGNAL);
+      ::send(connection.get(), response.data(), response.size(), MSG_NOSIGNAL);
 }
 
-std::string HttpAnswer(int status, std::string_view body) {
+std::string MakeHttpResponse(int status, std::string_view body) {
   return fmt::format("HTTP/1.1 {} Reason\r\nContent-Length: {}\r\n\r\n{}", status, body.size(),
                      body);
 }

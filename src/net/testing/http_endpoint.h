@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An HTTP server on a loopback port whose answers are bytes, valid or not. It reads requests whole,
-// one at a time, and closes the connection after each answer.
+// An HTTP server on a loopback port that responds with arbitrary bytes. It reads one complete
+// request at a time, and closes the connection after each response.
 //
-// Threading: `answer` runs on the server's thread; the rest from any thread.
+// Threading: `handler` runs on the server's thread; the rest from any thread.
 
 #include <functional>
 #include <mutex>
@@ -20,11 +20,10 @@ namespace sluice::net::testing {
 
 class HttpEndpoint {
  public:
-  /// Gets a request as it came and returns the bytes of the answer. Without any, the connection
-  /// stays open and silent.
-  using Answer = std::function<std::string(const std::string& request)>;
+  /// Gets the raw request and returns the raw response. If that is empty, the connection hangs.
+  using Handler = std::function<std::string(const std::string& request)>;
 
-  explicit HttpEndpoint(Answer answer);
+  explicit HttpEndpoint(Handler handler);
   HttpEndpoint(const HttpEndpoint&) = delete;
   HttpEndpoint& operator=(const HttpEndpoint&) = delete;
   ~HttpEndpoint();
@@ -39,7 +38,7 @@ class HttpEndpoint {
   void Serve();
   void ServeOne(UniqueFd connection);
 
-  const Answer answer_;
+  const Handler handler_;
   UniqueFd listening_;
   int port_ = 0;
   UniqueFd stop_;                 // an eventfd
@@ -50,6 +49,6 @@ class HttpEndpoint {
 };
 
 /// A response with Content-Length.
-[[nodiscard]] std::string HttpAnswer(int status, std::string_view body);
+[[nodiscard]] std::string MakeHttpResponse(int status, std::string_view body);
 
 }  // namespace sluice::net::testing

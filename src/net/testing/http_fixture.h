@@ -39,7 +39,7 @@ class Http1Test : public ::testing::Test {
   /// Sends one byte at a time until the server closes the connection.
   static bool IsClosedWhileSendingSlowly(TestSocket& client) {
     constexpr auto kDripInterval = std::chrono::milliseconds(5);
-    const auto end = std::chrono::steady_clock::now() + kPatience;
+    const auto end = std::chrono::steady_clock::now() + kTestTimeout;
     while (std::chrono::steady_clock::now() < end) {
       if (client.IsReadable(kDripInterval)) return client.IsClosedByPeer();
       if (!client.Send("a")) return true;
@@ -52,7 +52,7 @@ class Http1Test : public ::testing::Test {
   }
 
   TestHandler handler_;
-  TestServer server_;  // stops before the handler goes
+  TestServer server_;  // stops before the handler is destroyed
 };
 
 }  // namespace sluice::net::testing

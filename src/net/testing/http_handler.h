@@ -37,7 +37,7 @@ class TestHandler final : public HttpHandler {
 
   void set_function(Function function) { function_ = std::move(function); }
   /// Responds with the size and the first ten bytes of the body.
-  void AnswerBodies() {
+  void EchoBodies() {
     set_function([](const HttpRequest& request, HttpResponder responder) {
       responder.Send(Text(std::to_string(request.body.size()) + " " + request.body.substr(0, 10)));
     });
@@ -53,7 +53,8 @@ class TestHandler final : public HttpHandler {
   /// Waits for the next held request.
   std::optional<Held> Next() {
     std::unique_lock lock(mutex_);
-    if (!arrived_.wait_for(lock, kPatience, [this] { return !held_.empty(); })) return std::nullopt;
+    if (!arrived_.wait_for(lock, kTestTimeout, [this] { return !held_.empty(); }))
+      return std::nullopt;
     std::optional<Held> first(std::move(held_.front()));
     held_.pop_front();
     return first;

@@ -62,7 +62,7 @@ void NameServer::Serve() {
   }
 }
 
-// The question again, then the addresses (RFC 1035).
+// The query section again, then the addresses (RFC 1035).
 std::string NameServer::ResponseTo(const std::string& query) const {
   std::string name;
   std::size_t at = kHeaderBytes;

@@ -49,7 +49,7 @@ std::uint32_t Frame::ErrorCode() const {
 RawClient::RawClient(int port) : socket_(ConnectToLoopback(port)) {
   const timeval wait{10, 0};
   ::setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
-  SLUICE_CHECK(nghttp2_hd_inflate_new(&inflater_) == 0, "there is memory");
+  SLUICE_CHECK(nghttp2_hd_inflate_new(&inflater_) == 0, "out of memory");
 }
 
 RawClient::~RawClient() { nghttp2_hd_inflate_del(inflater_); }
@@ -57,7 +57,7 @@ RawClient::~RawClient() { nghttp2_hd_inflate_del(inflater_); }
 void RawClient::Write(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t sent = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    if (sent <= 0) return;  // the server has closed; what it said is still to be read
+    if (sent <= 0) return;  // the server has closed; its output can still be read
     bytes.remove_prefix(static_cast<std::size_t>(sent));
   }
 }
@@ -128,29 +128,29 @@ std::optional<Frame> RawClient::Read() {
 
 std::optional<Frame> RawClient::ReadUntil(std::uint8_t type) {
   for (std::optional<Frame> frame = Read(); frame; frame = Read()) {
-    RawAnswer skipped;  // read all the same, since later headers refer to earlier ones
+    RawResponse skipped;  // decoded anyway, since later headers refer to earlier ones
     if (frame->type == NGHTTP2_HEADERS) Inflate(*frame, &skipped);
     if (frame->type == type) return frame;
   }
   return std::nullopt;
 }
 
-RawAnswer RawClient::ReadAnswer(std::int32_t stream) {
-  RawAnswer answer;
-  while (!answer.is_ended && !answer.reset) {
+RawResponse RawClient::ReadResponse(std::int32_t stream) {
+  RawResponse response;
+  while (!response.is_ended && !response.reset) {
     const std::optional<Frame> frame = Read();
     if (!frame) break;
-    if (frame->type == NGHTTP2_HEADERS) Inflate(*frame, &answer);
+    if (frame->type == NGHTTP2_HEADERS) Inflate(*frame, &response);
     if (frame->stream != stream) continue;
-    if (frame->type == NGHTTP2_DATA) answer.data += frame->payload;
-    if (frame->type == NGHTTP2_RST_STREAM) answer.reset = frame->ErrorCode();
+    if (frame->type == NGHTTP2_DATA) response.data += frame->payload;
+    if (frame->type == NGHTTP2_RST_STREAM) response.reset = frame->ErrorCode();
     const bool has_end = frame->type == NGHTTP2_HEADERS || frame->type == NGHTTP2_DATA;
-    if (has_end && (frame->flags & NGHTTP2_FLAG_END_STREAM) != 0) answer.is_ended = true;
+    if (has_end && (frame->flags & NGHTTP2_FLAG_END_STREAM) != 0) response.is_ended = true;
   }
-  return answer;
+  return response;
 }
 
-void RawClient::Inflate(const Frame& frame, RawAnswer* answer) {
+void RawClient::Inflate(const Frame& frame, RawResponse* response) {
   const auto* in = reinterpret_cast<const std::uint8_t*>(frame.payload.data());
   std::size_t size = frame.payload.size();
   for (int flags = 0; (flags & NGHTTP2_HD_INFLATE_FINAL) == 0;) {
@@ -160,7 +160,7 @@ void RawClient::Inflate(const Frame& frame, RawAnswer* answer) {
     in += used;
     size -= static_cast<std::size_t>(used);
     if ((flags & NGHTTP2_HD_INFLATE_EMIT) == 0) continue;
-    answer->fields[std::string(reinterpret_cast<char*>(field.name), field.namelen)] =
+    response->fields[std::string(reinterpret_cast<char*>(field.name), field.namelen)] =
         std::string(reinterpret_cast<char*>(field.value), field.valuelen);
   }
   nghttp2_hd_inflate_end_headers(inflater_);

@@ -29,8 +29,8 @@ struct Frame {
   [[nodiscard]] std::uint32_t ErrorCode() const;
 };
 
-/// What came on a stream until it ended.
-struct RawAnswer {
+/// Everything that was received on a stream.
+struct RawResponse {
   std::map<std::string, std::string> fields;  // of headers and trailers
   std::string data;
   std::optional<std::uint32_t> reset;  // the code of RST_STREAM
@@ -58,14 +58,14 @@ class RawClient {
   /// The next frame; nothing when the server has closed the connection.
   std::optional<Frame> Read();
   /// Reads frames until the stream has ended or was reset, or the connection ended.
-  RawAnswer ReadAnswer(std::int32_t stream);
+  RawResponse ReadResponse(std::int32_t stream);
   /// Reads frames until one has the type, or the connection ended.
   std::optional<Frame> ReadUntil(std::uint8_t type);
 
   [[nodiscard]] int fd() const { return socket_.get(); }
 
  private:
-  void Inflate(const Frame& frame, RawAnswer* answer);
+  void Inflate(const Frame& frame, RawResponse* response);
 
   const UniqueFd socket_;
   nghttp2_hd_inflater* inflater_ = nullptr;

@@ -44,7 +44,7 @@ RawConnection::RawConnection(UniqueFd socket, int number)
   constexpr std::size_t kTableBytes = 4096;
   SLUICE_CHECK(nghttp2_hd_deflate_new(&deflater_, kTableBytes) == 0 &&
                    nghttp2_hd_inflate_new(&inflater_) == 0,
-               "there is memory");
+               "out of memory");
 }
 
 RawConnection::~RawConnection() {
@@ -169,7 +169,7 @@ void RawConnection::SendHeader(std::int32_t stream, const Fields& fields, bool i
   WriteFrame(NGHTTP2_HEADERS, static_cast<std::uint8_t>(flags), stream, block);
 }
 
-void RawConnection::Answer(std::int32_t stream, std::string_view message) {
+void RawConnection::Respond(std::int32_t stream, std::string_view message) {
   SendHeader(stream, {{":status", "200"}, {"content-type", "application/grpc"}}, false);
   WriteFrame(NGHTTP2_DATA, NGHTTP2_FLAG_NONE, stream, ToGrpcPayload(message).view());
   SendHeader(stream, {{"grpc-status", "0"}}, true);

@@ -56,7 +56,7 @@ class RawConnection {
 
   void SendHeader(std::int32_t stream, const Fields& fields, bool is_end);
   /// A whole response of gRPC with this message.
-  void Answer(std::int32_t stream, std::string_view message);
+  void Respond(std::int32_t stream, std::string_view message);
   void Reset(std::int32_t stream, std::uint32_t code);
   void Goaway(std::int32_t last_stream, std::uint32_t code, std::string_view reason = {});
 

@@ -25,14 +25,15 @@ namespace {
 
 constexpr auto kPollInterval = std::chrono::milliseconds(2);
 
-int PatienceMillis() {
-  return static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(kPatience).count());
+int TestTimeoutMillis() {
+  return static_cast<int>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(kTestTimeout).count());
 }
 
 }  // namespace
 
 bool WaitUntil(const std::function<bool()>& condition) {
-  const auto end = std::chrono::steady_clock::now() + kPatience;
+  const auto end = std::chrono::steady_clock::now() + kTestTimeout;
   while (!condition()) {
     if (std::chrono::steady_clock::now() >= end) return false;
     ::poll(nullptr, 0, static_cast<int>(kPollInterval.count()));
@@ -91,7 +92,7 @@ bool TestSocket::IsReadable(std::chrono::milliseconds within) {
 }
 
 std::string TestSocket::Receive() {
-  if (!IsReadable(std::chrono::milliseconds(PatienceMillis()))) return {};
+  if (!IsReadable(std::chrono::milliseconds(TestTimeoutMillis()))) return {};
   std::array<char, 65536> buffer;
   const ssize_t count = ::recv(fd_.get(), buffer.data(), buffer.size(), 0);
   return count <= 0 ? std::string() : std::string(buffer.data(), static_cast<std::size_t>(count));
@@ -105,9 +106,9 @@ std::string TestSocket::ReceiveToEnd() {
 
 bool TestSocket::IsClosedByPeer() {
   std::array<char, 65536> buffer;
-  const auto end = std::chrono::steady_clock::now() + kPatience;
+  const auto end = std::chrono::steady_clock::now() + kTestTimeout;
   while (std::chrono::steady_clock::now() < end) {
-    if (!IsReadable(std::chrono::milliseconds(PatienceMillis()))) return false;
+    if (!IsReadable(std::chrono::milliseconds(TestTimeoutMillis()))) return false;
     if (::recv(fd_.get(), buffer.data(), buffer.size(), 0) <= 0) return true;
   }
   return false;

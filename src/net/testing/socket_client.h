@@ -2,7 +2,7 @@
 #pragma once
 
 // Clients for tests: a plain socket and a TLS session, with control over every
-// byte. All waits fail after kPatience.
+// byte. All waits fail after kTestTimeout.
 //
 // Threading: not thread-safe.
 
@@ -20,9 +20,9 @@
 
 namespace sluice::net::testing {
 
-inline constexpr auto kPatience = std::chrono::seconds(20);
+inline constexpr auto kTestTimeout = std::chrono::seconds(20);
 
-/// Polls until the condition holds. Returns false after kPatience.
+/// Polls until the condition holds. Returns false after kTestTimeout.
 bool WaitUntil(const std::function<bool()>& condition);
 
 /// A connection to 127.0.0.1 (or ::1).

@@ -24,7 +24,7 @@ void AddExtension(int id, const std::string& value, X509* certificate) {
 // Without signature and extensions.
 CertificatePtr Begin(const std::string& name, long serial, EVP_PKEY* key, long valid_seconds) {
   CertificatePtr certificate(X509_new());
-  SLUICE_CHECK(certificate != nullptr && key != nullptr, "there is memory");
+  SLUICE_CHECK(certificate != nullptr && key != nullptr, "out of memory");
   X509_set_version(certificate.get(), X509_VERSION_3);
   ASN1_INTEGER_set(X509_get_serialNumber(certificate.get()), serial);
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), -kDaySeconds);
@@ -42,7 +42,7 @@ void Sign(X509* certificate, EVP_PKEY* key) {
 template <typename Write>
 std::string ToPem(Write write) {
   const BioPtr text(BIO_new(BIO_s_mem()));
-  SLUICE_CHECK(write(text.get()) == 1, "there is memory");
+  SLUICE_CHECK(write(text.get()) == 1, "out of memory");
   char* data = nullptr;
   const long size = BIO_get_mem_data(text.get(), &data);
   return {data, static_cast<std::size_t>(size)};

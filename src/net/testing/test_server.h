@@ -36,8 +36,8 @@ class TestCall final : public GrpcUnaryCall {
     status_ = std::move(status);
     Done();
   }
-  void BreakOff() {
-    is_broken_off_ = true;
+  void ResetStream() {
+    is_reset_ = true;
     Done();
   }
 
@@ -47,8 +47,8 @@ class TestCall final : public GrpcUnaryCall {
     return {};
   }
   void Work() override { (*work_)(*this); }
-  void Answer(GrpcCall* call) override {
-    if (is_broken_off_) return call->Abort();
+  void Respond(GrpcCall* call) override {
+    if (is_reset_) return call->Abort();
     if (status_.code == absl::StatusCode::kOk) call->Send(std::move(response_));
     call->Finish(status_);
   }
@@ -57,12 +57,12 @@ class TestCall final : public GrpcUnaryCall {
   std::string request_;
   Payload response_;
   GrpcStatus status_;
-  bool is_broken_off_ = false;
+  bool is_reset_ = false;
 };
 
 class TestServer {
  public:
-  /// A server without methods yet; "/test/Echo" answers with its request.
+  /// Has only the method "/test/Echo", which responds with its request.
   TestServer();
   ~TestServer() { Stop(); }
 
@@ -70,7 +70,7 @@ class TestServer {
   void Add(std::string path, std::unique_ptr<GrpcMethod> method) {
     methods_.Add(std::move(path), std::move(method));
   }
-  /// For whoever adds several. Before Start.
+  /// For adding several methods. Before Start.
   [[nodiscard]] GrpcMethods* methods() { return &methods_; }
   /// Connections speak HTTP/1.1 from their start.
   void SpeakHttp1() { is_http2_ = false; }

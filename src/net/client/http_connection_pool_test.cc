@@ -39,9 +39,9 @@ class CountingConnector final : public HttpConnector {
   int count_ = 0;
 };
 
-class HttpKeptConnectionsTest : public ::testing::Test {
+class HttpConnectionPoolTest : public ::testing::Test {
  protected:
-  HttpKeptConnectionsTest() {
+  HttpConnectionPoolTest() {
     for (testing::TestServer* const server : {&one_, &other_}) {
       server->SpeakHttp1();
       server->Start({}, &handler_);
@@ -77,38 +77,38 @@ class HttpKeptConnectionsTest : public ::testing::Test {
   CountingConnector connector_;
 };
 
-TEST_F(HttpKeptConnectionsTest, RequestsToOneServerShareAConnection) {
+TEST_F(HttpConnectionPoolTest, RequestsToOneServerShareAConnection) {
   const std::vector<std::string> urls(3, UrlOf(one_));
   EXPECT_THAT(Send(urls), ::testing::ElementsAre("/path", "/path", "/path"));
   EXPECT_EQ(connector_.count(), 1);
   EXPECT_EQ(budget_.used(), 0U);
 }
 
-TEST_F(HttpKeptConnectionsTest, EachServerHasItsOwn) {
+TEST_F(HttpConnectionPoolTest, EachServerHasItsOwn) {
   const std::vector<std::string> urls = {UrlOf(one_), UrlOf(other_), UrlOf(one_), UrlOf(other_)};
   EXPECT_THAT(Send(urls), ::testing::Each("/path"));
   EXPECT_EQ(connector_.count(), 2);
 }
 
-TEST_F(HttpKeptConnectionsTest, TheLongestUnusedOneMakesRoom) {
+TEST_F(HttpConnectionPoolTest, TheLeastRecentlyUsedIsEvicted) {
   const std::vector<std::string> urls = {UrlOf(one_), UrlOf(other_), UrlOf(other_), UrlOf(one_)};
   EXPECT_THAT(Send(urls, {.idle_connections_max = 1}), ::testing::Each("/path"));
   EXPECT_EQ(connector_.count(), 3);
 }
 
-TEST_F(HttpKeptConnectionsTest, AConnectionIsNotUsedAfterItsServerEndsItOrSaysTooMuch) {
-  for (const char* const answer :
+TEST_F(HttpConnectionPoolTest, AConnectionIsNotReusedAfterACloseOrTrailingBytes) {
+  for (const char* const response :
        {"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nab",
         "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nabHTTP/1.1 200 OK\r\n\r\n",
         "HTTP/1.1 200 OK\r\n\r\nab", "HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nab"}) {
-    const HttpEndpoint endpoint([&](const std::string&) { return answer; });
+    const HttpEndpoint endpoint([&](const std::string&) { return response; });
     const int before = connector_.count();
-    EXPECT_THAT(Send({endpoint.Url("/"), endpoint.Url("/")}), ::testing::Each("ab")) << answer;
-    EXPECT_EQ(connector_.count() - before, 2) << answer;
+    EXPECT_THAT(Send({endpoint.Url("/"), endpoint.Url("/")}), ::testing::Each("ab")) << response;
+    EXPECT_EQ(connector_.count() - before, 2) << response;
   }
 }
 
-TEST_F(HttpKeptConnectionsTest, AnUnusedConnectionIsClosedAfterAWhile) {
+TEST_F(HttpConnectionPoolTest, AnUnusedConnectionIsClosedAfterAWhile) {
   const std::unique_ptr<EventLoop> loop = *EventLoop::Make();
   HttpClient client(loop.get(), &budget_, &connector_,
                     {.idle_connections_max = 1, .idle_max = absl::Milliseconds(1)});

@@ -8,7 +8,7 @@
 namespace sluice::dispatch {
 
 /// Far longer than any test takes; reached only when a test fails.
-inline constexpr Duration kPatience = absl::Seconds(60);
+inline constexpr Duration kTestTimeout = absl::Seconds(60);
 /// For requests that must time out.
 inline constexpr Duration kShortDeadline = absl::Milliseconds(200);
 

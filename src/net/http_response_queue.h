@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Carries responses from any thread to the event loop that waits for them. Responders share it with
-// their loop, so that a response may be sent after the server has gone; it is then discarded.
+// Passes responses from any thread to their event loop. Responders share ownership of the queue, so
+// a response may be sent after the server is destroyed; it is then discarded.
 //
-// Accounts for the memory that no connection holds: responses that the loop has not seen yet, and
-// requests that a handler works on after their client has left.
+// Accounts for the memory that no connection holds: queued responses, and requests that a handler
+// is still processing after their client disconnected.
 //
 // Threading: any thread.
 // Ownership: shared by an HttpContext and its responders.
@@ -22,7 +22,6 @@
 
 namespace sluice::net {
 
-/// Who waits for a response.
 class HttpResponseReceiver {
  public:
   /// Called once, on the thread of the loop.
@@ -32,32 +31,32 @@ class HttpResponseReceiver {
   ~HttpResponseReceiver() = default;
 };
 
-class HttpAnswers final : private LoopTask {
+class HttpResponseQueue final : private LoopTask {
  public:
-  HttpAnswers(EventLoop* loop, MemoryBudget* budget) : loop_(loop) { share_.emplace(budget); }
+  HttpResponseQueue(EventLoop* loop, MemoryBudget* budget) : loop_(loop) { share_.emplace(budget); }
 
   void Post(std::shared_ptr<HttpResponseReceiver> receiver, HttpResponse response);
-  /// Counts the bytes of a request without a client until Release.
+  /// Charges the memory of an abandoned request until Release.
   void Hold(std::size_t bytes);
   void Release(std::size_t bytes);
-  /// The loop and the budget are about to go. What is posted from now on is discarded.
+  /// Call it before destroying the loop and the budget. Later responses are discarded.
   void Close();
 
  private:
-  struct Answer {
+  struct Entry {
     std::shared_ptr<HttpResponseReceiver> receiver;
     HttpResponse response;
   };
 
   void Run() override;
 
-  std::mutex mutex_;                  // guards the members below
+  std::mutex mutex_;
   EventLoop* loop_;                   // null once closed
   std::optional<MemoryShare> share_;  // empty once closed
-  std::vector<Answer> posted_;
+  std::vector<Entry> posted_;
   std::size_t posted_bytes_ = 0;
 
-  std::vector<Answer> delivered_;  // of the loop's thread; keeps its memory between rounds
+  std::vector<Entry> delivered_;  // loop thread only; reused between rounds
 };
 
 }  // namespace sluice::net
