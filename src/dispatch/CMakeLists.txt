@@ -16,7 +16,7 @@ if(NOT SLUICE_CORE_ONLY)
   # A scripted HTTP server for every test that needs a target.
   sluice_test_library(sluice_http_target
     SOURCES testing/connection.cc testing/http_target.cc testing/tls_identity.cc
-    DEPS sluice_base OpenSSL::SSL Threads::Threads)
+    DEPS sluice_base sluice_env OpenSSL::SSL Threads::Threads)
 
   sluice_test(dispatch_test
     SOURCES

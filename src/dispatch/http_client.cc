@@ -20,7 +20,7 @@ HttpClient::~HttpClient() { Stop(absl::ZeroDuration()); }
 
 void HttpClient::Submit(std::unique_ptr<HttpExchange> exchange) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     submitted_.fetch_add(1, std::memory_order_relaxed);
     if (!is_accepting_) {
       abandoned_.fetch_add(1, std::memory_order_relaxed);
@@ -35,9 +35,9 @@ void HttpClient::Submit(std::unique_ptr<HttpExchange> exchange) {
 
 void HttpClient::Stop(Duration grace) {
   {
-    std::unique_lock lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_accepting_ = false;
-    all_closed_.wait_for(lock, absl::ToChronoNanoseconds(grace), [this] { return open_ == 0; });
+    all_closed_.WaitFor(mutex_, grace, [this] { return open_ == 0; });
     is_stopping_ = true;
   }
   reactor_.Wake();
@@ -61,7 +61,7 @@ void HttpClient::Run() {
   pthread_sigmask(SIG_BLOCK, &pipe_signal, nullptr);
 
   const auto is_work_waiting = [this] {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return !inbox_.empty() || is_stopping_;
   };
   const auto completed = [this](CURL* easy, CURLcode code) {
@@ -70,7 +70,7 @@ void HttpClient::Run() {
   std::vector<Submitted> batch;
   for (;;) {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (is_stopping_) break;
       batch.swap(inbox_);
     }
@@ -79,8 +79,8 @@ void HttpClient::Run() {
     reactor_.Run(is_work_waiting, completed);
     connections_opened_.store(reactor_.connections_opened(), std::memory_order_relaxed);
     if (open_ == 0) {
-      const std::lock_guard lock(mutex_);
-      if (!is_accepting_) all_closed_.notify_all();
+      const env::MutexLock lock(mutex_);
+      if (!is_accepting_) all_closed_.NotifyAll();
     }
   }
   AbandonAll();
@@ -120,7 +120,7 @@ void HttpClient::Finish(HttpTransfer* transfer) {
 void HttpClient::AbandonAll() {
   std::vector<Submitted> unsent;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     unsent.swap(inbox_);
   }
   for (HttpTransfer* const transfer : busy_) transfer->Abandon();

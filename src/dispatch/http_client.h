@@ -10,11 +10,9 @@
 // `in_flight_max`, exchanges are finished with a failure.
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <thread>
 #include <unordered_set>
 #include <vector>
@@ -25,6 +23,7 @@
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
 #include "dispatch/route_cache.h"
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -79,11 +78,11 @@ class HttpClient {
   const Options options_;
   CurlReactor reactor_;
 
-  mutable std::mutex mutex_;
-  std::condition_variable all_closed_;
-  std::vector<Submitted> inbox_;
-  bool is_accepting_ = true;
-  bool is_stopping_ = false;
+  mutable env::Mutex mutex_;
+  env::CondVar all_closed_;
+  std::vector<Submitted> inbox_ ABSL_GUARDED_BY(mutex_);
+  bool is_accepting_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
 
   std::atomic<std::uint64_t> open_ = 0;
   std::atomic<std::uint64_t> submitted_ = 0;

@@ -16,7 +16,7 @@
 namespace sluice::dispatch {
 namespace {
 
-constexpr auto kPushPatience = std::chrono::seconds(60);
+constexpr auto kPushTimeout = std::chrono::seconds(60);
 
 class PushSenderTest : public testing::Test {
  protected:
@@ -49,7 +49,7 @@ class PushSenderTest : public testing::Test {
       changed.notify_one();
     });
     std::unique_lock lock(mutex);
-    EXPECT_TRUE(changed.wait_for(lock, kPushPatience, [&] { return outcome.has_value(); }));
+    EXPECT_TRUE(changed.wait_for(lock, kPushTimeout, [&] { return outcome.has_value(); }));
     last_ = outcome.value_or(core::PushOutcome{});
     return last_.is_acknowledged();
   }

@@ -229,7 +229,8 @@ TEST_F(TaskDispatcherTest, RetryAfterIsReportedAsSecondsAndAsADate) {
   target_->Script({{.status = 503, .headers = {{"Retry-After", "soon"}}}});
   EXPECT_EQ(Run().retry_after, absl::ZeroDuration());
   target_->Script({{.status = 503}});
-  EXPECT_EQ(Run().retry_after, absl::ZeroDuration()) << "nothing is kept from the answer before";
+  EXPECT_EQ(Run().retry_after, absl::ZeroDuration())
+      << "nothing is kept from the previous response";
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ TEST_F(ConnectionTest, ASessionMustBeginInTime) {
 
 TEST_F(ConnectionTest, ASilentPeerIsPingedAndThenClosed) {
   Serve({.handshake_max = kShort, .ping_after = kShort, .ping_timeout = kShort});
-  EXPECT_EQ(Error(), "the peer has shown no sign of life for 100ms");
+  EXPECT_EQ(Error(), "keepalive timeout: the peer was inactive for 100ms");
   EXPECT_EQ(script_->pings, 1);
 }
 
@@ -115,7 +115,7 @@ TEST_F(ConnectionTest, APeerThatSendsButNeverReadsIsClosed) {
   host_.Run([this] { script_->act(std::string(40 * kMegabyte, 'x')); });
   while (client_.Send("still here")) {
   }
-  EXPECT_THAT(Error(), HasSubstr("no sign of life"));
+  EXPECT_THAT(Error(), HasSubstr("keepalive timeout"));
 }
 
 TEST_F(ConnectionTest, ASlowReaderStaysConnected) {
@@ -137,9 +137,9 @@ TEST_F(ConnectionTest, AHalfClosedPeerGetsItsResponse) {
   host_.Run([this] {
     EXPECT_EQ(script_->received, "question");
     script_->is_finished = true;
-    script_->act("answer");
+    script_->act("response");
   });
-  EXPECT_EQ(client_.ReceiveToEnd(), "answer");
+  EXPECT_EQ(client_.ReceiveToEnd(), "response");
   EXPECT_EQ(Error(), "");
 }
 

@@ -56,7 +56,7 @@ void EventLoop::Run() {
   while (true) {
     bool may_sleep = false;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       may_sleep = posted_.empty() && running_.empty();
       if (is_stopping_ && may_sleep) break;
       is_asleep_ = may_sleep;
@@ -94,7 +94,7 @@ void EventLoop::Wait(bool may_sleep) {
 
 void EventLoop::RunPosted() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_asleep_ = false;
     if (running_.empty()) running_.swap(posted_);
   }
@@ -113,14 +113,14 @@ void EventLoop::RunDeferred() {
 }
 
 void EventLoop::Stop() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_stopping_ = true;
   Wake(wake_.get());
 }
 
 void EventLoop::Post(LoopTask* task) {
   // The task may destroy the loop, so the descriptor is only safe to use under the lock.
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   posted_.push_back(task);
   if (!is_asleep_) return;
   is_asleep_ = false;

@@ -17,7 +17,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <thread>
 #include <vector>
@@ -25,6 +24,7 @@
 #include "absl/functional/any_invocable.h"
 #include "net/timer_heap.h"
 #include "net/unique_fd.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::net {
@@ -104,10 +104,10 @@ class EventLoop {
   std::atomic<std::thread::id> thread_;
   std::atomic<std::int64_t> rounds_ = 0;
 
-  std::mutex mutex_;
-  std::vector<LoopTask*> posted_;
-  bool is_asleep_ = false;  // or about to sleep: Post must wake it
-  bool is_stopping_ = false;
+  env::Mutex mutex_;
+  std::vector<LoopTask*> posted_ ABSL_GUARDED_BY(mutex_);
+  bool is_asleep_ ABSL_GUARDED_BY(mutex_) = false;  // or about to sleep: Post must wake it
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
 
   // Used by the loop's thread only.
   std::array<epoll_event, kEventsPerRound> events_;

@@ -99,7 +99,7 @@ TEST_F(GrpcCallTest, AnInvalidTimeoutIsNamed) {
   Start();
   RawResponse response = Ask(Framed(""), {{"grpc-timeout", "soon"}});
   EXPECT_EQ(response.fields["grpc-status"], "13");
-  EXPECT_EQ(response.fields["grpc-message"], "grpc-timeout is soon");
+  EXPECT_EQ(response.fields["grpc-message"], "invalid grpc-timeout: soon");
   EXPECT_EQ(Ask(Framed(""), {{"grpc-timeout", "99999999H"}}).fields["grpc-status"], "0");
 }
 

@@ -40,7 +40,7 @@ using testing::Framed;
 using testing::RawClient;
 using testing::WaitUntil;
 
-constexpr std::size_t kMiB = std::size_t{1} << 20;
+constexpr std::size_t kMebibyte = std::size_t{1} << 20;
 
 std::size_t HeapBytes() {
   const struct mallinfo2 heap = ::mallinfo2();
@@ -96,7 +96,7 @@ class HiddenMemoryTest : public ::testing::Test {
     const std::size_t heap = HeapBytes();
     return heap - std::min(heap, heap_before_);
   }
-  void ExpectAllCounted() { EXPECT_LE(Growth(), Counted() + Counted() / 4 + kMiB); }
+  void ExpectAllCounted() { EXPECT_LE(Growth(), Counted() + Counted() / 4 + kMebibyte); }
 
   testing::TestHandler handler_;
   testing::TestServer server_;  // stops before the handler is destroyed
@@ -132,7 +132,7 @@ TEST_F(HiddenMemoryTest, QueuedHeadersAreCounted) {
   client.Begin();
   // Each error repeats the path. The client reads none of them.
   for (int i = 0; i < kCalls; ++i) client.Open(2 * i + 1, "/" + std::string(15'000, '~'));
-  EXPECT_TRUE(WaitUntil([this] { return Counted() > 15 * kMiB; })) << Counted();
+  EXPECT_TRUE(WaitUntil([this] { return Counted() > 15 * kMebibyte; })) << Counted();
 }
 
 TEST_F(HiddenMemoryTest, HeadersOfRequestsThatWaitForTheirBodyAreCounted) {
@@ -148,7 +148,7 @@ TEST_F(HiddenMemoryTest, HeadersOfRequestsThatWaitForTheirBodyAreCounted) {
 
 TEST_F(HiddenMemoryTest, CompressedHeadersOfOneReadStayWithinTheBudget) {
   ServerOptions options;
-  options.memory_bytes_max = 8 * kMiB;
+  options.memory_bytes_max = 8 * kMebibyte;
   Start(options);
   RawClient client(server_.port());
   client.Begin();
@@ -169,13 +169,13 @@ TEST_F(HiddenMemoryTest, CompressedHeadersOfOneReadStayWithinTheBudget) {
 
 TEST_F(HiddenMemoryTest, TheBodyOfARefusedRequestIsFreed) {
   ServerOptions options;
-  options.http.body_bytes_max = kMiB / 2;
+  options.http.body_bytes_max = kMebibyte / 2;
   Start(options);
   RawClient client(server_.port());
   BeginWithStreamWindow(client, 0);
   for (int i = 0; i < 20; ++i) {
     client.Open(2 * i + 1, "/", {{"content-type", "text/plain"}});
-    client.Data(2 * i + 1, std::string(kMiB / 2 + 1, 'b'), false);
+    client.Data(2 * i + 1, std::string(kMebibyte / 2 + 1, 'b'), false);
     Sync(client);
   }
   ExpectAllCounted();
@@ -187,7 +187,7 @@ TEST_F(HiddenMemoryTest, TheBufferOfAMessageIsFreedOnceItIsParsed) {
   client.Begin();
   for (int i = 0; i < 20; ++i) {
     client.Open(2 * i + 1, "/test/Echo");
-    client.Data(2 * i + 1, Framed(std::string(kMiB / 2, 'm')), false);
+    client.Data(2 * i + 1, Framed(std::string(kMebibyte / 2, 'm')), false);
     Sync(client);
   }
   ExpectAllCounted();
@@ -199,21 +199,21 @@ TEST_F(HiddenMemoryTest, AnAnnouncedMessageReservesNoMemory) {
   client.Begin();
   for (int i = 0; i < 1000; ++i) {
     client.Open(2 * i + 1, "/test/Echo");
-    client.Data(2 * i + 1, BigEndian(kMiB, 5) + "twenty bytes of many", false);
+    client.Data(2 * i + 1, BigEndian(kMebibyte, 5) + "twenty bytes of many", false);
   }
   Sync(client);
   ExpectAllCounted();
 }
 
 TEST_F(HiddenMemoryTest, AResponseIsCountedInFullUntilItsLastByteIsSent) {
-  constexpr std::size_t kResponseBytes = kMiB / 4;
+  constexpr std::size_t kResponseBytes = kMebibyte / 4;
   constexpr int kCalls = 20;
   server_.Add("/test/Much",
               [](testing::TestCall& call) { call.Reply(std::string(kResponseBytes, 'r')); });
   Start();
   RawClient client(server_.port());
   BeginWithStreamWindow(client, kResponseBytes);  // all but the size of the prefix
-  client.WriteFrame(NGHTTP2_WINDOW_UPDATE, NGHTTP2_FLAG_NONE, 0, BigEndian(100 * kMiB, 4));
+  client.WriteFrame(NGHTTP2_WINDOW_UPDATE, NGHTTP2_FLAG_NONE, 0, BigEndian(100 * kMebibyte, 4));
   for (int i = 0; i < kCalls; ++i) {
     client.Open(2 * i + 1, "/test/Much");
     client.Data(2 * i + 1, Framed(""), true);
@@ -257,7 +257,7 @@ TEST_F(HiddenMemoryTest, AnOutputThatIsNeverEmptyFreesWhatWasSent) {
     output.Add(bytes);
     output.Drop(bytes.size());
   }
-  EXPECT_LT(Growth(), kMiB);
+  EXPECT_LT(Growth(), kMebibyte);
 }
 
 TEST_F(HiddenMemoryTest, AnEmptyOutputKeepsNoLargeBuffer) {
@@ -267,7 +267,7 @@ TEST_F(HiddenMemoryTest, AnEmptyOutputKeepsNoLargeBuffer) {
     output.Add(std::string(Output::kHighBytes, 'o'));
     output.Drop(output.size());
   }
-  EXPECT_LT(Growth(), kMiB);
+  EXPECT_LT(Growth(), kMebibyte);
 }
 
 // Until it has acknowledged our settings a server may push, and each promise provokes a reset.

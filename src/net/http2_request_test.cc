@@ -59,10 +59,10 @@ TEST_F(Http2RequestTest, RequestArrivesCompleteAndUnchanged) {
   EXPECT_EQ(*held->request.FindHeader("Host"), "test");
   EXPECT_EQ(*held->request.FindHeader("X-Two"), "1");
 
-  HttpResponse response = Text("done");
-  response.status = 404;
-  response.headers = {{"X-Reason", "none"}};
-  held->responder.Send(std::move(response));
+  HttpResponse sent = Text("done");
+  sent.status = 404;
+  sent.headers = {{"X-Reason", "none"}};
+  held->responder.Send(std::move(sent));
   const RawResponse response = client.ReadResponse(1);
   EXPECT_TRUE(response.is_ended);
   EXPECT_EQ(response.fields.at(":status"), "404");

@@ -7,7 +7,7 @@ namespace sluice::net {
 
 void HttpResponseQueue::Post(std::shared_ptr<HttpResponseReceiver> receiver,
                              HttpResponse response) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (loop_ == nullptr) return;
   posted_bytes_ += response.body.size();
   share_->Set(share_->bytes() + response.body.size());
@@ -16,18 +16,18 @@ void HttpResponseQueue::Post(std::shared_ptr<HttpResponseReceiver> receiver,
 }
 
 void HttpResponseQueue::Hold(std::size_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (share_) share_->Set(share_->bytes() + bytes);
 }
 
 void HttpResponseQueue::Release(std::size_t bytes) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (share_) share_->Set(share_->bytes() - bytes);
 }
 
 void HttpResponseQueue::Close() {
   std::vector<Entry> discarded;  // destroyed without the lock: a receiver may own much
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   discarded.swap(posted_);
   loop_ = nullptr;
   share_.reset();
@@ -35,7 +35,7 @@ void HttpResponseQueue::Close() {
 
 void HttpResponseQueue::Run() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     delivered_.swap(posted_);
     if (share_) share_->Set(share_->bytes() - std::exchange(posted_bytes_, 0));
   }

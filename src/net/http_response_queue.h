@@ -12,13 +12,13 @@
 
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "net/event_loop.h"
 #include "net/http.h"
 #include "net/memory_budget.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::net {
 
@@ -50,11 +50,11 @@ class HttpResponseQueue final : private LoopTask {
 
   void Run() override;
 
-  std::mutex mutex_;
-  EventLoop* loop_;                   // null once closed
-  std::optional<MemoryShare> share_;  // empty once closed
-  std::vector<Entry> posted_;
-  std::size_t posted_bytes_ = 0;
+  env::Mutex mutex_;
+  EventLoop* loop_ ABSL_GUARDED_BY(mutex_);                   // null once closed
+  std::optional<MemoryShare> share_ ABSL_GUARDED_BY(mutex_);  // empty once closed
+  std::vector<Entry> posted_ ABSL_GUARDED_BY(mutex_);
+  std::size_t posted_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 
   std::vector<Entry> delivered_;  // loop thread only; reused between rounds
 };

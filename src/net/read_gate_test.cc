@@ -13,12 +13,12 @@ class TestReader final : public ReadGate::Reader {
   explicit TestReader(ReadGate* gate) : gate_(gate) {}
   void OnReadAllowed() override { ++turns; }
   void OnReadTimeout() override {
-    is_given_up = true;
+    is_timed_out = true;
     gate_->Leave(this);
   }
 
   int turns = 0;
-  bool is_given_up = false;
+  bool is_timed_out = false;
 
  private:
   ReadGate* const gate_;
@@ -72,14 +72,14 @@ TEST_F(ReadGateTest, AllResumeWhenMemoryIsAvailable) {
 TEST_F(ReadGateTest, AnIdleReaderTimesOutWhileOthersWait) {
   EXPECT_TRUE(gate_.MayRead(&first_));
   Check(100);
-  EXPECT_FALSE(first_.is_given_up) << "nobody waits";
+  EXPECT_FALSE(first_.is_timed_out) << "nobody waits";
   EXPECT_FALSE(gate_.MayRead(&second_));
   Check(10);
   EXPECT_TRUE(gate_.MayRead(&first_)) << "something came in time";
   Check(20);
-  EXPECT_FALSE(first_.is_given_up);
+  EXPECT_FALSE(first_.is_timed_out);
   Check();
-  EXPECT_TRUE(first_.is_given_up);
+  EXPECT_TRUE(first_.is_timed_out);
   EXPECT_EQ(second_.turns, 1);
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/server.h"
 
-#include <mutex>
 #include <utility>
 
 namespace sluice::net {
@@ -55,9 +54,8 @@ void Server::Stop(Duration within) {
   if (within > absl::ZeroDuration()) {
     group_.pending_drain_notices = static_cast<int>(workers_.size());
     for (const auto& worker : workers_) worker->BeginDrain();
-    std::unique_lock lock(group_.mutex);
-    group_.all_closed.wait_for(lock, absl::ToChronoNanoseconds(within),
-                               [this] { return group_.connections == 0; });
+    const env::MutexLock lock(group_.mutex);
+    group_.all_closed.WaitFor(group_.mutex, within, [this] { return group_.connections == 0; });
   }
   for (const auto& worker : workers_) worker->BeginStop();
   for (const auto& worker : workers_) worker->Join();

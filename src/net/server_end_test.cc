@@ -111,7 +111,7 @@ class UntilDrain final : public GrpcMethod {
     void OnCancel() override { delete this; }
 
     void End() {
-      call_->Finish({absl::StatusCode::kUnavailable, "open it anew"});
+      call_->Finish({absl::StatusCode::kUnavailable, "reopen it"});
       delete this;
     }
 
@@ -155,7 +155,7 @@ TEST(ServerEnd, StreamsEndAfterTheFirstGoaway) {
     frame = client->Read();
   }
   EXPECT_TRUE(frame);
-  EXPECT_EQ(client->ReadResponse(1).fields["grpc-message"], "open it anew");
+  EXPECT_EQ(client->ReadResponse(1).fields["grpc-message"], "reopen it");
   stopper.join();
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Clients that make the server hold as much as they can: calls without a message, responses that
-// nobody reads, messages that unpack to a thousand times their size. The budget must hold, the
+// nobody reads, messages that decompress to a thousand times their size. The budget must hold, the
 // process must not grow by much more than the budget, and other clients must be served meanwhile.
 
 #include <gtest/gtest.h>
@@ -40,9 +40,9 @@ using testing::WaitUntil;
 
 constexpr std::size_t kMiB = std::size_t{1} << 20;
 constexpr std::size_t kBudget = 32 * kMiB;
-constexpr std::size_t kAnswerBytes = 2 * kMiB;
+constexpr std::size_t kResponseBytes = 2 * kMiB;
 // Each thread may respond to a few calls before the largest connections are closed.
-constexpr std::size_t kSlack = 4 * kAnswerBytes;
+constexpr std::size_t kSlack = 4 * kResponseBytes;
 
 std::string Gzip(const std::string& bytes) {
   constexpr int kGzipWindowBits = 15 + 16;
@@ -146,7 +146,7 @@ TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryRunsOut) {
 
 TEST_F(ServerMemoryTest, ClientsThatDoNotReadLargeResponsesAreClosed) {
   constexpr int kClients = kIsSanitized ? 40 : 100;
-  server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(kAnswerBytes, 'x')); });
+  server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(kResponseBytes, 'x')); });
   Start();
   std::vector<std::unique_ptr<RawClient>> clients;
   for (int i = 0; i < kClients; ++i) {

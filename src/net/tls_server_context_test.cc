@@ -62,7 +62,7 @@ TEST(TlsServerContext, ARefusalNamesItsCause) {
   EXPECT_THAT(Refusal(Damaged(certificate), server.key_pem), HasSubstr("certificate: it is damag"));
   EXPECT_THAT(Refusal(certificate.substr(0, 200), server.key_pem), HasSubstr("it is damaged"));
   EXPECT_THAT(Refusal(certificate + Damaged(issuer.certificate_pem()), server.key_pem),
-              HasSubstr("an issuer's is damaged"));
+              HasSubstr("an issuer's certificate is damaged"));
   EXPECT_THAT(Refusal(certificate, ""), HasSubstr("private key: there is none"));
   EXPECT_THAT(Refusal(certificate, certificate), HasSubstr("private key: there is none"));
   EXPECT_THAT(Refusal(certificate, Damaged(server.key_pem)), HasSubstr("private key: it is damag"));

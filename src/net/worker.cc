@@ -103,8 +103,8 @@ void Worker::OnEnd(Connection* connection) {
 void Worker::CountClosed() {
   --connection_count_;
   if (--group_->connections > 0) return;
-  const std::lock_guard lock(group_->mutex);
-  group_->all_closed.notify_all();
+  const env::MutexLock lock(group_->mutex);
+  group_->all_closed.NotifyAll();
 }
 
 // --- Memory ---

@@ -12,12 +12,10 @@
 // Ownership: owned by the server.
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -28,6 +26,7 @@
 #include "net/http2_session.h"
 #include "net/http_context.h"
 #include "net/server_options.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::net {
 
@@ -46,8 +45,8 @@ struct WorkerGroup {
   std::atomic<std::int64_t> http2_total = 0;
   std::atomic<std::int64_t> http1_total = 0;
   std::atomic<std::size_t> connections = 0;
-  std::mutex mutex;  // only for `all_closed`
-  std::condition_variable all_closed;
+  env::Mutex mutex;  // only for `all_closed`
+  env::CondVar all_closed;
   std::atomic<int> pending_drain_notices = 0;  // workers that have not notified their clients
   std::function<void()> shed_memory;           // calls RequestShedding on every worker
 };

@@ -5,9 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +13,7 @@
 #include "dispatch/http_client.h"
 #include "dispatch/testing/http_target.h"
 #include "dispatch/testing/timeouts.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::dispatch {
 
@@ -34,39 +33,40 @@ class Results {
  public:
   void Add(HttpResult result) {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       results_.push_back(std::move(result));
     }
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
   void AddDestroyed() {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       ++destroyed_;
     }
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
   std::vector<HttpResult> Wait(std::size_t count) {
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout),
-                      [&] { return results_.size() >= count; });
+    const env::MutexLock lock(mutex_);
+    changed_.WaitFor(mutex_, kTestTimeout, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return results_.size() >= count;
+    });
     EXPECT_GE(results_.size(), count);
     return results_;
   }
   std::size_t count() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return results_.size();
   }
   std::size_t destroyed() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return destroyed_;
   }
 
  private:
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::vector<HttpResult> results_;
-  std::size_t destroyed_ = 0;
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  std::vector<HttpResult> results_ ABSL_GUARDED_BY(mutex_);
+  std::size_t destroyed_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 class TestExchange final : public HttpExchange {

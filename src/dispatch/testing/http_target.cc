@@ -11,15 +11,14 @@
 
 #include <algorithm>
 #include <charconv>
-#include <condition_variable>
 #include <deque>
 #include <list>
-#include <mutex>
 #include <thread>
 
 #include "base/http_headers.h"
 #include "dispatch/testing/connection.h"
 #include "dispatch/testing/tls_identity.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -159,40 +158,40 @@ class ThreadedHttpTarget final : public HttpTarget {
   [[nodiscard]] const std::string& certificate() const override { return identity_.certificate; }
 
   void Script(std::vector<ScriptedResponse> responses) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     script_.insert(script_.end(), responses.begin(), responses.end());
   }
   void SetDefault(ScriptedResponse response) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     default_ = std::move(response);
   }
   void SetHandler(Handler handler) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     handler_ = std::move(handler);
   }
 
   [[nodiscard]] std::vector<ReceivedRequest> requests() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return requests_;
   }
   [[nodiscard]] std::size_t request_count() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return requests_.size();
   }
   [[nodiscard]] std::size_t connection_count() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return connection_count_;
   }
   [[nodiscard]] std::size_t concurrency_max() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return concurrency_max_;
   }
   [[nodiscard]] std::size_t cancelled_count() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return cancelled_count_;
   }
   void Clear() override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     requests_.clear();
     connection_count_ = 0;
     cancelled_count_ = 0;
@@ -200,28 +199,31 @@ class ThreadedHttpTarget final : public HttpTarget {
   }
 
   bool WaitForRequests(std::size_t count, Duration at_most) override {
-    std::unique_lock lock(mutex_);
-    return changed_.wait_for(lock, absl::ToChronoNanoseconds(at_most),
-                             [&] { return requests_.size() >= count; });
+    const env::MutexLock lock(mutex_);
+    return changed_.WaitFor(mutex_, at_most, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return requests_.size() >= count;
+    });
   }
   bool WaitForCancelled(std::size_t count, Duration at_most) override {
-    std::unique_lock lock(mutex_);
-    return changed_.wait_for(lock, absl::ToChronoNanoseconds(at_most),
-                             [&] { return cancelled_count_ >= count; });
+    const env::MutexLock lock(mutex_);
+    return changed_.WaitFor(mutex_, at_most, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return cancelled_count_ >= count;
+    });
   }
 
   void Stop() override {
+    std::list<Served> closed;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (is_stopped_) return;
       is_stopped_ = true;
       for (Served& served : served_) served.connection.Shutdown();
+      closed.swap(served_);
     }
     ::shutdown(listener_, SHUT_RDWR);
     acceptor_.join();
     ::close(listener_);
-    for (Served& served : served_) served.thread.join();
-    served_.clear();
+    for (Served& served : closed) served.thread.join();
   }
 
  private:
@@ -229,7 +231,7 @@ class ThreadedHttpTarget final : public HttpTarget {
     Served(int fd, SSL_CTX* tls) : connection(fd, tls) {}
     Connection connection;
     std::thread thread;
-    bool is_finished = false;  // guarded by mutex_
+    bool is_finished = false;  // guarded by the target's mutex_
   };
 
   void Accept() {
@@ -241,7 +243,7 @@ class ThreadedHttpTarget final : public HttpTarget {
     pthread_sigmask(SIG_BLOCK, &pipe_signal, nullptr);
     for (;;) {
       const int fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (is_stopped_) {
         if (fd >= 0) ::close(fd);
         return;
@@ -264,7 +266,7 @@ class ThreadedHttpTarget final : public HttpTarget {
     if (served.connection.Open()) ServeRequests(served.connection, number);
     // Closes the connection at once; the descriptor is closed with the entry.
     served.connection.Shutdown();
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     served.is_finished = true;
   }
 
@@ -292,7 +294,7 @@ class ThreadedHttpTarget final : public HttpTarget {
     Handler handler;
     ScriptedResponse response;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       requests_.push_back(request);
       concurrency_max_ = std::max(concurrency_max_, ++concurrency_);
       response = default_;
@@ -303,17 +305,17 @@ class ThreadedHttpTarget final : public HttpTarget {
         script_.pop_front();
       }
     }
-    changed_.notify_all();
+    changed_.NotifyAll();
     return handler != nullptr ? handler(request) : response;
   }
 
   void RecordResponse(bool is_cancelled) {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       --concurrency_;
       if (is_cancelled) ++cancelled_count_;
     }
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 
   const Options options_;
@@ -321,20 +323,19 @@ class ThreadedHttpTarget final : public HttpTarget {
   int listener_ = -1;
   std::uint16_t port_ = 0;
 
-  mutable std::mutex mutex_;
-  std::condition_variable changed_;
-  // All guarded by mutex_.
-  bool is_stopped_ = false;
-  std::deque<ScriptedResponse> script_;
-  ScriptedResponse default_;
-  Handler handler_;
-  std::vector<ReceivedRequest> requests_;
-  std::uint64_t connections_ = 0;
-  std::size_t connection_count_ = 0;
-  std::size_t concurrency_ = 0;
-  std::size_t concurrency_max_ = 0;
-  std::size_t cancelled_count_ = 0;
-  std::list<Served> served_;
+  mutable env::Mutex mutex_;
+  env::CondVar changed_;
+  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  std::deque<ScriptedResponse> script_ ABSL_GUARDED_BY(mutex_);
+  ScriptedResponse default_ ABSL_GUARDED_BY(mutex_);
+  Handler handler_ ABSL_GUARDED_BY(mutex_);
+  std::vector<ReceivedRequest> requests_ ABSL_GUARDED_BY(mutex_);
+  std::uint64_t connections_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t connection_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t concurrency_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t concurrency_max_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t cancelled_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::list<Served> served_ ABSL_GUARDED_BY(mutex_);
 
   std::thread acceptor_;
 };

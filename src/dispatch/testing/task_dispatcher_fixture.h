@@ -5,15 +5,14 @@
 
 #include <gtest/gtest.h>
 
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/testing/http_target.h"
 #include "dispatch/testing/timeouts.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::dispatch {
 
@@ -44,24 +43,25 @@ class TaskDispatcherTest : public testing::Test {
     attempt.targets = core::QueueTargets(queue_targets_);
     dispatcher().Start(std::move(attempt), [this](core::AttemptOutcome outcome) {
       {
-        const std::lock_guard lock(mutex_);
+        const env::MutexLock lock(mutex_);
         outcomes_.push_back(std::move(outcome));
       }
-      changed_.notify_all();
+      changed_.NotifyAll();
     });
   }
 
   std::vector<core::AttemptOutcome> Wait(std::size_t count) {
-    std::unique_lock lock(mutex_);
-    EXPECT_TRUE(changed_.wait_for(lock, absl::ToChronoNanoseconds(kTestTimeout),
-                                  [&] { return outcomes_.size() >= count; }));
+    const env::MutexLock lock(mutex_);
+    EXPECT_TRUE(changed_.WaitFor(mutex_, kTestTimeout, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return outcomes_.size() >= count;
+    }));
     return outcomes_;
   }
 
   core::AttemptOutcome Run() {
     std::size_t before = 0;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       before = outcomes_.size();
     }
     Start();
@@ -94,9 +94,9 @@ class TaskDispatcherTest : public testing::Test {
   std::unique_ptr<HttpTarget> target_;
   core::TaskBody body_;
   core::TaskProgress progress_;
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::vector<core::AttemptOutcome> outcomes_;
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  std::vector<core::AttemptOutcome> outcomes_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<TaskDispatcher> dispatcher_;  // last: its thread uses what is above
 };
 

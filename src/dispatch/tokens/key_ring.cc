@@ -29,7 +29,7 @@ StatusOr<std::unique_ptr<KeyRing>> KeyRing::Open(Options options) {
 }
 
 Status KeyRing::Load() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   keys_.clear();
   const StatusOr<std::string> text = ReadFile(*options_.files, options_.path, kKeyFileBytesMax);
   if (absl::IsNotFound(text.status())) return {};
@@ -90,7 +90,7 @@ Status KeyRing::Renew(Time now) {
 }
 
 StatusOr<SigningKey> KeyRing::KeyAt(Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(Renew(now));
   const auto seen = std::find_if(keys_.begin(), keys_.end(), [now](const SigningKey& key) {
     return key.created() + kPublishAhead <= now;
@@ -100,7 +100,7 @@ StatusOr<SigningKey> KeyRing::KeyAt(Time now) {
 }
 
 StatusOr<std::vector<PublicKey>> KeyRing::Published(Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(Renew(now));
   std::vector<PublicKey> published;
   for (const SigningKey& key : keys_) {

@@ -13,13 +13,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "dispatch/tokens/signing_key.h"
 #include "env/file_system.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -56,12 +56,12 @@ class KeyRing {
  private:
   explicit KeyRing(Options options) : options_(std::move(options)) {}
 
-  Status Renew(Time now);
+  Status Renew(Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] StatusOr<std::string> Encode(const std::vector<SigningKey>& keys) const;
 
   const Options options_;
-  std::mutex mutex_;
-  std::vector<SigningKey> keys_;  // guarded by mutex_; newest first
+  env::Mutex mutex_;
+  std::vector<SigningKey> keys_ ABSL_GUARDED_BY(mutex_);  // newest first
 };
 
 }  // namespace sluice::dispatch

@@ -38,13 +38,13 @@ TokenIssuer::TokenIssuer(Dependencies dependencies)
     : keys_(std::move(dependencies.keys)), clock_(dependencies.clock) {}
 
 void TokenIssuer::SetIssuer(std::string issuer) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   issuer_ = std::move(issuer);
   cache_.clear();
 }
 
 std::string TokenIssuer::Issuer() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return issuer_;
 }
 
@@ -60,7 +60,7 @@ StatusOr<std::string> TokenIssuer::Bearer(const core::Token& token, std::string_
   }
   const Time now = clock_->Now();
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const auto found = cache_.find(key);
     // If the clock has been set back since, verifiers would reject the token as issued in the
     // future.
@@ -70,7 +70,7 @@ StatusOr<std::string> TokenIssuer::Bearer(const core::Token& token, std::string_
     }
   }
   SLUICE_ASSIGN_OR_RETURN(std::string made, Make(key, now));
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (cache_.size() >= kCachedMax) cache_.clear();
   cache_.insert_or_assign(std::move(key), Cached{made, now + kTokenLifetime});
   return made;

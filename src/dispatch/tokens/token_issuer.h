@@ -10,7 +10,6 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -18,6 +17,7 @@
 #include "dispatch/token_source.h"
 #include "dispatch/tokens/key_ring.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -61,9 +61,9 @@ class TokenIssuer final : public TokenSource {
 
   const std::unique_ptr<KeyRing> keys_;
   env::Clock* const clock_;
-  std::mutex mutex_;
-  std::string issuer_;                // guarded by mutex_
-  std::map<CacheKey, Cached> cache_;  // guarded by mutex_; bounded
+  env::Mutex mutex_;
+  std::string issuer_ ABSL_GUARDED_BY(mutex_);
+  std::map<CacheKey, Cached> cache_ ABSL_GUARDED_BY(mutex_);  // bounded
 };
 
 }  // namespace sluice::dispatch

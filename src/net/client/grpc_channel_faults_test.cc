@@ -77,7 +77,7 @@ TEST(GrpcChannelFaults, ASilentServerTimesOut) {
         }
       },
       options);
-  ExpectOutcome(outcome, StatusCode::kUnavailable, "did not answer in time");
+  ExpectOutcome(outcome, StatusCode::kUnavailable, "did not respond in time");
 }
 
 TEST(GrpcChannelFaults, AServerThatDoesNotAcknowledgeTheSettingsIsDisconnected) {
@@ -196,7 +196,8 @@ TEST(GrpcChannelFaults, KeepaliveDetectsADeadServer) {
   GrpcChannelOptions options;
   options.ping_after = absl::Milliseconds(20);
   options.ping_timeout = absl::Milliseconds(20);
-  ExpectOutcome(CallServer(serve, options), StatusCode::kUnavailable, "no sign of life");
+  ExpectOutcome(CallServer(serve, options), StatusCode::kUnavailable,
+                "did not respond to a keepalive ping");
   EXPECT_TRUE(is_pinged);
 }
 
@@ -262,7 +263,7 @@ TEST(GrpcChannelFaults, AnIncompleteResponseIsAnError) {
   ExpectOutcome(CallServer(Respond(kGrpc, Framed("message").substr(0, 8), kOk)),
                 StatusCode::kInternal, "within a message");
   ExpectOutcome(CallServer(Respond(kGrpc, "no message", kOk)), StatusCode::kInternal,
-                "not cut into messages");
+                "invalid gRPC framing");
   ExpectOutcome(CallServer(Respond(kGrpc, "", kOk)), StatusCode::kInternal, "0 messages");
   ExpectOutcome(CallServer(Respond(kGrpc, Framed("a") + Framed("b"), kOk)), StatusCode::kInternal,
                 "2 messages");
@@ -325,7 +326,7 @@ TEST(GrpcChannelFaults, EndlessResponsesFailWhenMemoryIsTight) {
   const auto thread = LoopThread::Start(std::size_t{4} << 20);
   ASSERT_TRUE(thread.ok());
   ChannelClient client(server.port(), {}, *thread);
-  ExpectOutcome(client.Call("/test/Get", ""), StatusCode::kUnavailable, "no memory");
+  ExpectOutcome(client.Call("/test/Get", ""), StatusCode::kUnavailable, "insufficient memory");
   EXPECT_EQ(client.Call("/test/Get", "").response, "small");
 }
 
@@ -369,7 +370,7 @@ TEST(GrpcChannelFaults, TheMessageLimitAlsoAppliesAfterDecompression) {
   ExpectOutcome(CallServer(Respond(packed, GzipFramed(most + "x"), kOk), options),
                 StatusCode::kResourceExhausted, "more than the 1000 bytes");
   ExpectOutcome(CallServer(Respond(kGrpc, GzipFramed(most), kOk), options), StatusCode::kInternal,
-                "not with gzip");
+                "unsupported compression");
 }
 
 }  // namespace

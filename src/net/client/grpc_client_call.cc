@@ -43,7 +43,7 @@ void GrpcClientCall::Start(Payload only_message) {
 }
 
 void GrpcClientCall::Post(absl::AnyInvocable<void(GrpcClientCall&)> function) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (loop_ == nullptr) return;
   loop_->Post([self = shared_from_this(), function = std::move(function)]() mutable {
     if (!self->is_finished_) function(*self);
@@ -164,7 +164,7 @@ void GrpcClientCall::End(GrpcStatus status) {
   }
   ClearRetryBuffer();
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     loop_ = nullptr;
   }
   const std::shared_ptr<GrpcClientCall> self = std::move(self_);

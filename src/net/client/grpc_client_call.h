@@ -15,7 +15,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -29,6 +28,7 @@
 #include "net/grpc_wire.h"
 #include "net/payload.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::net {
@@ -136,8 +136,8 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
   const GrpcRequest request_;
   std::unique_ptr<GrpcResponseHandler> handler_;
   std::shared_ptr<GrpcClientCall> self_;  // until the call finishes
-  std::mutex mutex_;
-  EventLoop* loop_;  // null once the call has finished
+  env::Mutex mutex_;
+  EventLoop* loop_ ABSL_GUARDED_BY(mutex_);  // null once the call has finished
 
   std::string authorization_;
   env::MonotonicTime deadline_ = env::MonotonicTime::max();

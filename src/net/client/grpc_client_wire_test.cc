@@ -35,7 +35,7 @@ TEST(GrpcClientWire, AnInvalidStatusIsUnknown) {
   HeaderBlock fields;
   fields.Add("grpc-status", "17");
   EXPECT_EQ(StatusOfFields(fields).code, absl::StatusCode::kUnknown);
-  EXPECT_EQ(StatusOfFields(fields).message, "grpc-status is 17");
+  EXPECT_EQ(StatusOfFields(fields).message, "invalid grpc-status: 17");
 }
 
 }  // namespace

@@ -97,7 +97,7 @@ TEST_F(HttpClientTest, ErrorsNameHostAndCause) {
   EXPECT_THAT(Message(torn.status()), HasSubstr("closed before the response was complete"));
   const auto garbage = Receive("SSH-2.0-OpenSSH_9.2\r\n");
   EXPECT_TRUE(absl::IsUnavailable(garbage.status()));
-  EXPECT_THAT(Message(garbage.status()), HasSubstr("no valid HTTP"));
+  EXPECT_THAT(Message(garbage.status()), HasSubstr("not valid HTTP"));
 }
 
 TEST_F(HttpClientTest, AResponseMayBeAsLargeAsItsLimitAndNoLarger) {

@@ -97,14 +97,14 @@ TEST_F(HttpConnectionPoolTest, TheLeastRecentlyUsedIsEvicted) {
 }
 
 TEST_F(HttpConnectionPoolTest, AConnectionIsNotReusedAfterACloseOrTrailingBytes) {
-  for (const char* const response :
+  for (const char* const bytes :
        {"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nab",
         "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nabHTTP/1.1 200 OK\r\n\r\n",
         "HTTP/1.1 200 OK\r\n\r\nab", "HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nab"}) {
-    const HttpEndpoint endpoint([&](const std::string&) { return response; });
+    const HttpEndpoint endpoint([&](const std::string&) { return bytes; });
     const int before = connector_.count();
-    EXPECT_THAT(Send({endpoint.Url("/"), endpoint.Url("/")}), ::testing::Each("ab")) << response;
-    EXPECT_EQ(connector_.count() - before, 2) << response;
+    EXPECT_THAT(Send({endpoint.Url("/"), endpoint.Url("/")}), ::testing::Each("ab")) << bytes;
+    EXPECT_EQ(connector_.count() - before, 2) << bytes;
   }
 }
 

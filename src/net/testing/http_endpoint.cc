@@ -55,7 +55,7 @@ std::string HttpEndpoint::Url(std::string_view path) const {
 }
 
 std::vector<std::string> HttpEndpoint::requests() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return requests_;
 }
 
@@ -81,7 +81,7 @@ void HttpEndpoint::ServeOne(UniqueFd connection) {
     request.append(buffer.data(), static_cast<std::size_t>(size));
   }
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     requests_.push_back(request);
   }
   const std::string response = handler_(request);

@@ -7,7 +7,6 @@
 // Threading: `handler` runs on the server's thread; the rest from any thread.
 
 #include <functional>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -15,6 +14,7 @@
 
 #include "net/testing/loopback.h"
 #include "net/unique_fd.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::net::testing {
 
@@ -43,8 +43,8 @@ class HttpEndpoint {
   int port_ = 0;
   UniqueFd stop_;                 // an eventfd
   std::vector<UniqueFd> silent_;  // the thread's own
-  mutable std::mutex mutex_;
-  std::vector<std::string> requests_;
+  mutable env::Mutex mutex_;
+  std::vector<std::string> requests_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;
 };
 

@@ -6,16 +6,15 @@
 //
 // Threading: set_function before the first request; the rest from any thread.
 
-#include <condition_variable>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "net/http.h"
 #include "net/testing/socket_client.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::net::testing {
 
@@ -45,16 +44,17 @@ class TestHandler final : public HttpHandler {
 
   void Handle(HttpRequest request, HttpResponder responder) override {
     if (function_) return function_(std::move(request), std::move(responder));
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     held_.push_back({std::move(request), std::move(responder)});
-    arrived_.notify_all();
+    arrived_.NotifyAll();
   }
 
   /// Waits for the next held request.
   std::optional<Held> Next() {
-    std::unique_lock lock(mutex_);
-    if (!arrived_.wait_for(lock, kTestTimeout, [this] { return !held_.empty(); }))
-      return std::nullopt;
+    const env::MutexLock lock(mutex_);
+    const auto has_request = [this]()
+                                 ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return !held_.empty(); };
+    if (!arrived_.WaitFor(mutex_, absl::FromChrono(kTestTimeout), has_request)) return std::nullopt;
     std::optional<Held> first(std::move(held_.front()));
     held_.pop_front();
     return first;
@@ -62,9 +62,9 @@ class TestHandler final : public HttpHandler {
 
  private:
   Function function_;
-  std::mutex mutex_;
-  std::condition_variable arrived_;
-  std::deque<Held> held_;
+  env::Mutex mutex_;
+  env::CondVar arrived_;
+  std::deque<Held> held_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::net::testing
