@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/host_pattern.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "base/text.h"
+#include "base/url.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -68,9 +67,7 @@ Destination Destination::At(const IpAddress& resolved) const {
 }
 
 std::string Destination::ToString() const {
-  const std::string host = name.empty() && address.has_value() ? address->ToString() : name;
-  const bool is_v6 = host.find(':') != std::string::npos;
-  return is_v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
+  return JoinHostPort(name.empty() && address.has_value() ? address->ToString() : name, port);
 }
 
 StatusOr<HostPattern> HostPattern::Parse(std::string_view text) {

@@ -65,7 +65,8 @@ void HttpClient::Run() {
     return !inbox_.empty() || is_stopping_;
   };
   const auto completed = [this](CURL* easy, CURLcode code) {
-    Complete(HttpTransfer::Of(easy), code);
+    HttpTransfer* const transfer = HttpTransfer::Of(easy);
+    if (!transfer->Continue(code)) Finish(transfer);
   };
   std::vector<Submitted> batch;
   for (;;) {
@@ -103,10 +104,6 @@ void HttpClient::Start(Submitted submitted) {
   free_.pop_back();
   busy_.insert(transfer);
   if (!transfer->Begin(std::move(submitted.exchange))) Finish(transfer);
-}
-
-void HttpClient::Complete(HttpTransfer* transfer, CURLcode code) {
-  if (!transfer->Continue(code)) Finish(transfer);
 }
 
 void HttpClient::Finish(HttpTransfer* transfer) {

@@ -71,7 +71,6 @@ class HttpClient {
 
   void Run();
   void Start(Submitted submitted);
-  void Complete(HttpTransfer* transfer, CURLcode code);
   void Finish(HttpTransfer* transfer);
   void AbandonAll();
 

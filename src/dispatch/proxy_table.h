@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Selects the HTTP proxy for a delivery.
+// Selects the HTTP proxy for a delivery. Unlike in net/client/proxy.h, exceptions may have ranges
+// and ports, an invalid one is an error, and loopback targets are proxied unless they are listed.
 //
 // Threading: values and pure functions.
 

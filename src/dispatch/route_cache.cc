@@ -8,17 +8,10 @@
 
 #include "absl/strings/string_view.h"
 #include "base/text.h"
+#include "base/url.h"
 
 namespace sluice::dispatch {
 namespace {
-
-/// The URL up to the end of its authority.
-absl::string_view UpToPath(std::string_view url) {
-  const std::size_t slashes = url.find("//");
-  std::size_t end = slashes == std::string_view::npos ? 0 : slashes + 2;
-  while (end < url.size() && url[end] != '/' && url[end] != '?' && url[end] != '#') ++end;
-  return {url.data(), end};
-}
 
 /// Empty if the URL lacks the part.
 std::string UrlPart(CURLU* url, CURLUPart which, unsigned flags) {
@@ -35,7 +28,7 @@ RouteCache::RouteCache(OutboundPolicy policy, ProxyTable proxies)
     : policy_(std::move(policy)), proxies_(std::move(proxies)) {}
 
 std::shared_ptr<Route> RouteCache::Find(std::string_view url) {
-  const absl::string_view origin = UpToPath(url);
+  const absl::string_view origin(url.data(), url.size() - SplitUrl(url).rest.size());
   if (const auto found = routes_.find(origin); found != routes_.end()) return found->second;
   if (routes_.size() >= kRoutesMax) routes_.clear();
   std::string key(origin);

@@ -3,9 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
-#include "dispatch/url.h"
+#include "base/server_address.h"
+#include "base/url.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -28,24 +27,18 @@ std::size_t PortColon(std::string_view host_and_port) {
 
 StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride& uri,
                                   bool empty_clears) {
-  const std::string origin = Origin(url);
-  if (origin.empty()) return InvalidArgument("the url's scheme is neither http nor https");
-  const std::size_t scheme_end = url.find(kSchemeEnd);
-  std::string_view scheme = url.substr(0, scheme_end);
-  const std::string_view authority = url.substr(
-      scheme_end + kSchemeEnd.size(),
-      url.find_first_of("/?#", scheme_end + kSchemeEnd.size()) - scheme_end - kSchemeEnd.size());
-  const std::size_t at = authority.rfind('@');
-  std::string_view user = at == std::string_view::npos ? "" : authority.substr(0, at + 1);
-  const std::string_view host_and_port =
-      at == std::string_view::npos ? authority : authority.substr(at + 1);
+  if (SchemeOf(url) == UrlScheme::kNone) {
+    return InvalidArgument("the url's scheme is neither http nor https");
+  }
+  const UrlParts parts = SplitUrl(url);
+  std::string_view scheme = url.substr(0, parts.prefix.size() - kSchemeEnd.size());
+  const std::string_view host_and_port = parts.HostAndPort();
+  std::string_view user = parts.authority.substr(0, parts.authority.size() - host_and_port.size());
   const std::size_t colon = PortColon(host_and_port);
   std::string_view host = host_and_port.substr(0, colon);
   std::string port(colon == std::string_view::npos ? "" : host_and_port.substr(colon + 1));
 
-  const std::size_t rest_begin = scheme_end + kSchemeEnd.size() + authority.size();
-  const std::string_view whole = url.substr(0, url.find('#'));
-  const std::string_view rest = whole.substr(std::min(rest_begin, whole.size()));
+  const std::string_view rest = parts.PathAndQuery();
   const std::size_t query_mark = rest.find('?');
   std::string path(rest.substr(0, query_mark));
   std::string_view query = query_mark == std::string_view::npos ? "" : rest.substr(query_mark + 1);

@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/url.h"
+
 namespace sluice::dispatch {
 namespace {
 
@@ -80,6 +82,18 @@ TEST(Url, TheOriginHasNoSecrets) {
   EXPECT_EQ(Origin("https://user:secret@h:8443/a?token=x"), "https://h:8443");
   EXPECT_EQ(Origin("http://h?token=x"), "http://h");
   EXPECT_EQ(Origin("nonsense"), "");
+}
+
+TEST(SplitUrl, TheAuthorityEndsAtThePathQueryOrFragment) {
+  const UrlParts parts = SplitUrl("https://u:p@w@[::1]:8443/a@b?c#d");
+  EXPECT_EQ(parts.prefix, "https://");
+  EXPECT_EQ(parts.authority, "u:p@w@[::1]:8443");
+  EXPECT_EQ(parts.HostAndPort(), "[::1]:8443");
+  EXPECT_EQ(parts.PathAndQuery(), "/a@b?c");
+  EXPECT_EQ(SplitUrl("http://a?@b").HostAndPort(), "a");
+  EXPECT_EQ(SplitUrl("http://a#@b").HostAndPort(), "a");
+  EXPECT_EQ(SplitUrl("a/b").authority, "a");
+  EXPECT_EQ(SplitUrl("").rest, "");
 }
 
 }  // namespace

@@ -45,27 +45,28 @@ StatusOr<SocketAddress> SocketAddress::Parse(std::string_view text) {
   std::string host(text.substr(0, colon));
   if (host == "localhost") host = "127.0.0.1";
 
-  if (host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-    sockaddr_in6 v6{};
-    v6.sin6_family = AF_INET6;
-    v6.sin6_port = htons(*port);
-    if (::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1) {
-      return SocketAddress(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
-    }
-  } else {
-    sockaddr_in v4{};
-    v4.sin_family = AF_INET;
-    v4.sin_port = htons(*port);
-    if (::inet_pton(AF_INET, host.c_str(), &v4.sin_addr) == 1) {
-      return SocketAddress(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
-    }
-  }
+  const bool is_bracketed = host.front() == '[' && host.back() == ']';
+  if (is_bracketed) host = host.substr(1, host.size() - 2);
+  const std::optional<SocketAddress> address = OfLiteral(host, *port);
+  if (address && address->family() == (is_bracketed ? AF_INET6 : AF_INET)) return *address;
   return InvalidArgument(
       "listen address \"{}\": the host is neither an IPv4 address, an IPv6 address in brackets, "
-      "nor "
-      "localhost",
+      "nor localhost",
       text);
+}
+
+std::optional<SocketAddress> SocketAddress::OfLiteral(const std::string& host, std::uint16_t port) {
+  if (sockaddr_in v4{}; ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr) == 1) {
+    v4.sin_family = AF_INET;
+    v4.sin_port = htons(port);
+    return SocketAddress(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+  }
+  if (sockaddr_in6 v6{}; ::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1) {
+    v6.sin6_family = AF_INET6;
+    v6.sin6_port = htons(port);
+    return SocketAddress(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+  }
+  return std::nullopt;
 }
 
 bool SocketAddress::IsLoopback() const {

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,6 +25,8 @@ class SocketAddress {
   /// `127.0.0.1:8085`, `[::1]:0`, `localhost:8085` (127.0.0.1).
   /// Errors: INVALID_ARGUMENT with the text and the reason.
   static StatusOr<SocketAddress> Parse(std::string_view text);
+  /// Returns nullopt unless `host` is an IPv4 address, or an IPv6 address without brackets.
+  static std::optional<SocketAddress> OfLiteral(const std::string& host, std::uint16_t port);
 
   [[nodiscard]] bool IsLoopback() const;
   [[nodiscard]] std::uint16_t Port() const;

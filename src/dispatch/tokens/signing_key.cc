@@ -14,18 +14,12 @@
 #include <vector>
 
 #include "base/rs256.h"
+#include "net/tls_context.h"
 
 namespace sluice::dispatch {
 namespace {
 
 constexpr unsigned kKeyBits = 2048;
-
-struct FreeBio {
-  void operator()(BIO* bio) const { BIO_free_all(bio); }
-};
-struct FreeBigNumber {
-  void operator()(BIGNUM* number) const { BN_free(number); }
-};
 
 std::shared_ptr<EVP_PKEY> Own(EVP_PKEY* key) { return {key, EVP_PKEY_free}; }
 
@@ -33,7 +27,7 @@ std::shared_ptr<EVP_PKEY> Own(EVP_PKEY* key) { return {key, EVP_PKEY_free}; }
 std::string NumberOf(EVP_PKEY* key, const char* name) {
   BIGNUM* number = nullptr;
   if (EVP_PKEY_get_bn_param(key, name, &number) != 1) return {};
-  const std::unique_ptr<BIGNUM, FreeBigNumber> owned(number);
+  const std::unique_ptr<BIGNUM, net::FreeWith<BN_free>> owned(number);
   std::vector<unsigned char> bytes(static_cast<std::size_t>(BN_num_bytes(number)));
   BN_bn2bin(number, bytes.data());
   return Base64Url(std::string(bytes.begin(), bytes.end()));
@@ -77,7 +71,7 @@ StatusOr<SigningKey> SigningKey::FromPem(std::string_view pem, Time created) {
 }
 
 StatusOr<std::string> SigningKey::ToPem() const {
-  const std::unique_ptr<BIO, FreeBio> bio(BIO_new(BIO_s_mem()));
+  const net::BioPtr bio(BIO_new(BIO_s_mem()));
   if (PEM_write_bio_PKCS8PrivateKey(bio.get(), key_.get(), nullptr, nullptr, 0, nullptr, nullptr) !=
       1) {
     return Internal("cannot write a signing key: {}", TakeOpenSslError());

@@ -13,31 +13,17 @@
 #include "net/client/quote.h"
 
 namespace sluice::net {
-namespace {
 
 using absl::StatusCode;
-
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-}  // namespace
 
 std::string DecodeGrpcMessage(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? HexDigit(text[i + 1]) : -1;
-    const int low = high >= 0 ? HexDigit(text[i + 2]) : -1;
-    if (low < 0) {
-      out += text[i];
-    } else {
-      out += static_cast<char>(high * 16 + low);
-      i += 2;
-    }
+    const std::optional<std::string> decoded =
+        text[i] == '%' ? DecodePercent(text.substr(i, 3)) : std::nullopt;
+    out += decoded ? decoded->front() : text[i];
+    if (decoded) i += 2;
   }
   return out;
 }

@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/ascii.h"
 #include "base/http_headers.h"
+#include "base/server_address.h"
 #include "base/text.h"
+#include "base/url.h"
 
 namespace sluice::net {
 namespace {
@@ -13,39 +16,26 @@ namespace {
 constexpr std::uint16_t kHttpPort = 80;
 constexpr std::uint16_t kHttpsPort = 443;
 
-bool IsAlphanumeric(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 bool IsHost(std::string_view host, bool is_bracketed) {
   const std::string_view marks = is_bracketed ? ":." : ".-_";
   return !host.empty() && std::all_of(host.begin(), host.end(), [marks](char c) {
-    return IsAlphanumeric(c) || marks.find(c) != std::string_view::npos;
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           marks.find(c) != std::string_view::npos;
   });
-}
-
-std::string Bracketed(const std::string& host) {
-  return host.find(':') == std::string::npos ? host : fmt::format("[{}]", host);
-}
-
-/// Removes the scheme from `url`.
-bool TakeScheme(std::string_view scheme, std::string_view* url) {
-  if (!IsSameHeader(url->substr(0, scheme.size()), scheme)) return false;
-  url->remove_prefix(scheme.size());
-  return true;
 }
 
 }  // namespace
 
 StatusOr<HttpUrl> HttpUrl::Parse(std::string_view url) {
-  HttpUrl result;
-  result.is_tls = TakeScheme("https://", &url);
-  if (!result.is_tls && !TakeScheme("http://", &url)) {
+  const UrlScheme scheme = SchemeOf(url);
+  if (scheme == UrlScheme::kNone) {
     return InvalidArgument("the URL does not begin with https:// or http://");
   }
-  const std::string_view authority = url.substr(0, url.find_first_of("/?#"));
-  std::string_view target = url.substr(authority.size());
-  target = target.substr(0, target.find('#'));
+  HttpUrl result;
+  result.is_tls = scheme == UrlScheme::kHttps;
+  const UrlParts parts = SplitUrl(url);
+  const std::string_view authority = parts.authority;
+  const std::string_view target = parts.PathAndQuery();
   if (authority.find('@') != std::string_view::npos) {
     return InvalidArgument("the URL has a user name or password, which are not supported");
   }
@@ -77,10 +67,12 @@ StatusOr<HttpUrl> HttpUrl::Parse(std::string_view url) {
   return result;
 }
 
-std::string HttpUrl::Address() const { return fmt::format("{}:{}", Bracketed(host), port); }
+std::string HttpUrl::Address() const { return JoinHostPort(host, port); }
 
 std::string HttpUrl::HostHeader() const {
-  return port == (is_tls ? kHttpsPort : kHttpPort) ? Bracketed(host) : Address();
+  std::string header = Address();
+  if (port == (is_tls ? kHttpsPort : kHttpPort)) header.erase(header.rfind(':'));
+  return header;
 }
 
 bool HttpUrl::IsLoopback() const {

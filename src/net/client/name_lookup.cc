@@ -34,20 +34,6 @@ SocketAddress WithPort(const sockaddr* address, socklen_t length, std::uint16_t 
 
 }  // namespace
 
-std::vector<SocketAddress> AddressesOfLiteral(const std::string& host, std::uint16_t port) {
-  sockaddr_in v4{};
-  sockaddr_in6 v6{};
-  if (::inet_pton(AF_INET, host.c_str(), &v4.sin_addr) == 1) {
-    v4.sin_family = AF_INET;
-    return {WithPort(reinterpret_cast<const sockaddr*>(&v4), sizeof v4, port)};
-  }
-  if (::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1) {
-    v6.sin6_family = AF_INET6;
-    return {WithPort(reinterpret_cast<const sockaddr*>(&v6), sizeof v6, port)};
-  }
-  return {};
-}
-
 // Watches a socket of c-ares for as long as c-ares needs it.
 class NameLookup::Socket final : public FdWatcher {
  public:
@@ -86,19 +72,18 @@ NameLookup::~NameLookup() {
 
 void NameLookup::Start(Done done) {
   done_ = std::move(done);
-  result_ = AddressesOfLiteral(host_, port_);
-  if (host_ == "localhost") result_ = AddressesOfLiteral("127.0.0.1", port_);
-  has_result_ = !result_->empty();
-  if (!has_result_) {
-    if (Status status = Open(); !status.ok()) {
-      result_ = std::move(status);
-      has_result_ = true;
-    } else {
-      ares_addrinfo_hints hints{};
-      hints.ai_family = AF_UNSPEC;
-      hints.ai_socktype = SOCK_STREAM;
-      ares_getaddrinfo(channel_, host_.c_str(), nullptr, &hints, OnResult, this);
-    }
+  const std::string literal = host_ == "localhost" ? std::string("127.0.0.1") : host_;
+  if (const auto address = SocketAddress::OfLiteral(literal, port_)) {
+    result_ = std::vector<SocketAddress>{*address};
+    has_result_ = true;
+  } else if (Status status = Open(); !status.ok()) {
+    result_ = std::move(status);
+    has_result_ = true;
+  } else {
+    ares_addrinfo_hints hints{};
+    hints.ai_family = AF_UNSPEC;
+    hints.ai_socktype = SOCK_STREAM;
+    ares_getaddrinfo(channel_, host_.c_str(), nullptr, &hints, OnResult, this);
   }
   Continue();
 }

@@ -25,10 +25,6 @@ struct ares_addrinfo;
 
 namespace sluice::net {
 
-/// The address that `host` is; nothing when it is a name. IPv6 without brackets.
-[[nodiscard]] std::vector<SocketAddress> AddressesOfLiteral(const std::string& host,
-                                                            std::uint16_t port);
-
 class NameLookup final : private Timer {
  public:
   using Done = absl::AnyInvocable<void(StatusOr<std::vector<SocketAddress>>)>;

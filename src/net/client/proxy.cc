@@ -7,15 +7,16 @@
 #include "absl/strings/escaping.h"
 #include "base/http_headers.h"
 #include "base/text.h"
-#include "net/client/name_lookup.h"
+#include "base/url.h"
+#include "net/socket_address.h"
 
 namespace sluice::net {
 namespace {
 
 bool IsLoopback(const std::string& host) {
   if (host == "localhost") return true;
-  const std::vector<SocketAddress> address = AddressesOfLiteral(host, 0);
-  return !address.empty() && address.front().IsLoopback();
+  const std::optional<SocketAddress> address = SocketAddress::OfLiteral(host, 0);
+  return address && address->IsLoopback();
 }
 
 std::string_view Trim(std::string_view text) {
@@ -66,10 +67,7 @@ StatusOr<HostPort> HostPort::Parse(std::string_view text, std::uint16_t port_def
   return HostPort{std::string(host), *number};
 }
 
-std::string HostPort::ToString() const {
-  const bool is_v6 = host.find(':') != std::string::npos;
-  return is_v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
-}
+std::string HostPort::ToString() const { return JoinHostPort(host, port); }
 
 ProxySettings ProxySettings::FromEnvironment(
     const std::function<std::string(const char* name)>& variables) {
