@@ -40,9 +40,9 @@ using testing::WaitUntil;
 
 constexpr std::size_t kMiB = std::size_t{1} << 20;
 constexpr std::size_t kBudget = 32 * kMiB;
-constexpr std::size_t kResponseBytes = 2 * kMiB;
+constexpr std::size_t kLargeResponseBytes = 2 * kMiB;
 // Each thread may respond to a few calls before the largest connections are closed.
-constexpr std::size_t kSlack = 4 * kResponseBytes;
+constexpr std::size_t kSlack = 4 * kLargeResponseBytes;
 
 std::string Gzip(const std::string& bytes) {
   constexpr int kGzipWindowBits = 15 + 16;
@@ -146,7 +146,8 @@ TEST_F(ServerMemoryTest, CallsWithoutAMessageAreRefusedBeforeMemoryRunsOut) {
 
 TEST_F(ServerMemoryTest, ClientsThatDoNotReadLargeResponsesAreClosed) {
   constexpr int kClients = kIsSanitized ? 40 : 100;
-  server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(kResponseBytes, 'x')); });
+  server_.Add("/test/Much",
+              [](TestCall& call) { call.Reply(std::string(kLargeResponseBytes, 'x')); });
   Start();
   std::vector<std::unique_ptr<RawClient>> clients;
   for (int i = 0; i < kClients; ++i) {
