@@ -178,7 +178,7 @@ TEST_F(TaskDispatcherTest, AStoppedDispatcherReportsNoOutcome) {
   ASSERT_TRUE(target_->WaitForRequests(1, kTestTimeout));
   dispatcher().Stop(absl::Milliseconds(1));
   Start();
-  EXPECT_TRUE(outcomes_.empty());
+  EXPECT_TRUE(Wait(0).empty());
   const DispatchStats stats = dispatcher().stats();
   EXPECT_EQ(stats.attempts_started, 2u);
   EXPECT_EQ(stats.attempts_abandoned, 2u);
@@ -211,9 +211,9 @@ TEST_F(TaskDispatcherTest, AnOutcomeMayStartTheNextAttempt) {
       dispatcher_->Start(attempt, next);
       return;
     }
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     outcomes_.push_back(std::move(outcome));
-    changed_.notify_all();
+    changed_.NotifyAll();
   };
   dispatcher().Start(attempt, next);
   Wait(1);

@@ -144,7 +144,7 @@ TEST(HostConnector, AnEndlessProxyResponseFails) {
     connection.Write("HTTP/1.1 200 OK\r\nX: " + std::string(100'000, 'x'));
   });
   ExpectUnavailable(ChannelClient("server.test:443", Through(proxy, names)).Call("/test/Echo", ""),
-                    "header above 16384 bytes");
+                    "header of more than 16384 bytes");
 }
 
 TEST(HostConnector, ASilentProxyTimesOut) {
