@@ -9,7 +9,7 @@ sluice_library(sluice_access
   SOURCES
     act_as.cc authenticator.cc identity.cc key_set.cc policy.cc resource_pattern.cc roles.cc route_rules.cc
     token_table.cc web_token.cc
-  DEPS sluice_rs256 sluice_base nlohmann_json::nlohmann_json OpenSSL::Crypto
+  DEPS sluice_rs256 sluice_base sluice_env nlohmann_json::nlohmann_json OpenSSL::Crypto
        absl::flat_hash_map absl::hash absl::strings absl::time)
 
 sluice_test(access_test

@@ -30,7 +30,7 @@ Authenticator::Authenticator(const std::vector<std::string>& issuers,
 
 template <typename Change>
 void Authenticator::Update(Change change) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   auto next = std::make_shared<State>(*state_);
   change(*next);
   ++next->version;
@@ -56,7 +56,7 @@ void Authenticator::SetKeys(const std::string& issuer, KeySet keys) {
 }
 
 std::shared_ptr<const Authenticator::State> Authenticator::state() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return state_;
 }
 
@@ -69,7 +69,7 @@ Authenticator::Shard& Authenticator::ShardOf(std::string_view key) {
 
 CallerPtr Authenticator::FindCached(std::string_view key, Time now) {
   Shard& shard = ShardOf(key);
-  const std::lock_guard lock(shard.mutex);
+  const env::MutexLock lock(shard.mutex);
   const auto found = shard.callers.find(View(key));
   if (found == shard.callers.end()) return nullptr;
   if (found->second->version == version() && now < found->second->expires) return found->second;
@@ -81,7 +81,7 @@ CallerPtr Authenticator::FindCached(std::string_view key, Time now) {
 std::size_t Authenticator::cached() {
   std::size_t count = 0;
   for (Shard& shard : shards_) {
-    const std::lock_guard lock(shard.mutex);
+    const env::MutexLock lock(shard.mutex);
     count += shard.callers.size();
   }
   return count;
@@ -89,7 +89,7 @@ std::size_t Authenticator::cached() {
 
 void Authenticator::Cache(std::string_view key, const CallerPtr& caller) {
   Shard& shard = ShardOf(key);
-  const std::lock_guard lock(shard.mutex);
+  const env::MutexLock lock(shard.mutex);
   if (shard.callers.size() >= kCallersInShardMax ||
       shard.key_bytes + key.size() > kKeyBytesInShardMax) {
     shard.callers.clear();

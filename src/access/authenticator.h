@@ -13,7 +13,6 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +23,7 @@
 #include "access/policy.h"
 #include "access/token_table.h"
 #include "access/web_token.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -97,9 +97,9 @@ class Authenticator {
   };
   /// A part of the cache with a lock of its own.
   struct Shard {
-    std::mutex mutex;  // guards the rest
-    absl::flat_hash_map<std::string, CallerPtr> callers;
-    std::size_t key_bytes = 0;
+    env::Mutex mutex;
+    absl::flat_hash_map<std::string, CallerPtr> callers ABSL_GUARDED_BY(mutex);
+    std::size_t key_bytes ABSL_GUARDED_BY(mutex) = 0;
   };
   static constexpr std::size_t kShards = 16;
   static constexpr std::size_t kCallersInShardMax = kCallersMax / kShards;
@@ -115,8 +115,8 @@ class Authenticator {
   Status Verify(const State& state, const Credentials& credentials, Time now, Caller* caller);
 
   const bool has_client_ca_;
-  std::mutex mutex_;  // guards the pointer
-  std::shared_ptr<const State> state_;
+  env::Mutex mutex_;
+  std::shared_ptr<const State> state_ ABSL_GUARDED_BY(mutex_);
   std::atomic<std::uint64_t> version_ = 0;
   std::atomic<bool> has_unknown_key_ = false;
   std::array<Shard, kShards> shards_;

@@ -60,15 +60,15 @@ Status ClusterApi::CheckReady() const {
   return {};
 }
 
-ClusterStats ClusterApi::stats() const {
+telemetry::ClusterStats ClusterApi::stats() const {
   const engine::ClusterView view = parts_.node->view();
-  ClusterStats stats{.is_owner = view.is_owner,
-                     .has_lease = view.has_lease,
-                     .epoch = view.epoch,
-                     .format = view.format,
-                     .offset = view.offset,
-                     .foreign_records = view.foreign_records,
-                     .forwarded_calls = parts_.router->forwarded_count()};
+  telemetry::ClusterStats stats{.is_owner = view.is_owner,
+                                .has_lease = view.has_lease,
+                                .epoch = view.epoch,
+                                .format = view.format,
+                                .offset = view.offset,
+                                .foreign_records = view.foreign_records,
+                                .forwarded_calls = parts_.router->forwarded_count()};
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);

@@ -15,10 +15,10 @@
 #include <string_view>
 #include <utility>
 
-#include "admin/metrics.h"
 #include "env/executor.h"
 #include "front/net/http.h"
 #include "sluice/status.h"
+#include "telemetry/metrics.h"
 
 namespace sluice::engine {
 class ClusterNode;
@@ -48,7 +48,7 @@ class ClusterApi {
 
   /// UNAVAILABLE with the reason, unless this node serves and has its lease.
   Status CheckReady() const;
-  [[nodiscard]] ClusterStats stats() const;
+  [[nodiscard]] telemetry::ClusterStats stats() const;
 
   /// A standby asks the owner, and shows its own view if that does not answer.
   void Show(const front::net::HttpRequest& request, Answer answer) const;

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "admin/explain.h"
+#include "admin/explain/task.h"
 #include "admin/json_response.h"
-#include "admin/value_text.h"
 #include "base/text.h"
+#include "base/value_text.h"
 #include "engine/engine.h"
 
 namespace sluice::admin {

@@ -10,18 +10,18 @@
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
 #include "admin/delivery_guard.h"
-#include "admin/explain.h"
-#include "admin/explain_queue.h"
-#include "admin/faults.h"
-#include "admin/history.h"
+#include "admin/explain/queue.h"
+#include "admin/explain/task.h"
+#include "admin/faults/injector.h"
+#include "admin/faults/queue_faults.h"
 #include "admin/json_response.h"
-#include "admin/logging.h"
-#include "admin/queue_faults.h"
 #include "admin/task_list.h"
 #include "admin/virtual_time.h"
 #include "base/http_headers.h"
 #include "base/text.h"
 #include "sluice/env/clock.h"
+#include "telemetry/history.h"
+#include "telemetry/logging.h"
 
 namespace sluice::admin {
 namespace {
@@ -74,7 +74,7 @@ bool IsLoopbackPeer(std::string_view peer) {
   return peer.starts_with("127.") || peer.starts_with("[::1]") || peer.starts_with("[::ffff:127.");
 }
 
-HttpResponse MetricsResponse(MetricsInput input) {
+HttpResponse MetricsResponse(telemetry::MetricsInput input) {
   HttpResponse response;
   response.content_type = std::string(kMetricsContentType);
   response.body = RenderMetrics(std::move(input));
@@ -258,7 +258,7 @@ std::function<void(HttpApi::Response)> HttpApi::AnswerWith(HttpResponder* respon
 
 void HttpApi::Metrics(HttpResponder responder) {
   if (!CheckNodeReady().ok()) {
-    MetricsInput input = parts_.collect_stats();
+    telemetry::MetricsInput input = parts_.collect_stats();
     input.has_engine = false;
     return responder.Send(MetricsResponse(std::move(input)));
   }
@@ -280,7 +280,7 @@ void HttpApi::Metrics(HttpResponder responder) {
 HttpApi::Response HttpApi::MetricsPage(engine::Reply& queues, engine::Reply& messages) const {
   if (!queues.ok()) return ErrorResponse(queues.status());
   if (!messages.ok()) return ErrorResponse(messages.status());
-  MetricsInput input = parts_.collect_stats();
+  telemetry::MetricsInput input = parts_.collect_stats();
   input.engine = parts_.engine->Metrics();
   input.queues = std::get<std::vector<engine::NamedStats>>(*std::move(queues));
   input.subscriptions = std::get<std::vector<core::SubscriptionStats>>(

@@ -35,12 +35,12 @@
 #include <string>
 #include <string_view>
 
-#include "admin/explain_messages.h"
-#include "admin/metrics.h"
+#include "admin/explain/messages.h"
 #include "admin/overview.h"
 #include "dispatch/outbound_policy.h"
 #include "env/executor.h"
 #include "front/net/http.h"
+#include "telemetry/metrics.h"
 
 namespace sluice::env {
 class Clock;
@@ -52,7 +52,7 @@ namespace sluice::admin {
 class ClusterApi;
 class FaultInjector;
 class History;
-class Logger;
+class telemetry::Logger;
 
 inline constexpr int kAdminRequestsOpenMax = 64;
 
@@ -66,11 +66,11 @@ class HttpApi final : public front::net::HttpHandler {
     env::VirtualClock* virtual_clock = nullptr;  // null: time is real
     FaultInjector* faults = nullptr;             // null: fault injection is off
     /// Statistics of all parts except the engine, which HttpApi collects.
-    std::function<MetricsInput()> collect_stats;
+    std::function<telemetry::MetricsInput()> collect_stats;
     const History* history = nullptr;        // null: none is kept
     env::Executor* worker = nullptr;         // renders responses
     env::Executor* backup_worker = nullptr;  // blocks on disk I/O
-    Logger* log = nullptr;
+    telemetry::Logger* log = nullptr;
     const ClusterApi* cluster = nullptr;  // null: the server runs alone
     dispatch::OutboundPolicy outbound_policy;
   };

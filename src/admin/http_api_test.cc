@@ -13,11 +13,11 @@
 #include <string>
 #include <utility>
 
-#include "admin/fake_engine.h"
-#include "admin/faults.h"
+#include "admin/faults/injector.h"
 #include "admin/json_response.h"
-#include "admin/logging.h"
+#include "engine/testing/fake_engine.h"
 #include "env/virtual_clock.h"
+#include "telemetry/logging.h"
 
 namespace sluice::admin {
 namespace {
@@ -52,13 +52,14 @@ class HttpApiTest : public ::testing::Test {
  protected:
   HttpApiTest() { Build(&clock_, &faults_); }
 
-  void Build(env::VirtualClock* virtual_clock, FaultInjector* faults, Logger* log = nullptr) {
+  void Build(env::VirtualClock* virtual_clock, FaultInjector* faults,
+             telemetry::Logger* log = nullptr) {
     HttpApi::Dependencies parts;
     parts.engine = &engine_;
     parts.clock = &clock_;
     parts.virtual_clock = virtual_clock;
     parts.faults = faults;
-    parts.collect_stats = [] { return MetricsInput{}; };
+    parts.collect_stats = [] { return telemetry::MetricsInput{}; };
     parts.worker = &inline_;
     parts.backup_worker = &inline_;
     parts.log = log;
@@ -93,7 +94,7 @@ class HttpApiTest : public ::testing::Test {
   env::VirtualClock clock_{absl::FromUnixSeconds(kNowSeconds)};
   env::InlineExecutor inline_;
   FaultInjector faults_{&clock_, 1};
-  FakeEngine engine_;
+  engine::testing::FakeEngine engine_;
   std::unique_ptr<HttpApi> api_;
 };
 
@@ -304,8 +305,8 @@ TEST_F(HttpApiTest, BackupGoesToTheEngineWithAnAbsolutePath) {
 
 TEST_F(HttpApiTest, EachBackupIsLoggedAlsoOneThatFailed) {
   std::string lines;
-  Logger log(LogLevel::kInfo, LogFormat::kText, clock_,
-             [&lines](std::string_view line) { lines += line; });
+  telemetry::Logger log(telemetry::LogLevel::kInfo, telemetry::LogFormat::kText, clock_,
+                        [&lines](std::string_view line) { lines += line; });
   Build(&clock_, &faults_, &log);
   Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})");
   EXPECT_THAT(lines, HasSubstr("INFO backup_written dir=/tmp/copy"));

@@ -7,7 +7,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "admin/server_options.h"
 #include "sluice/env/system.h"
 
 namespace sluice::admin {
@@ -64,18 +63,6 @@ TEST_F(IssuerApiTest, OtherMethodsAreRefused) {
   const auto answer = Call("POST", "/jwks");
   EXPECT_EQ(answer.status, 405);
   EXPECT_EQ(answer.headers.at(0).value, "GET");
-}
-
-TEST(IssuerUrl, IsTheOptionOrTheFirstAddress) {
-  ServerOptions options;
-  EXPECT_EQ(IssuerUrl(options, 8085), "http://127.0.0.1:8085");
-  options.listen = {{"0.0.0.0", 0}};
-  EXPECT_EQ(IssuerUrl(options, 4711), "http://localhost:4711");
-  options.listen = {{"::1", 0}};
-  options.tls_cert = "cert.pem";
-  EXPECT_EQ(IssuerUrl(options, 1), "https://[::1]:1");
-  options.tokens_issuer = "https://tasks.example";
-  EXPECT_EQ(IssuerUrl(options, 1), "https://tasks.example");
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "admin/value_text.h"
 #include "base/nearest.h"
+#include "base/value_text.h"
 #include "front/errors.h"
 
 namespace sluice::admin {

@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "admin/explain_messages.h"
-#include "admin/explain_queue.h"
+#include "admin/explain/messages.h"
+#include "admin/explain/queue.h"
 #include "admin/json_response.h"
 #include "admin/submit_all.h"
-#include "admin/value_text.h"
 #include "base/text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/fake_engine.h"
+#include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
 namespace sluice::admin {
@@ -67,7 +67,7 @@ class OverviewTest : public ::testing::Test {
   }
 
   env::InlineExecutor inline_;
-  FakeEngine engine_;
+  engine::testing::FakeEngine engine_;
   Overview overview_{engine_, inline_};
 };
 
@@ -146,7 +146,7 @@ TEST_F(OverviewTest, OneScanRunsAtATime) {
     void Post(std::function<void()> job) override { jobs_->push_back(std::move(job)); }
     std::vector<std::function<void()>>* jobs_;
   } later(&posted);
-  FakeEngine silent;
+  engine::testing::FakeEngine silent;
   silent.is_silent = true;
   StatsScan<engine::NamedStats> scan(silent, later);
   for (int i = 0; i < 5; ++i) scan.Run([](const auto&) {});

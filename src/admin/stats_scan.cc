@@ -34,7 +34,7 @@ std::vector<core::SubscriptionStats>& RowsIn(engine::Result& result,
 template <typename Row>
 void StatsScan<Row>::Run(Done done) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     waiting_.push_back(std::move(done));
     if (std::exchange(is_running_, true)) return;
   }
@@ -44,7 +44,7 @@ void StatsScan<Row>::Run(Done done) {
 template <typename Row>
 void StatsScan<Row>::Begin() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (waiting_.empty()) {
       is_running_ = false;
       return;

@@ -11,11 +11,11 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "engine/engine.h"
 #include "env/executor.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -44,9 +44,9 @@ class StatsScan {
 
   engine::Engine& engine_;
   env::Executor& worker_;
-  std::mutex mutex_;
-  std::vector<Done> waiting_;  // for the next scan; guarded by mutex_
-  bool is_running_ = false;    // guarded by mutex_
+  env::Mutex mutex_;
+  std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // for the next scan
+  bool is_running_ ABSL_GUARDED_BY(mutex_) = false;
   // Of the running scan, whose steps follow each other.
   std::vector<Done> served_;
   std::vector<Row> rows_;

@@ -8,11 +8,11 @@
 #include <variant>
 #include <vector>
 
-#include "admin/explain.h"
+#include "admin/explain/task.h"
 #include "admin/json_response.h"
 #include "admin/submit_all.h"
-#include "admin/value_text.h"
 #include "base/text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {

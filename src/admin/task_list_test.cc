@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/fake_engine.h"
+#include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
 namespace sluice::admin {
@@ -59,7 +59,7 @@ class TaskListTest : public ::testing::Test {
   }
 
   env::InlineExecutor inline_;
-  FakeEngine engine_;
+  engine::testing::FakeEngine engine_;
 };
 
 TEST_F(TaskListTest, SelectsByStateAndText) {

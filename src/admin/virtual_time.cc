@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "admin/json_response.h"
-#include "admin/value_text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/explain/messages.h"
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "admin/explain/message_waits.h"
+#include "admin/explain/task.h"
+#include "admin/json_response.h"
+#include "base/text.h"
+#include "base/value_text.h"
+
+namespace sluice::admin {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::string_view kMessagesPart = "/messages/";
+
+/// `topics` of `projects/P/topics/T`.
+std::string_view CollectionOf(std::string_view name) {
+  constexpr std::string_view kProjects = "projects/";
+  if (!name.starts_with(kProjects)) return {};
+  const std::size_t begin = name.find('/', kProjects.size());
+  if (begin == std::string_view::npos) return {};
+  const std::string_view rest = name.substr(begin + 1);
+  return rest.substr(0, rest.find('/'));
+}
+
+Json MessageWaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
+  Json list = Json::array();
+  for (const core::MessageWait& wait : waits) {
+    Json entry = {{"reason", NameOf(wait.reason)}, {"text", DescribeWait(wait, now)}};
+    if (wait.until) entry["until"] = TimeText(*wait.until);
+    list.push_back(std::move(entry));
+  }
+  return list;
+}
+
+std::string SummaryOfWaits(const std::vector<core::MessageWait>& waits, Time now) {
+  return waits.empty() ? "nothing holds it back; it is about to be delivered"
+                       : DescribeWait(waits.front(), now);
+}
+
+Json ReceiverToJson(const core::ReceiverStats& receiver) {
+  Json json = {{"kind", receiver.is_stream ? "stream" : "pull"}};
+  if (!receiver.is_stream) return json;
+  json["peer"] = receiver.peer;
+  if (!receiver.client_id.empty()) json["client_id"] = receiver.client_id;
+  json["outstanding_messages"] = receiver.outstanding;
+  json["outstanding_bytes"] = receiver.outstanding_bytes;
+  if (receiver.outstanding_max > 0) json["outstanding_messages_max"] = receiver.outstanding_max;
+  if (receiver.outstanding_bytes_max > 0) {
+    json["outstanding_bytes_max"] = receiver.outstanding_bytes_max;
+  }
+  if (receiver.is_behind) json["does_not_read"] = true;
+  return json;
+}
+
+/// The configured and the effective retention.
+Json RetentionToJson(const std::optional<Duration>& asked,
+                     const std::optional<Duration>& effective) {
+  Json json = Json::object();
+  if (asked) json["asked"] = DurationText(*asked);
+  json["effective"] = DurationText(effective.value_or(absl::ZeroDuration()));
+  return json;
+}
+
+Json PushToJson(const core::SubscriptionExplanation& e) {
+  Json json = {{"endpoint", e.resource.config.push->endpoint},
+               {"requests_open", e.pushes_open},
+               {"requests_allowed", e.pushes_allowed}};
+  if (!e.push_failure) return json;
+  const core::PushOutcome& outcome = e.push_failure->outcome;
+  Json failure = {{"time", TimeText(e.push_failure->time)}, {"outcome", NameOf(outcome.kind)}};
+  if (outcome.kind == core::PushOutcome::Kind::kRefused) {
+    failure["http_status"] = outcome.http_status;
+  }
+  if (!outcome.message.empty()) failure["message"] = outcome.message;
+  json["last_failure"] = std::move(failure);
+  return json;
+}
+
+/// Probable errors in the configuration that are not a reason to wait.
+Json WarningsOf(const core::SubscriptionExplanation& e) {
+  Json warnings = Json::array();
+  const auto warn = [&warnings](std::string_view reason, std::string text) {
+    warnings.push_back({{"reason", reason}, {"text", std::move(text)}});
+  };
+  if (e.resource.is_topic_deleted && !e.resource.is_detached) {
+    warn("TOPIC_DELETED", "its topic was deleted: nothing new will come");
+  }
+  if (const auto& policy = e.resource.config.dead_letters) {
+    const std::string topic = policy->topic.ToString();
+    if (e.is_dead_letter_topic_gone) {
+      warn("DEAD_LETTER_TOPIC_DELETED",
+           fmt::format("dead letter topic {} was deleted: what fails is delivered again for ever",
+                       topic));
+    } else if (e.dead_letter_subscriptions == 0) {
+      warn("DEAD_LETTERS_UNREAD",
+           fmt::format("dead letter topic {} has no subscription: nobody gets what is sent there",
+                       topic));
+    }
+  }
+  if (e.retention < e.resource.config.retention) {
+    warn("RETENTION_CUT",
+         fmt::format("messages are kept for {}, not {}: pubsub.retention_max",
+                     DurationText(e.retention), DurationText(e.resource.config.retention)));
+  }
+  return warnings;
+}
+
+Json MessageToJson(const core::MessageExplanation& message, Time now) {
+  Json json = {{"message_id", fmt::format("{}", message.sequence)},
+               {"failures", message.failures},
+               {"summary", SummaryOfWaits(message.waits, now)},
+               {"waits", MessageWaitsToJson(message.waits, now)}};
+  if (message.batch) {
+    json["publish_time"] = TimeText(message.batch->publish_time);
+    const core::MessageView view = message.batch->At(message.sequence);
+    if (!view.ordering_key().empty()) json["ordering_key"] = std::string(view.ordering_key());
+  }
+  if (message.holder) json["receiver"] = ReceiverToJson(*message.holder);
+  return json;
+}
+
+Json TopicToJson(const core::TopicExplanation& e, Time now) {
+  Json json = {{"name", e.resource.name.ToString()},
+               {"now", TimeText(now)},
+               {"retention", RetentionToJson(e.resource.config.retention, e.retention)},
+               {"subscriptions", e.subscriptions},
+               {"snapshots", e.snapshots},
+               {"messages_published", e.end}};
+  if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
+  if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept);
+  if (e.subscriptions > 0) {
+    json["summary"] = fmt::format("{} subscriptions get what is published", e.subscriptions);
+  } else if (e.retention) {
+    json["summary"] = fmt::format(
+        "it has no subscription: messages are kept for {}, and a subscription gets them by a seek",
+        DurationText(*e.retention));
+  } else {
+    json["summary"] = "it has no subscription and no retention: what is published is dropped";
+  }
+  return json;
+}
+
+Json PeekedToJson(const core::MessageExplanation& message, Time now) {
+  Json json = MessageToJson(message, now);
+  const core::MessageView view = message.batch->At(message.sequence);
+  json["data"] = absl::Base64Escape(absl::string_view(view.data().data(), view.data().size()));
+  Json attributes = Json::object();
+  view.ForEachAttribute([&attributes](std::string_view key, std::string_view value) {
+    attributes[std::string(key)] = std::string(value);
+  });
+  if (!attributes.empty()) json["attributes"] = std::move(attributes);
+  return json;
+}
+
+Json PageToJson(const core::MessagePage& page, Time now) {
+  Json json = {{"messages", Json::array()}};
+  core::MessageSequence next_after = page.next_after;
+  std::size_t bytes = 0;
+  core::MessageSequence last = 0;
+  for (const core::MessageExplanation& message : page.messages) {
+    bytes += message.batch->payload->SizeOf(message.sequence - message.batch->first);
+    if (last != 0 && bytes > kPeekBytesMax) {
+      next_after = last;
+      break;
+    }
+    json["messages"].push_back(PeekedToJson(message, now));
+    last = message.sequence;
+  }
+  if (next_after != 0) json["next_after"] = fmt::format("{}", next_after);
+  return json;
+}
+
+StatusOr<core::MessageSequence> ParseMessageId(std::string_view text) {
+  const auto id = ParseNumber<core::MessageSequence>(text);
+  if (!id) return InvalidArgument("\"{}\" is not the id of a message, a decimal number", text);
+  return *id;
+}
+
+StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
+  const std::optional<std::string> decoded = DecodePercent(name);
+  if (!decoded) return InvalidArgument("\"{}\" has a % without two hexadecimal digits", name);
+  if (CollectionOf(*decoded) == TopicCollection::kName) {
+    SLUICE_ASSIGN_OR_RETURN(TopicName topic, TopicName::Parse(*decoded));
+    return engine::MessageCommand(engine::ExplainTopic{std::move(topic)});
+  }
+  engine::ExplainSubscription command;
+  std::string_view subscription = *decoded;
+  if (const std::size_t at = subscription.find(kMessagesPart); at != std::string_view::npos) {
+    SLUICE_ASSIGN_OR_RETURN(command.message,
+                            ParseMessageId(subscription.substr(at + kMessagesPart.size())));
+    subscription = subscription.substr(0, at);
+  }
+  SLUICE_ASSIGN_OR_RETURN(command.name, SubscriptionName::Parse(subscription));
+  return engine::MessageCommand(std::move(command));
+}
+
+StatusOr<engine::PeekMessages> ParsePeek(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const Json json,
+                          ParseObject(body, {"subscription", "after", "page_size"}));
+  engine::PeekMessages command;
+  const Json name = json.value("subscription", Json());
+  if (!name.is_string()) return InvalidArgument("subscription: is required, as a string");
+  SLUICE_ASSIGN_OR_RETURN(command.name, SubscriptionName::Parse(name.get<std::string>()));
+  if (json.contains("after")) {
+    if (!json["after"].is_string()) return InvalidArgument("after: must be a string");
+    SLUICE_ASSIGN_OR_RETURN(command.after, ParseMessageId(json["after"].get<std::string>()));
+  }
+  command.count_max = kPeekPageDefault;
+  if (json.contains("page_size")) {
+    const Json& size = json["page_size"];
+    if (!size.is_number_integer() || size < 1 || size > kPeekPageMax) {
+      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kPeekPageMax);
+    }
+    command.count_max = size.get<std::size_t>();
+  }
+  return command;
+}
+
+}  // namespace
+
+Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
+  const core::SubscriptionStats& figures = e.stats;
+  Json json = {{"name", e.resource.name.ToString()},
+               {"topic", e.resource.topic.ToString()},
+               {"now", TimeText(now)},
+               {"summary", SummaryOfWaits(e.waits, now)},
+               {"waits", MessageWaitsToJson(e.waits, now)},
+               {"warnings", WarningsOf(e)},
+               {"backlog", figures.backlog},
+               {"leased", figures.leased},
+               {"waiting", figures.held - figures.leased},
+               {"retention", RetentionToJson(e.resource.config.retention, e.retention)},
+               {"receiver_count", e.receiver_count},
+               {"receivers", Json::array()}};
+  json["since_start"] = {{"delivered", figures.delivered},
+                         {"acknowledged", figures.acknowledged},
+                         {"failed", figures.failed}};
+  if (figures.oldest_unacked) json["oldest_unacked_time"] = TimeText(*figures.oldest_unacked);
+  for (const core::ReceiverStats& receiver : e.receivers) {
+    json["receivers"].push_back(ReceiverToJson(receiver));
+  }
+  if (e.resource.config.push) json["push"] = PushToJson(e);
+  if (const auto& policy = e.resource.config.dead_letters) {
+    json["dead_letters"] = {{"topic", policy->topic.ToString()},
+                            {"delivery_attempts_max", policy->delivery_attempts_max},
+                            {"subscriptions", e.dead_letter_subscriptions},
+                            {"sent", figures.dead_lettered}};
+  }
+  if (e.message) json["message"] = MessageToJson(*e.message, now);
+  return json;
+}
+
+std::string_view NameOf(core::PushOutcome::Kind kind) {
+  switch (kind) {
+    case core::PushOutcome::Kind::kAcknowledged:
+      return "acknowledged";
+    case core::PushOutcome::Kind::kRefused:
+      return "refused";
+    case core::PushOutcome::Kind::kTimedOut:
+      return "timed_out";
+    case core::PushOutcome::Kind::kConnectionFailed:
+      break;
+  }
+  return "connection_failed";
+}
+
+bool MessageExplainer::IsFor(std::string_view name) {
+  const std::string_view collection = CollectionOf(name);
+  return collection == SubscriptionCollection::kName || collection == TopicCollection::kName;
+}
+
+template <typename T, typename Render>
+void MessageExplainer::Ask(engine::MessageCommand command, Answer answer, Render render) {
+  engine_.Submit(engine::Command(std::move(command)),
+                 [this, answer = std::move(answer), render](engine::Reply reply) {
+                   // The worker renders the response, which may be long.
+                   const auto shared = std::make_shared<engine::Reply>(std::move(reply));
+                   worker_.Post([this, answer, render, shared] {
+                     if (!shared->ok()) return answer(ErrorResponse(shared->status()));
+                     const T& found = std::get<T>(std::get<engine::MessageResult>(**shared));
+                     answer(JsonResponse(200, render(found, engine_.now())));
+                   });
+                 });
+}
+
+void MessageExplainer::Explain(std::string_view name, Answer answer) {
+  StatusOr<engine::MessageCommand> command = ParseExplain(name);
+  if (!command.ok()) return answer(ErrorResponse(command.status()));
+  if (std::holds_alternative<engine::ExplainTopic>(*command)) {
+    return Ask<core::TopicExplanation>(*std::move(command), std::move(answer), &TopicToJson);
+  }
+  Ask<core::SubscriptionExplanation>(*std::move(command), std::move(answer), &SubscriptionToJson);
+}
+
+void MessageExplainer::Peek(std::string_view body, Answer answer) {
+  StatusOr<engine::PeekMessages> command = ParsePeek(body);
+  if (!command.ok()) return answer(ErrorResponse(command.status()));
+  Ask<core::MessagePage>(*std::move(command), std::move(answer), &PageToJson);
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,24 @@
+# The server's options, its configuration file, and the resources that they declare.
+if(SLUICE_CORE_ONLY)
+  return()
+endif()
+
+set(SLUICE_SPEAKS_API ON)
+find_package(nlohmann_json REQUIRED)
+find_package(yaml-cpp REQUIRED)
+sluice_library(sluice_config
+  SOURCES
+    access_bindings.cc access_option_table.cc access_options.cc cluster_option_table.cc config.cc
+    dispatch_option_table.cc engine_call.cc key_text.cc limit_options.cc messaging_declarations.cc option_table.cc
+    queue_apply.cc queue_list.cc queue_settings.cc resource_yaml.cc server_options.cc short_declarations.cc
+    yaml_reader.cc
+  DEPS
+    sluice_access sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_net sluice_front_pubsub
+    sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
+
+# Linked into admin_test, to save a test program.
+set(tests
+  access_bindings_test.cc config_test.cc messaging_declarations_test.cc option_table_test.cc queue_apply_test.cc
+  short_declarations_test.cc)
+list(TRANSFORM tests PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+set(config_tests ${tests} PARENT_SCOPE)

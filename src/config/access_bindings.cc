@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/access_bindings.h"
+
+#include <utility>
+
+#include "access/roles.h"
+
+namespace sluice::config {
+namespace {
+
+class BindingReader {
+ public:
+  BindingReader(std::string path, YamlReader* reader) : path_(std::move(path)), reader_(*reader) {}
+
+  access::Binding Read(const YAML::Node& entry) {
+    const FilePosition begin = reader_.PositionOf(entry.Mark());
+    const std::size_t errors_before = reader_.error_count();
+    reader_.ReadMap(entry, path_,
+                    [this](const std::string& key, const YAML::Node& value,
+                           const FilePosition& position) { ReadKey(key, value, position); });
+    const bool is_complete = has_role_ && !binding_.members.empty();
+    if (!is_complete && reader_.error_count() == errors_before) {
+      reader_.AddError(begin, path_ + ": needs role and members");
+    }
+    if (binding_.resources.empty()) {
+      binding_.resources.push_back(*access::ResourcePattern::Parse("*"));
+    }
+    return std::move(binding_);
+  }
+
+ private:
+  void ReadKey(const std::string& key, const YAML::Node& value, const FilePosition& position) {
+    const std::string name = key.substr(path_.size() + 1);
+    if (name == "role") {
+      ForEach(value, key, "a role such as sender", [this](const std::string& text) -> Status {
+        const access::Role* const role = access::FindRole(text);
+        if (role == nullptr) {
+          return InvalidArgument("\"{}\" is no role; docs/reference/access.md lists them", text);
+        }
+        binding_.permissions = binding_.permissions | role->permissions;
+        has_role_ = true;
+        return absl::OkStatus();
+      });
+    } else if (name == "members") {
+      ForEach(value, key, "members such as serviceAccount:shop", [this](const std::string& text) {
+        binding_.members.push_back(text);
+        return access::CheckMember(text);
+      });
+    } else if (name == "resources") {
+      ForEach(value, key, "names such as projects/shop", [this](const std::string& text) -> Status {
+        SLUICE_ASSIGN_OR_RETURN(access::ResourcePattern pattern,
+                                access::ResourcePattern::Parse(text));
+        binding_.resources.push_back(std::move(pattern));
+        return absl::OkStatus();
+      });
+    } else {
+      reader_.AddUnknownKey(position, name, {"role", "members", "resources"});
+    }
+  }
+
+  /// Passes the text of `value`, or of each item if it is a list, to `take`.
+  template <typename Take>
+  void ForEach(const YAML::Node& value, const std::string& path, std::string_view form, Take take) {
+    const auto take_one = [&](const YAML::Node& node) {
+      const std::optional<std::string> text = reader_.ReadScalar(node, path, form);
+      if (!text.has_value()) return;
+      if (const Status status = take(*text); !status.ok()) {
+        reader_.AddError(reader_.PositionOf(node.Mark()),
+                         fmt::format("{}: {}", path, Message(status)));
+      }
+    };
+    if (!value.IsSequence()) return take_one(value);
+    for (const auto& item : value) take_one(item);
+    // An empty list of resources must not mean all of them.
+    if (value.size() == 0) {
+      reader_.AddError(reader_.PositionOf(value.Mark()), path + ": the list is empty");
+    }
+  }
+
+  const std::string path_;
+  YamlReader& reader_;
+  access::Binding binding_;
+  bool has_role_ = false;
+};
+
+}  // namespace
+
+std::vector<access::Binding> ReadAccessBindings(const YAML::Node& list, YamlReader* reader) {
+  std::vector<access::Binding> bindings;
+  if (!list.IsSequence()) {
+    reader->AddError(reader->PositionOf(list.Mark()),
+                     fmt::format("{}: must be a list, each entry beginning with \"- role:\"",
+                                 kAccessBindingsKey));
+    return bindings;
+  }
+  for (const auto& entry : list) {
+    const std::string path = fmt::format("{}[{}]", kAccessBindingsKey, bindings.size());
+    bindings.push_back(BindingReader(path, reader).Read(entry));
+  }
+  return bindings;
+}
+
+}  // namespace sluice::config

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/access_option_table.h"
+
+#include <utility>
+
+#include "config/access_options.h"
+
+namespace sluice::config {
+namespace {
+
+StatusOr<std::vector<std::string>> ParseIssuers(std::string_view text) {
+  return ParseList(text, [](std::string_view entry) -> StatusOr<std::string> {
+    SLUICE_RETURN_IF_ERROR(ParseIssuerKeys(entry).status());
+    return std::string(entry);
+  });
+}
+
+}  // namespace
+
+void AddAccessOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  using A = AccessOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(TextOption(
+      "access.tokens", "FILE",
+      "Bearer tokens of clients, as `sluice token create` prints them; read again when it "
+      "changes.",
+      &O::access, &A::tokens));
+  add(TextOption("access.client_ca", "FILE",
+                 "Issuers of client certificates (PEM), whose names become identities.", &O::access,
+                 &A::client_ca));
+  add(ListOption("access.issuers", "ISSUER=KEYS",
+                 "Issuers of JSON Web Tokens, each with the file or URL of its key set (JWKS).",
+                 ParseIssuers, &O::access, &A::issuers));
+  add(ListOption(
+      "access.audiences", "AUDIENCE",
+      "What these tokens must be for: an audience, or a scope where they have none.",
+      [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
+  add(ListOption(
+      "access.trusted_email_issuers", "ISSUER",
+      "Issuers whose email claim counts as verified when a token has no email_verified.",
+      [](std::string_view text) { return ParseList(text, AnyText); }, &O::access,
+      &A::trusted_email_issuers));
+  add(DurationOption(
+      "access.keys_max_age", absl::Seconds(1), absl::Hours(24 * 365),
+      "How long the keys of an issuer remain valid while its key set cannot be read.", &O::access,
+      &A::keys_max_age));
+  add(SwitchOption("access.iam_policies",
+                   "Enforce the access policies that SetIamPolicy stores, beside access.bindings.",
+                   &O::access, &A::iam_policies));
+  add(SwitchOption("access.require_act_as",
+                   "Callers need iam.serviceAccounts.actAs on a service account to have its tokens "
+                   "sent with tasks and pushes.",
+                   &O::access, &A::require_act_as));
+}
+
+}  // namespace sluice::config

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The configuration file: server options, and declared queues, topics, subscriptions and schemas.
+// ParseConfig checks all that can be known from the text and reports all errors together, each with
+// file, line, column, key, value and what is allowed. It opens no file and changes no server:
+// queue_apply.h and messaging_declarations.h create what is declared.
+//
+// Threading: pure functions. Failure: INVALID_ARGUMENT.
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/policy.h"
+#include "config/file_position.h"
+#include "config/messaging_declarations.h"
+#include "config/queue_declaration.h"
+#include "config/server_options.h"
+#include "core/tasks/types.h"
+#include "sluice/status.h"
+
+namespace sluice::config {
+
+inline constexpr std::size_t kConfigBytesMax = 16u << 20;
+
+/// A server option as it is in the file.
+struct FileSetting {
+  std::string key;
+  std::string value;
+  FilePosition position;
+};
+
+struct Config {
+  std::vector<FileSetting> settings;
+  std::vector<access::Binding> bindings;
+  std::vector<QueueDeclaration> queues;
+  MessagingDeclarations messaging;
+};
+
+/// `file_name` is only for messages. Errors: INVALID_ARGUMENT, one line for each error.
+StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name);
+
+/// Sets the options that the file has. Errors: INVALID_ARGUMENT.
+Status ApplySettings(const Config& config, ServerOptions* options);
+
+/// Checks the declared queues against the limits, which flags may have set after the file was read.
+/// Errors: INVALID_ARGUMENT, one line for each error.
+Status CheckQueues(const Config& config, const core::TaskLimits& limits);
+
+}  // namespace sluice::config

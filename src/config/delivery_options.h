@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The options for the connections of tasks and pushes. Plain values; dispatch_option_table.h has
+// their keys.
+
+#include <string>
+#include <vector>
+
+namespace sluice::config {
+
+struct DeliveryOptions {
+  std::vector<std::string> allow;  // dispatch::HostPattern
+  std::vector<std::string> deny;
+  std::string proxy;                  // dispatch::HttpProxy; empty: none
+  std::vector<std::string> no_proxy;  // dispatch::ProxyTable::AddException
+  bool proxy_from_environment = false;
+  std::string ca;  // empty: the system's
+  std::string client_cert;
+  std::string client_key;
+};
+
+}  // namespace sluice::config

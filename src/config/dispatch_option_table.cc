@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/dispatch_option_table.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "dispatch/app_engine.h"
+#include "dispatch/host_pattern.h"
+#include "dispatch/proxy_table.h"
+#include "dispatch/url.h"
+
+namespace sluice::config {
+namespace {
+
+StatusOr<std::vector<std::string>> ParseAppEngineTargets(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> entries, ParseList(text, AnyText));
+  SLUICE_RETURN_IF_ERROR(dispatch::MakeAppEngineTable(entries).status());
+  return entries;
+}
+
+bool IsUrlWithoutQuery(std::string_view text) {
+  return dispatch::UrlForRequest(text).ok() && text.find_first_of("?#") == std::string_view::npos;
+}
+
+StatusOr<std::string> ParseFunctionsUrl(std::string_view text) {
+  if (!text.empty() && !IsUrlWithoutQuery(text)) {
+    return InvalidArgument(
+        "\"{}\" is not where functions are: write http:// or https:// and a host, without query "
+        "and fragment",
+        text);
+  }
+  while (text.ends_with('/')) text.remove_suffix(1);
+  return std::string(text);
+}
+
+StatusOr<std::string> ParseIssuer(std::string_view text) {
+  if (!text.empty() && (!IsUrlWithoutQuery(text) || text.ends_with('/'))) {
+    return InvalidArgument(
+        "\"{}\" is not an issuer: write http:// or https:// and a host, "
+        "without query, fragment and a slash at the end",
+        text);
+  }
+  return std::string(text);
+}
+
+StatusOr<std::vector<std::string>> ParseServiceAccounts(std::string_view text) {
+  return ParseList(text, [](std::string_view email) -> StatusOr<std::string> {
+    if (email.find('@') != std::string_view::npos) return std::string(email);
+    return InvalidArgument("\"{}\" is no address of a service account", email);
+  });
+}
+
+/// A list whose entries pass `check`. Spaces after the commas are common here.
+template <typename Check>
+StatusOr<std::vector<std::string>> ParseHosts(std::string_view text, const Check& check) {
+  return ParseList(text, [&check](std::string_view part) -> StatusOr<std::string> {
+    std::string entry(part);
+    absl::StripAsciiWhitespace(&entry);
+    SLUICE_RETURN_IF_ERROR(check(entry));
+    return entry;
+  });
+}
+
+StatusOr<std::vector<std::string>> ParseOutboundRules(std::string_view text) {
+  return ParseHosts(
+      text, [](const std::string& entry) { return dispatch::HostPattern::Parse(entry).status(); });
+}
+
+StatusOr<std::vector<std::string>> ParseProxyExceptions(std::string_view text) {
+  return ParseHosts(
+      text, [](const std::string& entry) { return dispatch::ProxyTable().AddException(entry); });
+}
+
+StatusOr<std::string> ParseProxyUrl(std::string_view text) {
+  if (!text.empty()) SLUICE_RETURN_IF_ERROR(dispatch::HttpProxy::Parse(text).status());
+  return std::string(text);
+}
+
+void AddDeliveryOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  using D = DeliveryOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(ListOption("dispatch.allow", "HOST[:PORT]",
+                 "Targets that tasks and pushes may reach despite dispatch.deny and the default "
+                 "rules: a name, *.DOMAIN, an address or a range.",
+                 ParseOutboundRules, &O::delivery, &D::allow));
+  add(ListOption("dispatch.deny", "HOST[:PORT]",
+                 "Targets that tasks and pushes must not reach; * for all that are not allowed. "
+                 "The most specific rule applies.",
+                 ParseOutboundRules, &O::delivery, &D::deny));
+  add(ParsedTextOption("dispatch.proxy", "URL",
+                       "HTTP proxy for tasks and pushes: http://[USER:PASSWORD@]HOST:PORT.",
+                       ParseProxyUrl, &O::delivery, &D::proxy));
+  add(ListOption("dispatch.no_proxy", "HOST[:PORT]",
+                 "Targets that are reached without the proxy; a name includes its subdomains.",
+                 ParseProxyExceptions, &O::delivery, &D::no_proxy));
+  add(SwitchOption("dispatch.proxy_from_environment",
+                   "Use the variables http_proxy, https_proxy, all_proxy and no_proxy for tasks "
+                   "and pushes.",
+                   &O::delivery, &D::proxy_from_environment));
+  add(TextOption("dispatch.ca", "FILE",
+                 "CA certificates (PEM) for HTTPS targets, instead of SSL_CERT_FILE or those of "
+                 "the system.",
+                 &O::delivery, &D::ca));
+  add(TextOption("dispatch.client_cert", "FILE",
+                 "Certificate chain (PEM) for targets that request one; needs dispatch.client_key.",
+                 &O::delivery, &D::client_cert));
+  add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
+                 &O::delivery, &D::client_key));
+}
+
+}  // namespace
+
+void AddDispatchOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  using L = core::TaskLimits;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  AddDeliveryOptions(table);
+  add(SwitchOption("dispatch.skip_tls_verification",
+                   "Do not verify certificates of task targets. For test targets only.",
+                   &O::dispatch_skip_tls_verification));
+  add(SwitchOption("dispatch.follow_redirects",
+                   "Follow redirects of task targets; otherwise a redirect is a failed attempt.",
+                   &O::dispatch_follow_redirects));
+  add(SwitchOption("dispatch.throttle",
+                   "Slow a queue down whose target answers 429 or 503 or fails most attempts, "
+                   "and obey Retry-After.",
+                   &O::limits, &L::throttles));
+  add(SwitchOption("dispatch.empty_override_clears",
+                   "An empty path or query in a queue's uri_override clears the tasks'; otherwise "
+                   "it asks for nothing.",
+                   &O::dispatch_empty_override_clears));
+  add(ListOption("app_engine.targets", "SERVICE[/VERSION[/INSTANCE]]=URL",
+                 "Where App Engine tasks go, by the part of the application they name; *=URL for "
+                 "all others. A task that names none is for the service default.",
+                 ParseAppEngineTargets, &O::app_engine_targets));
+  add(DurationOption(
+      "app_engine.dispatch_deadline", absl::Seconds(15), absl::Hours(24) + absl::Seconds(15),
+      "Deadline of App Engine tasks that set none.", &O::app_engine_dispatch_deadline));
+  add(ParsedTextOption(
+      "firebase.functions_url", "URL",
+      "Where task queue functions run, for tasks that Firebase's libraries send without a "
+      "URL: they go to URL/PROJECT/LOCATION/FUNCTION. None are taken when empty.",
+      ParseFunctionsUrl, &O::firebase_functions_url));
+  add(ParsedTextOption(
+      "tokens.issuer", "URL",
+      "The issuer of the tokens that tasks carry: a URL at which handlers reach this server. "
+      "The first address it listens on when empty.",
+      ParseIssuer, &O::tokens_issuer));
+  add(ListOption("tokens.service_accounts", "EMAIL",
+                 "Accounts that exist: a token of another one is refused with NOT_FOUND, as by "
+                 "Google. Any may be named when empty.",
+                 ParseServiceAccounts, &O::tokens_service_accounts));
+  add(DurationOption("tokens.key_lifetime", absl::Hours(24), absl::Hours(24 * 3650),
+                     "How long one key signs tokens before the next one does.",
+                     &O::tokens_key_lifetime));
+}
+
+}  // namespace sluice::config

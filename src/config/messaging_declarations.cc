@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/messaging_declarations.h"
+
+#include <google/protobuf/util/message_differencer.h>
+
+#include <utility>
+
+#include "config/engine_call.h"
+#include "front/pubsub/fields.h"
+#include "front/pubsub/schema_service.h"
+#include "front/pubsub/subscription_codec.h"
+#include "front/pubsub/topic_codec.h"
+#include "front/rest/json_text.h"
+
+namespace sluice::config {
+namespace {
+
+namespace pubsub = google::pubsub::v1;
+
+/// Whether the resource needs no update. Compares messages, not bytes, because labels may be
+/// serialized in any order.
+template <typename Message, typename Config>
+bool IsSame(const Config& present, Config declared) {
+  Message shown;
+  Message wanted;
+  SLUICE_CHECK(shown.ParseFromString(present.shown) && wanted.ParseFromString(declared.shown),
+               "what is shown was written here");
+  if (!google::protobuf::util::MessageDifferencer::Equals(shown, wanted)) return false;
+  declared.shown = present.shown;
+  return declared == present;
+}
+
+template <typename T>
+StatusOr<T> AskEngine(engine::Engine& engine, engine::MessageCommand command) {
+  engine::Reply reply = Call(engine, engine::Command(std::move(command)), kDeclarationWaitMax);
+  if (!reply.ok()) return reply.status();
+  return std::get<T>(std::get<engine::MessageResult>(*std::move(reply)));
+}
+
+class MessagingApplier {
+ public:
+  explicit MessagingApplier(engine::Engine& engine) : engine_(engine) {}
+
+  void Apply(const SchemaDeclaration& declared) {
+    const auto present = AskEngine<core::Schema>(engine_, engine::GetSchema{declared.name});
+    if (absl::IsNotFound(present.status())) {
+      return Count(
+          declared.name.ToString(), &report_.created,
+          AskEngine<core::Schema>(engine_, engine::CreateSchema{declared.name, declared.draft})
+              .status());
+    }
+    if (present.ok() && present->type == declared.draft.type &&
+        present->latest().definition == declared.draft.definition) {
+      ++report_.unchanged;
+      return;
+    }
+    Count(declared.name.ToString(), &report_.updated,
+          AskEngine<core::Schema>(engine_, engine::CommitSchema{declared.name, declared.draft})
+              .status());
+  }
+
+  void Apply(const TopicDeclaration& declared) {
+    const auto present = AskEngine<core::Topic>(engine_, engine::GetTopic{declared.name});
+    if (absl::IsNotFound(present.status())) {
+      return Count(
+          declared.name.ToString(), &report_.created,
+          AskEngine<core::Topic>(engine_, engine::CreateTopic{declared.name, declared.config})
+              .status());
+    }
+    if (present.ok() && IsSame<pubsub::Topic>(present->config, declared.config)) {
+      ++report_.unchanged;
+      return;
+    }
+    const auto change = [config = declared.config](const core::TopicConfig&) {
+      return StatusOr<core::TopicConfig>(config);
+    };
+    Count(declared.name.ToString(), &report_.updated,
+          AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change}).status());
+  }
+
+  void Apply(const SubscriptionDeclaration& declared) {
+    const std::string name = declared.name.ToString();
+    const auto present =
+        AskEngine<core::Subscription>(engine_, engine::GetSubscription{declared.name});
+    if (absl::IsNotFound(present.status())) {
+      return Count(
+          name, &report_.created,
+          AskEngine<core::Subscription>(
+              engine_, engine::CreateSubscription{declared.name, declared.topic, declared.config})
+              .status());
+    }
+    if (!present.ok()) return Count(name, nullptr, present.status());
+    const core::SubscriptionConfig& config = present->config;
+    if (present->is_topic_deleted) {
+      return Count(name, nullptr,
+                   FailedPrecondition("its topic was deleted, which one of that name does not "
+                                      "replace; delete the subscription, and it is made anew"));
+    }
+    if (present->topic != declared.topic || config.filter != declared.config.filter ||
+        config.is_ordered != declared.config.is_ordered) {
+      return Count(name, nullptr,
+                   FailedPrecondition("topic, filter and enableMessageOrdering of a subscription "
+                                      "cannot be changed; delete it first"));
+    }
+    if (IsSame<pubsub::Subscription>(config, declared.config)) {
+      ++report_.unchanged;
+      return;
+    }
+    const auto change = [wanted = declared.config](const core::SubscriptionConfig&) {
+      return StatusOr<core::SubscriptionConfig>(wanted);
+    };
+    Count(name, &report_.updated,
+          AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change})
+              .status());
+  }
+
+  MessagingReport Take() { return std::move(report_); }
+
+ private:
+  void Count(const std::string& name, std::vector<std::string>* list, const Status& status) {
+    if (status.ok()) {
+      list->push_back(name);
+    } else {
+      report_.failures.push_back(fmt::format("{}: {}", name, Message(status)));
+    }
+  }
+
+  engine::Engine& engine_;
+  MessagingReport report_;
+};
+
+}  // namespace
+
+StatusOr<SchemaDeclaration> ReadSchema(std::string_view json) {
+  pubsub::Schema schema;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &schema));
+  SchemaDeclaration declared;
+  SLUICE_ASSIGN_OR_RETURN(declared.name, front::ReadName<SchemaName>(schema.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.draft, front::DecodeSchemaDraft(schema, "schema"));
+  return declared;
+}
+
+StatusOr<TopicDeclaration> ReadTopic(std::string_view json) {
+  pubsub::Topic topic;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &topic));
+  TopicDeclaration declared;
+  SLUICE_ASSIGN_OR_RETURN(declared.name, front::ReadName<TopicName>(topic.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.config, front::DecodeTopic(topic));
+  return declared;
+}
+
+StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json) {
+  pubsub::Subscription subscription;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &subscription));
+  SubscriptionDeclaration declared;
+  SLUICE_ASSIGN_OR_RETURN(declared.name,
+                          front::ReadName<SubscriptionName>(subscription.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.topic,
+                          front::ReadName<TopicName>(subscription.topic(), "topic"));
+  SLUICE_ASSIGN_OR_RETURN(declared.config, front::DecodeSubscription(subscription));
+  return declared;
+}
+
+MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::Engine& engine) {
+  MessagingApplier applier(engine);
+  // Topics name schemas, subscriptions name topics.
+  for (const SchemaDeclaration& schema : declared.schemas) applier.Apply(schema);
+  for (const TopicDeclaration& topic : declared.topics) applier.Apply(topic);
+  for (const SubscriptionDeclaration& each : declared.subscriptions) applier.Apply(each);
+  return applier.Take();
+}
+
+}  // namespace sluice::config

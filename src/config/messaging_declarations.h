@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Schemas, topics and subscriptions that the configuration file declares, in the format of the REST
+// API. A declaration is the whole resource: unset fields get the service's default.
+//
+// Threading: plain values; ApplyMessaging blocks on the engine.
+// Failure: INVALID_ARGUMENT with the field, the limit and the value.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/message_names.h"
+#include "core/messages/resources.h"
+#include "core/messages/schema.h"
+#include "engine/engine.h"
+#include "sluice/status.h"
+
+namespace sluice::config {
+
+struct SchemaDeclaration {
+  SchemaName name;
+  core::SchemaDraft draft;
+};
+struct TopicDeclaration {
+  TopicName name;
+  core::TopicConfig config;
+};
+struct SubscriptionDeclaration {
+  SubscriptionName name;
+  TopicName topic;
+  core::SubscriptionConfig config;
+};
+
+// Parse the JSON of a resource.
+StatusOr<SchemaDeclaration> ReadSchema(std::string_view json);
+StatusOr<TopicDeclaration> ReadTopic(std::string_view json);
+StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json);
+
+struct MessagingDeclarations {
+  std::vector<SchemaDeclaration> schemas;
+  std::vector<TopicDeclaration> topics;
+  std::vector<SubscriptionDeclaration> subscriptions;
+};
+
+struct MessagingReport {
+  std::vector<std::string> created;  // full names
+  std::vector<std::string> updated;
+  std::size_t unchanged = 0;
+  std::vector<std::string> failures;
+};
+
+/// Creates missing resources and updates those that differ. A schema whose definition differs gets
+/// a new revision. Does not change resources that are not declared.
+MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::Engine& engine);
+
+}  // namespace sluice::config

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/messaging_declarations.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "config/config.h"
+#include "front/pubsub/testing/message_engine.h"
+
+namespace sluice::config {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+constexpr std::string_view kDeclared = R"(
+schemas:
+  - name: projects/p/schemas/order
+    type: AVRO
+    definition: '{"type":"record","name":"Order","fields":[{"name":"id","type":"string"}]}'
+topics:
+  - name: projects/p/topics/orders
+    labels: {team: shop, stage: dev, cost: "12", owner: zoe, tier: gold}
+    messageRetentionDuration: 1d
+    schemaSettings: {schema: projects/p/schemas/order, encoding: JSON}
+  - name: projects/p/topics/dead
+subscriptions:
+  - name: projects/p/subscriptions/billing
+    topic: projects/p/topics/orders
+    labels: {team: shop, stage: dev, cost: "12", owner: zoe, tier: gold}
+    ack_deadline_seconds: 30
+    retainAckedMessages: false
+    enableMessageOrdering: false
+    filter: ""
+    pushConfig: {}
+    expirationPolicy: {}
+    retryPolicy: {minimumBackoff: 0s, maximumBackoff: 1.5s}
+    deadLetterPolicy: {deadLetterTopic: projects/p/topics/dead, maxDeliveryAttempts: 7}
+)";
+
+TEST(MessagingDeclarations, AnUnchangedFileChangesNothing) {
+  front::testing::MessageEngine engine;
+  EXPECT_EQ(ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine).created.size(),
+            4u);
+  // Equal labels are written in an order of their own each time.
+  for (int reload = 0; reload < 50; ++reload) {
+    const MessagingReport report =
+        ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine);
+    EXPECT_THAT(report.updated, IsEmpty());
+    EXPECT_THAT(report.failures, IsEmpty());
+    EXPECT_EQ(report.unchanged, 4u);
+  }
+}
+
+// The API cannot distinguish zero from an unset field.
+TEST(MessagingDeclarations, ZeroMeansTheDefaultAsInTheApi) {
+  front::testing::MessageEngine engine;
+  for (const std::string_view nothing : {" 0", ""}) {
+    const std::string text = fmt::format(
+        "topics:\n- name: projects/p/topics/top\nsubscriptions:\n"
+        "- name: projects/p/subscriptions/sub\n  topic: projects/p/topics/top\n"
+        "  ackDeadlineSeconds:{0}\n  retainAckedMessages: no\n  filter:\n  labels: {{a: }}\n"
+        "  deadLetterPolicy:\n    deadLetterTopic: projects/p/topics/top\n"
+        "    maxDeliveryAttempts:{0}\n",
+        nothing);
+    const StatusOr<Config> config = ParseConfig(text, "f");
+    ASSERT_TRUE(config.ok()) << config.status();
+    const core::SubscriptionConfig& sub = config->messaging.subscriptions.at(0).config;
+    EXPECT_EQ(sub.ack_deadline_seconds, 10);
+    EXPECT_EQ(sub.dead_letters->delivery_attempts_max, 5);
+    ApplyMessaging(config->messaging, engine);
+    const MessagingReport again = ApplyMessaging(config->messaging, engine);
+    EXPECT_EQ(again.unchanged, 2u);
+    EXPECT_THAT(again.updated, IsEmpty());
+  }
+}
+
+TEST(MessagingDeclarations, AChangedLabelIsAChange) {
+  front::testing::MessageEngine engine;
+  ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine);
+  std::string changed(kDeclared);
+  changed.replace(changed.find("gold"), 4, "iron");
+  EXPECT_THAT(ApplyMessaging(ParseConfig(changed, "f").value().messaging, engine).updated,
+              ::testing::ElementsAre("projects/p/topics/orders"));
+}
+
+std::string MistakesOf(std::string_view subscription) {
+  const auto config =
+      ParseConfig(fmt::format("subscriptions:\n- name: projects/p/subscriptions/sub\n"
+                              "  topic: projects/p/topics/top\n  {}\n",
+                              subscription),
+                  "f");
+  EXPECT_FALSE(config.ok()) << subscription;
+  return std::string(Message(config.status()));
+}
+
+TEST(MessagingDeclarations, ErrorsHaveAPositionAndAWayToFixThem) {
+  EXPECT_THAT(MistakesOf("ackDeadlineSeconds: 10\n  ack_deadline_seconds: 20"),
+              HasSubstr("f:5:3: subscriptions[0].ack_deadline_seconds: given twice"));
+  EXPECT_THAT(
+      MistakesOf("retainAckedMessages: on"),
+      HasSubstr("f:4:24: subscriptions[0].retainAckedMessages: \"on\" is not true or false"));
+  EXPECT_THAT(MistakesOf("messageRetentionDuration: 600"), HasSubstr("not a duration"));
+  EXPECT_THAT(MistakesOf("pushEndpoint: http://web:8080/push"),
+              HasSubstr("did you mean pushConfig.pushEndpoint?"));
+  EXPECT_THAT(MistakesOf("labels: [a]"), HasSubstr("labels: must be a map"));
+}
+
+}  // namespace
+}  // namespace sluice::config

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/option_table.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/message_names.h"
+#include "base/names.h"
+#include "config/access_option_table.h"
+#include "config/cluster_option_table.h"
+#include "config/dispatch_option_table.h"
+#include "config/limit_options.h"
+#include "config/short_declarations.h"
+
+namespace sluice::config {
+namespace {
+
+using front::net::WebAccess;
+using front::net::WebAccessOptions;
+
+constexpr std::int64_t kInt64Max = std::numeric_limits<std::int64_t>::max();
+
+StatusOr<std::vector<ListenAddress>> ParseListen(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(std::vector<ListenAddress> addresses,
+                          ParseList(text, ListenAddress::Parse));
+  if (addresses.empty()) return InvalidArgument("name at least one address, as HOST:PORT");
+  return addresses;
+}
+
+std::string ListenText(const std::vector<ListenAddress>& addresses) {
+  std::vector<std::string> texts;
+  texts.reserve(addresses.size());
+  for (const ListenAddress& address : addresses) texts.push_back(address.ToString());
+  return fmt::format("{}", fmt::join(texts, ","));
+}
+
+StatusOr<std::vector<std::string>> ParseLocations(std::string_view text) {
+  const auto parse_id = [](std::string_view id) -> StatusOr<std::string> {
+    SLUICE_RETURN_IF_ERROR(
+        LocationName::Parse(fmt::format("projects/p/locations/{}", id)).status());
+    return std::string(id);
+  };
+  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> ids, ParseList(text, parse_id));
+  if (ids.empty()) return InvalidArgument("name at least one location");
+  return ids;
+}
+
+/// An id, or the full name `projects/P`.
+StatusOr<std::string> ParseProject(std::string_view text) {
+  return ParseProjectName(text.starts_with("projects/") ? std::string(text)
+                                                        : fmt::format("projects/{}", text));
+}
+
+StatusOr<std::vector<std::string>> ParseAllowedHosts(std::string_view text) {
+  return ParseList(text, WebAccess::ParseHost);
+}
+
+StatusOr<std::vector<std::string>> ParseAllowedOrigins(std::string_view text) {
+  return ParseList(text, WebAccess::ParseOrigin);
+}
+
+StatusOr<std::vector<log::Position>> ParsePositions(std::string_view text) {
+  return ParseList(text, [](std::string_view part) -> StatusOr<log::Position> {
+    SLUICE_ASSIGN_OR_RETURN(const std::int64_t position, ParseInteger(part, 0, kInt64Max));
+    return static_cast<log::Position>(position);
+  });
+}
+
+void AddListener(std::vector<Option>* table) {
+  using O = ServerOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(NotInFile(TextOption("config", "FILE", "Configuration file (YAML); read again on SIGHUP.",
+                           &O::config)));
+  add(MakeOption("listen", OptionKind::kList, "HOST:PORT",
+                 "Where to listen; port 0 takes any free port.", ParseListen, ListenText,
+                 &O::listen));
+  add(SwitchOption("allow_plaintext_remote",
+                   "Serve without TLS on an address that other machines reach.",
+                   &O::allow_plaintext_remote));
+  add(TextOption("tls.cert", "FILE", "Certificate chain (PEM); needs tls.key.", &O::tls_cert));
+  add(TextOption("tls.key", "FILE", "Private key (PEM); needs tls.cert.", &O::tls_key));
+  add(ListOption(
+      "http.allowed_hosts", "NAME",
+      "Names under which HTTP requests may call this server, beside localhost and IP addresses; "
+      "*.NAME for all below one, * for any. When empty, only loopback addresses look at the name.",
+      ParseAllowedHosts, &O::web, &WebAccessOptions::hosts));
+  add(ListOption("http.allowed_origins", "ORIGIN",
+                 "Web pages that may use this server (CORS), by their origin, such as "
+                 "http://localhost:4200; http://localhost:* for any port, * for any page.",
+                 ParseAllowedOrigins, &O::web, &WebAccessOptions::origins));
+  add(ChoiceOption("ui", "on|read-only|off",
+                   "The web pages under /ui/. Read-only ones offer no actions, but restrict no "
+                   "other client.",
+                   &O::ui));
+  add(NotInFile(TextOption("port_file", "FILE",
+                           "Write the first listener's port here once ready, atomically.",
+                           &O::port_file)));
+}
+
+void AddResources(std::vector<Option>* table) {
+  using O = ServerOptions;
+  const auto add = [&](Option option) { table->push_back(NotInFile(std::move(option))); };
+  add(ListOption("topics", "TOPIC[:SUBSCRIPTION...]",
+                 "Topics to create, each with its subscriptions. In the file: a list of resources.",
+                 ParseShortTopics, &O::topics));
+  add(ListOption("queues", "QUEUE[:RATE]",
+                 "Queues to create, each with its rate, such as 10/s. In the file: a list of "
+                 "resources.",
+                 ParseShortQueues, &O::queues));
+  add(ParsedTextOption("project", "PROJECT", "The project of these topics and queues.",
+                       ParseProject, &O::project));
+}
+
+void AddStorageAndProcess(std::vector<Option>* table) {
+  using O = ServerOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(ListOption("locations", "ID",
+                 "Locations told to clients that list them, beside those that have a queue.",
+                 ParseLocations, &O::locations));
+  add(TextOption("data_dir", "DIR", "Where queues and tasks are kept; created when missing.",
+                 &O::data_dir));
+  add(SwitchOption("in_memory", "Keep everything in memory: nothing survives the process.",
+                   &O::in_memory));
+  add(ChoiceOption("durability", "sync|os",
+                   "sync: a power cut loses nothing acknowledged. os: a killed process loses "
+                   "nothing, a power cut up to a second.",
+                   &O::durability));
+  add(NotInFile(ListOption("accept_log_loss", "POSITION",
+                           "Give up the damaged part of the log that a message about damage names.",
+                           ParsePositions, &O::accept_log_loss)));
+  add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
+                     "How long a stop waits for calls and attempts that are under way.",
+                     &O::shutdown_grace));
+  add(SwitchOption("virtual_time", "Time stands still and moves only by /admin/v1/time:advance.",
+                   &O::virtual_time));
+  add(SwitchOption("enable_fault_injection", "Allow faults to be set by /admin/v1/faults.",
+                   &O::enable_fault_injection));
+  add(IntegerOption("fault_seed", 0, kInt64Max,
+                    "Start of the random sequence that decides faults with a probability.",
+                    &O::fault_seed));
+  add(ChoiceOption("log.level", "debug|info|warn|error|off", "The least severe line written.",
+                   &O::log_level));
+  add(ChoiceOption("log.format", "text|json", "One line an event: key=value, or a JSON object.",
+                   &O::log_format));
+}
+
+std::vector<Option> BuildTable() {
+  std::vector<Option> table;
+  AddListener(&table);
+  AddAccessOptions(&table);
+  AddResources(&table);
+  AddStorageAndProcess(&table);
+  AddClusterOptions(&table);
+  AddDispatchOptions(&table);
+  AddTaskLimits(&table);
+  AddMessaging(&table);
+  return table;
+}
+
+std::string Replaced(std::string_view key, char separator) {
+  std::string name(key);
+  std::replace_if(name.begin(), name.end(), [](char c) { return c == '.' || c == '_'; }, separator);
+  return name;
+}
+
+}  // namespace
+
+const std::vector<Option>& Options() {
+  static const std::vector<Option> table = BuildTable();
+  return table;
+}
+
+const Option* FindOption(std::string_view key) { return FindRow(Options(), key); }
+
+std::string FlagName(const Option& option) { return "--" + Replaced(option.key, '-'); }
+
+std::string EnvironmentName(const Option& option) {
+  std::string name = "SLUICE_" + Replaced(option.key, '_');
+  std::transform(name.begin(), name.end(), name.begin(),
+                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
+  return name;
+}
+
+Status ApplyEnvironment(const std::function<const char*(const char*)>& read,
+                        ServerOptions* options) {
+  for (const Option& option : Options()) {
+    const std::string name = EnvironmentName(option);
+    const char* value = read(name.c_str());
+    if (value == nullptr || *value == '\0') continue;
+    if (const Status status = option.set(*options, value); !status.ok()) {
+      return InvalidArgument("environment variable {}: {}", name, Message(status));
+    }
+  }
+  return {};
+}
+
+}  // namespace sluice::config

@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/queue_settings.h"
+
+#include <limits>
+#include <memory>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "base/value_text.h"
+#include "config/key_text.h"
+#include "core/tasks/target_config.h"
+#include "front/rest/json_text.h"
+#include "front/tasks/target_codec.h"
+
+namespace sluice::config {
+namespace {
+
+using QueuePatch = core::QueuePatch;
+using Set = std::function<Status(QueueDeclaration&, std::string_view)>;
+
+constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
+constexpr double kRateMin = 0.001;
+constexpr double kRateMax = 1e9;
+constexpr Duration kDay = absl::Hours(24);
+constexpr Duration kForever = absl::Hours(24 * 3650);
+
+constexpr std::string_view kRate = "rate_limits.max_dispatches_per_second";
+constexpr std::string_view kBurst = "rate_limits.max_burst_size";
+constexpr std::string_view kConcurrency = "rate_limits.max_concurrent_dispatches";
+constexpr std::string_view kAttempts = "retry_config.max_attempts";
+constexpr std::string_view kRetryDuration = "retry_config.max_retry_duration";
+constexpr std::string_view kMinBackoff = "retry_config.min_backoff";
+constexpr std::string_view kMaxBackoff = "retry_config.max_backoff";
+constexpr std::string_view kDoublings = "retry_config.max_doublings";
+constexpr std::string_view kState = "state";
+constexpr std::string_view kQueueStates = "RUNNING|PAUSED";
+constexpr std::string_view kSampling = "log_sampling_ratio";
+constexpr std::string_view kHttpTarget = "http_target";
+constexpr std::string_view kRouting = "app_engine_routing_override";
+
+/// Stores in `settings`.
+template <typename Parse, typename Member>
+Set Store(Parse parse, Member member) {
+  return StoreIn(parse, &QueueDeclaration::settings, member);
+}
+
+/// App Engine's numbers without a unit.
+StatusOr<Duration> ParseSeconds(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(const double seconds,
+                          ParseDouble(text, 0, absl::ToDoubleSeconds(kForever)));
+  return absl::Trunc(absl::Seconds(seconds), absl::Microseconds(1));
+}
+
+StatusOr<core::QueueState> ParseState(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(const std::size_t state, ParseChoice(text, kQueueStates));
+  return state == 0 ? core::QueueState::kRunning : core::QueueState::kPaused;
+}
+
+/// Every task is attempted once, so 0 means 1.
+StatusOr<std::int64_t> ParseAttempts(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(const std::int64_t attempts, ParseInteger(text, -1, kInt32Max));
+  return attempts == 0 ? 1 : attempts;
+}
+
+/// App Engine counts the retries alone.
+StatusOr<std::int64_t> ParseRetryLimit(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(const std::int64_t retries, ParseInteger(text, 0, kInt32Max - 1));
+  return retries + 1;
+}
+
+/// `5/s`, `10/m`. Zero is stored and pauses the queue in FinishQueue.
+StatusOr<double> ParseRate(std::string_view text) {
+  const std::size_t slash = text.find('/');
+  const std::string unit(slash == std::string_view::npos ? "" : text.substr(slash + 1));
+  const StatusOr<Duration> span =
+      ParseDuration("1" + unit, absl::ZeroDuration(), absl::InfiniteDuration());
+  const StatusOr<double> count = ParseDouble(text.substr(0, slash), 0, kRateMax);
+  if (unit.size() != 1 || !span.ok() || !count.ok()) {
+    return InvalidArgument(
+        "\"{}\" is not a rate such as 5/s, 10/m, 100/h or 2000/d; a plain number a second is {}",
+        text, kRate);
+  }
+  const double rate = *count / absl::ToDoubleSeconds(*span);
+  if (rate > 0 && rate < kRateMin) {
+    return InvalidArgument("{} is below the least of {} a second", text, kRateMin);
+  }
+  return rate;
+}
+
+Status SetMode(QueueDeclaration& /*queue*/, std::string_view text) {
+  if (text == "push" || text == "PUSH") return {};
+  return InvalidArgument("\"{}\": queues here are push queues", text);
+}
+
+/// A copy of what the entry declares for the targets of its tasks so far.
+std::shared_ptr<core::TargetPatch> CopyTargets(const QueueDeclaration& queue) {
+  return queue.settings.targets == nullptr
+             ? std::make_shared<core::TargetPatch>()
+             : std::make_shared<core::TargetPatch>(*queue.settings.targets);
+}
+
+void SetRouting(QueueDeclaration& queue, std::string service, std::string version,
+                std::string instance) {
+  const auto targets = CopyTargets(queue);
+  targets->service = std::move(service);
+  targets->version = std::move(version);
+  targets->instance = std::move(instance);
+  queue.settings.targets = targets;
+}
+
+Status SetRoutingOverride(QueueDeclaration& queue, std::string_view json) {
+  front::tasks_v2::AppEngineRouting routing;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &routing));
+  SetRouting(queue, routing.service(), routing.version(), routing.instance());
+  return {};
+}
+
+/// `service` or `version.service`.
+Status SetTarget(QueueDeclaration& queue, std::string_view text) {
+  const std::size_t dot = text.rfind('.');
+  const bool has_version = dot != std::string_view::npos;
+  SetRouting(queue, std::string(text.substr(has_version ? dot + 1 : 0)),
+             std::string(text.substr(0, has_version ? dot : 0)), "");
+  return {};
+}
+
+Status SetHttpTarget(QueueDeclaration& queue, std::string_view json) {
+  front::tasks_v2::Queue whole;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, whole.mutable_http_target()));
+  google::protobuf::FieldMask mask;
+  mask.add_paths(std::string(kHttpTarget));
+  SLUICE_ASSIGN_OR_RETURN(
+      const front::FieldSelection selection,
+      front::FieldSelection::Resolve(mask, *front::tasks_v2::Queue::descriptor(), kHttpTarget));
+  SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<const core::TargetPatch> http,
+                          front::DecodeQueueTargets(whole, selection));
+  const auto targets = std::make_shared<core::TargetPatch>(*http);
+  const std::shared_ptr<const core::TargetPatch> before = CopyTargets(queue);
+  std::tie(targets->service, targets->version, targets->instance) =
+      std::tie(before->service, before->version, before->instance);
+  queue.settings.targets = targets;
+  return {};
+}
+
+/// `sets` is the key of the setting; a synonym has another.
+QueueSetting Synonym(std::string_view key, std::string_view form, std::string_view help,
+                     std::string_view sets, Set set) {
+  return {{key, OptionKind::kValue, form, help, std::move(set), {}}, sets};
+}
+QueueSetting Setting(std::string_view key, std::string_view form, std::string_view help, Set set) {
+  return Synonym(key, form, help, key, std::move(set));
+}
+/// A message of the API.
+QueueSetting Map(std::string_view key, std::string_view help, std::string_view sets,
+                 const google::protobuf::Descriptor* type, Set set) {
+  return {{key, OptionKind::kValue, "MAP", help, std::move(set), {}}, sets, type};
+}
+
+// Rates and concurrency also obey `limits`, which may be set later than the queue is read:
+// CheckQueues.
+std::vector<QueueSetting> MakeSettings() {
+  using namespace front::tasks_v2;
+  constexpr Duration kZero = absl::ZeroDuration();
+  return {
+      Setting("name", "projects/P/locations/L/queues/Q",
+              "Full resource name. Required, once a file.",
+              StoreIn(QueueName::Parse, &QueueDeclaration::name)),
+      Setting(kRate, "NUMBER", "Pace: attempts a second, retries included.",
+              Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
+      Setting(kBurst, "N",
+              "Attempts that may leave at once after a pause. Derived from the rate when not "
+              "declared.",
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
+      Setting(kConcurrency, "N", "Attempts under way at once.",
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
+      Setting(kAttempts, "N",
+              "Attempts of a task, the first included; 0 or 1: no retry; -1: no limit.",
+              Store(ParseAttempts, &QueuePatch::max_attempts)),
+      Setting(kRetryDuration, "DURATION",
+              "How long after the first attempt a task is still retried; 0s: no limit.",
+              Store(DurationIn(kZero, kForever), &QueuePatch::max_retry_duration)),
+      Setting(kMinBackoff, "DURATION", "Wait before the first retry.",
+              Store(DurationIn(kZero, kForever), &QueuePatch::min_backoff)),
+      Setting(kMaxBackoff, "DURATION", "Longest wait before a retry.",
+              Store(DurationIn(kZero, kForever), &QueuePatch::max_backoff)),
+      Setting(kDoublings, "N", "How often the wait doubles before it grows by a constant step.",
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
+      Setting(kState, kQueueStates, "Applied at start and reload; left alone when not declared.",
+              StoreIn(ParseState, &QueueDeclaration::state)),
+      Setting(kSampling, "NUMBER", "Share of attempts that are logged.",
+              Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
+      Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
+              Store(DurationIn(10 * kDay, kForever), &QueuePatch::task_ttl)),
+      Setting("tombstone_ttl", "DURATION",
+              "How long the name of a finished task cannot be used again.",
+              Store(DurationIn(absl::Hours(1), 9 * kDay), &QueuePatch::tombstone_ttl)),
+      Map(kHttpTarget,
+          "What the queue changes in the requests of its HTTP tasks, as the API "
+          "has it. Parts that are left out are the tasks' own.",
+          kHttpTarget, HttpTarget::descriptor(), SetHttpTarget),
+      Map(kRouting, "Where the queue's App Engine tasks go: service, version, instance.", kRouting,
+          AppEngineRouting::descriptor(), SetRoutingOverride),
+  };
+}
+
+std::vector<QueueSetting> MakeSynonyms() {
+  return {
+      Synonym("rate", "N/s, N/m, N/h, N/d", "The pace. 0/s pauses the queue.", kRate,
+              Store(ParseRate, &QueuePatch::max_dispatches_per_second)),
+      Synonym("bucket_size", "N", "`max_burst_size`.", kBurst,
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
+      Synonym("max_concurrent_requests", "N", "`max_concurrent_dispatches`.", kConcurrency,
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
+      Synonym("retry_parameters.task_retry_limit", "N", "Retries, so one less than `max_attempts`.",
+              kAttempts, Store(ParseRetryLimit, &QueuePatch::max_attempts)),
+      Synonym("retry_parameters.task_age_limit", "DURATION", "`max_retry_duration`.",
+              kRetryDuration,
+              Store(DurationIn(absl::ZeroDuration(), kForever), &QueuePatch::max_retry_duration)),
+      Synonym("retry_parameters.min_backoff_seconds", "NUMBER", "`min_backoff`.", kMinBackoff,
+              Store(ParseSeconds, &QueuePatch::min_backoff)),
+      Synonym("retry_parameters.max_backoff_seconds", "NUMBER", "`max_backoff`.", kMaxBackoff,
+              Store(ParseSeconds, &QueuePatch::max_backoff)),
+      Synonym("retry_parameters.max_doublings", "N", "`max_doublings`.", kDoublings,
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
+      Synonym("target", "SERVICE, VERSION.SERVICE", "`app_engine_routing_override`.", kRouting,
+              SetTarget),
+      Synonym("mode", "push", "Every queue is one.", "mode", SetMode),
+      Synonym("type", "PUSH", "The same, as the API prints it.", "mode", SetMode),
+      Synonym("stackdriver_logging_config.sampling_ratio", "NUMBER",
+              "`log_sampling_ratio`, as the API prints it.", kSampling,
+              Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
+      Map("app_engine_http_queue.app_engine_routing_override",
+          "`app_engine_routing_override`, as v2beta3 prints it.", kRouting,
+          front::tasks_v2::AppEngineRouting::descriptor(), SetRoutingOverride),
+      Synonym("purge_time", "TIME", "Passed over: the API prints it.", "", nullptr),
+      Synonym("stats", "MAP", "Passed over: the API prints it.", "", nullptr),
+  };
+}
+
+}  // namespace
+
+const std::vector<QueueSetting>& QueueSettings() {
+  static const std::vector<QueueSetting> table = MakeSettings();
+  return table;
+}
+
+const std::vector<QueueSetting>& QueueSynonyms() {
+  static const std::vector<QueueSetting> table = MakeSynonyms();
+  return table;
+}
+
+const QueueSetting* FindQueueSetting(std::string_view key) {
+  const std::string snake_key = SnakeCase(key);
+  const QueueSetting* const setting = FindRow(QueueSettings(), snake_key);
+  return setting != nullptr ? setting : FindRow(QueueSynonyms(), snake_key);
+}
+
+bool IsQueueGroup(std::string_view key) {
+  const std::string group = SnakeCase(key);
+  return HasGroup(QueueSettings(), group) || HasGroup(QueueSynonyms(), group);
+}
+
+std::string_view StateName(core::QueueState state) {
+  switch (state) {
+    case core::QueueState::kRunning:
+      return "RUNNING";
+    case core::QueueState::kPaused:
+      return "PAUSED";
+    case core::QueueState::kDisabled:
+      break;
+  }
+  return "DISABLED";
+}
+
+void FinishQueue(QueueDeclaration* queue,
+                 const std::function<void(std::string_view key, std::string text)>& report) {
+  QueuePatch& settings = queue->settings;
+  if (settings.max_dispatches_per_second == 0) {  // by App Engine's name, which has no other way
+    if (queue->state == core::QueueState::kRunning) {
+      report(kRate, "0 pauses the queue, and state says RUNNING");
+    }
+    settings.max_dispatches_per_second.reset();
+    queue->state = core::QueueState::kPaused;
+  }
+  if (settings.min_backoff && settings.max_backoff &&
+      *settings.min_backoff > *settings.max_backoff) {
+    report(kMinBackoff,
+           fmt::format("{} is above max_backoff {}", DurationText(*settings.min_backoff),
+                       DurationText(*settings.max_backoff)));
+  }
+  if (settings.targets == nullptr) return;
+  const auto targets = core::MergeTargets("the queue", queue->name.location, {}, *settings.targets);
+  if (targets.ok()) return;
+  report(queue->positions.contains(kHttpTarget) ? kHttpTarget : kRouting,
+         std::string(Message(targets.status())));
+}
+
+}  // namespace sluice::config

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The option table for one entry of `queues`. Beside its own keys an entry may have those of App
+// Engine's queue.yaml and what the API prints for a queue.
+//
+// Threading: tables are built on first use and never change. Failure: INVALID_ARGUMENT.
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/option_row.h"
+#include "config/queue_declaration.h"
+
+namespace google::protobuf {
+class Descriptor;
+}  // namespace google::protobuf
+
+namespace sluice::config {
+
+/// Keys are in snake_case. `set` gets a map as the API's JSON.
+struct QueueSetting : OptionRow<QueueDeclaration> {
+  std::string_view sets;  // the key of the setting that this gives; empty: output, ignored
+  const google::protobuf::Descriptor* type = nullptr;  // of a map
+};
+
+[[nodiscard]] const std::vector<QueueSetting>& QueueSettings();
+/// The other names for them.
+[[nodiscard]] const std::vector<QueueSetting>& QueueSynonyms();
+
+/// Looks in both tables, for `rate_limits` as for `rateLimits`; null when there is none.
+[[nodiscard]] const QueueSetting* FindQueueSetting(std::string_view key);
+/// Whether `key` is a map that has settings.
+[[nodiscard]] bool IsQueueGroup(std::string_view key);
+
+/// As in the API: `RUNNING`.
+[[nodiscard]] std::string_view StateName(core::QueueState state);
+
+/// Checks that need all keys of an entry. `report` gets the key of the setting at fault.
+void FinishQueue(QueueDeclaration* queue,
+                 const std::function<void(std::string_view key, std::string text)>& report);
+
+}  // namespace sluice::config

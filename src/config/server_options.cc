@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/server_options.h"
+
+#include <utility>
+
+#include "base/value_text.h"
+
+namespace sluice::config {
+namespace {
+
+Status CheckAlone(const ServerOptions& options) {
+  const ClusterOptions& cluster = options.cluster;
+  const ClusterOptions defaults;
+  constexpr std::uint32_t kFirstDefaultFormat = 2;  // a file may list the defaults of any release
+  const std::pair<bool, std::string_view> of_nodes[] = {
+      {!cluster.journal_properties.empty(), "journal_properties"},
+      {!cluster.advertise.empty(), "advertise"},
+      {cluster.name != defaults.name, "cluster.name"},
+      {cluster.lease != defaults.lease, "cluster.lease"},
+      {cluster.linger != defaults.linger, "cluster.linger"},
+      {cluster.format < kFirstDefaultFormat, "cluster.format"},
+      {!cluster.ca.empty(), "cluster.ca"},
+      {cluster.skip_topic_check, "cluster.skip_topic_check"},
+      {cluster.adopt, "cluster.adopt"}};
+  for (const auto& [is_set, key] : of_nodes) {
+    if (is_set) return InvalidArgument("{} is for a node of a cluster; set journal, too", key);
+  }
+  if (cluster.detach && options.in_memory) {
+    return InvalidArgument("cluster.detach is for the data_dir of a node, not for in_memory");
+  }
+  return {};
+}
+
+Status CheckNode(const ServerOptions& options) {
+  const std::pair<bool, std::string_view> conflicts[] = {
+      {options.in_memory, "in_memory: each node keeps all data on its disk"},
+      {options.virtual_time, "virtual_time: nodes share the real time"},
+      {options.durability != log::Durability::kSync, "durability: the brokers make data durable"},
+      {!options.accept_log_loss.empty(),
+       "accept_log_loss: replace damaged data with a backup of another node"},
+      {options.cluster.detach, "cluster.detach, which runs the data of a node alone"}};
+  for (const auto& [is_set, what] : conflicts) {
+    if (is_set) return InvalidArgument("journal does not go with {}", what);
+  }
+  const ListenAddress address = AdvertisedAddress(options);
+  if (address.is_wildcard() || address.port == 0) {
+    return InvalidArgument(
+        "other nodes cannot connect to {}; set advertise to the HOST:PORT at which they reach "
+        "this one",
+        address.ToString());
+  }
+  if (!options.tls_cert.empty()) return {};
+  if (!options.cluster.ca.empty()) {
+    return InvalidArgument("cluster.ca: TLS between nodes needs tls.cert and tls.key");
+  }
+  if (address.is_loopback() || options.allow_plaintext_remote) return {};
+  return InvalidArgument(
+      "advertise {}: nodes would forward calls without encryption; set tls.cert and tls.key, or "
+      "allow_plaintext_remote if the network is trusted",
+      address.ToString());
+}
+
+}  // namespace
+
+StatusOr<ListenAddress> ListenAddress::Parse(std::string_view text) {
+  const auto refuse = [&](std::string_view why) {
+    return InvalidArgument(
+        "\"{}\" is not an address to listen on: {}; write HOST:PORT, such as 127.0.0.1:8085 or "
+        "[::1]:8085",
+        text, why);
+  };
+  const std::size_t colon = text.rfind(':');
+  if (colon == std::string_view::npos) return refuse("it has no port");
+  std::string_view host = text.substr(0, colon);
+  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
+    host = host.substr(1, host.size() - 2);
+  } else if (host.find(':') != std::string_view::npos) {
+    return refuse("an IPv6 address stands in brackets");
+  }
+  if (host.empty()) return refuse("it has no host");
+  const StatusOr<std::int64_t> port = ParseInteger(text.substr(colon + 1), 0, 65535);
+  if (!port.ok()) return refuse(fmt::format("port {}", Message(port.status())));
+  return ListenAddress{std::string(host), static_cast<std::uint16_t>(*port)};
+}
+
+std::string ListenAddress::ToString() const {
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return is_ipv6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
+}
+
+bool ListenAddress::is_loopback() const {
+  // 127.example.com is a name, not an address, and may resolve to any address.
+  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string::npos;
+  return host == "localhost" || host == "::1" || (is_ipv4 && host.starts_with("127."));
+}
+
+ListenAddress AdvertisedAddress(const ServerOptions& options) {
+  return ListenAddress::Parse(options.cluster.advertise).value_or(options.listen.front());
+}
+
+std::string IssuerUrl(const ServerOptions& options, std::uint16_t port) {
+  if (!options.tokens_issuer.empty()) return options.tokens_issuer;
+  ListenAddress address = options.listen.front();
+  address.port = port;
+  if (options.cluster.is_on()) address = AdvertisedAddress(options);
+  if (address.is_wildcard()) address.host = "localhost";
+  return fmt::format("{}://{}", options.tls_cert.empty() ? "http" : "https", address.ToString());
+}
+
+Status CheckOwnIssuer(const AccessOptions& access, std::string_view url) {
+  for (const std::string& entry : access.issuers) {
+    // Whoever may create a task names the account of its token.
+    if (ParseIssuerKeys(entry)->issuer != url) continue;
+    return InvalidArgument(
+        "access.issuers: {} is this server itself, whose tokens can be had for any account", entry);
+  }
+  return {};
+}
+
+Status CheckOptions(const ServerOptions& options) {
+  const bool has_tls = !options.tls_cert.empty();
+  if (has_tls != !options.tls_key.empty()) {
+    return InvalidArgument("{} is set but {} is not; TLS needs both",
+                           has_tls ? "tls.cert" : "tls.key", has_tls ? "tls.key" : "tls.cert");
+  }
+  if (!options.access.client_ca.empty() && !has_tls) {
+    return InvalidArgument("access.client_ca: client certificates need tls.cert and tls.key");
+  }
+  SLUICE_RETURN_IF_ERROR(
+      CheckOwnIssuer(options.access, IssuerUrl(options, options.listen.front().port)));
+  SLUICE_RETURN_IF_ERROR(options.cluster.is_on() ? CheckNode(options) : CheckAlone(options));
+  if (!options.in_memory && options.data_dir.empty()) {
+    return InvalidArgument("data_dir is empty; name a folder or set in_memory");
+  }
+  for (const ListenAddress& address : options.listen) {
+    if (has_tls || options.allow_plaintext_remote || address.is_loopback()) continue;
+    return InvalidArgument(
+        "listen {}: other machines could reach this address without encryption or "
+        "authentication; set tls.cert and tls.key, or allow_plaintext_remote if the network is "
+        "trusted",
+        address.ToString());
+  }
+  if (options.limits.window_rows_low >= options.limits.window_rows_max) {
+    return InvalidArgument("limits.window_rows_low {} must be below limits.window_rows_max {}",
+                           options.limits.window_rows_low, options.limits.window_rows_max);
+  }
+  const core::MessageLimits& messages = options.message_limits;
+  if (messages.topic_retention_default > messages.retention_max) {
+    return InvalidArgument("pubsub.topic_retention_default {} is above pubsub.retention_max {}",
+                           DurationText(messages.topic_retention_default),
+                           DurationText(messages.retention_max));
+  }
+  return {};
+}
+
+}  // namespace sluice::config

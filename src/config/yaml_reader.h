@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads the YAML of a configuration file and collects all errors in it, each with its position.
+// What the keys mean is up to the caller.
+//
+// Threading: one thread. Failure: INVALID_ARGUMENT. Exceptions of the YAML library end here.
+
+#include <yaml-cpp/yaml.h>
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/file_position.h"
+#include "sluice/status.h"
+
+namespace google::protobuf {
+class Descriptor;
+}  // namespace google::protobuf
+
+namespace sluice::config {
+
+class YamlReader {
+ public:
+  using OnRoot = std::function<void(const YAML::Node& root)>;
+  /// Gets the path of a key from the root, such as `limits.queues_max`, and the key's position.
+  using OnKey =
+      std::function<void(const std::string& path, const YAML::Node&, const FilePosition&)>;
+
+  explicit YamlReader(std::string_view file_name) : file_name_(file_name) {}
+
+  /// Parses the text of a file, which must be one document, and calls `on_root`. Returns an error
+  /// if that is not possible; otherwise all that were added with AddError, one a line.
+  Status Read(const std::string& yaml, const OnRoot& on_root);
+
+  void AddError(const FilePosition& position, const std::string& text);
+  /// Suggests the nearest of `known`.
+  void AddUnknownKey(const FilePosition& position, std::string_view key,
+                     const std::vector<std::string_view>& known);
+  [[nodiscard]] std::size_t error_count() const { return error_count_; }
+
+  [[nodiscard]] FilePosition PositionOf(const YAML::Mark& mark) const {
+    return {file_name_, mark.line + 1, mark.column + 1};
+  }
+
+  /// Calls `on_key` for each key of a map; `prefix` is the path of the map, empty for the root.
+  void ReadMap(const YAML::Node& node, const std::string& prefix, const OnKey& on_key);
+  /// The text of a scalar. Adds an error for anything else; `form` is what to write instead.
+  std::optional<std::string> ReadScalar(const YAML::Node& node, const std::string& path,
+                                        std::string_view form);
+  /// A resource of the API as the JSON that front::ParseJson reads; nothing after an error.
+  std::optional<std::string> ReadResource(const YAML::Node& node,
+                                          const google::protobuf::Descriptor& type,
+                                          const std::string& path);
+
+ private:
+  [[nodiscard]] Status Errors() const;
+
+  const std::string file_name_;
+  std::string_view yaml_;            // during Read
+  std::vector<std::string> errors_;  // the first ones
+  std::size_t error_count_ = 0;
+};
+
+}  // namespace sluice::config

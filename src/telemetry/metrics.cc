@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "telemetry/metrics.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "front/errors.h"
+#include "telemetry/metric_page.h"
+
+namespace sluice::telemetry {
+namespace {
+
+using Labels = MetricLabels;
+using Page = MetricPage;
+
+/// Since 1970.
+double Seconds(Time time) { return static_cast<double>(ToMicros(time)) / 1e6; }
+
+void AddEngine(const engine::EngineMetrics& engine, Page* page) {
+  page->Set("sluice_commands_total", engine.commands);
+  page->Set("sluice_commands_refused_total", engine.commands_refused);
+  page->Set("sluice_commands_cold_total", engine.commands_cold);
+  page->Set("sluice_inbox_commands", engine.inbox_commands);
+  page->Set("sluice_overlay_keys", engine.overlay_keys);
+  page->Set("sluice_frames_total", engine.frames);
+  page->Set("sluice_frame_bytes_total", engine.frame_bytes);
+  page->Set("sluice_log_bytes", engine.log.bytes);
+  page->Set("sluice_log_segments", engine.log.segments);
+  page->Set("sluice_store_memory_bytes", engine.store.memory_bytes);
+  page->Set("sluice_store_disk_bytes", engine.store.disk_bytes);
+  page->Set("sluice_store_unflushed_bytes", engine.store.unflushed_bytes);
+  page->Set("sluice_disk_space_low", engine.is_space_low ? 1 : 0);
+  page->Set("sluice_clock_ahead_seconds", absl::ToDoubleSeconds(engine.clock_ahead));
+  page->Set("sluice_tasks_created_total", engine.tasks_created);
+  page->Set("sluice_attempts_started_total", engine.attempts_started);
+  page->Set("sluice_attempts_finished_total", engine.attempts_succeeded, {{"result", "success"}});
+  page->Set("sluice_attempts_finished_total", engine.attempts_failed, {{"result", "failure"}});
+  page->Set("sluice_attempts_in_flight", engine.in_flight);
+  // In the order of core::TaskEnd.
+  constexpr std::array<const char*, 6> kEnds = {"done",    "deleted",   "purged",
+                                                "expired", "exhausted", "queue_deleted"};
+  static_assert(kEnds.size() == std::extent_v<decltype(engine.tasks_ended)>);
+  for (std::size_t i = 0; i < kEnds.size(); ++i) {
+    page->Set("sluice_tasks_ended_total", engine.tasks_ended[i], {{"end", kEnds[i]}});
+  }
+}
+
+void AddDeadLetters(const core::DeadLetterStats& totals, Page* page) {
+  const auto set = [page](const char* event, std::uint64_t count) {
+    page->Set("sluice_dead_letters_total", count, {{"event", event}});
+  };
+  set("kept", totals.kept);
+  set("evicted", totals.evicted);
+  set("expired", totals.expired);
+  set("redriven", totals.redriven);
+  set("deleted", totals.deleted);
+}
+
+void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
+  std::sort(queues->begin(), queues->end(),
+            [](const auto& a, const auto& b) { return a.name < b.name; });
+  const std::size_t shown = std::min(queues->size(), kQueuesShownMax);
+  page->Set("sluice_queues", queues->size());
+  page->Set("sluice_queues_not_shown", queues->size() - shown);
+  for (const engine::NamedStats& queue : std::span(*queues).first(shown)) {
+    const Labels labels = {{"queue", queue.name.ToString()}};
+    page->Set("sluice_queue_tasks", queue.stats.task_count, labels);
+    page->Set("sluice_queue_dead_letters", queue.stats.dead_letter_count, labels);
+    page->Set("sluice_queue_dead_letter_bytes", queue.stats.dead_letter_bytes, labels);
+    page->Set("sluice_queue_attempts_in_flight", queue.stats.in_flight, labels);
+    page->Set("sluice_queue_tokens", std::floor(queue.stats.tokens), labels);
+    page->Set("sluice_queue_effective_rate", queue.stats.effective_rate, labels);
+    page->Set("sluice_queue_executed_last_minute", queue.stats.executed_last_minute, labels);
+    page->Set("sluice_queue_running", queue.state == core::QueueState::kRunning ? 1 : 0, labels);
+    if (queue.stats.next_schedule_time.has_value()) {
+      page->Set("sluice_queue_next_schedule_timestamp_seconds",
+                Seconds(*queue.stats.next_schedule_time), labels);
+    }
+  }
+}
+
+void AddDispatch(const dispatch::DispatchStats& dispatch, Page* page) {
+  // In the order of core::AttemptOutcome::Kind.
+  constexpr std::array<const char*, dispatch::kOutcomeKinds> kOutcomes = {"response", "timed_out",
+                                                                          "connection_failed"};
+  for (std::size_t i = 0; i < kOutcomes.size(); ++i) {
+    page->SetHistogram("sluice_dispatch_duration_seconds", dispatch::kLatencyBoundsUs,
+                       dispatch.latency[i].buckets, dispatch.latency[i].sum_us,
+                       {{"outcome", kOutcomes[i]}});
+  }
+  constexpr std::array<const char*, 6> kClasses = {"other", "1xx", "2xx", "3xx", "4xx", "5xx"};
+  for (std::size_t i = 0; i < kClasses.size(); ++i) {
+    page->Set("sluice_dispatch_responses_total", dispatch.responses[i], {{"class", kClasses[i]}});
+  }
+  page->Set("sluice_dispatch_open", dispatch.attempts_open);
+  page->Set("sluice_dispatch_refused_total", dispatch.attempts_refused);
+  page->Set("sluice_dispatch_abandoned_total", dispatch.attempts_abandoned);
+  page->Set("sluice_dispatch_connections_opened_total", dispatch.connections_opened);
+}
+
+void AddConnections(const front::net::ListenerStats& stats, Page* page) {
+  page->Set("sluice_connections_accepted_total", stats.accepted);
+  page->Set("sluice_connections_served_total", stats.grpc, {{"protocol", "grpc"}});
+  page->Set("sluice_connections_served_total", stats.http1, {{"protocol", "http1"}});
+  const std::pair<const char*, std::int64_t> early[] = {
+      {"refused", stats.refused},
+      {"expired", stats.pending_expired},
+      {"evicted", stats.pending_evicted},
+      {"hung_up", stats.pending_hung_up},
+      {"out_of_descriptors", stats.out_of_descriptors}};
+  for (const auto& [reason, count] : early) {
+    page->Set("sluice_connections_closed_early_total", count, {{"reason", reason}});
+  }
+  page->Set("sluice_connections_open", stats.open);
+  page->Set("sluice_connections_pending", stats.pending);
+}
+
+void AddRpcs(const MetricsInput& input, Page* page) {
+  for (const RpcStats& rpc : input.rpcs) {
+    const Labels labels = {{"service", std::string(rpc.method.service)},
+                           {"method", std::string(rpc.method.name)}};
+    for (std::size_t code = 0; code < rpc.by_code.size(); ++code) {
+      if (rpc.by_code[code] == 0) continue;
+      Labels with_code = labels;
+      with_code.push_back(
+          {"code", std::string(front::NameOf(static_cast<absl::StatusCode>(code)))});
+      page->Set("sluice_rpcs_total", rpc.by_code[code], with_code);
+    }
+    page->SetHistogram("sluice_rpc_duration_seconds", kRpcBoundsUs, rpc.buckets, rpc.sum_us,
+                       labels);
+  }
+  page->Set("sluice_rpcs_open", input.rpcs_open);
+  page->Set("sluice_access_refused_total", input.refusals.unauthenticated,
+            {{"reason", "unauthenticated"}});
+  page->Set("sluice_access_refused_total", input.refusals.permission_denied,
+            {{"reason", "permission_denied"}});
+  page->Set("sluice_fault_calls_held", input.fault_calls_held);
+}
+
+void AddMessages(const engine::MessageStats& messages, Page* page) {
+  page->Set("sluice_messages_published_total", messages.published);
+  page->Set("sluice_messages_published_bytes_total", messages.published_bytes);
+  page->Set("sluice_messages_delivered_total", messages.delivered);
+  page->Set("sluice_message_loads_total", messages.loads);
+  page->Set("sluice_pushes_total", messages.pushes, {{"outcome", "started"}});
+  // In the order of core::PushOutcome::Kind.
+  constexpr std::array<const char*, 4> kOutcomes = {"acknowledged", "refused", "timed_out",
+                                                    "connection_failed"};
+  for (std::size_t i = 0; i < kOutcomes.size(); ++i) {
+    page->Set("sluice_pushes_total", messages.pushes_ended[i], {{"outcome", kOutcomes[i]}});
+  }
+}
+
+void AddSubscriptions(const std::vector<core::SubscriptionStats>& all, Page* page) {
+  const std::size_t shown = std::min(all.size(), kQueuesShownMax);
+  page->Set("sluice_subscriptions", all.size());
+  page->Set("sluice_subscriptions_not_shown", all.size() - shown);
+  for (const core::SubscriptionStats& each : std::span(all).first(shown)) {
+    const Labels labels = {{"subscription", each.name.ToString()}};
+    page->Set("sluice_subscription_backlog_messages", each.backlog, labels);
+    page->Set("sluice_subscription_leased_messages", each.leased, labels);
+    page->Set("sluice_subscription_streams", each.streams, labels);
+    page->Set("sluice_subscription_delivered_total", each.delivered, labels);
+    page->Set("sluice_subscription_redelivered_total", each.redelivered, labels);
+    page->Set("sluice_subscription_acknowledged_total", each.acknowledged, labels);
+    page->Set("sluice_subscription_failed_total", each.failed, labels);
+    page->Set("sluice_subscription_dead_lettered_total", each.dead_lettered, labels);
+    page->Set("sluice_subscription_dead_lettered_unread_total", each.dead_lettered_unread, labels);
+    if (each.oldest_unacked.has_value()) {
+      page->Set("sluice_subscription_oldest_unacked_timestamp_seconds",
+                Seconds(*each.oldest_unacked), labels);
+    }
+  }
+}
+
+void AddCluster(const ClusterStats& cluster, Page* page) {
+  page->Set("sluice_cluster_is_owner", cluster.is_owner ? 1 : 0);
+  page->Set("sluice_cluster_has_lease", cluster.has_lease ? 1 : 0);
+  page->Set("sluice_cluster_epoch", cluster.epoch);
+  page->Set("sluice_cluster_format", cluster.format);
+  page->Set("sluice_cluster_offset", cluster.offset);
+  page->Set("sluice_cluster_foreign_records_total", cluster.foreign_records);
+  page->Set("sluice_cluster_forwarded_calls_total", cluster.forwarded_calls);
+  if (cluster.is_owner) page->Set("sluice_cluster_standbys", cluster.standbys_caught_up);
+  for (const auto& [address, records] : cluster.lag_records) {
+    page->Set("sluice_cluster_standby_lag_records", records, {{"standby", address}});
+  }
+}
+
+void AddProcess(const MetricsInput& input, Page* page) {
+  page->Set("process_resident_memory_bytes", input.process.resident_bytes);
+  page->Set("process_cpu_seconds_total", input.process.cpu_seconds);
+  page->Set("process_open_fds", input.process.open_descriptors);
+  page->Set("process_start_time_seconds", Seconds(input.process.start_time));
+  page->Set("sluice_build_info", 1, {{"version", input.version}});
+}
+
+}  // namespace
+
+std::string RenderMetrics(MetricsInput input) {
+  Page page;
+  if (input.has_engine) {
+    AddEngine(input.engine, &page);
+    AddDeadLetters(input.engine.dead_letters, &page);
+    AddQueues(&input.queues, &page);
+    AddMessages(input.engine.messages, &page);
+    AddSubscriptions(input.subscriptions, &page);
+  }
+  if (input.cluster.has_value()) AddCluster(*input.cluster, &page);
+  AddDispatch(input.dispatch, &page);
+  AddConnections(input.connections, &page);
+  AddRpcs(input, &page);
+  AddProcess(input, &page);
+  return page.Text();
+}
+
+}  // namespace sluice::telemetry

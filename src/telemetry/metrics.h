@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Renders GET /metrics in Prometheus' text format from the statistics of the parts.
+//
+// Pure functions; any thread.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "dispatch/stats.h"
+#include "engine/engine.h"
+#include "front/access/refusals.h"
+#include "front/net/listener.h"
+#include "sluice/time.h"
+#include "telemetry/rpc_recorder.h"
+
+namespace sluice::telemetry {
+
+/// Queues, and subscriptions, with metrics of their own: each is a handful of series.
+inline constexpr std::size_t kQueuesShownMax = 1000;
+inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+
+struct ProcessStats {
+  std::uint64_t resident_bytes = 0;
+  double cpu_seconds = 0;
+  std::uint64_t open_descriptors = 0;
+  Time start_time;
+};
+
+struct ClusterStats {
+  bool is_owner = false;
+  bool has_lease = false;
+  std::uint64_t epoch = 0;
+  std::uint32_t format = 0;
+  std::int64_t offset = 0;
+  std::uint64_t foreign_records = 0;
+  std::uint64_t forwarded_calls = 0;
+  int standbys_caught_up = 0;
+  std::vector<std::pair<std::string, std::int64_t>> lag_records = {};  // by address
+};
+
+struct MetricsInput {
+  bool has_engine = true;  // false: the next three are not known
+  engine::EngineMetrics engine;
+  std::vector<engine::NamedStats> queues;
+  std::vector<core::SubscriptionStats> subscriptions;  // in name order
+  dispatch::DispatchStats dispatch;
+  front::net::ListenerStats connections;
+  front::RefusalStats refusals;
+  std::vector<RpcStats> rpcs;
+  std::int64_t rpcs_open = 0;
+  std::uint64_t fault_calls_held = 0;
+  std::optional<ClusterStats> cluster;
+  ProcessStats process;
+  std::string version;
+};
+
+[[nodiscard]] std::string RenderMetrics(MetricsInput input);
+
+}  // namespace sluice::telemetry
