@@ -7,7 +7,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
 sluice_library(sluice_access
   SOURCES
-    act_as.cc authenticator.cc identity.cc key_set.cc policy.cc resource_pattern.cc roles.cc route_rules.cc
+    act_as.cc authenticator.cc identity.cc key_set.cc policy.cc resource_pattern.cc roles.cc
     token_table.cc web_token.cc
   DEPS sluice_rs256 sluice_base sluice_env nlohmann_json::nlohmann_json OpenSSL::Crypto
        absl::flat_hash_map absl::hash absl::strings absl::time)

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The table of what each call needs: the methods of all APIs, over gRPC and REST, and the calls of
-// the admin API. The server's checks and docs/reference/access.md come from it.
-//
-// A method of an API without a row does not compile (front::Method). An HTTP path without a row is
-// refused. To add one, add a row to the tables at the end.
+// The permission that each method of the public APIs needs, over gRPC and REST. The server's checks
+// and docs/reference/access.md are derived from it. A method without a row does not compile
+// (front::Method). Other HTTP routes are in admin/routes.cc.
 //
 // Constant data; any thread.
 

@@ -10,7 +10,6 @@
 
 #include "access/call_rules.h"
 #include "access/roles.h"
-#include "access/route_rules.h"
 #include "sluice/status.h"
 
 namespace sluice::access {
@@ -71,37 +70,10 @@ TEST(AccessReference, HasEveryMethod) {
   }
 }
 
-TEST(AccessReference, HasEveryPath) {
-  std::string table = "| Request | Permission | Roles |\n|---|---|---|\n";
-  for (const RouteRule& route : kRouteRules) {
-    const std::string cells = route.permission ? fmt::format("`{}` | {}", route.permission->name(),
-                                                             RolesWith(*route.permission))
-                                               : "open to all | ";
-    table += fmt::format("| `{} {}` | {} |\n", route.verbs, route.path, cells);
-  }
-  ExpectTable(Page(), table);
-}
-
 TEST(AccessReference, HasEveryRole) {
   std::string table = "| Role | Who has it |\n|---|---|\n";
   for (const Role& role : Roles()) table += fmt::format("| `{}` | {} |\n", role.name, role.meaning);
   ExpectTable(Page(), table);
-}
-
-TEST(AccessReference, EveryCallOfTheAdminPageHasARule) {
-  std::ifstream in(std::string(SLUICE_SOURCE_DIR) + "/docs/reference/admin-api.md");
-  int calls = 0;
-  for (std::string line; std::getline(in, line);) {
-    // | `POST /admin/v1/backup` | writes a backup |
-    const std::size_t path = line.find(" /");
-    if (!line.starts_with("| `") || path == std::string::npos) continue;
-    const std::size_t end = line.find_first_of("`{?", path);
-    std::string_view verb = std::string_view(line).substr(3, line.find_first_of("`, ", 3) - 3);
-    const std::string name = line.substr(path + 1, end - path - 1);
-    EXPECT_NE(FindRoute(verb, name + (line[end] == '{' ? "x" : "")), nullptr) << line;
-    ++calls;
-  }
-  EXPECT_GE(calls, 10);
 }
 
 }  // namespace

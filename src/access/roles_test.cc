@@ -6,7 +6,6 @@
 #include <set>
 
 #include "access/call_rules.h"
-#include "access/route_rules.h"
 
 namespace sluice::access {
 namespace {
@@ -35,9 +34,6 @@ TEST(Roles, EachCallIsAllowedToARoleAndForbiddenToAnother) {
     for (const CallRule& rule : service.calls) {
       if (rule.permission) check(*rule.permission);
     }
-  }
-  for (const RouteRule& route : kRouteRules) {
-    if (route.permission) check(*route.permission);
   }
 }
 
@@ -71,16 +67,6 @@ TEST(Roles, GoogleRolesHaveNothingOfTheServer) {
   EXPECT_FALSE(Has("roles/cloudtasks.enqueuer", "cloudtasks.tasks.delete"));
   EXPECT_FALSE(Has("roles/pubsub.editor", "pubsub.topics.setIamPolicy"));
   EXPECT_FALSE(Has("roles/editor", "cloudtasks.queues.setIamPolicy"));
-}
-
-TEST(RouteRules, ARequestWithoutARowHasNoRule) {
-  EXPECT_EQ(FindRoute("GET", "/admin/v1/new"), nullptr);
-  EXPECT_EQ(FindRoute("POST", "/metrics"), nullptr);
-  EXPECT_EQ(FindRoute("", "/metrics"), nullptr);
-  EXPECT_EQ(FindRoute("OST", "/admin/v1/backup"), nullptr);
-  EXPECT_EQ(FindRoute("HEAD", "/metrics")->permission->name(), "sluice.metrics.get");
-  EXPECT_EQ(FindRoute("DELETE", "/admin/v1/faults/3")->permission->name(), "sluice.faults.update");
-  EXPECT_EQ(FindRoute("GET", "/healthz")->permission, std::nullopt);
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
-#include "admin/json_response.h"
 #include "engine/cluster_node.h"
 #include "front/cluster/router.h"
 
@@ -93,14 +92,14 @@ Json ClusterApi::OwnView() const {
           {"format", view.format}, {"view_of", self.address}, {"nodes", std::move(nodes)}};
 }
 
-void ClusterApi::Show(const front::net::HttpRequest& request, Answer answer) const {
-  if (parts_.router->is_serving()) return answer(ViewWithProblem(OwnView(), CheckReady()));
+void ClusterApi::Show(const front::net::HttpRequest& request, const Respond& respond) const {
+  if (parts_.router->is_serving()) return respond(ViewWithProblem(OwnView(), CheckReady()));
   const front::cluster::RouteOr route = parts_.router->link().Find();
-  if (!route.ok()) return answer(ViewWithProblem(OwnView(), route.status()));
+  if (!route.ok()) return respond(ViewWithProblem(OwnView(), route.status()));
   front::cluster::SendThroughTunnel(
       **route, request, kOwnerViewTimeout,
-      [own = OwnView(), answer = std::move(answer)](StatusOr<HttpResponse> response) {
-        answer(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
+      [own = OwnView(), respond](StatusOr<HttpResponse> response) {
+        respond(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
       });
 }
 
@@ -119,10 +118,10 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
   return to;
 }
 
-void ClusterApi::HandOver(std::string_view body, const Answer& answer) const {
+void ClusterApi::HandOver(std::string_view body, const Respond& respond) const {
   StatusOr<std::string> successor = SuccessorIn(body);
-  if (!successor.ok()) return answer(ErrorResponse(successor.status()));
-  answer(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
+  if (!successor.ok()) return respond(ErrorResponse(successor.status()));
+  respond(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
   parts_.hand_over(*std::move(successor));
 }
 
@@ -142,12 +141,13 @@ StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
   return format;
 }
 
-void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const {
+void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker,
+                             const Respond& respond) const {
   const StatusOr<std::uint32_t> format = FormatIn(body);
-  if (!format.ok()) return answer(ErrorResponse(format.status()));
-  worker.Post([this, format = *format, answer = std::move(answer)] {
+  if (!format.ok()) return respond(ErrorResponse(format.status()));
+  worker.Post([this, format = *format, respond] {
     const Status status = parts_.node->RaiseFormat(format);
-    answer(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
+    respond(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
   });
 }
 

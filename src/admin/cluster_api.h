@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What operators see of a cluster and do to it, as a part of HttpApi:
-//   GET  /admin/v1/cluster               nodes, owner and format
-//   POST /admin/v1/cluster:hand-over     the owner leaves, and returns as a standby
-//   POST /admin/v1/cluster:raise-format  the cluster writes a newer format
+// The admin calls for a cluster: show its nodes, hand over to a standby, raise the format.
 //
 // Threading: any thread; nothing blocks. Ownership: the dependencies outlive this.
 // Failure: errors are JSON responses.
@@ -15,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "admin/json_response.h"
 #include "env/executor.h"
 #include "front/net/http.h"
 #include "sluice/status.h"
@@ -35,8 +33,6 @@ inline constexpr std::string_view kRaiseFormatPath = "/admin/v1/cluster:raise-fo
 
 class ClusterApi {
  public:
-  using Answer = std::function<void(front::net::HttpResponse)>;
-
   struct Dependencies {
     std::string name;
     engine::ClusterNode* node = nullptr;
@@ -51,11 +47,11 @@ class ClusterApi {
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
   /// A standby asks the owner, and shows its own view if that does not answer.
-  void Show(const front::net::HttpRequest& request, Answer answer) const;
+  void Show(const front::net::HttpRequest& request, const Respond& respond) const;
   /// Answers when the hand-over begins.
-  void HandOver(std::string_view body, const Answer& answer) const;
+  void HandOver(std::string_view body, const Respond& respond) const;
   /// `worker` waits for the journal.
-  void RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const;
+  void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
 
  private:
   [[nodiscard]] nlohmann::json OwnView() const;

@@ -11,7 +11,6 @@
 
 #include "absl/strings/escaping.h"
 #include "admin/explain/task.h"
-#include "admin/json_response.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "engine/engine.h"
@@ -28,12 +27,6 @@ constexpr std::size_t kLettersPerStep = 64;
 constexpr std::size_t kNamesReportedMax = 1000;
 
 // --- The request ---
-
-StatusOr<bool> Flag(const Json& json, const char* key) {
-  if (!json.contains(key)) return false;
-  if (!json[key].is_boolean()) return InvalidArgument("{}: must be true or false", key);
-  return json[key].get<bool>();
-}
 
 Status ReadInstant(const Json& json, const char* key, std::optional<Time>* out) {
   SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
@@ -69,14 +62,8 @@ std::string TokenOf(const core::DeadLetterCursor& cursor) {
 }
 
 Status ReadPage(const Json& json, DeadLetterRequest* request) {
-  request->selection.count_max = kDeadLettersPageDefault;
-  if (json.contains("page_size")) {
-    const Json& size = json["page_size"];
-    if (!size.is_number_integer() || size < 1 || size > kDeadLettersPageMax) {
-      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kDeadLettersPageMax);
-    }
-    request->selection.count_max = size.get<std::size_t>();
-  }
+  SLUICE_ASSIGN_OR_RETURN(request->selection.count_max,
+                          PageSize(json, kDeadLettersPageDefault, kDeadLettersPageMax));
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const std::size_t dot = std::min(token.find('.'), token.size() - 1);
@@ -140,11 +127,11 @@ Json IdsToJson(const std::vector<core::Sequence>& sequences) {
 class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
  public:
   RunningRequest(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                 std::function<void(front::net::HttpResponse)> answer)
+                 Respond respond)
       : request_(std::move(request)),
         engine_(engine),
         worker_(worker),
-        answer_(std::move(answer)) {}
+        respond_(std::move(respond)) {}
 
   void Step() {
     engine_.Submit(Command(), [self = shared_from_this()](engine::Reply reply) {
@@ -174,7 +161,7 @@ class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
         return Step();
       }
     }
-    worker_.Post([self = shared_from_this(), status = reply.status()] { self->Answer(status); });
+    worker_.Post([self = shared_from_this(), status = reply.status()] { self->Finish(status); });
   }
 
   void Add(core::DeadLetterStep& step) {
@@ -194,10 +181,10 @@ class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
     total_.next = step.next;
   }
 
-  void Answer(const Status& status) {
+  void Finish(const Status& status) {
     if (!status.ok()) {
       const std::uint64_t done = sent_count_ + deleted_count_;
-      return answer_(ErrorResponse(
+      return respond_(ErrorResponse(
           done == 0 ? status
                     : Status(status.code(), fmt::format("{} of the dead letters are done, the "
                                                         "rest is as it was: {}",
@@ -224,13 +211,13 @@ class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
       json["deleted"] = deleted_count_;
     }
     if (!request_.selection.sequences.empty()) json["not_found"] = IdsToJson(total_.not_found);
-    answer_(JsonResponse(200, json));
+    respond_(JsonResponse(200, json));
   }
 
   DeadLetterRequest request_;
   engine::Engine& engine_;
   env::Executor& worker_;
-  const std::function<void(front::net::HttpResponse)> answer_;
+  const Respond respond_;
   core::DeadLetterStep total_;
   std::uint64_t sent_count_ = 0;
   std::uint64_t deleted_count_ = 0;
@@ -277,7 +264,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
     SLUICE_RETURN_IF_ERROR(ReadPage(json, &request));
     return request;
   }
-  SLUICE_ASSIGN_OR_RETURN(const bool is_all, Flag(json, "all"));
+  SLUICE_ASSIGN_OR_RETURN(const bool is_all, OptionalFlag(json, "all"));
   if (is_all == (has_filter || !selection.sequences.empty())) {
     return InvalidArgument("say which dead letters: ids, a filter, or all, one of them");
   }
@@ -286,8 +273,8 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
 }
 
 void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                    std::function<void(front::net::HttpResponse)> answer) {
-  std::make_shared<RunningRequest>(std::move(request), engine, worker, std::move(answer))->Step();
+                    const Respond& respond) {
+  std::make_shared<RunningRequest>(std::move(request), engine, worker, respond)->Step();
 }
 
 }  // namespace sluice::admin

@@ -7,14 +7,13 @@
 //
 // Threading: any thread. Ownership: engine and worker outlive the response.
 
-#include <functional>
 #include <string>
 #include <string_view>
 
+#include "admin/json_response.h"
 #include "base/names.h"
 #include "core/tasks/types.h"
 #include "env/executor.h"
-#include "front/net/http.h"
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -40,8 +39,8 @@ struct DeadLetterRequest {
 /// Errors: INVALID_ARGUMENT; NOT_FOUND for another verb.
 StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::string_view body);
 
-/// Calls `answer` once, on `worker`.
+/// Calls `respond` once, on `worker`.
 void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                    std::function<void(front::net::HttpResponse)> answer);
+                    const Respond& respond);
 
 }  // namespace sluice::admin

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Proves the routes, refusals and answers of the admin API through the handler
+// Proves the routes, errors and responses of the admin API through the handler
 // object, with a fake engine and work done inline: no socket, no thread.
 #include "admin/http_api.h"
 
@@ -23,6 +23,7 @@ namespace sluice::admin {
 namespace {
 
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using Json = nlohmann::json;
@@ -30,14 +31,14 @@ using Json = nlohmann::json;
 constexpr std::string_view kTask = "projects/p/locations/l/queues/q/tasks/t";
 constexpr std::int64_t kNowSeconds = 1896084000;  // 2030-01-31T10:00:00Z
 
-/// Keeps the answer of one request.
-class Answered final : public front::net::HttpResponder::Target {
+/// Keeps the response of one request.
+class ResponseCatcher final : public front::net::HttpResponder::Target {
  public:
   void Answer(front::net::HttpResponse response) override { response_ = std::move(response); }
   std::optional<front::net::HttpResponse> response_;
 };
 
-struct AdminAnswer {
+struct AdminResponse {
   int status = 0;
   std::string body;
   [[nodiscard]] Json json() const { return Json::parse(body, nullptr, false); }
@@ -80,14 +81,14 @@ class HttpApiTest : public ::testing::Test {
     return request;
   }
 
-  AdminAnswer Call(front::net::HttpRequest request) {
-    const auto target = std::make_shared<Answered>();
+  AdminResponse Call(front::net::HttpRequest request) {
+    const auto target = std::make_shared<ResponseCatcher>();
     api_->Handle(std::move(request), front::net::HttpResponder(target));
     if (!target->response_.has_value()) return {};
     return {target->response_->status, target->response_->body};
   }
-  AdminAnswer Get(std::string path) { return Call(Request("GET", std::move(path))); }
-  AdminAnswer Post(std::string path, std::string body) {
+  AdminResponse Get(std::string path) { return Call(Request("GET", std::move(path))); }
+  AdminResponse Post(std::string path, std::string body) {
     return Call(Request("POST", std::move(path), std::move(body)));
   }
 
@@ -110,11 +111,11 @@ TEST_F(HttpApiTest, HealthReportsThePhaseAndOtherPathsAreUnavailableUntilReady) 
 }
 
 TEST_F(HttpApiTest, UnknownPathsReturnNotFoundInGooglesFormat) {
-  const AdminAnswer answer = Get("/v2/nothing");
-  EXPECT_EQ(answer.status, 404);
-  EXPECT_EQ(answer.json()["error"]["code"], 404);
-  EXPECT_EQ(answer.json()["error"]["status"], "NOT_FOUND");
-  EXPECT_THAT(answer.message(), HasSubstr("GET /v2/nothing"));
+  const AdminResponse response = Get("/v2/nothing");
+  EXPECT_EQ(response.status, 404);
+  EXPECT_EQ(response.json()["error"]["code"], 404);
+  EXPECT_EQ(response.json()["error"]["status"], "NOT_FOUND");
+  EXPECT_THAT(response.message(), HasSubstr("GET /v2/nothing"));
 }
 
 TEST_F(HttpApiTest, AWrongMethodIsRefusedWithTheAllowedOnes) {
@@ -128,17 +129,38 @@ TEST_F(HttpApiTest, AWrongMethodIsRefusedWithTheAllowedOnes) {
   }
 }
 
+TEST_F(HttpApiTest, AWrongMethodGetsEachAllowedOneOnce) {
+  EXPECT_THAT(Call(Request("PUT", "/admin/v1/faults")).message(),
+              EndsWith("only GET, POST, DELETE"));
+  EXPECT_THAT(Get("/admin/v1/dead-letters:list").message(), EndsWith("only POST"));
+}
+
+TEST_F(HttpApiTest, UnknownVerbsAndRoutesOfOtherHandlersAreNotFound) {
+  EXPECT_EQ(Post("/admin/v1/cluster:hand-over", "{}").status, 400);
+  EXPECT_EQ(Post("/admin/v1/cluster:new", "{}").status, 404);
+  EXPECT_EQ(Get("/admin/v1/cluster:new").status, 404);
+  EXPECT_EQ(Post("/admin/v1/dead-letters:new", "{}").status, 404);
+  EXPECT_EQ(Get("/ui/").status, 404);
+}
+
+TEST_F(HttpApiTest, OnlyHealthMetricsAndBackupsConcernOneNode) {
+  for (const char* path : {"/healthz", "/metrics", "/admin/v1/backup"}) {
+    EXPECT_TRUE(HttpApi::IsAboutNode(path)) << path;
+  }
+  EXPECT_FALSE(HttpApi::IsAboutNode("/admin/v1/time"));
+}
+
 TEST_F(HttpApiTest, MetricsShowQueuesAndEngine) {
   engine::NamedStats stats;
   stats.name = QueueName::Parse("projects/p/locations/l/queues/q").value();
   stats.stats.task_count = 3;
   engine_.stats.push_back(stats);
   engine_.metrics.frames = 17;
-  const AdminAnswer answer = Get("/metrics");
-  EXPECT_EQ(answer.status, 200);
-  EXPECT_THAT(answer.body,
+  const AdminResponse response = Get("/metrics");
+  EXPECT_EQ(response.status, 200);
+  EXPECT_THAT(response.body,
               HasSubstr("sluice_queue_tasks{queue=\"projects/p/locations/l/queues/q\"} 3"));
-  EXPECT_THAT(answer.body, HasSubstr("sluice_frames_total 17"));
+  EXPECT_THAT(response.body, HasSubstr("sluice_frames_total 17"));
 }
 
 TEST_F(HttpApiTest, ExplainGivesCountersReasonsAndSentences) {
@@ -149,9 +171,9 @@ TEST_F(HttpApiTest, ExplainGivesCountersReasonsAndSentences) {
       {core::Wait::Reason::kBackoff, explanation.task.progress.schedule_time});
   explanation.waits.push_back({core::Wait::Reason::kQueuePaused, std::nullopt});
   engine_.explanations[TaskName::Parse(kTask).value()] = explanation;
-  const AdminAnswer answer = Get("/admin/v1/explain/" + std::string(kTask));
-  ASSERT_EQ(answer.status, 200) << answer.body;
-  const Json json = answer.json();
+  const AdminResponse response = Get("/admin/v1/explain/" + std::string(kTask));
+  ASSERT_EQ(response.status, 200) << response.body;
+  const Json json = response.json();
   EXPECT_EQ(json["name"], kTask);
   EXPECT_EQ(json["dispatch_count"], 2);
   EXPECT_EQ(json["waits"][0]["reason"], "BACKOFF");
@@ -185,9 +207,9 @@ TEST_F(HttpApiTest, ExplainOfAQueueHasReasons) {
   core::QueueStats& stats = engine_.stats.front().stats;
   stats.effective_rate = 10;
   const auto reasons = [&] {
-    const Json answer = Get(path).json();
+    const Json response = Get(path).json();
     std::vector<std::string> names;
-    for (const Json& wait : answer["waits"]) names.push_back(wait["reason"]);
+    for (const Json& wait : response["waits"]) names.push_back(wait["reason"]);
     return names;
   };
   EXPECT_THAT(reasons(), ElementsAre("NO_TASKS"));
@@ -250,12 +272,15 @@ TEST_F(HttpApiTest, AQueueIsDisabledOrIdleByItsName) {
 
 TEST_F(HttpApiTest, FaultsAndVirtualTimeAreForbiddenUnlessEnabled) {
   Build(nullptr, nullptr);
-  const AdminAnswer faults = Get("/admin/v1/faults");
+  const AdminResponse faults = Get("/admin/v1/faults");
   EXPECT_EQ(faults.status, 403);
   EXPECT_THAT(faults.message(), HasSubstr("--enable-fault-injection"));
   EXPECT_EQ(Call(Request("DELETE", "/admin/v1/faults/1")).status, 403);
   EXPECT_EQ(Post("/admin/v1/faults:disable-queue", "{}").status, 403);
-  const AdminAnswer time = Post("/admin/v1/time:advance", R"({"by":"10s"})");
+  front::net::HttpRequest untyped = Request("POST", "/admin/v1/faults", "{}");
+  untyped.headers.clear();
+  EXPECT_EQ(Call(untyped).status, 403);
+  const AdminResponse time = Post("/admin/v1/time:advance", R"({"by":"10s"})");
   EXPECT_EQ(time.status, 403);
   EXPECT_THAT(time.message(), HasSubstr("--virtual-time"));
   EXPECT_EQ(Get("/admin/v1/time").json()["virtual"], false);
@@ -268,7 +293,7 @@ TEST_F(HttpApiTest, VirtualTimeAdvancesByADurationOrToATime) {
   EXPECT_EQ(Post("/admin/v1/time:advance", R"({"to":"2030-01-31T11:00:00Z"})").json()["now"],
             "2030-01-31T11:00:00Z");
   EXPECT_EQ(clock_.Read().passed, absl::Seconds(10)) << "data from later must not go as far again";
-  const AdminAnswer back = Post("/admin/v1/time:advance", R"({"to":"2030-01-31T10:30:00Z"})");
+  const AdminResponse back = Post("/admin/v1/time:advance", R"({"to":"2030-01-31T10:30:00Z"})");
   EXPECT_EQ(back.status, 400);
   EXPECT_EQ(back.json()["error"]["status"], "FAILED_PRECONDITION");
   for (const std::string body :
@@ -293,7 +318,7 @@ TEST_F(HttpApiTest, BackupGoesToTheEngineWithAnAbsolutePath) {
   EXPECT_EQ(Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})").status, 200);
   EXPECT_THAT(engine_.backup_dirs, ElementsAre("/tmp/copy"));
   engine_.backup_status = AlreadyExists("/tmp/copy exists");
-  const AdminAnswer again = Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})");
+  const AdminResponse again = Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})");
   EXPECT_EQ(again.status, 409);
   EXPECT_EQ(again.message(), "/tmp/copy exists");
   for (const std::string body : {R"({"dir":"copy"})", R"({"dir":""})", R"({"dir":3})", "{}",

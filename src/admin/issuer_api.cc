@@ -29,11 +29,7 @@ HttpResponse Keys(dispatch::TokenIssuer& issuer) {
 
 void IssuerApi::Handle(front::net::HttpRequest request, front::net::HttpResponder responder) {
   if (request.method != "GET" && request.method != "HEAD") {
-    HttpResponse refused =
-        ErrorResponse(405, "UNIMPLEMENTED",
-                      fmt::format("{} {}: this path takes GET only", request.method, request.path));
-    refused.headers.push_back({"Allow", "GET"});
-    return responder.Send(std::move(refused));
+    return responder.Send(MethodNotAllowed(request, "GET"));
   }
   if (request.path == dispatch::kDiscoveryPath) {
     return responder.Send(Document(issuer_->DiscoveryDocument()));

@@ -14,9 +14,9 @@ namespace {
 
 using Json = nlohmann::json;
 
-class KeptAnswer final : public front::net::HttpResponder::Target {
+class KeptResponse final : public front::net::HttpResponder::Target {
  public:
-  void Answer(front::net::HttpResponse answered) override { response = std::move(answered); }
+  void Answer(front::net::HttpResponse sent) override { response = std::move(sent); }
   front::net::HttpResponse response;
 };
 
@@ -25,7 +25,7 @@ class IssuerApiTest : public ::testing::Test {
   IssuerApiTest() { issuer_.SetIssuer("http://localhost:8085"); }
 
   front::net::HttpResponse Call(std::string method, std::string path) {
-    auto kept = std::make_shared<KeptAnswer>();
+    auto kept = std::make_shared<KeptResponse>();
     front::net::HttpRequest request;
     request.method = std::move(method);
     request.path = std::move(path);
@@ -52,17 +52,17 @@ TEST_F(IssuerApiTest, BothDocumentsMayBeCachedForAnHour) {
   EXPECT_EQ(Json::parse(discovery.body)["issuer"], "http://localhost:8085");
   const auto keys = Call("GET", "/jwks");
   EXPECT_EQ(Json::parse(keys.body)["keys"].size(), 1u);
-  for (const auto& answer : {discovery, keys}) {
-    ASSERT_EQ(answer.headers.size(), 1u);
-    EXPECT_EQ(answer.headers[0].value, "public, max-age=3600");
-    EXPECT_TRUE(answer.content_type.starts_with("application/json"));
+  for (const auto& response : {discovery, keys}) {
+    ASSERT_EQ(response.headers.size(), 1u);
+    EXPECT_EQ(response.headers[0].value, "public, max-age=3600");
+    EXPECT_TRUE(response.content_type.starts_with("application/json"));
   }
 }
 
 TEST_F(IssuerApiTest, OtherMethodsAreRefused) {
-  const auto answer = Call("POST", "/jwks");
-  EXPECT_EQ(answer.status, 405);
-  EXPECT_EQ(answer.headers.at(0).value, "GET");
+  const auto response = Call("POST", "/jwks");
+  EXPECT_EQ(response.status, 405);
+  EXPECT_EQ(response.headers.at(0).value, "GET");
 }
 
 }  // namespace

@@ -3,15 +3,25 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
 
+#include "base/http_headers.h"
 #include "base/nearest.h"
-#include "base/value_text.h"
+#include "base/text.h"
 #include "front/errors.h"
 
 namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
+
+front::net::HttpResponse HttpError(int http_status, std::string_view name,
+                                   std::string_view message) {
+  return JsonResponse(http_status, {{"error",
+                                     {{"code", http_status},
+                                      {"message", std::string(message)},
+                                      {"status", std::string(name)}}}});
+}
 
 }  // namespace
 
@@ -24,16 +34,39 @@ front::net::HttpResponse JsonResponse(int http_status, const Json& body) {
 }
 
 front::net::HttpResponse ErrorResponse(const Status& status) {
-  return ErrorResponse(front::HttpStatusOf(status.code()), front::NameOf(status.code()),
-                       front::ClientMessage(status));
+  return HttpError(front::HttpStatusOf(status.code()), front::NameOf(status.code()),
+                   front::ClientMessage(status));
 }
 
-front::net::HttpResponse ErrorResponse(int http_status, std::string_view name,
-                                       std::string_view message) {
-  return JsonResponse(http_status, {{"error",
-                                     {{"code", http_status},
-                                      {"message", std::string(message)},
-                                      {"status", std::string(name)}}}});
+front::net::HttpResponse NoSuchPath(const front::net::HttpRequest& request) {
+  return ErrorResponse(
+      NotFound("{} {}: there is nothing at this path", request.method, request.path));
+}
+
+front::net::HttpResponse MethodNotAllowed(const front::net::HttpRequest& request,
+                                          const std::string& allowed) {
+  front::net::HttpResponse response = HttpError(
+      405, "UNIMPLEMENTED",
+      fmt::format("{} {}: this path accepts only {}", request.method, request.path, allowed));
+  response.headers.push_back({"Allow", allowed});
+  return response;
+}
+
+std::optional<front::net::HttpResponse> CheckBody(const front::net::HttpRequest& request) {
+  const std::string* type = request.FindHeader("Content-Type");
+  if (type == nullptr || !IsMediaType(*type, "application/json")) {
+    return HttpError(415, "INVALID_ARGUMENT",
+                     "send JSON, with the header Content-Type: application/json");
+  }
+  if (request.body.size() <= kAdminBodyBytesMax) return std::nullopt;
+  return HttpError(413, "INVALID_ARGUMENT",
+                   fmt::format("the request body has {} bytes; the limit is {}",
+                               request.body.size(), kAdminBodyBytesMax));
+}
+
+StatusOr<std::string> DecodeName(std::string_view name) {
+  if (std::optional<std::string> decoded = DecodePercent(name)) return *std::move(decoded);
+  return InvalidArgument("\"{}\" has a % without two hexadecimal digits", name);
 }
 
 StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::string_view> known) {
@@ -53,6 +86,21 @@ StatusOr<std::string> OptionalText(const Json& json, const char* key) {
   if (!json.contains(key)) return std::string();
   if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
   return json[key].get<std::string>();
+}
+
+StatusOr<bool> OptionalFlag(const Json& json, const char* key) {
+  if (!json.contains(key)) return false;
+  if (!json[key].is_boolean()) return InvalidArgument("{}: must be true or false", key);
+  return json[key].get<bool>();
+}
+
+StatusOr<std::size_t> PageSize(const Json& json, std::size_t fallback, std::size_t max) {
+  if (!json.contains("page_size")) return fallback;
+  const Json& size = json["page_size"];
+  if (!size.is_number_integer() || size < 1 || size > max) {
+    return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), max);
+  }
+  return size.get<std::size_t>();
 }
 
 }  // namespace sluice::admin

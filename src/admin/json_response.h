@@ -6,11 +6,15 @@
 //
 // Pure functions; any thread. They throw no exceptions of the JSON library.
 
+#include <cstddef>
+#include <functional>
+#include <initializer_list>
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "access/route_rules.h"
+#include "access/route_rule.h"
 #include "front/net/http.h"
 #include "sluice/status.h"
 
@@ -18,18 +22,30 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
 
+using Respond = std::function<void(front::net::HttpResponse)>;
+
 [[nodiscard]] front::net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
 /// The status code determines HTTP status and name.
 [[nodiscard]] front::net::HttpResponse ErrorResponse(const Status& status);
-/// For errors of HTTP itself, such as 405 and 415.
-[[nodiscard]] front::net::HttpResponse ErrorResponse(int http_status, std::string_view name,
-                                                     std::string_view message);
+[[nodiscard]] front::net::HttpResponse NoSuchPath(const front::net::HttpRequest& request);
+[[nodiscard]] front::net::HttpResponse MethodNotAllowed(const front::net::HttpRequest& request,
+                                                        const std::string& allowed);
+
+/// The error for a body that is too large or not declared as JSON. Web pages can send other content
+/// types to a loopback port without the user's consent.
+[[nodiscard]] std::optional<front::net::HttpResponse> CheckBody(
+    const front::net::HttpRequest& request);
+
+/// Percent-decodes a resource name in a path. Errors: INVALID_ARGUMENT.
+StatusOr<std::string> DecodeName(std::string_view name);
 
 /// Parses a request body, a JSON object that may have the members `known`.
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseObject(std::string_view body,
                                      std::initializer_list<std::string_view> known);
-/// A member of a request; empty if it is missing. Errors: INVALID_ARGUMENT.
+// Members of a request, with a default if they are missing. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> OptionalText(const nlohmann::json& json, const char* key);
+StatusOr<bool> OptionalFlag(const nlohmann::json& json, const char* key);
+StatusOr<std::size_t> PageSize(const nlohmann::json& json, std::size_t fallback, std::size_t max);
 
 }  // namespace sluice::admin

@@ -11,7 +11,6 @@
 
 #include "admin/explain/messages.h"
 #include "admin/explain/queue.h"
-#include "admin/json_response.h"
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -122,17 +121,9 @@ Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
   return sources;
 }
 
-Status ReadText(const Json& json, const char* key, std::string* out) {
-  if (!json.contains(key)) return absl::OkStatus();
-  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
-  *out = json[key].get<std::string>();
-  return absl::OkStatus();
-}
-
 template <typename Choice>
 Status ReadChoice(const Json& json, const char* key, std::string_view choices, Choice* out) {
-  std::string text;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, key, &text));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
   if (text.empty()) return absl::OkStatus();
   const StatusOr<std::size_t> index = ParseChoice(text, choices);
   if (!index.ok()) return InvalidArgument("{}: {}", key, Message(index.status()));
@@ -153,24 +144,13 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
       (request.order == Order::kRate || request.order == Order::kDeadLetters)) {
     return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
   }
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "project", &request.project));
-  std::string filter;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "filter", &filter));
+  SLUICE_ASSIGN_OR_RETURN(request.project, OptionalText(json, "project"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
   request.filter = TextFilter(filter.substr(filter.rfind('/') + 1));
-  if (json.contains("has_dead_letters")) {
-    const Json& flag = json["has_dead_letters"];
-    if (!flag.is_boolean()) return InvalidArgument("has_dead_letters: must be true or false");
-    request.has_dead_letters = flag.get<bool>();
-  }
-  if (json.contains("page_size")) {
-    const Json& size = json["page_size"];
-    if (!size.is_number_integer() || size < 1 || size > kOverviewPageMax) {
-      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kOverviewPageMax);
-    }
-    request.page_size = size.get<std::size_t>();
-  }
-  std::string token;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "page_token", &token));
+  SLUICE_ASSIGN_OR_RETURN(request.has_dead_letters, OptionalFlag(json, "has_dead_letters"));
+  SLUICE_ASSIGN_OR_RETURN(request.page_size,
+                          PageSize(json, kOverviewPageDefault, kOverviewPageMax));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const auto offset = ParseNumber<std::uint32_t>(token);
     if (!offset) {
@@ -181,26 +161,26 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   return request;
 }
 
-void Overview::Show(std::string_view body, Answer answer) {
+void Overview::Show(std::string_view body, const Respond& respond) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
-  if (!request.ok()) return answer(ErrorResponse(request.status()));
+  if (!request.ok()) return respond(ErrorResponse(request.status()));
   if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
-                 answer = std::move(answer)](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
-      if (!rows.ok()) return answer(ErrorResponse(rows.status()));
-      ShowQueues(request, **rows, answer);
+                 respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowQueues(request, **rows, respond);
     });
   } else {
-    subscriptions_.Run([this, request = *std::move(request), answer = std::move(answer)](
-                           const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-      if (!rows.ok()) return answer(ErrorResponse(rows.status()));
-      ShowSubscriptions(request, **rows, answer);
+    subscriptions_.Run([this, request = *std::move(request),
+                        respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowSubscriptions(request, **rows, respond);
     });
   }
 }
 
 void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
-                          const Answer& answer) {
+                          const Respond& respond) {
   core::QueueStats sum;
   Selection<NamedStats> selection = Select(request, rows, [&](const NamedStats& row) {
     if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
@@ -224,19 +204,20 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
   }
   SubmitAll(engine_, worker_, std::move(commands),
             [this, json = std::move(json), figures = std::move(figures),
-             answer](const std::vector<engine::Reply>& replies) mutable {
+             respond](const std::vector<engine::Reply>& replies) mutable {
               json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
                 json["queues"].push_back(
                     QueueToJson(std::get<core::Queue>(*replies[i]), figures[i], engine_.now()));
               }
-              answer(JsonResponse(200, json));
+              respond(JsonResponse(200, json));
             });
 }
 
 void Overview::ShowSubscriptions(const OverviewRequest& request,
-                                 const std::vector<SubscriptionStats>& rows, const Answer& answer) {
+                                 const std::vector<SubscriptionStats>& rows,
+                                 const Respond& respond) {
   const Sources sources = DeadLetterSources(rows);
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
@@ -261,7 +242,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
   }
   SubmitAll(engine_, worker_, std::move(commands),
             [this, json = std::move(json), holds = std::move(holds),
-             answer](const std::vector<engine::Reply>& replies) mutable {
+             respond](const std::vector<engine::Reply>& replies) mutable {
               json["subscriptions"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
@@ -272,7 +253,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 if (!holds[i].is_null()) row["dead_letters_of"] = std::move(holds[i]);
                 json["subscriptions"].push_back(std::move(row));
               }
-              answer(JsonResponse(200, json));
+              respond(JsonResponse(200, json));
             });
 }
 

@@ -13,13 +13,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 
+#include "admin/json_response.h"
 #include "admin/stats_scan.h"
 #include "admin/text_filter.h"
-#include "front/net/http.h"
 
 namespace sluice::admin {
 
@@ -44,18 +43,16 @@ struct OverviewRequest {
 
 class Overview {
  public:
-  using Answer = std::function<void(front::net::HttpResponse)>;
-
   Overview(engine::Engine& engine, env::Executor& worker)
       : engine_(engine), worker_(worker), queues_(engine, worker), subscriptions_(engine, worker) {}
 
-  void Show(std::string_view body, Answer answer);
+  void Show(std::string_view body, const Respond& respond);
 
  private:
   void ShowQueues(const OverviewRequest& request, const std::vector<engine::NamedStats>& rows,
-                  const Answer& answer);
+                  const Respond& respond);
   void ShowSubscriptions(const OverviewRequest& request,
-                         const std::vector<core::SubscriptionStats>& rows, const Answer& answer);
+                         const std::vector<core::SubscriptionStats>& rows, const Respond& respond);
 
   engine::Engine& engine_;
   env::Executor& worker_;

@@ -50,11 +50,11 @@ class OverviewTest : public ::testing::Test {
   }
 
   Json Show(const Json& request) {
-    Json answer;
-    overview_.Show(request.dump(), [&answer](const front::net::HttpResponse& response) {
-      answer = Json::parse(response.body);
+    Json response;
+    overview_.Show(request.dump(), [&response](const front::net::HttpResponse& sent) {
+      response = Json::parse(sent.body);
     });
-    return answer;
+    return response;
   }
   /// The last parts of the names.
   static std::vector<std::string> Ids(const Json& rows) {
@@ -112,11 +112,11 @@ TEST_F(OverviewTest, FindsSubscriptionsThatHoldDeadLettersOfOthers) {
   AddSubscription("failing", "orders", 3, "dead");
   AddSubscription("reader", "dead", 4);
   AddSubscription("unused", "dead", 0);
-  const Json answer = Show({{"kind", "subscriptions"}, {"has_dead_letters", true}});
-  ASSERT_THAT(Ids(answer["subscriptions"]), ElementsAre("reader"));
-  EXPECT_THAT(answer["subscriptions"][0]["dead_letters_of"],
+  const Json response = Show({{"kind", "subscriptions"}, {"has_dead_letters", true}});
+  ASSERT_THAT(Ids(response["subscriptions"]), ElementsAre("reader"));
+  EXPECT_THAT(response["subscriptions"][0]["dead_letters_of"],
               ElementsAre("projects/p/subscriptions/failing"));
-  EXPECT_EQ(answer["backlog"], 4);
+  EXPECT_EQ(response["backlog"], 4);
   EXPECT_THAT(Ids(Show({{"kind", "subscriptions"}, {"order_by", "backlog"}})["subscriptions"]),
               ElementsAre("reader", "failing", "unused"));
 }
@@ -131,9 +131,9 @@ TEST_F(OverviewTest, RefusesWhatItDoesNotKnow) {
                                                  {"has_dead_letters", 1},
                                                  {"project", 7},
                                                  {"colour", "red"}}) {
-    const Json answer = Show({{member, value}});
-    EXPECT_EQ(answer["error"]["code"], 400) << member;
-    EXPECT_THAT(answer["error"]["message"].get<std::string>(), HasSubstr(member));
+    const Json response = Show({{member, value}});
+    EXPECT_EQ(response["error"]["code"], 400) << member;
+    EXPECT_THAT(response["error"]["message"].get<std::string>(), HasSubstr(member));
   }
   EXPECT_EQ(Show({{"kind", "subscriptions"}, {"order_by", "rate"}})["error"]["code"], 400);
   EXPECT_THAT(engine_.TakeSubmitted(), IsEmpty());

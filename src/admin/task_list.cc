@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "admin/explain/task.h"
-#include "admin/json_response.h"
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -46,11 +45,11 @@ Json TaskToJson(const TaskName& name, const core::Explanation& explanation, Time
 class RunningList : public std::enable_shared_from_this<RunningList> {
  public:
   RunningList(TaskListRequest request, engine::Engine& engine, env::Executor& worker,
-              std::function<void(front::net::HttpResponse)> answer)
+              Respond respond)
       : request_(std::move(request)),
         engine_(engine),
         worker_(worker),
-        answer_(std::move(answer)) {}
+        respond_(std::move(respond)) {}
 
   void Step() {
     engine_.Submit(engine::ListTasks{request_.queue, request_.after, kTasksPerStep},
@@ -62,7 +61,7 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
 
  private:
   void OnPage(const engine::Reply& reply) {
-    if (!reply.ok()) return answer_(ErrorResponse(reply.status()));
+    if (!reply.ok()) return respond_(ErrorResponse(reply.status()));
     const auto& page = std::get<engine::TaskPage>(*reply);
     const Time now = engine_.now();
     request_.after = page.next_after;
@@ -88,7 +87,7 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
     for (const TaskName& name : names_) commands.emplace_back(engine::ExplainTask{name});
     SubmitAll(engine_, worker_, std::move(commands),
               [self = shared_from_this()](const std::vector<engine::Reply>& replies) {
-                self->answer_(JsonResponse(200, self->ToJson(replies)));
+                self->respond_(JsonResponse(200, self->ToJson(replies)));
               });
   }
 
@@ -106,7 +105,7 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
   TaskListRequest request_;
   engine::Engine& engine_;
   env::Executor& worker_;
-  const std::function<void(front::net::HttpResponse)> answer_;
+  const Respond respond_;
   std::vector<TaskName> names_;  // of the selected tasks
   std::size_t read_count_ = 0;
 };
@@ -134,13 +133,7 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
     if (!index.ok()) return InvalidArgument("state: {}", Message(index.status()));
     request.state = static_cast<TaskState>(*index);
   }
-  if (json.contains("page_size")) {
-    const Json& size = json["page_size"];
-    if (!size.is_number_integer() || size < 1 || size > kTaskPageMax) {
-      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kTaskPageMax);
-    }
-    request.page_size = size.get<std::size_t>();
-  }
+  SLUICE_ASSIGN_OR_RETURN(request.page_size, PageSize(json, kTaskPageDefault, kTaskPageMax));
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const auto after = ParseNumber<core::Sequence>(token);
@@ -151,10 +144,10 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
 }
 
 void ListTasks(std::string_view body, engine::Engine& engine, env::Executor& worker,
-               std::function<void(front::net::HttpResponse)> answer) {
+               const Respond& respond) {
   StatusOr<TaskListRequest> request = TaskListRequest::Parse(body);
-  if (!request.ok()) return answer(ErrorResponse(request.status()));
-  std::make_shared<RunningList>(*std::move(request), engine, worker, std::move(answer))->Step();
+  if (!request.ok()) return respond(ErrorResponse(request.status()));
+  std::make_shared<RunningList>(*std::move(request), engine, worker, respond)->Step();
 }
 
 }  // namespace sluice::admin

@@ -7,21 +7,20 @@
 // One call reads a bounded number of tasks, on the threads that read for the engine. So a page can
 // be short or empty without being the last.
 //
-// Threading: `answer` runs on the worker, or at once for an invalid request. Ownership: engine and
+// Threading: `respond` runs on the worker, or at once for an invalid request. Ownership: engine and
 // worker outlive the answer. Failure: errors are JSON responses.
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "admin/json_response.h"
 #include "admin/text_filter.h"
 #include "base/names.h"
 #include "core/tasks/types.h"
 #include "engine/engine.h"
 #include "env/executor.h"
-#include "front/net/http.h"
 
 namespace sluice::admin {
 
@@ -51,6 +50,6 @@ struct TaskListRequest {
 };
 
 void ListTasks(std::string_view body, engine::Engine& engine, env::Executor& worker,
-               std::function<void(front::net::HttpResponse)> answer);
+               const Respond& respond);
 
 }  // namespace sluice::admin

@@ -43,15 +43,14 @@ class TaskListTest : public ::testing::Test {
       engine_.explanations[{kListedQueue, task.body->task_id}] = {task, {}};
     }
     request["queue"] = kListedQueue.ToString();
-    Json answer;
-    ListTasks(request.dump(), engine_, inline_, [&](const front::net::HttpResponse& response) {
-      answer = Json::parse(response.body);
-    });
-    return answer;
+    Json response;
+    ListTasks(request.dump(), engine_, inline_,
+              [&](const front::net::HttpResponse& sent) { response = Json::parse(sent.body); });
+    return response;
   }
-  static std::vector<std::string> Ids(const Json& answer) {
+  static std::vector<std::string> Ids(const Json& response) {
     std::vector<std::string> ids;
-    for (const Json& task : answer["tasks"]) {
+    for (const Json& task : response["tasks"]) {
       const auto name = task["name"].get<std::string>();
       ids.push_back(name.substr(name.rfind('/') + 1));
     }

@@ -12,11 +12,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-StatusOr<std::string> TextMember(const Json& json, const char* member) {
-  if (!json[member].is_string()) return InvalidArgument("{}: must be a string", member);
-  return json[member].get<std::string>();
-}
-
 struct Move {
   Duration by;
   std::optional<Time> to;
@@ -30,12 +25,12 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
         R"(give either "by", such as "10s", or "to", such as "2030-01-31T10:00:00Z")");
   }
   if (json.contains("by")) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string text, TextMember(json, "by"));
+    SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "by"));
     const auto by = ParseDuration(text, absl::ZeroDuration(), kAdvanceMax);
     if (!by.ok()) return InvalidArgument("by: {}", Message(by.status()));
     return Move{*by, std::nullopt};
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextMember(json, "to"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "to"));
   const auto to = ParseTime(text);
   if (!to.ok()) return InvalidArgument("to: {}", Message(to.status()));
   if (*to < now) {

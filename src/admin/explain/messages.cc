@@ -2,7 +2,6 @@
 #include "admin/explain/messages.h"
 
 #include <algorithm>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -12,7 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "admin/explain/message_waits.h"
 #include "admin/explain/task.h"
-#include "admin/json_response.h"
+#include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
 
@@ -188,14 +187,13 @@ StatusOr<core::MessageSequence> ParseMessageId(std::string_view text) {
 }
 
 StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
-  const std::optional<std::string> decoded = DecodePercent(name);
-  if (!decoded) return InvalidArgument("\"{}\" has a % without two hexadecimal digits", name);
-  if (CollectionOf(*decoded) == TopicCollection::kName) {
-    SLUICE_ASSIGN_OR_RETURN(TopicName topic, TopicName::Parse(*decoded));
+  SLUICE_ASSIGN_OR_RETURN(const std::string decoded, DecodeName(name));
+  if (CollectionOf(decoded) == TopicCollection::kName) {
+    SLUICE_ASSIGN_OR_RETURN(TopicName topic, TopicName::Parse(decoded));
     return engine::MessageCommand(engine::ExplainTopic{std::move(topic)});
   }
   engine::ExplainSubscription command;
-  std::string_view subscription = *decoded;
+  std::string_view subscription = decoded;
   if (const std::size_t at = subscription.find(kMessagesPart); at != std::string_view::npos) {
     SLUICE_ASSIGN_OR_RETURN(command.message,
                             ParseMessageId(subscription.substr(at + kMessagesPart.size())));
@@ -216,14 +214,7 @@ StatusOr<engine::PeekMessages> ParsePeek(std::string_view body) {
     if (!json["after"].is_string()) return InvalidArgument("after: must be a string");
     SLUICE_ASSIGN_OR_RETURN(command.after, ParseMessageId(json["after"].get<std::string>()));
   }
-  command.count_max = kPeekPageDefault;
-  if (json.contains("page_size")) {
-    const Json& size = json["page_size"];
-    if (!size.is_number_integer() || size < 1 || size > kPeekPageMax) {
-      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kPeekPageMax);
-    }
-    command.count_max = size.get<std::size_t>();
-  }
+  SLUICE_ASSIGN_OR_RETURN(command.count_max, PageSize(json, kPeekPageDefault, kPeekPageMax));
   return command;
 }
 
@@ -281,32 +272,29 @@ bool MessageExplainer::IsFor(std::string_view name) {
 }
 
 template <typename T, typename Render>
-void MessageExplainer::Ask(engine::MessageCommand command, Answer answer, Render render) {
-  engine_.Submit(engine::Command(std::move(command)),
-                 [this, answer = std::move(answer), render](engine::Reply reply) {
-                   // The worker renders the response, which may be long.
-                   const auto shared = std::make_shared<engine::Reply>(std::move(reply));
-                   worker_.Post([this, answer, render, shared] {
-                     if (!shared->ok()) return answer(ErrorResponse(shared->status()));
-                     const T& found = std::get<T>(std::get<engine::MessageResult>(**shared));
-                     answer(JsonResponse(200, render(found, engine_.now())));
-                   });
-                 });
+void MessageExplainer::Query(engine::MessageCommand command, const Respond& respond,
+                             Render render) {
+  SubmitAll(engine_, worker_, Commands(std::move(command)),
+            [this, respond, render](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              const T& found = std::get<T>(std::get<engine::MessageResult>(*replies[0]));
+              respond(JsonResponse(200, render(found, engine_.now())));
+            });
 }
 
-void MessageExplainer::Explain(std::string_view name, Answer answer) {
+void MessageExplainer::Explain(std::string_view name, const Respond& respond) {
   StatusOr<engine::MessageCommand> command = ParseExplain(name);
-  if (!command.ok()) return answer(ErrorResponse(command.status()));
+  if (!command.ok()) return respond(ErrorResponse(command.status()));
   if (std::holds_alternative<engine::ExplainTopic>(*command)) {
-    return Ask<core::TopicExplanation>(*std::move(command), std::move(answer), &TopicToJson);
+    return Query<core::TopicExplanation>(*std::move(command), respond, &TopicToJson);
   }
-  Ask<core::SubscriptionExplanation>(*std::move(command), std::move(answer), &SubscriptionToJson);
+  Query<core::SubscriptionExplanation>(*std::move(command), respond, &SubscriptionToJson);
 }
 
-void MessageExplainer::Peek(std::string_view body, Answer answer) {
+void MessageExplainer::Peek(std::string_view body, const Respond& respond) {
   StatusOr<engine::PeekMessages> command = ParsePeek(body);
-  if (!command.ok()) return answer(ErrorResponse(command.status()));
-  Ask<core::MessagePage>(*std::move(command), std::move(answer), &PageToJson);
+  if (!command.ok()) return respond(ErrorResponse(command.status()));
+  Query<core::MessagePage>(*std::move(command), respond, &PageToJson);
 }
 
 }  // namespace sluice::admin

@@ -7,19 +7,18 @@
 //   GET  /admin/v1/explain/projects/P/subscriptions/S[/messages/ID]
 //   POST /admin/v1/messages:peek {"subscription": ..., "after": ID, "page_size": N}
 //
-// Threading: `answer` runs on the worker, or at once for an invalid request.
+// Threading: `respond` runs on the worker, or at once for an invalid request.
 // Ownership: engine and worker outlive the response. Failure: errors are JSON responses.
 
 #include <cstddef>
-#include <functional>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
+#include "admin/json_response.h"
 #include "core/messages/explain_types.h"
 #include "engine/engine.h"
 #include "env/executor.h"
-#include "front/net/http.h"
 
 namespace sluice::admin {
 
@@ -30,19 +29,17 @@ inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
 
 class MessageExplainer {
  public:
-  using Answer = std::function<void(front::net::HttpResponse)>;
-
   MessageExplainer(engine::Engine& engine, env::Executor& worker)
       : engine_(engine), worker_(worker) {}
 
   /// Whether the path after `explain/` is the name of a topic or subscription.
   [[nodiscard]] static bool IsFor(std::string_view name);
-  void Explain(std::string_view name, Answer answer);
-  void Peek(std::string_view body, Answer answer);
+  void Explain(std::string_view name, const Respond& respond);
+  void Peek(std::string_view body, const Respond& respond);
 
  private:
   template <typename T, typename Render>
-  void Ask(engine::MessageCommand command, Answer answer, Render render);
+  void Query(engine::MessageCommand command, const Respond& respond, Render render);
 
   engine::Engine& engine_;
   env::Executor& worker_;

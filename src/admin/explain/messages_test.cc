@@ -22,15 +22,15 @@ class ExplainMessages : public ::testing::Test {
  protected:
   Json Explain(std::string_view name) {
     explainer_.Explain(name, [this](front::net::HttpResponse response) { Take(response); });
-    return answer_;
+    return response_;
   }
   Json Peek(std::string_view body) {
     explainer_.Peek(body, [this](front::net::HttpResponse response) { Take(response); });
-    return answer_;
+    return response_;
   }
   void Take(const front::net::HttpResponse& response) {
     status_ = response.status;
-    answer_ = Json::parse(response.body);
+    response_ = Json::parse(response.body);
   }
   core::testing::MessageMachineHarness& world() { return engine_.world(); }
 
@@ -38,7 +38,7 @@ class ExplainMessages : public ::testing::Test {
   env::InlineExecutor inline_;
   MessageExplainer explainer_{engine_, inline_};
   int status_ = 0;
-  Json answer_;
+  Json response_;
 };
 
 TEST_F(ExplainMessages, DistinguishesItsNamesFromThoseOfTasks) {
@@ -56,17 +56,17 @@ TEST_F(ExplainMessages, ASubscriptionHasReasonsWarningsAndStats) {
   config.dead_letters = core::DeadLetterPolicy{{"p", "dead"}, 7};
   world().MakeSubscription("sub", "top", config);
   world().PublishData("top", {"a", "b"}, "key");
-  const Json answer = Explain("projects/p/subscriptions/sub/messages/1");
+  const Json response = Explain("projects/p/subscriptions/sub/messages/1");
   EXPECT_EQ(status_, 200);
-  EXPECT_EQ(answer["waits"][0]["reason"], "NO_RECEIVER");
-  EXPECT_EQ(answer["summary"], answer["waits"][0]["text"]);
-  EXPECT_EQ(answer["warnings"][0]["reason"], "DEAD_LETTERS_UNREAD");
-  EXPECT_THAT(answer["warnings"][0]["text"].get<std::string>(),
+  EXPECT_EQ(response["waits"][0]["reason"], "NO_RECEIVER");
+  EXPECT_EQ(response["summary"], response["waits"][0]["text"]);
+  EXPECT_EQ(response["warnings"][0]["reason"], "DEAD_LETTERS_UNREAD");
+  EXPECT_THAT(response["warnings"][0]["text"].get<std::string>(),
               HasSubstr("projects/p/topics/dead"));
-  EXPECT_EQ(answer["backlog"], 2);
-  EXPECT_EQ(answer["retention"]["asked"], "7d");
-  EXPECT_EQ(answer["message"]["message_id"], "1");
-  EXPECT_EQ(answer["message"]["ordering_key"], "key");
+  EXPECT_EQ(response["backlog"], 2);
+  EXPECT_EQ(response["retention"]["asked"], "7d");
+  EXPECT_EQ(response["message"]["message_id"], "1");
+  EXPECT_EQ(response["message"]["ordering_key"], "key");
 }
 
 TEST_F(ExplainMessages, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessages) {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/queue.h"
 
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "admin/explain/task.h"
-#include "admin/json_response.h"
+#include "admin/submit_all.h"
 #include "base/value_text.h"
 #include "config/queue_settings.h"
 
@@ -92,30 +91,20 @@ Json QueueToJson(const core::Queue& queue, const core::QueueStats& stats, Time n
 }
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  std::function<void(front::net::HttpResponse)> answer) {
-  struct Found {
-    engine::Reply queue;
-    engine::Reply stats;
-  };
-  const auto found = std::make_shared<Found>();
-  const auto render = [&engine, found, answer = std::move(answer)] {
-    if (!found->queue.ok()) return answer(ErrorResponse(found->queue.status()));
-    if (!found->stats.ok()) return answer(ErrorResponse(found->stats.status()));
-    const auto& queue = std::get<core::Queue>(*found->queue);
-    const auto& figures = std::get<std::vector<engine::NamedStats>>(*found->stats);
+                  const Respond& respond) {
+  const auto render = [&engine, respond](const std::vector<engine::Reply>& replies) {
+    for (const engine::Reply& reply : replies) {
+      if (!reply.ok()) return respond(ErrorResponse(reply.status()));
+    }
+    const auto& queue = std::get<core::Queue>(*replies[0]);
+    const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
     // The queue was deleted between the two commands.
-    if (figures.empty()) return answer(ErrorResponse(NotFound("queue {}", queue.name.ToString())));
-    answer(JsonResponse(200, QueueToJson(queue, figures.front().stats, engine.now())));
+    if (stats.empty()) return respond(ErrorResponse(NotFound("queue {}", queue.name.ToString())));
+    respond(JsonResponse(200, QueueToJson(queue, stats.front().stats, engine.now())));
   };
-  engine.Submit(engine::GetQueue{name},
-                [&engine, &worker, name, found, render](engine::Reply reply) {
-                  found->queue = std::move(reply);
-                  engine.Submit(engine::CollectStats{std::vector<QueueName>{name}},
-                                [&worker, found, render](engine::Reply stats) {
-                                  found->stats = std::move(stats);
-                                  worker.Post(render);
-                                });
-                });
+  SubmitAll(engine, worker,
+            Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}),
+            render);
 }
 
 }  // namespace sluice::admin

@@ -3,22 +3,21 @@
 
 // Explains why a queue sends nothing: its statistics, and the reasons why its next task waits.
 //
-// Threading: `answer` runs on the worker. Ownership: engine and worker outlive the response.
+// Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
 // Failure: errors are JSON responses.
 
-#include <functional>
 #include <nlohmann/json_fwd.hpp>
 
+#include "admin/json_response.h"
 #include "base/names.h"
 #include "engine/engine.h"
 #include "env/executor.h"
-#include "front/net/http.h"
 #include "sluice/time.h"
 
 namespace sluice::admin {
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  std::function<void(front::net::HttpResponse)> answer);
+                  const Respond& respond);
 
 [[nodiscard]] nlohmann::json QueueToJson(const core::Queue& queue, const core::QueueStats& stats,
                                          Time now);

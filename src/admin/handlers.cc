@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/handlers.h"
+
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "admin/cluster_api.h"
+#include "admin/dead_letters.h"
+#include "admin/explain/queue.h"
+#include "admin/explain/task.h"
+#include "admin/faults/injector.h"
+#include "admin/faults/queue_faults.h"
+#include "admin/submit_all.h"
+#include "admin/task_list.h"
+#include "admin/virtual_time.h"
+#include "base/text.h"
+#include "telemetry/history.h"
+#include "telemetry/logging.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+using Json = nlohmann::json;
+
+std::string_view PathAfter(std::string_view part, const Request& request) {
+  return std::string_view(request.path).substr(request.path.find(part) + part.size());
+}
+
+bool IsLoopbackPeer(std::string_view peer) {
+  return peer.starts_with("127.") || peer.starts_with("[::1]") || peer.starts_with("[::ffff:127.");
+}
+
+Response MetricsResponse(telemetry::MetricsInput input) {
+  Response response;
+  response.content_type = std::string(telemetry::kMetricsContentType);
+  response.body = telemetry::RenderMetrics(std::move(input));
+  return response;
+}
+
+Response FaultsAreOff() {
+  return ErrorResponse(absl::PermissionDeniedError(
+      "fault injection is off; start the server with --enable-fault-injection"));
+}
+
+Response NotInCluster() {
+  return ErrorResponse(
+      FailedPrecondition("this server is not part of a cluster: it has no --journal"));
+}
+
+StatusOr<std::string> BackupDirectory(const Request& request) {
+  // A backup writes files to any path, with the server's permissions.
+  if (!IsLoopbackPeer(request.peer)) {
+    return absl::PermissionDeniedError(
+        "a backup can only be requested from the server's own machine, through a loopback address");
+  }
+  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(request.body, {"dir"}));
+  std::string dir = OptionalText(json, "dir").value_or("");
+  if (!dir.starts_with('/') || dir.find('\0') != std::string::npos) {
+    return InvalidArgument("dir: must be an absolute path");
+  }
+  return dir;
+}
+
+}  // namespace
+
+// --- Health and telemetry ---
+
+Status CheckNodeReady(const Context& api) {
+  return api.parts.cluster == nullptr ? Status() : api.parts.cluster->CheckReady();
+}
+
+Status CheckPhase(const Context& api) {
+  const Phase phase = api.phase;
+  if (phase == Phase::kReady) return {};
+  return Unavailable("the server is {}", phase == Phase::kStarting ? "starting" : "stopping");
+}
+
+Response GetHealth(Context& api, const Request& /*request*/) {
+  if (const Status status = CheckPhase(api); !status.ok()) return ErrorResponse(status);
+  if (const Status status = CheckNodeReady(api); !status.ok()) return ErrorResponse(status);
+  if (!api.is_space_low) return JsonResponse(200, {{"status", "ready"}});
+  return ErrorResponse(
+      Unavailable("the disk of the data directory is nearly full: new work is refused until "
+                  "space is free; acknowledgements, deletes and deliveries continue"));
+}
+
+void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond) {
+  if (!CheckNodeReady(api).ok()) {
+    telemetry::MetricsInput input = api.parts.collect_stats();
+    input.has_engine = false;
+    return respond(MetricsResponse(std::move(input)));
+  }
+  const auto render = [&api, respond](std::vector<engine::Reply> replies) {
+    for (const engine::Reply& reply : replies) {
+      if (!reply.ok()) return respond(ErrorResponse(reply.status()));
+    }
+    telemetry::MetricsInput input = api.parts.collect_stats();
+    input.engine = api.parts.engine->Metrics();
+    input.queues = std::get<std::vector<engine::NamedStats>>(*std::move(replies[0]));
+    input.subscriptions = std::get<std::vector<core::SubscriptionStats>>(
+        std::get<engine::MessageResult>(*std::move(replies[1])));
+    respond(MetricsResponse(std::move(input)));
+  };
+  SubmitAll(*api.parts.engine, *api.parts.worker,
+            Commands(engine::CollectStats{}, engine::MessageCommand(engine::CollectMessageStats{})),
+            render);
+}
+
+Response GetHistory(Context& api, const Request& request) {
+  if (api.parts.history == nullptr) return NoSuchPath(request);
+  return JsonResponse(200, api.parts.history->ToJson());
+}
+
+// --- Queues, tasks and messages ---
+
+void GetExplanation(Context& api, const Request& request, const Respond& respond) {
+  const std::string_view name = PathAfter("/explain/", request);
+  if (MessageExplainer::IsFor(name)) return api.messages.Explain(name, respond);
+  const StatusOr<std::string> decoded = DecodeName(name);
+  if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
+  if (const auto queue = QueueName::Parse(*decoded); queue.ok()) {
+    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond);
+  }
+  const StatusOr<TaskName> task = TaskName::Parse(*decoded);
+  if (!task.ok()) return respond(ErrorResponse(task.status()));
+  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(engine::ExplainTask{*task}),
+            [&api, task, respond](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              const auto& found = std::get<core::Explanation>(*replies[0]);
+              respond(JsonResponse(200, ExplanationToJson(*task, found, api.parts.engine->now())));
+            });
+}
+
+void GetOverview(Context& api, const Request& request, const Respond& respond) {
+  api.overview.Show(request.body, respond);
+}
+
+void GetTasks(Context& api, const Request& request, const Respond& respond) {
+  ListTasks(request.body, *api.parts.engine, *api.parts.worker, respond);
+}
+
+void PeekMessages(Context& api, const Request& request, const Respond& respond) {
+  api.messages.Peek(request.body, respond);
+}
+
+void HandleDeadLetters(Context& api, const Request& request, const Respond& respond) {
+  auto parsed = ParseDeadLetterRequest(PathAfter(":", request), request.body);
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  RunDeadLetters(*std::move(parsed), *api.parts.engine, *api.parts.worker, respond);
+}
+
+// --- Virtual time and fault injection ---
+
+Response GetTime(Context& api, const Request& /*request*/) {
+  return ShowTime(*api.parts.clock, api.parts.virtual_clock != nullptr);
+}
+
+Response AdvanceClock(Context& api, const Request& request) {
+  return AdvanceTime(api.parts.virtual_clock, request.body);
+}
+
+Response ListFaults(Context& api, const Request& /*request*/) {
+  if (api.parts.faults == nullptr) return FaultsAreOff();
+  Json rules = Json::array();
+  for (const FaultRule& rule : api.parts.faults->List()) rules.push_back(FaultRuleToJson(rule));
+  return JsonResponse(
+      200, {{"faults", std::move(rules)}, {"calls_held", api.parts.faults->held_count()}});
+}
+
+Response AddFault(Context& api, const Request& request) {
+  if (api.parts.faults == nullptr) return FaultsAreOff();
+  if (std::optional<Response> error = CheckBody(request)) return *std::move(error);
+  const Json json = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
+  if (json.is_discarded()) return ErrorResponse(InvalidArgument("the request body is not JSON"));
+  StatusOr<FaultRule> rule = FaultRuleFromJson(json);
+  if (rule.ok()) rule = api.parts.faults->Add(*std::move(rule));
+  if (!rule.ok()) return ErrorResponse(rule.status());
+  if (api.parts.log != nullptr) {
+    api.parts.log->Warn("fault_rule_added", {{"id", rule->id}, {"method", rule->method}});
+  }
+  return JsonResponse(200, FaultRuleToJson(*rule));
+}
+
+Response RemoveFault(Context& api, const Request& request) {
+  if (api.parts.faults == nullptr) return FaultsAreOff();
+  const std::string_view text = PathAfter("/faults/", request);
+  const auto id = ParseNumber<std::uint64_t>(text);
+  if (!id) return ErrorResponse(InvalidArgument("\"{}\" is not the id of a fault rule", text));
+  const Status status = api.parts.faults->Remove(*id);
+  return status.ok() ? JsonResponse(200, {{"removed", 1}}) : ErrorResponse(status);
+}
+
+Response RemoveAllFaults(Context& api, const Request& /*request*/) {
+  if (api.parts.faults == nullptr) return FaultsAreOff();
+  return JsonResponse(200, {{"removed", api.parts.faults->RemoveAll()}});
+}
+
+void AddQueueFault(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.faults == nullptr) return respond(FaultsAreOff());
+  const std::string_view verb = PathAfter(":", request);
+  const StatusOr<QueueFault> fault = QueueFault::Parse(verb, request.body);
+  if (!fault.ok()) return respond(ErrorResponse(fault.status()));
+  if (api.parts.log != nullptr) {
+    api.parts.log->Warn("queue_fault_asked_for",
+                        {{"fault", verb}, {"queue", fault->queue.ToString()}});
+  }
+  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(fault->Command()),
+            [&api, fault, respond](const std::vector<engine::Reply>& replies) {
+              respond(fault->Finish(replies[0], *api.parts.faults));
+            });
+}
+
+// --- Backup and cluster ---
+
+void WriteBackup(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<std::string> requested = BackupDirectory(request);
+  if (!requested.ok()) return respond(ErrorResponse(requested.status()));
+  if (api.is_backup_running.exchange(true)) {
+    return respond(ErrorResponse(Aborted("another backup is being written; try again later")));
+  }
+  api.parts.backup_worker->Post([&api, dir = *requested, respond] {
+    const Status status = api.parts.engine->Backup(dir);
+    api.is_backup_running = false;
+    if (api.parts.log != nullptr) {
+      if (status.ok()) {
+        api.parts.log->Info("backup_written", {{"dir", dir}});
+      } else {
+        api.parts.log->Error("backup_failed", {{"dir", dir}, {"reason", Message(status)}});
+      }
+    }
+    respond(status.ok() ? JsonResponse(200, {{"dir", dir}}) : ErrorResponse(status));
+  });
+}
+
+void GetCluster(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.cluster == nullptr) return respond(NotInCluster());
+  api.parts.cluster->Show(request, respond);
+}
+
+void HandOver(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.cluster == nullptr) return respond(NotInCluster());
+  api.parts.cluster->HandOver(request.body, respond);
+}
+
+void RaiseFormat(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.cluster == nullptr) return respond(NotInCluster());
+  api.parts.cluster->RaiseFormat(request.body, *api.parts.worker, respond);
+}
+
+}  // namespace sluice::admin::handlers

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The handlers of the routes in routes.cc, and the state that they share.
+//
+// Threading: handlers run on I/O threads and never block; the workers do what may.
+// Ownership: the dependencies outlive the context, and the context outlives all callbacks, also
+// those on the engine's lane. Failure: errors are JSON responses.
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "admin/explain/messages.h"
+#include "admin/json_response.h"
+#include "admin/overview.h"
+#include "dispatch/outbound_policy.h"
+#include "engine/engine.h"
+#include "env/executor.h"
+#include "front/net/http.h"
+#include "sluice/status.h"
+#include "telemetry/metrics.h"
+
+namespace sluice::env {
+class Clock;
+class VirtualClock;
+}  // namespace sluice::env
+namespace sluice::telemetry {
+class History;
+class Logger;
+}  // namespace sluice::telemetry
+namespace sluice::admin {
+class ClusterApi;
+class FaultInjector;
+}  // namespace sluice::admin
+
+namespace sluice::admin::handlers {
+
+enum class Phase : std::uint8_t { kStarting, kReady, kStopping };
+
+struct Dependencies {
+  engine::Engine* engine = nullptr;
+  const env::Clock* clock = nullptr;
+  env::VirtualClock* virtual_clock = nullptr;  // null: time is real
+  FaultInjector* faults = nullptr;             // null: fault injection is off
+  /// Statistics of all parts except the engine, which GetMetrics queries itself.
+  std::function<telemetry::MetricsInput()> collect_stats;
+  const telemetry::History* history = nullptr;  // null: none is kept
+  env::Executor* worker = nullptr;              // renders responses
+  env::Executor* backup_worker = nullptr;       // blocks on disk I/O
+  telemetry::Logger* log = nullptr;
+  const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
+  dispatch::OutboundPolicy outbound_policy;
+};
+
+struct Context {
+  explicit Context(Dependencies dependencies) : parts(std::move(dependencies)) {}
+
+  const Dependencies parts;
+  MessageExplainer messages{*parts.engine, *parts.worker};
+  Overview overview{*parts.engine, *parts.worker};
+  std::atomic<Phase> phase = Phase::kStarting;
+  std::atomic<bool> is_space_low = false;
+  std::atomic<bool> is_backup_running = false;
+};
+
+using Request = front::net::HttpRequest;
+using Response = front::net::HttpResponse;
+
+using Immediate = Response (*)(Context&, const Request&);
+Response GetHealth(Context& api, const Request& request);
+Response GetHistory(Context& api, const Request& request);
+Response GetTime(Context& api, const Request& request);
+Response AdvanceClock(Context& api, const Request& request);
+Response ListFaults(Context& api, const Request& request);
+Response AddFault(Context& api, const Request& request);
+Response RemoveFault(Context& api, const Request& request);
+Response RemoveAllFaults(Context& api, const Request& request);
+
+/// Responds exactly once, possibly later. The request is valid only during the call.
+using Deferred = void (*)(Context&, const Request&, const Respond&);
+void GetMetrics(Context& api, const Request& request, const Respond& respond);
+void GetExplanation(Context& api, const Request& request, const Respond& respond);
+void GetOverview(Context& api, const Request& request, const Respond& respond);
+void GetTasks(Context& api, const Request& request, const Respond& respond);
+void PeekMessages(Context& api, const Request& request, const Respond& respond);
+void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
+void AddQueueFault(Context& api, const Request& request, const Respond& respond);
+void WriteBackup(Context& api, const Request& request, const Respond& respond);
+void GetCluster(Context& api, const Request& request, const Respond& respond);
+void HandOver(Context& api, const Request& request, const Respond& respond);
+void RaiseFormat(Context& api, const Request& request, const Respond& respond);
+
+/// UNAVAILABLE while the server starts or stops.
+Status CheckPhase(const Context& api);
+/// Why the engine of this cluster node does not reply, or OK.
+Status CheckNodeReady(const Context& api);
+
+}  // namespace sluice::admin::handlers

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/routes.h"
+
+#include "access/permission.h"
+
+namespace sluice::admin {
+
+std::span<const Route> Routes() {
+  using namespace handlers;
+  using enum access::RouteRule::Resource;
+  using enum Route::Flags;
+  using P = access::Permission;
+  // clang-format off
+  static constexpr Route kRoutes[] = {
+      // Open to all. The pages contain no data: they call the routes below and the public APIs.
+      {{"GET",    "/"}},                                  // served by the server itself,
+      {{"GET",    "/.well-known/openid-configuration"}},  // by IssuerApi
+      {{"GET",    "/jwks"}},
+      {{"GET",    "/ui*"}},                               // and by pages::Pages
+      {{"GET",    "/healthz"}, &GetHealth, kNodeLocal | kAnyPhase},
+
+      {{"GET",    "/metrics",                       P("sluice.metrics.get")},                             &GetMetrics, kNodeLocal},
+      {{"GET",    "/admin/v1/explain/*",            P("sluice.resources.explain"), kPath},                &GetExplanation},
+      {{"POST",   "/admin/v1/overview",             P("sluice.resources.overview"), kProject, "project"}, &GetOverview},
+      {{"GET",    "/admin/v1/history",              P("sluice.resources.overview")},                      &GetHistory},
+      {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
+      {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
+      {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
+      {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters},
+      {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters},
+      {{"GET",    "/admin/v1/time",                 P("sluice.time.get")},                                &GetTime},
+      {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock},
+      {{"GET",    "/admin/v1/faults",               P("sluice.faults.get")},                              &ListFaults},
+      {{"POST",   "/admin/v1/faults",               P("sluice.faults.update")},                           &AddFault, kChecksBody},
+      {{"DELETE", "/admin/v1/faults",               P("sluice.faults.update")},                           &RemoveAllFaults},
+      {{"DELETE", "/admin/v1/faults/*",             P("sluice.faults.update")},                           &RemoveFault},
+      {{"POST",   "/admin/v1/faults:*",             P("sluice.faults.update"), kBody, "queue"},           &AddQueueFault},
+      {{"POST",   "/admin/v1/backup",               P("sluice.backups.create")},                          &WriteBackup, kNodeLocal},
+      {{"GET",    "/admin/v1/cluster",              P("sluice.cluster.get")},                             &GetCluster},
+      {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver},
+      {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat},
+
+      // Unknown custom verbs, which end in 404.
+      {{"POST",   "/admin/v1/cluster:*",            P("sluice.cluster.update")}},
+      {{"POST",   "/admin/v1/dead-letters:*"}, &HandleDeadLetters, kAlwaysDenied},
+  };
+  // clang-format on
+  return kRoutes;
+}
+
+const access::RouteRule* FindRouteRule(std::string_view verb, std::string_view path) {
+  for (const Route& route : Routes()) {
+    if (!route.rule.MatchesVerb(verb) || !route.rule.MatchesPath(path)) continue;
+    return route.has(Route::kAlwaysDenied) ? nullptr : &route.rule;
+  }
+  return nullptr;
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The table of all HTTP routes outside the public APIs: verb, path, permission and handler. HttpApi
+// dispatches by it, and access control gets its rules from it.
+//
+// Constant data; any thread.
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <variant>
+
+#include "access/route_rule.h"
+#include "admin/handlers.h"
+
+namespace sluice::admin {
+
+struct Route {
+  enum Flags : std::uint8_t {
+    kNone = 0,
+    kNodeLocal = 1,     // concerns the node that receives it, so a standby does not forward it
+    kAnyPhase = 2,      // also served while the server starts or stops
+    kChecksBody = 4,    // the handler calls CheckBody itself
+    kAlwaysDenied = 8,  // by access control, like a request without a route
+  };
+
+  access::RouteRule rule;
+  /// Without a handler, HttpApi responds with 404.
+  std::variant<std::monostate, handlers::Immediate, handlers::Deferred> handler = {};
+  int flags = kNone;
+
+  [[nodiscard]] bool has(Flags flag) const { return (flags & flag) != 0; }
+};
+
+/// The first route that matches a request applies.
+[[nodiscard]] std::span<const Route> Routes();
+
+/// For access control, which denies a request if this is null.
+[[nodiscard]] const access::RouteRule* FindRouteRule(std::string_view verb, std::string_view path);
+
+}  // namespace sluice::admin

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/routes.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <variant>
+
+#include "access/roles.h"
+#include "admin/cluster_api.h"
+
+namespace sluice::admin {
+namespace {
+
+using ::testing::HasSubstr;
+
+std::string ReferencePage(const std::string& name) {
+  std::ostringstream text;
+  text << std::ifstream(SLUICE_SOURCE_DIR "/docs/reference/" + name).rdbuf();
+  return text.str();
+}
+
+/// Sluice's own roles that have the permission, except admin, which has all.
+std::string RolesWith(access::Permission permission) {
+  std::string names;
+  for (const access::Role& role : access::Roles()) {
+    const bool is_own = !role.name.starts_with("roles/") && role.name != "admin";
+    if (!is_own || !role.permissions.Has(permission)) continue;
+    names += (names.empty() ? "" : ", ") + std::string(role.name);
+  }
+  return names.empty() ? "admin" : names;
+}
+
+TEST(Routes, ARequestWithoutARouteHasNoRule) {
+  EXPECT_EQ(FindRouteRule("GET", "/admin/v1/new"), nullptr);
+  EXPECT_EQ(FindRouteRule("POST", "/admin/v1/dead-letters:new"), nullptr);
+  EXPECT_EQ(FindRouteRule("POST", "/metrics"), nullptr);
+  EXPECT_EQ(FindRouteRule("", "/metrics"), nullptr);
+  EXPECT_EQ(FindRouteRule("OST", "/admin/v1/backup"), nullptr);
+}
+
+TEST(Routes, RulesMatchHeadAndWildcards) {
+  EXPECT_EQ(FindRouteRule("HEAD", "/metrics")->permission->name(), "sluice.metrics.get");
+  EXPECT_EQ(FindRouteRule("DELETE", "/admin/v1/faults/3")->permission->name(),
+            "sluice.faults.update");
+  EXPECT_EQ(FindRouteRule("GET", "/healthz")->permission, std::nullopt);
+}
+
+TEST(Routes, NoAdminRouteIsOpenToAllOrHiddenByAnEarlierOne) {
+  for (const Route& route : Routes()) {
+    const access::RouteRule* const rule = FindRouteRule(route.rule.verb, route.rule.path);
+    EXPECT_EQ(rule, route.has(Route::kAlwaysDenied) ? nullptr : &route.rule) << route.rule.path;
+    if (rule == nullptr || !rule->path.starts_with("/admin/")) continue;
+    ASSERT_TRUE(rule->permission.has_value()) << rule->path;
+    EXPECT_TRUE(access::FindRole("admin")->permissions.Has(*rule->permission)) << rule->path;
+    EXPECT_FALSE(access::FindRole("sender")->permissions.Has(*rule->permission)) << rule->path;
+  }
+}
+
+TEST(Routes, ThePathsThatClientsUseForTheClusterHaveRoutes) {
+  EXPECT_EQ(FindRouteRule("GET", kClusterPath)->path, kClusterPath);
+  EXPECT_EQ(FindRouteRule("POST", kHandOverPath)->path, kHandOverPath);
+  EXPECT_EQ(FindRouteRule("POST", kRaiseFormatPath)->path, kRaiseFormatPath);
+}
+
+TEST(Routes, TheAccessReferenceHasExactlyTheTable) {
+  std::string table = "| Request | Permission | Roles |\n|---|---|---|\n";
+  for (const Route& route : Routes()) {
+    if (route.has(Route::kAlwaysDenied)) continue;
+    const access::RouteRule& rule = route.rule;
+    const std::string cells = rule.permission ? fmt::format("`{}` | {}", rule.permission->name(),
+                                                            RolesWith(*rule.permission))
+                                              : "open to all | ";
+    table += fmt::format("| `{} {}` | {} |\n", rule.verb, rule.path, cells);
+  }
+  EXPECT_TRUE((ReferencePage("access.md") + "\n").find(table + "\n") != std::string::npos)
+      << "docs/reference/access.md must have:\n"
+      << table;
+}
+
+TEST(Routes, TheApiReferenceAndTheTableHaveTheSameCalls) {
+  const std::string page = ReferencePage("admin-api.md");
+  for (const Route& route : Routes()) {
+    if (std::holds_alternative<std::monostate>(route.handler)) continue;
+    const std::string_view path = route.rule.path.substr(0, route.rule.path.find('*'));
+    EXPECT_THAT(page, HasSubstr(fmt::format("| `{} {}", route.rule.verb, path)));
+  }
+  std::istringstream lines(page);
+  for (std::string line; std::getline(lines, line);) {
+    // | `POST /admin/v1/backup` | writes a backup |
+    const std::size_t space = line.find(" /");
+    if (!line.starts_with("| `") || space != line.find(' ', 3) || space == std::string::npos) {
+      continue;
+    }
+    const std::string path = line.substr(space + 1, line.find('`', space) - space - 1);
+    EXPECT_NE(FindRouteRule(line.substr(3, space - 3), path), nullptr) << line;
+  }
+}
+
+}  // namespace
+}  // namespace sluice::admin
