@@ -50,7 +50,7 @@ void Authenticator::SetTokens(TokenTable tokens) {
 void Authenticator::SetKeys(const std::string& issuer, KeySet keys) {
   Update([&issuer, &keys](State& state) {
     const auto found = state.rules.issuers.find(issuer);
-    SLUICE_CHECK(found != state.rules.issuers.end(), "the issuer must be a configured one");
+    SLUICE_CHECK(found != state.rules.issuers.end(), "the issuer must be configured");
     found->second = std::move(keys);
   });
 }
@@ -111,11 +111,11 @@ Status Authenticator::Verify(const State& state, const Credentials& credentials,
   const std::string_view header = credentials.authorization;
   const std::string_view scheme = header.substr(0, kScheme.size());
   if (!IsSameHeader(scheme, kScheme))
-    return absl::UnauthenticatedError("the authorization is no bearer token");
+    return absl::UnauthenticatedError("the authorization is not a bearer token");
   const std::string_view token = header.substr(kScheme.size());
   if (token.size() > kTokenBytesMax) {
     return absl::UnauthenticatedError(
-        fmt::format("the token has {} bytes; allowed are {}", token.size(), kTokenBytesMax));
+        fmt::format("the token has {} bytes; the limit is {}", token.size(), kTokenBytesMax));
   }
   std::string hash = TokenHash(token);
   if (const Identity* const known = state.tokens.Find(hash)) {

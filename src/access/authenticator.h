@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds out who a client is, by the bearer token or the client certificate that it has shown, and
-// what it may do. A token is verified once and then found in a cache, which is bounded and forgets
-// everything when tokens, keys or bindings change.
+// Authenticates a client by its bearer token or client certificate, and computes its grants. A
+// token is verified once and then cached. The cache is bounded, and is invalidated when tokens,
+// keys or bindings change.
 //
 // Threading: thread-safe. No I/O: others read the files and call the setters.
 // Failure: UNAUTHENTICATED with the reason, for the log. The last valid tokens, keys and bindings
@@ -36,7 +36,7 @@ struct Caller {
   std::string issuer;      // of a web token, with the key that signed it
   KeySet::Key key;
   Time expires = absl::InfiniteFuture();
-  std::uint64_t version = 0;  // of the authenticator, when this was found out
+  std::uint64_t version = 0;  // of the authenticator that produced this
 };
 using CallerPtr = std::shared_ptr<const Caller>;
 
@@ -58,7 +58,8 @@ struct Trust {
 
 class Authenticator {
  public:
-  /// `issuers`: those whose tokens count, once their keys are set. `audiences`: see TokenRules.
+  /// `issuers`: those whose tokens are accepted, once their keys are set. `audiences`: see
+  /// TokenRules.
   Authenticator(const std::vector<std::string>& issuers, std::vector<std::string> audiences,
                 Trust trust = {});
   Authenticator(const Authenticator&) = delete;
@@ -80,8 +81,8 @@ class Authenticator {
 
   /// Changes with each setter. A caller of an older version may have other rights now, or none.
   [[nodiscard]] std::uint64_t version() const { return version_.load(std::memory_order_acquire); }
-  /// Whether a token has come since the last call whose key is not among those of its issuer, which
-  /// may have a new one.
+  /// Whether a token signed with an unknown key arrived since the last call; its issuer may have
+  /// rotated its keys.
   [[nodiscard]] bool TakeUnknownKey() { return has_unknown_key_.exchange(false); }
 
   static constexpr std::size_t kCallersMax = 16'384;
@@ -95,7 +96,7 @@ class Authenticator {
     TokenRules rules;
     std::uint64_t version = 0;
   };
-  /// A part of the cache with a lock of its own.
+  /// A part of the cache with its own lock.
   struct Shard {
     env::Mutex mutex;
     absl::flat_hash_map<std::string, CallerPtr> callers ABSL_GUARDED_BY(mutex);
@@ -111,7 +112,7 @@ class Authenticator {
   Shard& ShardOf(std::string_view key);
   CallerPtr FindCached(std::string_view key, Time now);
   void Cache(std::string_view key, const CallerPtr& caller);
-  /// Sets all but the rights.
+  /// Sets everything except the grants.
   Status Verify(const State& state, const Credentials& credentials, Time now, Caller* caller);
 
   const bool has_client_ca_;

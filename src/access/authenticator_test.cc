@@ -129,7 +129,7 @@ TEST_F(AuthenticatorTest, AForwardedCertificateCountsOnlyWithAClientCa) {
   EXPECT_FALSE((*anonymous)->grants.Allow(kPublish, "projects/p"));
 }
 
-TEST_F(AuthenticatorTest, AnUnknownKeyIsToldOnce) {
+TEST_F(AuthenticatorTest, AnUnknownKeyIsReportedOnce) {
   const testing::TokenSigner signer("ES256");
   const std::string token = signer.Sign({{"iss", kIssuer}, {"sub", "shop"}});
   EXPECT_THAT(Refusal("Bearer " + token), HasSubstr("could not be read"));
@@ -142,19 +142,19 @@ TEST_F(AuthenticatorTest, ACertificateCountsWithoutATokenOnly) {
   ASSERT_TRUE(caller.ok());
   EXPECT_EQ((*caller)->identity.member, "serviceAccount:shop");
   EXPECT_FALSE(Show("Bearer wrong", "shop").ok());
-  EXPECT_FALSE(Show("shop").ok()) << "a header is no certificate";
+  EXPECT_FALSE(Show("shop").ok()) << "a header is not a certificate";
 }
 
 TEST_F(AuthenticatorTest, AnonymousClientsNeedABinding) {
   EXPECT_EQ(Refusal(""), "there are no credentials");
   Bind("reader", "allUsers");
   EXPECT_EQ(Refusal(""), "accepted");
-  EXPECT_NE(Refusal("Bearer wrong"), "accepted") << "wrong credentials are no anonymity";
+  EXPECT_NE(Refusal("Bearer wrong"), "accepted") << "invalid credentials are not anonymous";
 }
 
 TEST_F(AuthenticatorTest, OtherHeadersAreRefused) {
-  EXPECT_THAT(Refusal("Basic c2hvcDpzaG9w"), HasSubstr("no bearer token"));
-  EXPECT_THAT(Refusal("Bearer"), HasSubstr("no bearer token"));
+  EXPECT_THAT(Refusal("Basic c2hvcDpzaG9w"), HasSubstr("not a bearer token"));
+  EXPECT_THAT(Refusal("Bearer"), HasSubstr("not a bearer token"));
   EXPECT_THAT(Refusal("Bearer "), HasSubstr("unknown"));
   EXPECT_THAT(Refusal("Bearer " + std::string(kTokenBytesMax, 'a')), HasSubstr("unknown"));
   EXPECT_THAT(Refusal("Bearer " + std::string(kTokenBytesMax + 1, 'a')), HasSubstr("8193 bytes"));

@@ -107,8 +107,8 @@ inline constexpr std::array kPublisherRules{
     CallRule{"DetachSubscription", Permission("pubsub.topics.detachSubscription")},
 };
 
-// Google's service publishes dead letters with an account of its own; here the right to publish
-// them is that of whoever names the topic.
+// Google's service publishes dead letters with an account of its own; here the caller that sets the
+// topic needs the right to publish to it.
 inline constexpr std::array kSubscriberRules{
     CallRule{"CreateSubscription",
              Permission("pubsub.subscriptions.create"),

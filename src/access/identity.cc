@@ -28,7 +28,7 @@ Status CheckMember(std::string_view member) {
     if (member.starts_with(kind) && member.size() > kind.size()) return absl::OkStatus();
   }
   return InvalidArgument(
-      "\"{}\" is no member: write user:EMAIL, serviceAccount:NAME, group:NAME, domain:DOMAIN, "
+      "\"{}\" is not a member: write user:EMAIL, serviceAccount:NAME, group:NAME, domain:DOMAIN, "
       "allAuthenticatedUsers or allUsers",
       member);
 }

@@ -22,7 +22,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kRsaBitsMin = 2048;
-constexpr int kRsaBitsMax = 8192;  // a verification takes time
+constexpr int kRsaBitsMax = 8192;  // bounds the time to verify
 constexpr std::size_t kCoordinateBytes = 32;
 
 template <auto function>
@@ -135,12 +135,12 @@ std::string ToDer(std::string_view signature) {
 
 StatusOr<KeySet> KeySet::Parse(std::string_view json) {
   if (json.size() > kKeySetBytesMax) {
-    return InvalidArgument("the key set has {} bytes; allowed are {}", json.size(),
+    return InvalidArgument("the key set has {} bytes; the limit is {}", json.size(),
                            kKeySetBytesMax);
   }
   const Json document = Json::parse(json, nullptr, /*allow_exceptions=*/false);
   if (!document.is_object() || !document.contains("keys") || !document["keys"].is_array()) {
-    return InvalidArgument("it is no JSON Web Key Set: an object with the list `keys`");
+    return InvalidArgument("it is not a JSON Web Key Set: expected an object with the list `keys`");
   }
   KeySet set;
   for (const Json& each : document["keys"]) {

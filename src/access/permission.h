@@ -95,7 +95,7 @@ class Permission {
   /// The permission of that name. A name that is not in the list does not compile.
   consteval explicit Permission(std::string_view name)
       : index_(static_cast<std::uint8_t>(IndexOf(name))) {
-    if (index_ == kPermissionNames.size()) throw "there is no permission of this name";
+    if (index_ == kPermissionNames.size()) throw "unknown permission";
   }
   [[nodiscard]] static std::optional<Permission> Find(std::string_view name) {
     const std::size_t index = IndexOf(name);
@@ -135,7 +135,7 @@ class PermissionSet {
         if (fits) words_[i / kBits] |= std::uint64_t{1} << (i % kBits);
         is_used |= fits;
       }
-      if (!is_used) throw "there is no permission of this name";
+      if (!is_used) throw "unknown permission";
     }
   }
 

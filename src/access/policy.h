@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Who has which role on which resources, and what follows from it for one caller.
+// Role bindings, and the grants that they give one caller.
 //
-// Threading: immutable values. Failure: what no binding allows is refused.
+// Threading: immutable values. Failure: anything that no binding allows is denied.
 
 #include <string>
 #include <string_view>

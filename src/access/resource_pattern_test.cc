@@ -27,7 +27,7 @@ TEST(ResourcePattern, AWildcardStaysWithinItsSegment) {
   EXPECT_FALSE(Covers("projects/a*", "projects"));
   EXPECT_FALSE(Covers("projects/*/queues/q", "projects/p/locations/l/queues/q"));
   EXPECT_TRUE(Covers("projects/shop-*", "projects/shop-eu/locations/l/queues/q/tasks/t"));
-  EXPECT_FALSE(Covers("projects/*", "")) << "the server is no project";
+  EXPECT_FALSE(Covers("projects/*", "")) << "the server is not a project";
 }
 
 TEST(ResourcePattern, AStarAloneIsEverything) {

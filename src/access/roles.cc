@@ -42,7 +42,8 @@ constexpr PermissionSet kProjectViewer =
     kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get"};
 
 constexpr std::array kRoles{
-    Role{"reader", "sees everything, also the content of tasks and messages, and changes nothing",
+    Role{"reader",
+         "reads everything, including the content of tasks and messages, and changes nothing",
          kReader},
     Role{"sender", "creates tasks and publishes messages",
          kEnqueuer | kPublisher |
@@ -60,26 +61,25 @@ constexpr std::array kRoles{
     Role{"roles/cloudtasks.taskDeleter", "deletes tasks", PermissionSet{"cloudtasks.tasks.delete"}},
     Role{"roles/cloudtasks.taskRunner", "runs tasks now",
          PermissionSet{"cloudtasks.tasks.fullView", "cloudtasks.tasks.run"}},
-    Role{"roles/cloudtasks.viewer", "sees queues and tasks", kTasksViewer},
+    Role{"roles/cloudtasks.viewer", "reads queues and tasks", kTasksViewer},
 
-    Role{"roles/pubsub.admin", "everything of Pub/Sub", PermissionSet{"pubsub.*"}},
-    Role{"roles/pubsub.editor", "everything of Pub/Sub except access policies",
+    Role{"roles/pubsub.admin", "all of Pub/Sub", PermissionSet{"pubsub.*"}},
+    Role{"roles/pubsub.editor", "all of Pub/Sub except access policies",
          PermissionSet{"pubsub.*"} - kPolicies},
     Role{"roles/pubsub.publisher", "publishes messages", kPublisher},
     Role{"roles/pubsub.subscriber", "receives messages, attaches subscriptions, seeks",
          kSubscriber},
-    Role{"roles/pubsub.viewer", "sees topics, subscriptions, snapshots and schemas", kPubsubViewer},
+    Role{"roles/pubsub.viewer", "reads topics, subscriptions, snapshots and schemas",
+         kPubsubViewer},
 
-    Role{"roles/iam.serviceAccountUser",
-         "has tokens of service accounts sent with tasks and pushes",
+    Role{"roles/iam.serviceAccountUser", "attaches tokens of service accounts to tasks and pushes",
          PermissionSet{"iam.serviceAccounts.actAs"}},
 
-    Role{"roles/viewer", "sees everything of both APIs", kProjectViewer},
+    Role{"roles/viewer", "reads everything in both APIs", kProjectViewer},
     Role{"roles/editor", "both APIs except access policies and encryption keys",
          PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"} - kPolicies -
              PermissionSet{"cloudtasks.cmekConfig.update"}},
-    Role{"roles/owner", "everything of both APIs",
-         PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"}},
+    Role{"roles/owner", "all of both APIs", PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"}},
 };
 
 }  // namespace

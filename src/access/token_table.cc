@@ -16,7 +16,7 @@
 namespace sluice::access {
 namespace {
 
-constexpr std::string_view kPrefix = "sluice_";  // for scanners that look for lost secrets
+constexpr std::string_view kPrefix = "sluice_";  // for scanners that look for leaked secrets
 constexpr std::size_t kHashDigits = std::size_t{2} * SHA256_DIGEST_LENGTH;
 constexpr std::string_view kSpaces = " \t\r";
 
@@ -25,7 +25,7 @@ bool IsHash(std::string_view text) {
          text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-/// Whether the text can stand in a line as one word.
+/// Whether the text can be one word of a line.
 Status CheckWord(std::string_view word) {
   const bool is_word = !word.empty() && std::ranges::all_of(word, [](char c) {
     return static_cast<unsigned char>(c) > ' ' && c != '\x7f';
@@ -38,7 +38,8 @@ StatusOr<std::pair<std::string, Identity>> ParseLine(std::string_view line) {
   std::vector<std::string> words = absl::StrSplit(absl::string_view(line.data(), line.size()),
                                                   absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
   if (words.size() < 2 || !IsHash(words[1])) {
-    return InvalidArgument("expected MEMBER SHA256 [GROUP...]; `sluice token create` makes a line");
+    return InvalidArgument(
+        "expected MEMBER SHA256 [GROUP...]; `sluice token create` prints such a line");
   }
   Identity identity{MemberOf(words[0]), {words.begin() + 2, words.end()}};
   return std::pair(std::move(words[1]), std::move(identity));

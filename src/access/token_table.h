@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Bearer tokens of a file, which has their SHA-256 alone. A token is 256 random bits, so that its
+// Bearer tokens from a file that stores only their SHA-256. A token is 256 random bits, so that its
 // hash needs neither salt nor a slow function.
 //
 // A line has the member, the hash in hexadecimal digits, and the names of groups:
 //
 //   serviceAccount:shop 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 billing
 //
-// Empty lines and those that begin with `#` mean nothing. Two lines may have the same member, for
-// the time in which clients get a new token.
+// Empty lines and those that begin with `#` are ignored. Two lines may have the same member, which
+// allows tokens to be rotated.
 //
 // Threading: immutable. Failure: INVALID_ARGUMENT with the number of the line, never with its text.
 

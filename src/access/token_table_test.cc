@@ -20,7 +20,7 @@ std::string TableRefusal(std::string_view text) {
   return std::string(Message(TokenTable::Parse(text).status()));
 }
 
-TEST(TokenTable, AMadeTokenIsFoundByItsLine) {
+TEST(TokenTable, AGeneratedTokenIsFoundByItsLine) {
   const NewToken shop = Make("shop", {"billing", "eu"});
   const NewToken alice = Make("alice@example.com");
   EXPECT_THAT(shop.line, Not(HasSubstr(shop.token))) << "the file must not have the secret";

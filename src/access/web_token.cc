@@ -25,7 +25,7 @@ struct Parts {
   std::string signature;
 };
 
-/// One part of a token as a JSON object; a discarded value if it is none.
+/// One part of a token as a JSON object; a discarded value if it is not one.
 Json ObjectIn(std::string_view part) {
   std::string text;
   if (!absl::WebSafeBase64Unescape(absl::string_view(part.data(), part.size()), &text)) {
@@ -46,7 +46,7 @@ StatusOr<Parts> Split(std::string_view token) {
   const bool has_signature = absl::WebSafeBase64Unescape(
       absl::string_view(signature.data(), signature.size()), &parts.signature);
   if (!has_signature || parts.header.is_discarded() || parts.claims.is_discarded()) {
-    return absl::UnauthenticatedError("the token is damaged");
+    return absl::UnauthenticatedError("the token is malformed");
   }
   return parts;
 }
@@ -75,7 +75,7 @@ std::optional<Time> TimeIn(const Json& claims, const char* member) {
 
 StatusOr<Time> CheckTimes(const Json& claims, Time now) {
   const std::optional<Time> expires = TimeIn(claims, "exp");
-  if (!expires) return absl::UnauthenticatedError("the token has no valid time of expiry");
+  if (!expires) return absl::UnauthenticatedError("the token has no valid expiration time");
   if (now >= *expires + kClockSkew) return absl::UnauthenticatedError("the token has expired");
   for (const char* const member : {"nbf", "iat"}) {
     if (!claims.contains(member)) continue;
@@ -127,7 +127,7 @@ StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer,
         "the token has no sub, and its email is not verified (see access.trusted_email_issuers)");
   }
   if (name.empty() || name.size() > kNameBytesMax)
-    return absl::UnauthenticatedError("the token names nobody");
+    return absl::UnauthenticatedError("the token has no subject");
   identity.member = MemberOf(name);
   identity.groups = TextsIn(claims, "groups");
   return identity;
@@ -143,15 +143,15 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
   const std::string issuer = TextIn(parts.claims, "iss");
   const auto keys = rules.issuers.find(issuer);
   if (keys == rules.issuers.end())
-    return absl::UnauthenticatedError("the token is of an unknown issuer");
+    return absl::UnauthenticatedError("the token is from an unknown issuer");
   if (parts.header.contains("crit"))
-    return absl::UnauthenticatedError("the token demands an unknown extension");
+    return absl::UnauthenticatedError("the token requires an unknown extension");
   if (keys->second.is_revoked()) {
     *has_unknown_key = true;
     return absl::UnauthenticatedError(fmt::format("{} has revoked its keys", issuer));
   }
   if (keys->second.size() == 0) {
-    // Clients try again, unlike after UNAUTHENTICATED.
+    // Clients retry this, unlike after UNAUTHENTICATED.
     *has_unknown_key = true;
     return Status(absl::StatusCode::kUnavailable,
                   fmt::format("the keys of {} could not be read", issuer));
@@ -161,10 +161,11 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
   if (key == nullptr) {
     *has_unknown_key = true;
     return absl::UnauthenticatedError(
-        fmt::format("{} has no key of this id and algorithm", issuer));
+        fmt::format("{} has no key with this id and algorithm", issuer));
   }
   if (!IsSignatureValid(*key, parts.signed_text, parts.signature)) {
-    return absl::UnauthenticatedError(fmt::format("the signature is not that of {}", issuer));
+    return absl::UnauthenticatedError(
+        fmt::format("the signature does not match the key of {}", issuer));
   }
   Verified verified;
   SLUICE_ASSIGN_OR_RETURN(verified.expires, CheckTimes(parts.claims, now));

@@ -95,7 +95,7 @@ TEST_F(WebTokenTest, UnsignedAndForgedTokensAreRefused) {
   }
 }
 
-TEST_F(WebTokenTest, TimesCountWithTheClockSkew) {
+TEST_F(WebTokenTest, TimesAllowForClockSkew) {
   const auto at = [this](const char* claim, std::int64_t offset) {
     return Refusal(rsa_->Sign(Claims({{claim, kNow + offset}})));
   };
@@ -104,9 +104,9 @@ TEST_F(WebTokenTest, TimesCountWithTheClockSkew) {
   EXPECT_EQ(at("iat", 60), "accepted");
   EXPECT_THAT(at("iat", 61), HasSubstr("not valid yet"));
   EXPECT_THAT(at("nbf", 61), HasSubstr("not valid yet"));
-  EXPECT_THAT(Refusal(rsa_->Sign(Without("exp"))), HasSubstr("expiry"));
+  EXPECT_THAT(Refusal(rsa_->Sign(Without("exp"))), HasSubstr("expiration time"));
   for (const Json& time : {Json("9999999999"), Json(1e300), Json(-1)}) {
-    EXPECT_THAT(Refusal(rsa_->Sign(Claims({{"exp", time}}))), HasSubstr("expiry")) << time;
+    EXPECT_THAT(Refusal(rsa_->Sign(Claims({{"exp", time}}))), HasSubstr("expiration time")) << time;
   }
 }
 

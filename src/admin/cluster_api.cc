@@ -16,7 +16,7 @@ using front::cluster::Standby;
 using front::net::HttpResponse;
 using Json = nlohmann::json;
 
-/// Operators ask when something is wrong, and should not wait for a frozen owner.
+/// Operators call this during incidents, and should not wait for a frozen owner.
 constexpr Duration kOwnerViewTimeout = absl::Seconds(1);
 
 std::string_view NameOfState(Standby::State state) {
@@ -55,7 +55,7 @@ Status ClusterApi::CheckReady() const {
     return Unavailable("this node is a standby; the cluster has no owner at the moment");
   }
   if (!parts_.router->is_serving()) return Unavailable("this node is taking over");
-  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not answer");
+  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not respond");
   return {};
 }
 
@@ -111,7 +111,7 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
   std::string to = json.value("to", "");
   SLUICE_RETURN_IF_ERROR(CheckReady());
   if (to == parts_.router->link().self().address) {
-    return FailedPrecondition("{} is the owner already", to);
+    return FailedPrecondition("{} is already the owner", to);
   }
   SLUICE_RETURN_IF_ERROR(
       parts_.router->roster().CheckSuccessor(to, std::chrono::steady_clock::now()));

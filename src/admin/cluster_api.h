@@ -42,13 +42,13 @@ class ClusterApi {
   };
   explicit ClusterApi(Dependencies dependencies) : parts_(std::move(dependencies)) {}
 
-  /// UNAVAILABLE with the reason, unless this node serves and has its lease.
+  /// UNAVAILABLE with the reason, unless this node is serving and holds its lease.
   Status CheckReady() const;
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
-  /// A standby asks the owner, and shows its own view if that does not answer.
+  /// A standby queries the owner, and falls back to its own view.
   void Show(const front::net::HttpRequest& request, const Respond& respond) const;
-  /// Answers when the hand-over begins.
+  /// Responds when the hand-over begins.
   void HandOver(std::string_view body, const Respond& respond) const;
   /// `worker` waits for the journal.
   void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;

@@ -70,7 +70,7 @@ Status ReadPage(const Json& json, DeadLetterRequest* request) {
     const auto micros = ParseNumber<std::int64_t>(std::string_view(token).substr(0, dot));
     const auto sequence = ParseNumber<core::Sequence>(std::string_view(token).substr(dot + 1));
     if (!micros || !sequence) {
-      return InvalidArgument("page_token: \"{}\" was not given by this server", token);
+      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
     }
     request->selection.after = core::DeadLetterCursor{FromMicros(*micros), *sequence};
   }
@@ -103,7 +103,7 @@ Json LetterToJson(const QueueName& queue, const core::DeadLetter& letter, bool i
     // An attempt without a response was interrupted by a crash (docs/adr/0006).
     json["last_message"] = progress.last_attempt->response_time
                                ? progress.last_attempt->status.message
-                               : "the server stopped before an answer came";
+                               : "the server stopped before a response arrived";
   }
   if (!is_full) return json;
   Json headers = Json::object();
@@ -185,10 +185,11 @@ class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
     if (!status.ok()) {
       const std::uint64_t done = sent_count_ + deleted_count_;
       return respond_(ErrorResponse(
-          done == 0 ? status
-                    : Status(status.code(), fmt::format("{} of the dead letters are done, the "
-                                                        "rest is as it was: {}",
-                                                        done, Message(status)))));
+          done == 0
+              ? status
+              : Status(status.code(),
+                       fmt::format("{} dead letters were processed and the rest are unchanged: {}",
+                                   done, Message(status)))));
     }
     Json json = Json::object();
     if (request_.verb == Verb::kList) {
@@ -250,7 +251,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
   if (json.contains("last_status")) {
     const Json& status = json["last_status"];
     if (!status.is_number_integer() || status < 0 || status > 999) {
-      return InvalidArgument("last_status: {} is no HTTP status, nor 0 for no answer",
+      return InvalidArgument("last_status: {} is neither an HTTP status nor 0 for no response",
                              status.dump());
     }
     selection.last_status = status.get<std::int32_t>();
@@ -258,7 +259,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
   const bool has_filter = selection.ended_from || selection.ended_before || selection.last_status;
   const bool has_page = json.contains("page_size") || json.contains("page_token");
   if (!selection.sequences.empty() && (has_filter || has_page)) {
-    return InvalidArgument("ids: go alone, without a filter or pages");
+    return InvalidArgument("ids: cannot be combined with a filter or paging");
   }
   if (is_list) {
     SLUICE_RETURN_IF_ERROR(ReadPage(json, &request));
@@ -266,7 +267,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
   }
   SLUICE_ASSIGN_OR_RETURN(const bool is_all, OptionalFlag(json, "all"));
   if (is_all == (has_filter || !selection.sequences.empty())) {
-    return InvalidArgument("say which dead letters: ids, a filter, or all, one of them");
+    return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
   }
   selection.count_max = kLettersPerStep;
   return request;

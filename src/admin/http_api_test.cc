@@ -292,7 +292,8 @@ TEST_F(HttpApiTest, VirtualTimeAdvancesByADurationOrToATime) {
             "2030-01-31T10:00:10Z");
   EXPECT_EQ(Post("/admin/v1/time:advance", R"({"to":"2030-01-31T11:00:00Z"})").json()["now"],
             "2030-01-31T11:00:00Z");
-  EXPECT_EQ(clock_.Read().passed, absl::Seconds(10)) << "data from later must not go as far again";
+  EXPECT_EQ(clock_.Read().passed, absl::Seconds(10))
+      << "setting the time must not count as elapsed time";
   const AdminResponse back = Post("/admin/v1/time:advance", R"({"to":"2030-01-31T10:30:00Z"})");
   EXPECT_EQ(back.status, 400);
   EXPECT_EQ(back.json()["error"]["status"], "FAILED_PRECONDITION");
@@ -314,7 +315,7 @@ TEST_F(HttpApiTest, ABodyMustBeJsonAndSmall) {
   EXPECT_EQ(clock_.Now(), absl::FromUnixSeconds(kNowSeconds));
 }
 
-TEST_F(HttpApiTest, BackupGoesToTheEngineWithAnAbsolutePath) {
+TEST_F(HttpApiTest, BackupNeedsAnAbsolutePath) {
   EXPECT_EQ(Post("/admin/v1/backup", R"({"dir":"/tmp/copy"})").status, 200);
   EXPECT_THAT(engine_.backup_dirs, ElementsAre("/tmp/copy"));
   engine_.backup_status = AlreadyExists("/tmp/copy exists");
@@ -328,7 +329,7 @@ TEST_F(HttpApiTest, BackupGoesToTheEngineWithAnAbsolutePath) {
   EXPECT_EQ(engine_.backup_dirs.size(), 2u);
 }
 
-TEST_F(HttpApiTest, EachBackupIsLoggedAlsoOneThatFailed) {
+TEST_F(HttpApiTest, SuccessfulAndFailedBackupsAreLogged) {
   std::string lines;
   telemetry::Logger log(telemetry::LogLevel::kInfo, telemetry::LogFormat::kText, clock_,
                         [&lines](std::string_view line) { lines += line; });

@@ -34,7 +34,7 @@ const std::string& ProjectOf(const SubscriptionStats& row) { return row.name.pro
 const std::string& IdOf(const NamedStats& row) { return row.name.queue_id; }
 const std::string& IdOf(const SubscriptionStats& row) { return row.name.id; }
 
-/// Rows with a smaller rank come first; a time that is not known is the last.
+/// Rows with a smaller rank come first; an unknown time comes last.
 using Rank = std::uint64_t;
 
 Rank RankOf(const std::optional<Time>& time) {
@@ -62,7 +62,7 @@ Rank RankOf(Order order, const SubscriptionStats& row) {
   return order == Order::kOldest ? RankOf(row.oldest_unacked) : 0;
 }
 
-/// Which rows a request shows, and what all rows that it selects have in sum.
+/// The rows on the requested page, and totals over all matching rows.
 template <typename Row>
 struct Selection {
   std::vector<const Row*> page;
@@ -74,12 +74,12 @@ template <typename Row, typename Visit>
 Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows,
                       const Visit& is_wanted) {
   Selection<Row> selection;
-  // Rows come in name order, which their addresses keep among rows of the same rank.
+  // Rows are in name order, so comparing their addresses breaks ties by name.
   std::vector<std::pair<Rank, const Row*>> wanted;
   const std::string* last_project = nullptr;
   for (const Row& row : rows) {
     const std::string& project = ProjectOf(row);
-    // Before it is listed: whoever asks may have no role for other projects.
+    // Filter first: the caller may have no role on other projects.
     if (!request.project.empty() && request.project != project) continue;
     if ((last_project == nullptr || *last_project != project) &&
         selection.projects.size() < kProjectsMax) {
@@ -154,7 +154,7 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   if (!token.empty()) {
     const auto offset = ParseNumber<std::uint32_t>(token);
     if (!offset) {
-      return InvalidArgument("page_token: \"{}\" was not given by this server", token);
+      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
     }
     request.offset = *offset;
   }
@@ -197,19 +197,19 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
   json["dead_letters"] = sum.dead_letter_count;
 
   std::vector<engine::Command> commands;
-  std::vector<core::QueueStats> figures;
+  std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {
     commands.emplace_back(engine::GetQueue{row->name});
-    figures.push_back(row->stats);
+    stats.push_back(row->stats);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), figures = std::move(figures),
+            [this, json = std::move(json), stats = std::move(stats),
              respond](const std::vector<engine::Reply>& replies) mutable {
               json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
                 json["queues"].push_back(
-                    QueueToJson(std::get<core::Queue>(*replies[i]), figures[i], engine_.now()));
+                    QueueToJson(std::get<core::Queue>(*replies[i]), stats[i], engine_.now()));
               }
               respond(JsonResponse(200, json));
             });

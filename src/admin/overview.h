@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/overview: queues or subscriptions with their figures and what each waits for, one
-// page of them in the wanted order.
+// POST /admin/v1/overview: queues or subscriptions with their statistics and what each waits for,
+// one page at a time in the requested order.
 //
 // A request reads the statistics of all (stats_scan.h), which are in memory, and explains only the
 // rows of its page.
 //
-// Threading: any thread; answers come on the worker, or at once for an invalid request.
-// Ownership: engine and worker outlive the answers, and so does this. Failure: errors are JSON
+// Threading: any thread; `respond` runs on the worker, or at once for an invalid request.
+// Ownership: engine and worker outlive the responses, and so does this. Failure: errors are JSON
 // responses.
 
 #include <cstddef>

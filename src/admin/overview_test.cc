@@ -121,7 +121,7 @@ TEST_F(OverviewTest, FindsSubscriptionsThatHoldDeadLettersOfOthers) {
               ElementsAre("reader", "failing", "unused"));
 }
 
-TEST_F(OverviewTest, RefusesWhatItDoesNotKnow) {
+TEST_F(OverviewTest, RejectsInvalidRequests) {
   for (const auto& [member, value] :
        std::vector<std::pair<std::string, Json>>{{"kind", "topics"},
                                                  {"order_by", "colour"},

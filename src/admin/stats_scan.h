@@ -2,8 +2,8 @@
 #pragma once
 
 // Reads the statistics of all queues or of all subscriptions for a page. The lane serves other
-// commands between its steps, and there is one scan at a time, however many pages ask: those that
-// ask while one runs share the next.
+// commands between its steps, and there is one scan at a time, however many callers there are:
+// those that arrive during a scan share the next.
 //
 // Threading: any thread; callbacks run on the worker. Ownership: engine and worker outlive the
 // callbacks, and so does this. Failure: the status of the command that failed.
@@ -20,20 +20,20 @@
 
 namespace sluice::admin {
 
-/// Queues or subscriptions in one command. The lane takes about half a millisecond for as many.
+/// Queues or subscriptions in one command. That many take the lane about half a millisecond.
 inline constexpr std::size_t kStatsPerStep = 500;
 
 /// `Row` is engine::NamedStats or core::SubscriptionStats.
 template <typename Row>
 class StatsScan {
  public:
-  /// In name order; shared with others who asked.
+  /// In name order; shared between callers.
   using Rows = std::shared_ptr<const std::vector<Row>>;
   using Done = std::function<void(const StatusOr<Rows>&)>;
 
   StatsScan(engine::Engine& engine, env::Executor& worker) : engine_(engine), worker_(worker) {}
 
-  /// What was done before this call is in the statistics.
+  /// The statistics include everything that completed before this call.
   void Run(Done done);
 
  private:
@@ -47,7 +47,7 @@ class StatsScan {
   env::Mutex mutex_;
   std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // for the next scan
   bool is_running_ ABSL_GUARDED_BY(mutex_) = false;
-  // Of the running scan, whose steps follow each other.
+  // State of the running scan, whose steps never overlap.
   std::vector<Done> served_;
   std::vector<Row> rows_;
 };

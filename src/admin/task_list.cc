@@ -137,7 +137,7 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const auto after = ParseNumber<core::Sequence>(token);
-    if (!after) return InvalidArgument("page_token: \"{}\" was not given by this server", token);
+    if (!after) return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
     request.after = *after;
   }
   return request;

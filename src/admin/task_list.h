@@ -8,7 +8,7 @@
 // be short or empty without being the last.
 //
 // Threading: `respond` runs on the worker, or at once for an invalid request. Ownership: engine and
-// worker outlive the answer. Failure: errors are JSON responses.
+// worker outlive the response. Failure: errors are JSON responses.
 
 #include <cstddef>
 #include <optional>

@@ -102,7 +102,7 @@ TEST_F(TaskListTest, OneCallReadsABoundedNumberOfTasks) {
   EXPECT_THAT(Ids(second), ElementsAre("wanted"));
 }
 
-TEST_F(TaskListTest, RefusesWhatItDoesNotKnow) {
+TEST_F(TaskListTest, RejectsInvalidRequests) {
   for (const Json& request :
        {Json{{"state", "LOST"}}, Json{{"page_size", kTaskPageMax + 1}}, Json{{"page_token", "x"}},
         Json{{"filter", 1}}, Json{{"order", "name"}}}) {

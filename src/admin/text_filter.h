@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The filter that people type to find a name: it matches texts that contain it, whatever the case
-// of ASCII letters. An empty one matches all.
+// A substring filter that ignores the case of ASCII letters. An empty one matches everything.
 //
 // Threading: immutable.
 

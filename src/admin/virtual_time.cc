@@ -52,9 +52,9 @@ front::net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
 
 front::net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
   if (clock == nullptr) {
-    return ErrorResponse(Status(absl::StatusCode::kPermissionDenied,
-                                "this server runs on real time; start it with --virtual-time to "
-                                "move time by hand"));
+    return ErrorResponse(Status(
+        absl::StatusCode::kPermissionDenied,
+        "this server runs on real time; start it with --virtual-time to advance time manually"));
   }
   const auto move = MoveOf(body, clock->Now());
   if (!move.ok()) return ErrorResponse(move.status());

@@ -34,7 +34,7 @@ StatusOr<bool> ParseBool(std::string_view text) {
 StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t min, std::int64_t max) {
   const auto value = ParseNumber<std::int64_t>(text);
   if (!value) {
-    return InvalidArgument("\"{}\" is not a whole number; allowed are {} to {}", text, min, max);
+    return InvalidArgument("\"{}\" is not a whole number; the range is {} to {}", text, min, max);
   }
   if (*value < min || *value > max) {
     return InvalidArgument("{} is outside {} to {}", *value, min, max);
@@ -45,7 +45,7 @@ StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t min, std
 StatusOr<double> ParseDouble(std::string_view text, double min, double max) {
   const auto value = ParseNumber<double>(text);
   if (!value || !std::isfinite(*value)) {
-    return InvalidArgument("\"{}\" is not a number; allowed are {} to {}", text, min, max);
+    return InvalidArgument("\"{}\" is not a number; the range is {} to {}", text, min, max);
   }
   if (*value < min || *value > max) {
     return InvalidArgument("{} is outside {} to {}", *value, min, max);

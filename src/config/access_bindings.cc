@@ -35,7 +35,7 @@ class BindingReader {
       ForEach(value, key, "a role such as sender", [this](const std::string& text) -> Status {
         const access::Role* const role = access::FindRole(text);
         if (role == nullptr) {
-          return InvalidArgument("\"{}\" is no role; docs/reference/access.md lists them", text);
+          return InvalidArgument("\"{}\" is not a role; docs/reference/access.md lists them", text);
         }
         binding_.permissions = binding_.permissions | role->permissions;
         has_role_ = true;

@@ -46,8 +46,8 @@ TEST(AccessBindings, ErrorsHaveTheirPosition) {
     - {role: admin, members: ["user:a"], resources: []}
     - {rolle: admin, members: ["user:a"]}
 )");
-  EXPECT_THAT(errors, HasSubstr("f:3:14: access.bindings[0].role: \"king\" is no role"));
-  EXPECT_THAT(errors, HasSubstr("access.bindings[0].members: \"alice\" is no member"));
+  EXPECT_THAT(errors, HasSubstr("f:3:14: access.bindings[0].role: \"king\" is not a role"));
+  EXPECT_THAT(errors, HasSubstr("access.bindings[0].members: \"alice\" is not a member"));
   EXPECT_THAT(errors, HasSubstr("access.bindings[0].resources: \"shop\" names no resources"));
   EXPECT_THAT(errors, HasSubstr("access.bindings[1]: needs role and members"));
   EXPECT_THAT(errors, HasSubstr("access.bindings[2].resources: the list is empty"));

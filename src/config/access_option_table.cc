@@ -21,11 +21,10 @@ void AddAccessOptions(std::vector<Option>* table) {
   using O = ServerOptions;
   using A = AccessOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(TextOption(
-      "access.tokens", "FILE",
-      "Bearer tokens of clients, as `sluice token create` prints them; read again when it "
-      "changes.",
-      &O::access, &A::tokens));
+  add(TextOption("access.tokens", "FILE",
+                 "Bearer tokens of clients, as `sluice token create` prints them; reloaded when "
+                 "the file changes.",
+                 &O::access, &A::tokens));
   add(TextOption("access.client_ca", "FILE",
                  "Issuers of client certificates (PEM), whose names become identities.", &O::access,
                  &A::client_ca));
@@ -34,7 +33,7 @@ void AddAccessOptions(std::vector<Option>* table) {
                  ParseIssuers, &O::access, &A::issuers));
   add(ListOption(
       "access.audiences", "AUDIENCE",
-      "What these tokens must be for: an audience, or a scope where they have none.",
+      "Accepted audiences of these tokens, or scopes for tokens without an audience.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
   add(ListOption(
       "access.trusted_email_issuers", "ISSUER",
@@ -45,12 +44,13 @@ void AddAccessOptions(std::vector<Option>* table) {
       "access.keys_max_age", absl::Seconds(1), absl::Hours(24 * 365),
       "How long the keys of an issuer remain valid while its key set cannot be read.", &O::access,
       &A::keys_max_age));
-  add(SwitchOption("access.iam_policies",
-                   "Enforce the access policies that SetIamPolicy stores, beside access.bindings.",
-                   &O::access, &A::iam_policies));
+  add(SwitchOption(
+      "access.iam_policies",
+      "Enforce the access policies that SetIamPolicy stores, in addition to access.bindings.",
+      &O::access, &A::iam_policies));
   add(SwitchOption("access.require_act_as",
-                   "Callers need iam.serviceAccounts.actAs on a service account to have its tokens "
-                   "sent with tasks and pushes.",
+                   "Callers need iam.serviceAccounts.actAs on a service account to attach its "
+                   "tokens to tasks and pushes.",
                    &O::access, &A::require_act_as));
 }
 

@@ -11,7 +11,7 @@ StatusOr<IssuerKeys> ParseIssuerKeys(std::string_view text) {
                   std::string(text.substr(std::min(end + 1, text.size())))};
   if (!keys.issuer.empty() && !keys.keys.empty()) return keys;
   return InvalidArgument(
-      "\"{}\" is no issuer with its keys: write ISSUER=FILE or ISSUER=URL, such as "
+      "\"{}\" is not an issuer with its keys: write ISSUER=FILE or ISSUER=URL, such as "
       "https://accounts.google.com=https://www.googleapis.com/oauth2/v3/certs",
       text);
 }

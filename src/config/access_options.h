@@ -27,7 +27,7 @@ struct AccessOptions {
   bool iam_policies = false;
   bool require_act_as = false;
 
-  /// Whether clients can show who they are.
+  /// Whether any authentication method is configured.
   [[nodiscard]] bool has_identities() const {
     return !client_ca.empty() || !tokens.empty() || !issuers.empty();
   }

@@ -33,36 +33,36 @@ void AddClusterOptions(std::vector<Option>* table) {
                  &O::cluster, &C::journal_properties));
   add(ParsedTextOption(
       "advertise", "HOST:PORT",
-      "Where other nodes reach this one. The first address it listens on when empty.",
+      "Address at which other nodes reach this one. Defaults to the first listen address.",
       ParseAdvertised, &O::cluster, &C::advertise));
   add(ParsedTextOption("cluster.name", "NAME",
-                       "A journal of a cluster with another name is refused.", ParseClusterName,
-                       &O::cluster, &C::name));
-  add(DurationOption("cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
-                     "How long an owner answers without its journal. A standby takes over after "
-                     "one and a half times as long.",
-                     &O::cluster, &C::lease));
+                       "Name of the cluster. A journal with another name is rejected.",
+                       ParseClusterName, &O::cluster, &C::name));
+  add(DurationOption(
+      "cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
+      "How long an owner keeps serving without reaching its journal. A standby takes over after "
+      "one and a half times as long.",
+      &O::cluster, &C::lease));
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
                      "Under heavy load, how long calls may wait to share a write to the journal.",
                      &O::cluster, &C::linger));
-  add(IntegerOption(
-      "cluster.format", 1, journal::kFormatNewest,
-      "The newest format that this node takes, and that of a cluster which it founds.", &O::cluster,
-      &C::format));
+  add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
+                    "The newest journal format that this node accepts, and the format of a cluster "
+                    "that it creates.",
+                    &O::cluster, &C::format));
   add(TextOption("cluster.ca", "FILE",
-                 "Issuers of the other nodes' certificates (PEM). Those of the system when empty.",
+                 "Issuers of the other nodes' certificates (PEM). Defaults to the system's.",
                  &O::cluster, &C::ca));
   add(SwitchOption("cluster.skip_topic_check",
                    "Do not check the settings and the replication factor of the topic, for brokers "
                    "that do not report them.",
                    &O::cluster, &C::skip_topic_check));
+  add(NotInFile(SwitchOption("cluster.adopt",
+                             "Create a cluster on an empty journal from this server's data.",
+                             &O::cluster, &C::adopt)));
   add(NotInFile(SwitchOption(
-      "cluster.adopt", "Found a cluster on an empty journal with the data that this server has.",
-      &O::cluster, &C::adopt)));
-  add(NotInFile(
-      SwitchOption("cluster.detach",
-                   "Run the data of a node without a journal. They cannot return to their cluster.",
-                   &O::cluster, &C::detach)));
+      "cluster.detach", "Run a node's data without a journal. The data cannot rejoin its cluster.",
+      &O::cluster, &C::detach)));
 }
 
 }  // namespace sluice::config

@@ -83,7 +83,7 @@ class ConfigReader {
   void AddUnknownKey(const std::string& key, const FilePosition& position) {
     if (FindQueueSetting(key) != nullptr || IsQueueGroup(key)) {
       return reader_.AddError(position,
-                              fmt::format("{}: belongs into an entry of queues, topics "
+                              fmt::format("{}: belongs in an entry of queues, topics "
                                           "or subscriptions, which are lists: \"- name:\"",
                                           key));
     }
@@ -105,7 +105,7 @@ class ConfigReader {
     for (const auto& item : node) {
       const std::optional<std::string> text = reader_.ReadScalar(item, key, option.value_form);
       if (!text.has_value()) return std::nullopt;
-      if (text->empty()) {  // alone it would be an empty list, which may mean that all are allowed
+      if (text->empty()) {  // it could yield an empty list, which may allow everything
         reader_.AddError(reader_.PositionOf(item.Mark()),
                          fmt::format("{}: an entry is empty", key));
         return std::nullopt;
@@ -138,7 +138,7 @@ class ConfigReader {
       if (!declaration.ok()) {
         reader_.AddError(position, fmt::format("{}: {}", path, Message(declaration.status())));
       } else if (!names.insert(declaration->name.ToString()).second) {
-        reader_.AddError(position, fmt::format("{}.name: {} is declared already", path,
+        reader_.AddError(position, fmt::format("{}.name: {} is already declared", path,
                                                declaration->name.ToString()));
       } else {
         declared->push_back(*std::move(declaration));

@@ -154,10 +154,9 @@ TEST(Config, AcceptsTheKeysOfAppEngine) {
 
 TEST(Config, ASettingWithTwoNamesIsRefused) {
   constexpr std::string_view kName = "queues:\n- name: projects/p/locations/l/queues/q\n";
-  EXPECT_EQ(
-      ErrorsOf(fmt::format("{}  rateLimits: {{maxBurstSize: 5}}\n  bucket_size: 6\n", kName)),
-      "sluice.yaml:4:3: queues[0].bucket_size: rate_limits.max_burst_size is given already at "
-      "sluice.yaml:3:30");
+  EXPECT_EQ(ErrorsOf(fmt::format("{}  rateLimits: {{maxBurstSize: 5}}\n  bucket_size: 6\n", kName)),
+            "sluice.yaml:4:3: queues[0].bucket_size: rate_limits.max_burst_size is already set at "
+            "sluice.yaml:3:30");
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 0/s\n  state: RUNNING\n", kName)),
               HasSubstr("0 pauses the queue, and state says RUNNING"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5\n", kName)), HasSubstr("not a rate such as 5/s"));
@@ -237,7 +236,7 @@ TEST(Config, UnknownKeysAreRefusedWithASuggestion) {
   EXPECT_THAT(ErrorsOf("dataDir: x\n"), HasSubstr("did you mean data_dir?"));
   EXPECT_THAT(ErrorsOf("completely_different: 1\n"), Not(HasSubstr("did you mean")));
   EXPECT_THAT(ErrorsOf("rateLimits: {maxBurstSize: 3}\n"),
-              HasSubstr("rateLimits: belongs into an entry of queues"));
+              HasSubstr("rateLimits: belongs in an entry of queues"));
 }
 
 TEST(Config, AllErrorsAreReportedTogether) {

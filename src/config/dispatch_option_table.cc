@@ -25,7 +25,8 @@ bool IsUrlWithoutQuery(std::string_view text) {
 StatusOr<std::string> ParseFunctionsUrl(std::string_view text) {
   if (!text.empty() && !IsUrlWithoutQuery(text)) {
     return InvalidArgument(
-        "\"{}\" is not where functions are: write http:// or https:// and a host, without query "
+        "\"{}\" is not a base URL for functions: write http:// or https:// and a host, without "
+        "query "
         "and fragment",
         text);
   }
@@ -37,7 +38,7 @@ StatusOr<std::string> ParseIssuer(std::string_view text) {
   if (!text.empty() && (!IsUrlWithoutQuery(text) || text.ends_with('/'))) {
     return InvalidArgument(
         "\"{}\" is not an issuer: write http:// or https:// and a host, "
-        "without query, fragment and a slash at the end",
+        "without a query, a fragment or a trailing slash",
         text);
   }
   return std::string(text);
@@ -46,7 +47,7 @@ StatusOr<std::string> ParseIssuer(std::string_view text) {
 StatusOr<std::vector<std::string>> ParseServiceAccounts(std::string_view text) {
   return ParseList(text, [](std::string_view email) -> StatusOr<std::string> {
     if (email.find('@') != std::string_view::npos) return std::string(email);
-    return InvalidArgument("\"{}\" is no address of a service account", email);
+    return InvalidArgument("\"{}\" is not the email address of a service account", email);
   });
 }
 
@@ -123,36 +124,36 @@ void AddDispatchOptions(std::vector<Option>* table) {
                    "Follow redirects of task targets; otherwise a redirect is a failed attempt.",
                    &O::dispatch_follow_redirects));
   add(SwitchOption("dispatch.throttle",
-                   "Slow a queue down whose target answers 429 or 503 or fails most attempts, "
-                   "and obey Retry-After.",
+                   "Throttle a queue whose target responds with 429 or 503 or fails most attempts, "
+                   "and honour Retry-After.",
                    &O::limits, &L::throttles));
   add(SwitchOption("dispatch.empty_override_clears",
-                   "An empty path or query in a queue's uri_override clears the tasks'; otherwise "
-                   "it asks for nothing.",
+                   "An empty path or query in a queue's uri_override clears that of its tasks; "
+                   "otherwise it has no effect.",
                    &O::dispatch_empty_override_clears));
   add(ListOption("app_engine.targets", "SERVICE[/VERSION[/INSTANCE]]=URL",
-                 "Where App Engine tasks go, by the part of the application they name; *=URL for "
-                 "all others. A task that names none is for the service default.",
+                 "URLs for App Engine tasks by service, version and instance; *=URL for all "
+                 "others. A task without routing is for the service default.",
                  ParseAppEngineTargets, &O::app_engine_targets));
   add(DurationOption(
       "app_engine.dispatch_deadline", absl::Seconds(15), absl::Hours(24) + absl::Seconds(15),
       "Deadline of App Engine tasks that set none.", &O::app_engine_dispatch_deadline));
   add(ParsedTextOption(
       "firebase.functions_url", "URL",
-      "Where task queue functions run, for tasks that Firebase's libraries send without a "
-      "URL: they go to URL/PROJECT/LOCATION/FUNCTION. None are taken when empty.",
+      "Base URL for tasks that Firebase's libraries create without a URL: they are sent to "
+      "URL/PROJECT/LOCATION/FUNCTION. If empty, such tasks are rejected.",
       ParseFunctionsUrl, &O::firebase_functions_url));
   add(ParsedTextOption(
       "tokens.issuer", "URL",
       "The issuer of the tokens that tasks carry: a URL at which handlers reach this server. "
-      "The first address it listens on when empty.",
+      "Defaults to the first listen address.",
       ParseIssuer, &O::tokens_issuer));
   add(ListOption("tokens.service_accounts", "EMAIL",
-                 "Accounts that exist: a token of another one is refused with NOT_FOUND, as by "
-                 "Google. Any may be named when empty.",
+                 "Service accounts that exist; a token for any other is rejected with NOT_FOUND, "
+                 "as by Google. If empty, all exist.",
                  ParseServiceAccounts, &O::tokens_service_accounts));
   add(DurationOption("tokens.key_lifetime", absl::Hours(24), absl::Hours(24 * 3650),
-                     "How long one key signs tokens before the next one does.",
+                     "How long a signing key is used before it is rotated.",
                      &O::tokens_key_lifetime));
 }
 

@@ -42,7 +42,7 @@ std::vector<engine::Reply> CallAll(engine::Engine& engine, std::vector<engine::C
     std::optional<engine::Reply> taken = std::exchange(reply, std::nullopt);
     replies.push_back(taken.has_value()
                           ? *std::move(taken)
-                          : engine::Reply(DeadlineExceeded("the engine gave no answer within {} s",
+                          : engine::Reply(DeadlineExceeded("the engine did not reply within {} s",
                                                            absl::ToInt64Seconds(wait_max))));
   }
   return replies;

@@ -24,7 +24,7 @@ bool IsSame(const Config& present, Config declared) {
   Message shown;
   Message wanted;
   SLUICE_CHECK(shown.ParseFromString(present.shown) && wanted.ParseFromString(declared.shown),
-               "what is shown was written here");
+               "this server serialized the resource");
   if (!google::protobuf::util::MessageDifferencer::Equals(shown, wanted)) return false;
   declared.shown = present.shown;
   return declared == present;
@@ -92,9 +92,10 @@ class MessagingApplier {
     if (!present.ok()) return Count(name, nullptr, present.status());
     const core::SubscriptionConfig& config = present->config;
     if (present->is_topic_deleted) {
-      return Count(name, nullptr,
-                   FailedPrecondition("its topic was deleted, which one of that name does not "
-                                      "replace; delete the subscription, and it is made anew"));
+      return Count(
+          name, nullptr,
+          FailedPrecondition("its topic was deleted, and a new topic of that name does not replace "
+                             "it; delete the subscription to have it recreated"));
     }
     if (present->topic != declared.topic || config.filter != declared.config.filter ||
         config.is_ordered != declared.config.is_ordered) {

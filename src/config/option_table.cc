@@ -72,10 +72,10 @@ StatusOr<std::vector<log::Position>> ParsePositions(std::string_view text) {
 void AddListener(std::vector<Option>* table) {
   using O = ServerOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(NotInFile(TextOption("config", "FILE", "Configuration file (YAML); read again on SIGHUP.",
-                           &O::config)));
+  add(NotInFile(
+      TextOption("config", "FILE", "Configuration file (YAML); reloaded on SIGHUP.", &O::config)));
   add(MakeOption("listen", OptionKind::kList, "HOST:PORT",
-                 "Where to listen; port 0 takes any free port.", ParseListen, ListenText,
+                 "Addresses to listen on; port 0 picks a free port.", ParseListen, ListenText,
                  &O::listen));
   add(SwitchOption("allow_plaintext_remote",
                    "Serve without TLS on an address that other machines reach.",
@@ -84,8 +84,8 @@ void AddListener(std::vector<Option>* table) {
   add(TextOption("tls.key", "FILE", "Private key (PEM); needs tls.cert.", &O::tls_key));
   add(ListOption(
       "http.allowed_hosts", "NAME",
-      "Names under which HTTP requests may call this server, beside localhost and IP addresses; "
-      "*.NAME for all below one, * for any. When empty, only loopback addresses look at the name.",
+      "Host names that HTTP requests may use, in addition to localhost and IP addresses; *.NAME "
+      "for subdomains, * for any. If empty, the name is checked only on loopback addresses.",
       ParseAllowedHosts, &O::web, &WebAccessOptions::hosts));
   add(ListOption("http.allowed_origins", "ORIGIN",
                  "Web pages that may use this server (CORS), by their origin, such as "
@@ -118,33 +118,33 @@ void AddStorageAndProcess(std::vector<Option>* table) {
   using O = ServerOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(ListOption("locations", "ID",
-                 "Locations told to clients that list them, beside those that have a queue.",
+                 "Locations that ListLocations returns, in addition to those that have a queue.",
                  ParseLocations, &O::locations));
-  add(TextOption("data_dir", "DIR", "Where queues and tasks are kept; created when missing.",
-                 &O::data_dir));
+  add(TextOption("data_dir", "DIR", "Data directory; created if it is missing.", &O::data_dir));
   add(SwitchOption("in_memory", "Keep everything in memory: nothing survives the process.",
                    &O::in_memory));
   add(ChoiceOption("durability", "sync|os",
                    "sync: a power cut loses nothing acknowledged. os: a killed process loses "
                    "nothing, a power cut up to a second.",
                    &O::durability));
-  add(NotInFile(ListOption("accept_log_loss", "POSITION",
-                           "Give up the damaged part of the log that a message about damage names.",
-                           ParsePositions, &O::accept_log_loss)));
+  add(NotInFile(ListOption(
+      "accept_log_loss", "POSITION",
+      "Discard the damaged part of the log at the position that the error message names.",
+      ParsePositions, &O::accept_log_loss)));
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
-                     "How long a stop waits for calls and attempts that are under way.",
+                     "How long shutdown waits for calls and attempts in flight.",
                      &O::shutdown_grace));
-  add(SwitchOption("virtual_time", "Time stands still and moves only by /admin/v1/time:advance.",
+  add(SwitchOption("virtual_time",
+                   "Stop the clock; it advances only through /admin/v1/time:advance.",
                    &O::virtual_time));
-  add(SwitchOption("enable_fault_injection", "Allow faults to be set by /admin/v1/faults.",
+  add(SwitchOption("enable_fault_injection", "Allow fault injection through /admin/v1/faults.",
                    &O::enable_fault_injection));
-  add(IntegerOption("fault_seed", 0, kInt64Max,
-                    "Start of the random sequence that decides faults with a probability.",
+  add(IntegerOption("fault_seed", 0, kInt64Max, "Random seed for fault rules with a probability.",
                     &O::fault_seed));
-  add(ChoiceOption("log.level", "debug|info|warn|error|off", "The least severe line written.",
+  add(ChoiceOption("log.level", "debug|info|warn|error|off", "Minimum severity of log lines.",
                    &O::log_level));
-  add(ChoiceOption("log.format", "text|json", "One line an event: key=value, or a JSON object.",
-                   &O::log_format));
+  add(ChoiceOption("log.format", "text|json",
+                   "Format of log lines: key=value pairs, or JSON objects.", &O::log_format));
 }
 
 std::vector<Option> BuildTable() {

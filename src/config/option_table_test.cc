@@ -145,7 +145,7 @@ TEST(ServerOptions, TheDefaultFormatOfAnEarlierReleaseNeedsNoJournal) {
   EXPECT_EQ(RefusalOf({{"cluster.format", "2"}}), "");
 }
 
-TEST(ServerOptions, AJournalRefusesWhatWouldHaveNoEffect) {
+TEST(ServerOptions, AJournalRejectsSettingsThatWouldHaveNoEffect) {
   const std::map<std::string, std::string> settings = {
       {"in_memory", "true"},    {"virtual_time", "true"},   {"durability", "os"},
       {"accept_log_loss", "1"}, {"cluster.detach", "true"}, {"cluster.ca", "ca.pem"}};
@@ -163,7 +163,7 @@ TEST(ServerOptions, ANodeNeedsAnAddressThatOthersReachSafely) {
   EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"advertise", "a.example"}}), HasSubstr("no port"));
 }
 
-TEST(ServerOptions, AccessControlNeedsWhatItRestsOn) {
+TEST(ServerOptions, AccessControlNeedsItsPrerequisites) {
   ServerOptions options;
   options.access.client_ca = "ca.pem";
   EXPECT_THAT(std::string(Message(CheckOptions(options))), HasSubstr("need tls.cert"));

@@ -91,7 +91,7 @@ TEST(QueueApply, UndeclaredSettingsAndStatesAreUnchanged) {
   EXPECT_EQ(engine.queues.begin()->second.config.retry.max_attempts, 3);
 }
 
-TEST(QueueApply, ADeclaredBurstIsSentAgainWhenTheRateChanges) {
+TEST(QueueApply, ADeclaredBurstIsKeptWhenTheRateChanges) {
   engine::testing::FakeEngine engine;
   ApplyQueues(Declared("    rate_limits: {max_dispatches_per_second: 10, max_burst_size: 3}\n"),
               engine);

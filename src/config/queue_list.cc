@@ -40,7 +40,7 @@ class QueueReader {
     const FilePosition value_position = reader_.PositionOf(value.Mark());
     if (const auto earlier = queue_.positions.find(setting.sets);
         earlier != queue_.positions.end()) {
-      return reader_.AddError(position, fmt::format("{}: {} is given already at {}", path,
+      return reader_.AddError(position, fmt::format("{}: {} is already set at {}", path,
                                                     setting.sets, earlier->second.ToString()));
     }
     const std::optional<std::string> text =
@@ -77,14 +77,14 @@ std::vector<QueueDeclaration> ReadQueueList(const YAML::Node& list, YamlReader* 
     QueueReader(path, reader, &queue).Read(entry);
     if (!queue.positions.contains("name")) {
       if (entry.IsMap()) {
-        reader->AddError(queue.position, path + ".name: required, but missing or wrong");
+        reader->AddError(queue.position, path + ".name: required, but missing or invalid");
       }
       continue;
     }
     const auto [earlier, is_new] = names.emplace(queue.name, queue.position);
     if (!is_new) {
       reader->AddError(queue.position,
-                       fmt::format("{}.name: {} is declared already at {}", path,
+                       fmt::format("{}.name: {} is already declared at {}", path,
                                    queue.name.ToString(), earlier->second.ToString()));
       continue;
     }

@@ -63,7 +63,7 @@ StatusOr<std::int64_t> ParseAttempts(std::string_view text) {
   return attempts == 0 ? 1 : attempts;
 }
 
-/// App Engine counts the retries alone.
+/// App Engine counts only the retries.
 StatusOr<std::int64_t> ParseRetryLimit(std::string_view text) {
   SLUICE_ASSIGN_OR_RETURN(const std::int64_t retries, ParseInteger(text, 0, kInt32Max - 1));
   return retries + 1;
@@ -78,22 +78,23 @@ StatusOr<double> ParseRate(std::string_view text) {
   const StatusOr<double> count = ParseDouble(text.substr(0, slash), 0, kRateMax);
   if (unit.size() != 1 || !span.ok() || !count.ok()) {
     return InvalidArgument(
-        "\"{}\" is not a rate such as 5/s, 10/m, 100/h or 2000/d; a plain number a second is {}",
+        "\"{}\" is not a rate such as 5/s, 10/m, 100/h or 2000/d; for a plain number per second, "
+        "use {}",
         text, kRate);
   }
   const double rate = *count / absl::ToDoubleSeconds(*span);
   if (rate > 0 && rate < kRateMin) {
-    return InvalidArgument("{} is below the least of {} a second", text, kRateMin);
+    return InvalidArgument("{} is below the minimum of {} per second", text, kRateMin);
   }
   return rate;
 }
 
 Status SetMode(QueueDeclaration& /*queue*/, std::string_view text) {
   if (text == "push" || text == "PUSH") return {};
-  return InvalidArgument("\"{}\": queues here are push queues", text);
+  return InvalidArgument("\"{}\": only push queues are supported", text);
 }
 
-/// A copy of what the entry declares for the targets of its tasks so far.
+/// A copy of the target overrides that the entry has declared so far.
 std::shared_ptr<core::TargetPatch> CopyTargets(const QueueDeclaration& queue) {
   return queue.settings.targets == nullptr
              ? std::make_shared<core::TargetPatch>()
@@ -157,22 +158,22 @@ QueueSetting Map(std::string_view key, std::string_view help, std::string_view s
   return {{key, OptionKind::kValue, "MAP", help, std::move(set), {}}, sets, type};
 }
 
-// Rates and concurrency also obey `limits`, which may be set later than the queue is read:
-// CheckQueues.
+// CheckQueues checks rates and concurrency against `limits`, which may be set after this is read.
 std::vector<QueueSetting> MakeSettings() {
   using namespace front::tasks_v2;
   constexpr Duration kZero = absl::ZeroDuration();
   return {
       Setting("name", "projects/P/locations/L/queues/Q",
-              "Full resource name. Required, once a file.",
+              "Full resource name. Required, and unique in the file.",
               StoreIn(QueueName::Parse, &QueueDeclaration::name)),
-      Setting(kRate, "NUMBER", "Pace: attempts a second, retries included.",
+      Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
               Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
-      Setting(kBurst, "N",
-              "Attempts that may leave at once after a pause. Derived from the rate when not "
-              "declared.",
-              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
-      Setting(kConcurrency, "N", "Attempts under way at once.",
+      Setting(
+          kBurst, "N",
+          "Attempts that may start at once after an idle period. Derived from the rate when not "
+          "declared.",
+          Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
+      Setting(kConcurrency, "N", "Concurrency limit: attempts in flight.",
               Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
       Setting(kAttempts, "N",
               "Attempts of a task, the first included; 0 or 1: no retry; -1: no limit.",
@@ -180,11 +181,11 @@ std::vector<QueueSetting> MakeSettings() {
       Setting(kRetryDuration, "DURATION",
               "How long after the first attempt a task is still retried; 0s: no limit.",
               Store(DurationIn(kZero, kForever), &QueuePatch::max_retry_duration)),
-      Setting(kMinBackoff, "DURATION", "Wait before the first retry.",
+      Setting(kMinBackoff, "DURATION", "Backoff before the first retry.",
               Store(DurationIn(kZero, kForever), &QueuePatch::min_backoff)),
-      Setting(kMaxBackoff, "DURATION", "Longest wait before a retry.",
+      Setting(kMaxBackoff, "DURATION", "Maximum backoff.",
               Store(DurationIn(kZero, kForever), &QueuePatch::max_backoff)),
-      Setting(kDoublings, "N", "How often the wait doubles before it grows by a constant step.",
+      Setting(kDoublings, "N", "How many times the backoff doubles before it grows linearly.",
               Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
       Setting(kState, kQueueStates, "Applied at start and reload; left alone when not declared.",
               StoreIn(ParseState, &QueueDeclaration::state)),
@@ -192,21 +193,20 @@ std::vector<QueueSetting> MakeSettings() {
               Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
       Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
               Store(DurationIn(10 * kDay, kForever), &QueuePatch::task_ttl)),
-      Setting("tombstone_ttl", "DURATION",
-              "How long the name of a finished task cannot be used again.",
+      Setting("tombstone_ttl", "DURATION", "How long the name of a finished task stays reserved.",
               Store(DurationIn(absl::Hours(1), 9 * kDay), &QueuePatch::tombstone_ttl)),
       Map(kHttpTarget,
-          "What the queue changes in the requests of its HTTP tasks, as the API "
-          "has it. Parts that are left out are the tasks' own.",
+          "Overrides for the requests of the queue's HTTP tasks, as in the API. Omitted parts keep "
+          "the task's values.",
           kHttpTarget, HttpTarget::descriptor(), SetHttpTarget),
-      Map(kRouting, "Where the queue's App Engine tasks go: service, version, instance.", kRouting,
-          AppEngineRouting::descriptor(), SetRoutingOverride),
+      Map(kRouting, "Routing of the queue's App Engine tasks: service, version, instance.",
+          kRouting, AppEngineRouting::descriptor(), SetRoutingOverride),
   };
 }
 
 std::vector<QueueSetting> MakeSynonyms() {
   return {
-      Synonym("rate", "N/s, N/m, N/h, N/d", "The pace. 0/s pauses the queue.", kRate,
+      Synonym("rate", "N/s, N/m, N/h, N/d", "The rate limit. 0/s pauses the queue.", kRate,
               Store(ParseRate, &QueuePatch::max_dispatches_per_second)),
       Synonym("bucket_size", "N", "`max_burst_size`.", kBurst,
               Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
@@ -225,7 +225,7 @@ std::vector<QueueSetting> MakeSynonyms() {
               Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
       Synonym("target", "SERVICE, VERSION.SERVICE", "`app_engine_routing_override`.", kRouting,
               SetTarget),
-      Synonym("mode", "push", "Every queue is one.", "mode", SetMode),
+      Synonym("mode", "push", "Only push queues are supported.", "mode", SetMode),
       Synonym("type", "PUSH", "The same, as the API prints it.", "mode", SetMode),
       Synonym("stackdriver_logging_config.sampling_ratio", "NUMBER",
               "`log_sampling_ratio`, as the API prints it.", kSampling,
@@ -233,8 +233,8 @@ std::vector<QueueSetting> MakeSynonyms() {
       Map("app_engine_http_queue.app_engine_routing_override",
           "`app_engine_routing_override`, as v2beta3 prints it.", kRouting,
           front::tasks_v2::AppEngineRouting::descriptor(), SetRoutingOverride),
-      Synonym("purge_time", "TIME", "Passed over: the API prints it.", "", nullptr),
-      Synonym("stats", "MAP", "Passed over: the API prints it.", "", nullptr),
+      Synonym("purge_time", "TIME", "Ignored: an output field of the API.", "", nullptr),
+      Synonym("stats", "MAP", "Ignored: an output field of the API.", "", nullptr),
   };
 }
 
@@ -276,7 +276,7 @@ std::string_view StateName(core::QueueState state) {
 void FinishQueue(QueueDeclaration* queue,
                  const std::function<void(std::string_view key, std::string text)>& report) {
   QueuePatch& settings = queue->settings;
-  if (settings.max_dispatches_per_second == 0) {  // by App Engine's name, which has no other way
+  if (settings.max_dispatches_per_second == 0) {  // queue.yaml's way to pause a queue
     if (queue->state == core::QueueState::kRunning) {
       report(kRate, "0 pauses the queue, and state says RUNNING");
     }

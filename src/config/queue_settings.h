@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The option table for one entry of `queues`. Beside its own keys an entry may have those of App
+// The option table for one entry of `queues`. Besides its own keys, an entry may have those of App
 // Engine's queue.yaml and what the API prints for a queue.
 //
 // Threading: tables are built on first use and never change. Failure: INVALID_ARGUMENT.
@@ -22,12 +22,12 @@ namespace sluice::config {
 
 /// Keys are in snake_case. `set` gets a map as the API's JSON.
 struct QueueSetting : OptionRow<QueueDeclaration> {
-  std::string_view sets;  // the key of the setting that this gives; empty: output, ignored
+  std::string_view sets;  // the key of the setting that this sets; empty: output, ignored
   const google::protobuf::Descriptor* type = nullptr;  // of a map
 };
 
 [[nodiscard]] const std::vector<QueueSetting>& QueueSettings();
-/// The other names for them.
+/// Synonyms of these settings.
 [[nodiscard]] const std::vector<QueueSetting>& QueueSynonyms();
 
 /// Looks in both tables, for `rate_limits` as for `rateLimits`; null when there is none.

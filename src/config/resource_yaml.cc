@@ -54,7 +54,7 @@ bool ResourceYaml::CountValue(const YAML::Node& node, const std::string& path) {
   if (values_ > kValuesMax) return false;
   ++values_;
   if (values_ <= kValuesMax) return true;
-  report_(node.Mark(), fmt::format("{}: it holds too much", path.substr(0, path.find('.'))));
+  report_(node.Mark(), fmt::format("{}: contains too many values", path.substr(0, path.find('.'))));
   return false;
 }
 
@@ -69,7 +69,7 @@ Json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
   std::set<const FieldDescriptor*> seen;
   for (const auto& pair : node) {
     if (!pair.first.IsScalar()) {
-      report_(pair.first.Mark(), fmt::format("{}: a key must be a plain word", path));
+      report_(pair.first.Mark(), fmt::format("{}: a key must be a scalar", path));
       continue;
     }
     const std::string& key = pair.first.Scalar();
@@ -109,7 +109,7 @@ Json ResourceYaml::ReadMap(const YAML::Node& node, const Field& value, const std
   }
   for (const auto& pair : node) {
     if (!pair.first.IsScalar()) {
-      report_(pair.first.Mark(), fmt::format("{}: a key must be a plain word", path));
+      report_(pair.first.Mark(), fmt::format("{}: a key must be a scalar", path));
       continue;
     }
     const std::string& key = pair.first.Scalar();

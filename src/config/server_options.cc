@@ -38,9 +38,9 @@ Status CheckNode(const ServerOptions& options) {
       {options.durability != log::Durability::kSync, "durability: the brokers make data durable"},
       {!options.accept_log_loss.empty(),
        "accept_log_loss: replace damaged data with a backup of another node"},
-      {options.cluster.detach, "cluster.detach, which runs the data of a node alone"}};
+      {options.cluster.detach, "cluster.detach, which runs a node's data without its cluster"}};
   for (const auto& [is_set, what] : conflicts) {
-    if (is_set) return InvalidArgument("journal does not go with {}", what);
+    if (is_set) return InvalidArgument("journal cannot be combined with {}", what);
   }
   const ListenAddress address = AdvertisedAddress(options);
   if (address.is_wildcard() || address.port == 0) {
@@ -75,7 +75,7 @@ StatusOr<ListenAddress> ListenAddress::Parse(std::string_view text) {
   if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
-    return refuse("an IPv6 address stands in brackets");
+    return refuse("an IPv6 address must be in brackets");
   }
   if (host.empty()) return refuse("it has no host");
   const StatusOr<std::int64_t> port = ParseInteger(text.substr(colon + 1), 0, 65535);
@@ -109,10 +109,10 @@ std::string IssuerUrl(const ServerOptions& options, std::uint16_t port) {
 
 Status CheckOwnIssuer(const AccessOptions& access, std::string_view url) {
   for (const std::string& entry : access.issuers) {
-    // Whoever may create a task names the account of its token.
+    // Any client that may create a task chooses the account of its token.
     if (ParseIssuerKeys(entry)->issuer != url) continue;
     return InvalidArgument(
-        "access.issuers: {} is this server itself, whose tokens can be had for any account", entry);
+        "access.issuers: {} is this server itself, which issues tokens for any account", entry);
   }
   return {};
 }

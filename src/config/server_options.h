@@ -23,7 +23,7 @@
 
 namespace sluice::config {
 
-/// What the web pages under /ui/ offer.
+/// Whether the web pages under /ui/ are served, and offer actions.
 enum class UiMode : std::uint8_t { kOn, kReadOnly, kOff };
 
 struct ListenAddress {
@@ -35,7 +35,7 @@ struct ListenAddress {
   [[nodiscard]] std::string ToString() const;
   /// Reachable from this machine only.
   [[nodiscard]] bool is_loopback() const;
-  /// All addresses of this machine; nobody can connect to it.
+  /// All addresses of this machine; not an address to connect to.
   [[nodiscard]] bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
   friend bool operator==(const ListenAddress&, const ListenAddress&) = default;
 };

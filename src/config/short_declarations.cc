@@ -82,7 +82,7 @@ Status AddTopic(std::string_view project, std::string_view entry, MessagingDecla
                             SubscriptionJson(project, name, TakeUntil(':', &rest)));
     SLUICE_ASSIGN_OR_RETURN(SubscriptionDeclaration subscription, ReadSubscription(Dump(json)));
     if (IsDeclared(declared->subscriptions, subscription.name)) {
-      return InvalidArgument("{} is declared already", subscription.name.ToString());
+      return InvalidArgument("{} is already declared", subscription.name.ToString());
     }
     declared->subscriptions.push_back(std::move(subscription));
   }
@@ -113,7 +113,7 @@ Status AddQueue(std::string_view project, std::string_view entry,
                            ? std::string(name)
                            : fmt::format("projects/{}/locations/local/queues/{}", project, name)));
   if (IsDeclared(*declared, queue.name)) {
-    return InvalidArgument("{} is declared already", queue.name.ToString());
+    return InvalidArgument("{} is already declared", queue.name.ToString());
   }
   if (colon != std::string_view::npos) {
     const std::string_view rate = entry.substr(colon + 1);

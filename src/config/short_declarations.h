@@ -28,8 +28,8 @@ namespace sluice::config {
 StatusOr<std::vector<std::string>> ParseShortTopics(std::string_view text);
 StatusOr<std::vector<std::string>> ParseShortQueues(std::string_view text);
 
-/// Adds `topics` and `queues` of the options. A topic that is declared already keeps its settings;
-/// a subscription or queue that is declared already is an error.
+/// Adds `topics` and `queues` of the options. A topic that is already declared keeps its settings;
+/// a subscription or queue that is already declared is an error.
 Status AddShortDeclarations(const ServerOptions& options, std::vector<QueueDeclaration>* queues,
                             MessagingDeclarations* messaging);
 

@@ -102,7 +102,7 @@ TEST(ShortDeclarations, WrongTextIsRefusedWithTheReason) {
   EXPECT_THAT(topics("orders::sub"), HasSubstr("the subscription id has 0 characters"));
   EXPECT_THAT(topics("orders:sub~9"), HasSubstr("9 is outside 10 to 600"));
   EXPECT_THAT(topics("orders:sub+"), HasSubstr("push_endpoint"));
-  EXPECT_THAT(topics("orders:sub,bills:sub"), HasSubstr("subscriptions/sub is declared already"));
+  EXPECT_THAT(topics("orders:sub,bills:sub"), HasSubstr("subscriptions/sub is already declared"));
   EXPECT_THAT(topics("or\xff"
                      "ders"),
               HasSubstr("topic id may hold"));
@@ -111,7 +111,7 @@ TEST(ShortDeclarations, WrongTextIsRefusedWithTheReason) {
   };
   EXPECT_THAT(queues("mail:fast"), HasSubstr("\"mail:fast\": \"fast\""));
   EXPECT_THAT(queues("mail:5/week"), HasSubstr("is not a rate"));
-  EXPECT_THAT(queues("mail,mail:5/s"), HasSubstr("queues/mail is declared already"));
+  EXPECT_THAT(queues("mail,mail:5/s"), HasSubstr("queues/mail is already declared"));
   EXPECT_THAT(queues("a b"), HasSubstr("the queue id may hold"));
 }
 
@@ -130,7 +130,7 @@ queues: [{name: projects/shop/locations/local/queues/mail}]
   EXPECT_EQ(config->messaging.subscriptions.size(), 2u);
   EXPECT_EQ(Message(Declare("orders:audit", "", *file).status()),
             "--topics or SLUICE_TOPICS: \"orders:audit\": projects/shop/subscriptions/audit is "
-            "declared already");
+            "already declared");
   EXPECT_THAT(std::string(Message(Declare("", "mail:5/s", *file).status())),
               HasSubstr("--queues or SLUICE_QUEUES: \"mail:5/s\": "));
 }

@@ -25,7 +25,7 @@ std::string InvisibleCause(std::string_view text, std::size_t line) {
     if (number + 1 < line) continue;
     if (current.substr(std::min(current.find_first_not_of(' '), current.size()))
             .starts_with('\t')) {
-      return " (a line is indented with a tab; YAML wants spaces)";
+      return " (a line is indented with a tab; YAML requires spaces)";
     }
     if (current.find("\xc2\xa0") != std::string_view::npos) {
       return fmt::format(" (line {} has a no-break space, U+00A0)", number + 1);
@@ -72,7 +72,7 @@ Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
   yaml_ = yaml;
   try {
     if (const std::optional<YAML::Mark> second = SecondDocument(yaml)) {
-      AddError(PositionOf(*second), "a second document; one file has one");
+      AddError(PositionOf(*second), "a second document; the file must have only one");
     } else {
       on_root(YAML::Load(yaml));
     }
@@ -112,7 +112,7 @@ void YamlReader::ReadMap(const YAML::Node& node, const std::string& prefix, cons
   for (const auto& pair : node) {
     const FilePosition position = PositionOf(pair.first.Mark());
     if (!pair.first.IsScalar()) {
-      AddError(position, "a key must be a plain word");
+      AddError(position, "a key must be a scalar");
       continue;
     }
     const std::string path =

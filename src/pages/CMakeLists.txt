@@ -1,6 +1,6 @@
 # The web pages for operators. Their files are compressed into the library, so that the server needs no folder.
-set(web_files app.js api.js charts.js controls.js dialogs.js dom.js gave_up.js icon.svg index.html message_letters.js
-  overview.js queue.js requests.js style.css subscription.js task_letters.js text.js topic.js)
+set(web_files app.js api.js charts.js controls.js dead_letters.js dialogs.js dom.js icon.svg index.html
+  message_letters.js overview.js queue.js requests.js style.css subscription.js task_letters.js text.js topic.js)
 list(TRANSFORM web_files PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/web/")
 set(embedded "${CMAKE_CURRENT_BINARY_DIR}/files.cc")
 add_custom_command(

@@ -38,7 +38,7 @@ HttpResponse Redirect(int status, std::string_view target) {
 HttpResponse FileResponse(const File& file, const HttpRequest& request) {
   HttpResponse response;
   response.content_type = std::string(file.content_type);
-  // Browsers ask again each time and get 304, so that no page mixes files of two versions.
+  // Browsers revalidate each time and get 304, so that no page mixes files of two versions.
   response.headers = {
       {"ETag", std::string(file.etag)},      {"Cache-Control", "no-cache"},
       {"Vary", "Accept-Encoding"},           {"Content-Security-Policy", std::string(kPolicy)},
@@ -73,9 +73,9 @@ HttpResponse Pages::Settings() const {
   return response;
 }
 
-HttpResponse Pages::Answer(const HttpRequest& request) const {
+HttpResponse Pages::Respond(const HttpRequest& request) const {
   if (request.method != "GET" && request.method != "HEAD") {
-    HttpResponse response = net::ErrorResponse(405, "the pages are only read: use GET");
+    HttpResponse response = net::ErrorResponse(405, "the pages accept only GET and HEAD");
     response.headers.push_back({"Allow", "GET, HEAD"});
     return response;
   }

@@ -5,7 +5,7 @@
 // and the admin API from the browser, so that nothing here has access to data.
 //
 // The content security policy allows scripts, styles and calls of this server only, and no markup
-// made of text.
+// built from strings.
 //
 // Threading: immutable; any thread. Ownership: none. Failure: unknown paths get 404.
 
@@ -28,7 +28,7 @@ class Pages {
   [[nodiscard]] static bool IsBrowser(const net::HttpRequest& request);
   [[nodiscard]] static net::HttpResponse RedirectToPages();
 
-  [[nodiscard]] net::HttpResponse Answer(const net::HttpRequest& request) const;
+  [[nodiscard]] net::HttpResponse Respond(const net::HttpRequest& request) const;
 
  private:
   [[nodiscard]] net::HttpResponse Settings() const;

@@ -24,7 +24,7 @@ class PagesTest : public ::testing::Test {
     request.method = "GET";
     request.path = std::move(path);
     request.headers = std::move(headers);
-    return Pages("1.2.3", is_read_only).Answer(request);
+    return Pages("1.2.3", is_read_only).Respond(request);
   }
   static std::string HeaderOf(const net::HttpResponse& response, std::string_view name) {
     for (const net::HttpHeader& header : response.headers) {
@@ -34,7 +34,7 @@ class PagesTest : public ::testing::Test {
   }
 };
 
-TEST_F(PagesTest, FilesArePackedForThoseWhoUnpackThem) {
+TEST_F(PagesTest, FilesAreCompressedIfTheClientAcceptsGzip) {
   std::size_t bytes = 0;
   for (const File& file : Files()) {
     const net::HttpResponse plain = Get(std::string(file.path));
@@ -51,7 +51,7 @@ TEST_F(PagesTest, FilesArePackedForThoseWhoUnpackThem) {
   EXPECT_THAT(bytes, Lt(100'000u)) << "what the pages add to the server";
 }
 
-TEST_F(PagesTest, AFileThatTheBrowserHasIsNotSentAgain) {
+TEST_F(PagesTest, ACachedFileGetsNotModified) {
   const net::HttpResponse page = Get("/ui/");
   EXPECT_THAT(page.body, HasSubstr("<!doctype html>"));
   const net::HttpResponse again = Get("/ui/", {{"If-None-Match", HeaderOf(page, "ETag")}});
@@ -60,7 +60,7 @@ TEST_F(PagesTest, AFileThatTheBrowserHasIsNotSentAgain) {
   EXPECT_EQ(Get("/ui/", {{"If-None-Match", "\"other\""}}).status, 200);
 }
 
-TEST_F(PagesTest, ScriptsOfOthersAndTextAsMarkupAreForbidden) {
+TEST_F(PagesTest, ThePolicyForbidsForeignScriptsAndMarkupFromStrings) {
   const std::string policy = HeaderOf(Get("/ui/"), "Content-Security-Policy");
   EXPECT_THAT(policy, HasSubstr("default-src 'none'; script-src 'self';"));
   EXPECT_THAT(policy, HasSubstr("require-trusted-types-for 'script'"));
@@ -80,7 +80,7 @@ TEST_F(PagesTest, OtherPathsAndMethodsAreRefused) {
   net::HttpRequest request;
   request.method = "POST";
   request.path = "/ui/";
-  EXPECT_EQ(Pages("1", false).Answer(request).status, 405);
+  EXPECT_EQ(Pages("1", false).Respond(request).status, 405);
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// GET /admin/v1/history: how much the server did in the last hours, for charts. Keeps a sample of
+// GET /admin/v1/history: the server's activity in the last hours, for charts. Keeps a sample of
 // the engine's counters every ten seconds in a ring of 150 kB.
 //
 // Threading: any thread. A timer's thread takes the samples; reading the counters does not involve

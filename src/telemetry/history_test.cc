@@ -35,7 +35,7 @@ class HistoryTest : public ::testing::Test {
   History history_{engine_, clock_};
 };
 
-TEST_F(HistoryTest, HasWhatWasDoneInEachInterval) {
+TEST_F(HistoryTest, HasTheCountsOfEachInterval) {
   engine_.metrics.tasks_created = 100;
   EXPECT_THAT(Created(), IsEmpty());
   history_.Sample();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Limits the rate of repeated warnings. The first warning about a subject, such as a queue, is
+// Rate-limits recurring warnings. The first warning about a subject, such as a queue, is
 // logged at once. Further ones are counted for a minute and logged as a number. So every subject
 // appears in the log soon, and a target that is down for a night does not fill the disk.
 //

@@ -98,8 +98,8 @@ export class Tab {
     await this.click(this.button(name));
   }
 
-  // Answers the question that the last button asked.
-  async answer(name, fields = {}) {
+  // Fills in and submits the dialog that the last button opened.
+  async submit(name, fields = {}) {
     const dialog = this.page.getByRole('dialog');
     for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, {exact: true}).fill(value);
     await this.click(this.button(name, dialog));

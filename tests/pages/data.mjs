@@ -24,10 +24,10 @@ export class Data {
   subscription = (id) => `${this.project}/subscriptions/${id}`;
 
   async call(method, path, body) {
-    const answer = await fetch(`http://${this.server.address}${path}`,
+    const response = await fetch(`http://${this.server.address}${path}`,
                                {method, headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)});
-    const text = await answer.text();
-    assert.equal(answer.status, 200, `${method} ${path}: ${text}`);
+    const text = await response.text();
+    assert.equal(response.status, 200, `${method} ${path}: ${text}`);
     return JSON.parse(text);
   }
 
@@ -84,7 +84,7 @@ export class Data {
   }
 }
 
-// An HTTP server whose answer can be changed.
+// An HTTP server whose response can be changed.
 export class Target {
   #server;
   status = 500;

@@ -79,7 +79,7 @@ test('the overview says what each queue waits for', async () => {
   const row = tab.page.getByRole('row').filter({hasText: 'shop / local / orders'});
   assert.match(await row.innerText(), /^queue is paused/);
   await tab.press(`Resume ${data.queue('nightly')}`);
-  await tab.says('nightly goes on.');
+  await tab.says('nightly is running.');
   await tab.press(`Pause ${data.queue('nightly')}`);
   await tab.says('nightly is paused.');
   await tab.page.getByLabel('Find').first().fill('MAIL');
@@ -96,7 +96,7 @@ test('two clicks lead to why a task has not run', async () => {
   await tab.click(tab.page.getByRole('link', {name: 'shop / local / orders'}));
   await tab.press('order-1');
   await tab.says('Why order-1 has not run');
-  assert.equal(await tab.page.getByRole('listitem').first().innerText(), 'orders is paused; it goes on when somebody resumes the queue');
+  assert.equal(await tab.page.getByRole('listitem').first().innerText(), 'orders is paused; dispatching continues when it is resumed');
   assert.equal(tab.clicks, 2);
   await picture(tab, 'queue');
   await tab.checkAccessibility();
@@ -115,17 +115,17 @@ test('three clicks lead there for any of 100,000 tasks', async () => {
   await tab.close();
 });
 
-test('three clicks send a hundred dead letters again', async () => {
+test('three clicks redrive a hundred dead letters', async () => {
   const tab = await browser.open(server.address);
   const arrived = target.requests.length;
-  await tab.click(tab.page.getByRole('link', {name: 'Gave up'}));
+  await tab.click(tab.page.getByRole('link', {name: 'Dead letters'}));
   await tab.updated();
-  await picture(tab, 'gave-up');
+  await picture(tab, 'dead-letters');
   await tab.checkAccessibility();
-  await tab.press(`Send all ${FAILED} again`);
-  await tab.answer(`Send all ${FAILED} tasks again`);
+  await tab.press(`Redrive all ${FAILED}`);
+  await tab.submit(`Redrive all ${FAILED} tasks`);
   assert.equal(tab.clicks, 3);
-  await tab.says(`${FAILED} tasks are sent again.`);
+  await tab.says(`${FAILED} tasks redriven.`);
   await waitUntil(() => target.requests.length === arrived + FAILED, () => 'they do not arrive');
   await tab.close();
 });
@@ -133,14 +133,14 @@ test('three clicks send a hundred dead letters again', async () => {
 test('a queue is operated', async () => {
   const tab = await browser.open(server.address, queuePage('nightly'));
   await tab.press('Change rate');
-  await tab.answer('Change', {'Attempts a second, at most': '7'});
-  await tab.says('nightly sends at most 7 a second.');
+  await tab.submit('Change', {'Maximum attempts per second': '7'});
+  await tab.says('nightly sends at most 7 per second.');
   await tab.press('Create task');
-  await tab.answer('Create', {'URL': `${target.url}/created`, 'Delay, such as 30s, 5m or 2d': 'soon'});
+  await tab.submit('Create', {'URL': `${target.url}/created`, 'Delay, such as 30s, 5m or 2d': 'soon'});
   await tab.says('"soon" is not a duration');
   const created = tab.page.waitForRequest((each) => each.method() === 'POST' && each.url().endsWith('/tasks'));
   await tab.press('Create task');
-  await tab.answer('Create', {'URL': `${target.url}/created`, 'Headers, one a line': 'X-Note: mine', 'Body': 'line 1\nline 2',
+  await tab.submit('Create', {'URL': `${target.url}/created`, 'Headers, one per line': 'X-Note: mine', 'Body': 'line 1\nline 2',
     'Delay, such as 30s, 5m or 2d': '1d12h'});
   await tab.says('is created.');
   assert.equal(Math.round((Date.parse((await created).postDataJSON().task.scheduleTime) - Date.now()) / HOUR_MS), 36);
@@ -152,18 +152,18 @@ test('a queue is operated', async () => {
   assert.equal(request.headers['x-note'], 'mine');
   for (let i = 0; i < 2; ++i) {
     await tab.press('Create task');
-    await tab.answer('Create', {'URL': `${target.url}/deleted/${i}`});
+    await tab.submit('Create', {'URL': `${target.url}/deleted/${i}`});
   }
   await tab.click(tab.page.getByRole('button', {name: /^Delete /}).first());
-  await tab.answer('Delete 1 task');
+  await tab.submit('Delete 1 task');
   await tab.says('is deleted.');
   await tab.press('Purge');
-  await tab.answer('Cancel');
+  await tab.submit('Cancel');
   await tab.press('Purge');
-  await tab.answer('Delete 1 tasks');
+  await tab.submit('Delete 1 tasks');
   await tab.says('No such task here.');
   await tab.press('Resume');
-  await tab.says('nightly goes on.');
+  await tab.says('nightly is running.');
   await tab.press('Pause');
   await tab.says('nightly is paused.');
   assert.equal(target.requests.filter((each) => each.path.startsWith('/deleted')).length, 0);
@@ -177,9 +177,9 @@ test('tasks are found by text and state', async () => {
   await tab.page.getByLabel('Find').fill('');
   await tab.choice('State').selectOption('SCHEDULED');
   await tab.button('order-0').waitFor({state: 'detached'});
-  await tab.press('More');
+  await tab.press('Next');
   await tab.button('order-9').waitFor({state: 'detached'});
-  await tab.press('Earlier');
+  await tab.press('Previous');
   await tab.button('order-9').waitFor();
   await tab.close();
 });
@@ -200,7 +200,7 @@ test('a task shows its attempts with status and latency, and its URL as text', a
 test('a hostile name in the address is text on each page', async () => {
   const tab = await browser.open(server.address, `#/?project=${encodeURIComponent(HOSTILE)}`);
   assert.ok((await tab.choice('Project').textContent()).includes(HOSTILE_SHOWN));
-  for (const page of ['queue', 'gave-up', 'subscription', 'topic']) {
+  for (const page of ['queue', 'dead-letters', 'subscription', 'topic']) {
     await tab.go(`#/${page}?name=${encodeURIComponent(data.queue(HOSTILE))}`);
     await tab.page.getByRole('heading', {level: 1, name: page.replace('-', ' ')}).waitFor();
     await tab.page.getByRole('alert').filter({hasText: /./}).waitFor();
@@ -211,7 +211,7 @@ test('a hostile name in the address is text on each page', async () => {
   await tab.close();
 });
 
-test('dead letters of a filter are counted before they are sent again', async () => {
+test('dead letters of a filter are counted before they are redriven', async () => {
   const queue = await data.addQueue('counted', {retryConfig: {maxAttempts: 1}});
   for (const [status, added, total] of [[404, 120, 120], [409, 3, 123]]) {
     target.status = status;
@@ -219,12 +219,18 @@ test('dead letters of a filter are counted before they are sent again', async ()
     await waitUntil(async () => (await data.explain(queue)).dead_letters === total, () => 'the tasks have not failed');
   }
   target.status = 200;
-  const tab = await browser.open(server.address, `#/gave-up?name=${encodeURIComponent(queue)}`);
-  await tab.choice('Last answer').selectOption('404');
-  await tab.press('Send all of them again');
-  await tab.answer('Send all 120 tasks again');
-  await tab.says('120 tasks are sent again.');
+  const tab = await browser.open(server.address, `#/dead-letters?name=${encodeURIComponent(queue)}`);
+  await tab.choice('Last response').selectOption('404');
+  await tab.press('Redrive all matching');
+  await tab.submit('Redrive all 120 tasks');
+  await tab.says('120 tasks redriven.');
   await data.call('POST', '/admin/v1/dead-letters:delete', {queue, all: true});
+  await tab.close();
+});
+
+test('the former address of the dead letters still works', async () => {
+  const tab = await browser.open(server.address, '#/gave-up');
+  await tab.page.getByRole('heading', {level: 1, name: 'Dead letters'}).waitFor();
   await tab.close();
 });
 
@@ -234,45 +240,45 @@ test('a dead letter is edited, chosen and deleted', async () => {
   await data.addTasks(queue, 4, (i) => ({name: `${queue}/tasks/t${i}`, httpRequest: {url: `${target.url}/edited/${i}`, body: btoa('wrong')}}));
   await waitUntil(async () => (await data.explain(queue)).dead_letters === 4, () => 'the tasks have not failed');
   target.status = 200;
-  const tab = await browser.open(server.address, `#/gave-up?name=${encodeURIComponent(queue)}`);
-  await tab.choice('Last answer').selectOption('500');
-  await tab.says('Nothing gave up here.');
-  await tab.choice('Last answer').selectOption('404');
+  const tab = await browser.open(server.address, `#/dead-letters?name=${encodeURIComponent(queue)}`);
+  await tab.choice('Last response').selectOption('500');
+  await tab.says('No dead letters.');
+  await tab.choice('Last response').selectOption('404');
   await tab.press('t0');
   await tab.page.getByRole('cell', {name: '404', exact: true}).first().waitFor();
   await tab.press('Edit t0');
-  await tab.answer('Send again', {Body: 'right'});
+  await tab.submit('Redrive', {Body: 'right'});
   await waitUntil(() => target.requests.some((each) => each.path === '/edited/0' && each.body === 'right'), () => 'the edited task does not arrive');
   await tab.press('Delete t1');
-  await tab.answer('Delete 1');
+  await tab.submit('Delete 1');
   await tab.says('1 deleted.');
-  await tab.page.getByLabel('Choose t2').check();
-  await tab.press('Send 1 chosen again');
-  await tab.answer('Send 1 tasks again');
-  await tab.press('Send again t3');
-  await tab.answer('Send 1 tasks again');
-  await tab.says('Nothing gave up here.');
+  await tab.page.getByLabel('Select t2').check();
+  await tab.press('Redrive 1 selected');
+  await tab.submit('Redrive 1 tasks');
+  await tab.press('Redrive t3');
+  await tab.submit('Redrive 1 tasks');
+  await tab.says('No dead letters.');
   await waitUntil(() => ['/edited/2', '/edited/3'].every((each) => target.requests.filter((one) => one.path === each).length === 2),
                   () => 'they do not arrive');
   await tab.close();
 });
 
-test('messages that gave up are shown as text and published again', async () => {
+test('dead-lettered messages are shown as text and republished', async () => {
   const failed = data.subscription('failed');
-  const tab = await browser.open(server.address, `#/gave-up?name=${encodeURIComponent(failed)}`);
+  const tab = await browser.open(server.address, `#/dead-letters?name=${encodeURIComponent(failed)}`);
   const first = tab.page.getByRole('button', {name: /^message /}).first();
   const id = (await first.innerText()).split(' ')[1];
   await tab.click(first);
   await tab.says(`customer: ${HOSTILE_SHOWN}`);
   await tab.checkAccessibility();
   await tab.press(`Edit message ${id}`);
-  await tab.answer('Send again', {Data: 'corrected'});
-  await tab.says(`Message ${id} is sent again.`);
+  await tab.submit('Redrive', {Data: 'corrected'});
+  await tab.says(`Message ${id} redriven.`);
   await tab.click(tab.page.getByRole('button', {name: /^Delete message /}).last());
-  await tab.answer('Delete 1');
-  await tab.press('Send all 18 again');
-  await tab.answer('Send all 18 messages again');
-  await tab.says('18 messages are published again.');
+  await tab.submit('Delete 1');
+  await tab.press('Redrive all 18');
+  await tab.submit('Redrive all 18 messages');
+  await tab.says('18 messages redriven.');
   const {messages} = await data.call('POST', '/admin/v1/messages:peek', {subscription: data.subscription('billing'), page_size: 100});
   assert.equal(messages.length, 19);
   assert.equal(atob(messages[0].data), 'corrected');
@@ -281,14 +287,14 @@ test('messages that gave up are shown as text and published again', async () => 
   await tab.close();
 });
 
-test('a subscription shows its messages without taking them, a topic publishes', async () => {
+test('a subscription shows its messages without leasing them, a topic publishes', async () => {
   const tab = await browser.open(server.address, `#/topic?name=${encodeURIComponent(data.topic('orders'))}`);
   await tab.press('Publish');
-  await tab.answer('Publish', {'Data': HOSTILE, 'Attributes, one name: value a line': 'kind: new', 'Ordering key': '<b>key</b>'});
+  await tab.submit('Publish', {'Data': HOSTILE, 'Attributes, one name: value per line': 'kind: new', 'Ordering key': '<b>key</b>'});
   await tab.says('is published.');
   await tab.checkAccessibility();
   await tab.click(tab.page.getByRole('link', {name: 'shop / billing'}));
-  await tab.says('nobody receives: there is neither a stream nor a pull');
+  await tab.says('no receiver is connected: there is neither a stream nor a pull');
   await tab.says('<b>key</b>');
   await picture(tab, 'subscription');
   await tab.checkAccessibility();
@@ -300,11 +306,11 @@ test('a subscription shows its messages without taking them, a topic publishes',
 test('a receiver is shown with its rate and its credit, a message with why it waits', async (t) => {
   const tab = await browser.open(server.address);
   t.after(data.openStream(data.subscription('billing'), HOSTILE, 3));
-  const cells = tab.page.getByRole('row').filter({hasText: 'shop / billing'}).locator('[data-label="Delivered a second"]');
+  const cells = tab.page.getByRole('row').filter({hasText: 'shop / billing'}).locator('[data-label="Delivered per second"]');
   await cells.filter({hasText: /[1-9]/}).waitFor();
   await tab.click(tab.page.getByRole('link', {name: 'shop / billing'}));
   await tab.page.getByRole('row').filter({hasText: HOSTILE_SHOWN}).getByText('3 of 3').waitFor();
-  await tab.click(tab.page.getByRole('row').filter({hasText: 'is with a receiver'}).getByRole('button').first());
+  await tab.click(tab.page.getByRole('row').filter({hasText: 'leased to a receiver'}).getByRole('button').first());
   await tab.says('corrected');
   await tab.close();
 });
@@ -372,14 +378,14 @@ test('a reader of one project enters a token, sees each page and changes nothing
   t.after(() => guarded.end());
   const tab = await browser.newTab(guarded.address);
   await tab.page.goto(`http://${guarded.address}/`);
-  await tab.answer('Continue', {'Bearer token': token.trim()});
+  await tab.submit('Continue', {'Bearer token': token.trim()});
   await tab.says('You may not do this');
   await tab.go('#/?project=shop');
   await tab.click(tab.page.getByRole('link', {name: 'shop / local / mail'}));
   await tab.press('Pause');
   await tab.says('You may not do this: The caller does not have permission');
-  await tab.click(tab.page.getByRole('link', {name: 'Gave up'}));
-  await tab.says('Nothing gave up here.');
+  await tab.click(tab.page.getByRole('link', {name: 'Dead letters'}));
+  await tab.says('No dead letters.');
   await tab.click(tab.page.getByRole('link', {name: 'Overview'}));
   await tab.button(`Pause ${data.queue('mail')}`).waitFor();
   // The browser itself reports both statuses as errors.
@@ -393,10 +399,10 @@ test('the overview has pages of queues, and charts', async () => {
   await waitUntil(async () => (await data.call('GET', '/admin/v1/history')).series.tasks_created.length > 1, () => 'no history');
   const tab = await browser.open(server.address);
   await tab.page.getByRole('img', {name: /^Tasks created: at most [1-9]/}).waitFor();
-  await tab.press('More');
+  await tab.press('Next');
   await tab.says('shop / local / orders');
   await tab.checkAccessibility();
-  await tab.press('Earlier');
+  await tab.press('Previous');
   await tab.says('shop / local / a-0');
   await tab.close();
 });

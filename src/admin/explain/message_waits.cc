@@ -60,61 +60,62 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
 std::string DescribeWait(const core::MessageWait& wait, Time now) {
   switch (wait.reason) {
     case MessageReason::kDetached:
-      return "the subscription is detached: it gets nothing any more";
+      return "the subscription is detached: it no longer receives messages";
     case MessageReason::kNoBacklog:
-      return "it has no message that is not acknowledged";
+      return "it has no unacknowledged messages";
     case MessageReason::kAllLeased:
-      return fmt::format("receivers have the messages; the first lease ends at {}",
+      return fmt::format("all messages are leased; the first lease expires at {}",
                          TimeAndDelay(wait.until, now));
     case MessageReason::kAllRetried:
-      return fmt::format("failed messages wait for their next delivery, the first until {}",
+      return fmt::format("failed messages are waiting for redelivery; the first is due at {}",
                          TimeAndDelay(wait.until, now));
     case MessageReason::kLeaseLimit:
-      return "as many messages are leased or wait as limits.leased_per_subscription_max allows; "
+      return "as many messages are leased or waiting for redelivery as "
+             "limits.leased_per_subscription_max allows; "
              "some must be acknowledged first";
     case MessageReason::kNoReceiver:
-      return "nobody receives: there is neither a stream nor a pull";
+      return "no receiver is connected: there is neither a stream nor a pull";
     case MessageReason::kNoCredit:
-      return "every receiver has as many messages or bytes as it takes at once; some must be "
+      return "every receiver is at its flow control limit; some messages must be "
              "acknowledged first";
     case MessageReason::kKeysTaken:
-      return "what is left belongs to ordering keys whose earlier messages are not acknowledged "
+      return "the remaining messages have ordering keys whose earlier messages are not "
+             "acknowledged "
              "yet";
     case MessageReason::kPushPaused:
-      return fmt::format("the push endpoint failed; the next request leaves at {}",
+      return fmt::format("the push endpoint failed; the next request is due at {}",
                          TimeAndDelay(wait.until, now));
     case MessageReason::kPushBusy:
-      return "the push endpoint has as many requests open as it gets at once";
+      return "the push endpoint has the maximum number of requests in flight";
     case MessageReason::kReading:
       return "it is being read from disk";
     case MessageReason::kDone:
-      return "the subscription is done with it: acknowledged, or passed over when the subscription "
-             "was made or sought";
+      return "it was acknowledged, or skipped by a seek or because it predates the subscription";
     case MessageReason::kFiltered:
-      return "the subscription's filter does not want it";
+      return "the subscription's filter excludes it";
     case MessageReason::kDeadLettered:
       return fmt::format(
-          "it failed as often as it may and is message {} of the dead letter topic now",
+          "its delivery attempts are exhausted; it is now message {} of the dead letter topic",
           wait.other);
     case MessageReason::kNotStored:
-      return "it is no longer stored: everybody was done with it, or it was too old";
+      return "it is no longer stored: it was not needed by any subscription, or it expired";
     case MessageReason::kExpired:
       return "it is older than the retention and is about to be dropped";
     case MessageReason::kLeased:
-      return fmt::format("a receiver has it; the lease ends at {}", TimeAndDelay(wait.until, now));
+      return fmt::format("it is leased to a receiver; the lease expires at {}",
+                         TimeAndDelay(wait.until, now));
     case MessageReason::kKept:
       return fmt::format(
-          "it is acknowledged, but message {} of its ordering key, which comes before, is not",
-          wait.other);
+          "it is acknowledged, but the earlier message {} of its ordering key is not", wait.other);
     case MessageReason::kRetried:
       return fmt::format("its last delivery failed; the next one is due at {}",
                          TimeAndDelay(wait.until, now));
     case MessageReason::kBehindKey:
       return fmt::format("message {} of its ordering key must be acknowledged first", wait.other);
     case MessageReason::kForwarding:
-      return "it failed as often as it may and is on its way to the dead letter topic";
+      return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
     case MessageReason::kBehind:
-      return fmt::format("{} messages that are not acknowledged come before it", wait.other);
+      return fmt::format("{} unacknowledged messages are ahead of it", wait.other);
   }
   return "";
 }

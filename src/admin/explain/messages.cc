@@ -43,7 +43,7 @@ Json MessageWaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
 }
 
 std::string SummaryOfWaits(const std::vector<core::MessageWait>& waits, Time now) {
-  return waits.empty() ? "nothing holds it back; it is about to be delivered"
+  return waits.empty() ? "nothing blocks it; it is about to be delivered"
                        : DescribeWait(waits.front(), now);
 }
 
@@ -93,18 +93,20 @@ Json WarningsOf(const core::SubscriptionExplanation& e) {
     warnings.push_back({{"reason", reason}, {"text", std::move(text)}});
   };
   if (e.resource.is_topic_deleted && !e.resource.is_detached) {
-    warn("TOPIC_DELETED", "its topic was deleted: nothing new will come");
+    warn("TOPIC_DELETED", "its topic was deleted: it receives no new messages");
   }
   if (const auto& policy = e.resource.config.dead_letters) {
     const std::string topic = policy->topic.ToString();
     if (e.is_dead_letter_topic_gone) {
       warn("DEAD_LETTER_TOPIC_DELETED",
-           fmt::format("dead letter topic {} was deleted: what fails is delivered again for ever",
-                       topic));
+           fmt::format(
+               "dead letter topic {} was deleted: failing messages are redelivered indefinitely",
+               topic));
     } else if (e.dead_letter_subscriptions == 0) {
-      warn("DEAD_LETTERS_UNREAD",
-           fmt::format("dead letter topic {} has no subscription: nobody gets what is sent there",
-                       topic));
+      warn(
+          "DEAD_LETTERS_UNREAD",
+          fmt::format("dead letter topic {} has no subscription: messages forwarded there are lost",
+                      topic));
     }
   }
   if (e.retention < e.resource.config.retention) {
@@ -139,13 +141,13 @@ Json TopicToJson(const core::TopicExplanation& e, Time now) {
   if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
   if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept);
   if (e.subscriptions > 0) {
-    json["summary"] = fmt::format("{} subscriptions get what is published", e.subscriptions);
+    json["summary"] = fmt::format("{} subscriptions receive its messages", e.subscriptions);
   } else if (e.retention) {
     json["summary"] = fmt::format(
-        "it has no subscription: messages are kept for {}, and a subscription gets them by a seek",
+        "it has no subscription: messages are kept for {}, and a new subscription can seek to them",
         DurationText(*e.retention));
   } else {
-    json["summary"] = "it has no subscription and no retention: what is published is dropped";
+    json["summary"] = "it has no subscription and no retention: published messages are dropped";
   }
   return json;
 }
@@ -182,7 +184,7 @@ Json PageToJson(const core::MessagePage& page, Time now) {
 
 StatusOr<core::MessageSequence> ParseMessageId(std::string_view text) {
   const auto id = ParseNumber<core::MessageSequence>(text);
-  if (!id) return InvalidArgument("\"{}\" is not the id of a message, a decimal number", text);
+  if (!id) return InvalidArgument("\"{}\" is not a message id, which is a decimal number", text);
   return *id;
 }
 
@@ -221,23 +223,23 @@ StatusOr<engine::PeekMessages> ParsePeek(std::string_view body) {
 }  // namespace
 
 Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
-  const core::SubscriptionStats& figures = e.stats;
+  const core::SubscriptionStats& stats = e.stats;
   Json json = {{"name", e.resource.name.ToString()},
                {"topic", e.resource.topic.ToString()},
                {"now", TimeText(now)},
                {"summary", SummaryOfWaits(e.waits, now)},
                {"waits", MessageWaitsToJson(e.waits, now)},
                {"warnings", WarningsOf(e)},
-               {"backlog", figures.backlog},
-               {"leased", figures.leased},
-               {"waiting", figures.held - figures.leased},
+               {"backlog", stats.backlog},
+               {"leased", stats.leased},
+               {"waiting", stats.held - stats.leased},
                {"retention", RetentionToJson(e.resource.config.retention, e.retention)},
                {"receiver_count", e.receiver_count},
                {"receivers", Json::array()}};
-  json["since_start"] = {{"delivered", figures.delivered},
-                         {"acknowledged", figures.acknowledged},
-                         {"failed", figures.failed}};
-  if (figures.oldest_unacked) json["oldest_unacked_time"] = TimeText(*figures.oldest_unacked);
+  json["since_start"] = {{"delivered", stats.delivered},
+                         {"acknowledged", stats.acknowledged},
+                         {"failed", stats.failed}};
+  if (stats.oldest_unacked) json["oldest_unacked_time"] = TimeText(*stats.oldest_unacked);
   for (const core::ReceiverStats& receiver : e.receivers) {
     json["receivers"].push_back(ReceiverToJson(receiver));
   }
@@ -246,7 +248,7 @@ Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
     json["dead_letters"] = {{"topic", policy->topic.ToString()},
                             {"delivery_attempts_max", policy->delivery_attempts_max},
                             {"subscriptions", e.dead_letter_subscriptions},
-                            {"sent", figures.dead_lettered}};
+                            {"sent", stats.dead_lettered}};
   }
   if (e.message) json["message"] = MessageToJson(*e.message, now);
   return json;

@@ -55,7 +55,7 @@ Json WaitsToJson(const core::Queue& queue, const core::QueueStats& stats, Time n
   if (stats.task_count == 0) {
     AddWait("NO_TASKS", "it has no tasks", std::nullopt, &waits);
   } else if (stats.task_count <= static_cast<std::uint64_t>(stats.in_flight)) {
-    AddWait(NameOf(Reason::kInFlight), "all of its tasks are under way", std::nullopt, &waits);
+    AddWait(NameOf(Reason::kInFlight), "all of its tasks are in flight", std::nullopt, &waits);
   } else if (stats.next_schedule_time && *stats.next_schedule_time > now) {
     AddWait(NameOf(Reason::kScheduled),
             fmt::format("its next task is due at {}", TimeAndDelay(stats.next_schedule_time, now)),
@@ -85,7 +85,7 @@ Json QueueToJson(const core::Queue& queue, const core::QueueStats& stats, Time n
   }
   json["summary"] =
       json["waits"].empty()
-          ? Json("nothing holds it back; its next task leaves when the server has room")
+          ? Json("nothing blocks it; its next task is dispatched when the server has capacity")
           : json["waits"][0]["text"];
   return json;
 }

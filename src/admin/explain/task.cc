@@ -61,7 +61,7 @@ std::string_view NameOf(core::Wait::Reason reason) {
 }
 
 std::string TimeAndDelay(const std::optional<Time>& until, Time now) {
-  if (!until.has_value()) return "a time not known yet";
+  if (!until.has_value()) return "an unknown time";
   if (*until <= now) return fmt::format("{} (now)", TimeText(*until));
   return fmt::format("{} (in {})", TimeText(*until), absl::FormatDuration(*until - now));
 }
@@ -74,34 +74,32 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
       return fmt::format("its last attempt failed; the next one is due at {}",
                          TimeAndDelay(wait.until, now));
     case Reason::kQueuePaused:
-      return fmt::format("{} is paused; it goes on when somebody resumes the queue", queue);
+      return fmt::format("{} is paused; dispatching continues when it is resumed", queue);
     case Reason::kQueueDisabled:
       return fmt::format("{} is disabled", queue);
     case Reason::kRate:
       return fmt::format(
-          "{} sends as fast as max_dispatches_per_second allows; its next attempt "
-          "may leave at {}",
+          "{} is at its rate limit, max_dispatches_per_second; its next attempt may start at {}",
           queue, TimeAndDelay(wait.until, now));
     case Reason::kThrottled:
       return fmt::format(
-          "{} holds back because its target answered 429 or 503; its next attempt may leave "
-          "at {}",
+          "{} is throttled because its target responded with 429 or 503; its next attempt may "
+          "start at {}",
           queue, TimeAndDelay(wait.until, now));
     case Reason::kConcurrency:
       return fmt::format(
-          "{} has as many attempts under way as max_concurrent_dispatches allows; "
+          "{} has as many attempts in flight as max_concurrent_dispatches allows; "
           "one of them must finish first",
           queue);
     case Reason::kServerCapacity:
-      return "this server has as many attempts under way as limits.in_flight_max and "
+      return "this server has as many attempts in flight as limits.in_flight_max and "
              "limits.in_flight_bytes_max allow; one of them must finish first";
     case Reason::kInFlight:
-      return wait.until.has_value()
-                 ? fmt::format("an attempt is under way; its target has time until {}",
-                               TimeAndDelay(wait.until, now))
-                 : "an attempt is under way";
+      return wait.until.has_value() ? fmt::format("an attempt is in flight; its deadline is {}",
+                                                  TimeAndDelay(wait.until, now))
+                                    : "an attempt is in flight";
     case Reason::kBehind:
-      return fmt::format("earlier tasks of {} go first", queue);
+      return fmt::format("earlier tasks of {} are ahead of it", queue);
     case Reason::kLoading:
       return "the task is being read from disk";
   }
@@ -133,7 +131,7 @@ Json ExplanationToJson(const TaskName& name, const core::Explanation& explanatio
     json["waits"].push_back(std::move(entry));
   }
   json["summary"] = explanation.waits.empty()
-                        ? std::string("nothing holds the task back; it is about to be sent")
+                        ? std::string("nothing blocks the task; it is about to be dispatched")
                         : DescribeWait(explanation.waits.front(), queue, now);
   return json;
 }

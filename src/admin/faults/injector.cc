@@ -37,7 +37,7 @@ void FaultInjector::Handle(FaultRule::When when, const front::CallInfo& call, Co
     wait = absl::ZeroDuration();
     if (verdict.status.ok()) {
       verdict.status =
-          ResourceExhausted("fault injection holds back {} calls already", kCallsHeldMax);
+          ResourceExhausted("fault injection is already delaying {} calls", kCallsHeldMax);
     }
   }
   if (wait == absl::ZeroDuration()) {

@@ -19,7 +19,7 @@ FaultRule IdleRule(const QueueFault& fault) {
   rule.action = FaultRule::Action::kFail;
   rule.code = absl::StatusCode::kNotFound;
   rule.message = fmt::format(
-      "queue {} was not used for long and is being activated again; try again in some minutes (a "
+      "queue {} was idle for a long time and is being reactivated; retry in a few minutes (a "
       "fault was injected)",
       rule.resource);
   rule.lasts = fault.lasts;

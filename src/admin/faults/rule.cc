@@ -147,7 +147,7 @@ Status ReadScope(const Json& json, FaultRule* rule) {
     SLUICE_ASSIGN_OR_RETURN(rule->resource, RequiredText(json, "resource"));
     if (!rule->resource.starts_with("projects/") || rule->resource.ends_with('/')) {
       return InvalidArgument(
-          "resource: \"{}\" is no resource's name, such as projects/P/locations/L/queues/Q",
+          "resource: \"{}\" is not a resource name such as projects/P/locations/L/queues/Q",
           rule->resource);
     }
   }

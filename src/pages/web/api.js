@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls of the server: the public API and the admin API. Asks for a token when the server wants one.
+// Calls of the server: the public API and the admin API. Asks for a token when the server requires one.
 
 import {ask} from './dialogs.js';
 
@@ -16,19 +16,19 @@ export class CallError extends Error {
   }
 }
 
-/** @type {Promise<boolean> | null} One question, however many calls fail for want of a token. */
-let question = null;
+/** @type {Promise<boolean> | null} One prompt, however many calls fail for lack of a token. */
+let tokenPrompt = null;
 
 function askForToken() {
-  question ??= (async () => {
-    const answer = await ask({title: 'This server asks who you are', action: 'Continue',
-      text: 'The token stays in this tab and is forgotten when you close it.',
+  tokenPrompt ??= (async () => {
+    const values = await ask({title: 'Authentication required', action: 'Continue',
+      text: 'The token stays in this tab and is discarded when you close it.',
       fields: [{name: 'token', label: 'Bearer token', type: 'password', required: true}]});
-    if (answer) sessionStorage.setItem(TOKEN, answer.token.trim());
-    question = null;
-    return answer !== null;
+    if (values) sessionStorage.setItem(TOKEN, values.token.trim());
+    tokenPrompt = null;
+    return values !== null;
   })();
-  return question;
+  return tokenPrompt;
 }
 
 /** @param {string} method @param {string} path @param {Json} [body] @returns {Promise<Json>} */
@@ -52,10 +52,10 @@ export async function call(method, path, body) {
   if (response.status === 401) {
     // Another call may have got a new token meanwhile.
     if (sessionStorage.getItem(TOKEN) !== token || await askForToken()) return call(method, path, body);
-    throw new CallError(401, 'The server wants a token. Reload the page to enter one.');
+    throw new CallError(401, 'The server requires a token. Reload the page to enter one.');
   }
   if (response.status === 403) throw new CallError(403, `You may not do this: ${message}`);
-  throw new CallError(response.status, message || `The server answered with status ${response.status}.`);
+  throw new CallError(response.status, message || `The server responded with status ${response.status}.`);
 }
 
 /** A resource name as a path: its ids may have characters with a meaning in URLs. @param {string} name */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chooses the page for the address, and keeps it up to date while somebody looks.
+// Chooses the page for the address, and keeps it up to date while it is visible.
 
 import {call, CallError} from './api.js';
+import {deadLetters} from './dead_letters.js';
 import {fill, h, notice} from './dom.js';
-import {gaveUp} from './gave_up.js';
 import {overview} from './overview.js';
 import {queue} from './queue.js';
 import {subscription} from './subscription.js';
@@ -18,7 +18,9 @@ import {topic} from './topic.js';
  */
 
 /** @type {Record<string, (context: Context) => Page>} */
-const PAGES = {'': overview, 'queue': queue, 'gave-up': gaveUp, 'subscription': subscription, 'topic': topic};
+const PAGES = {'': overview, 'queue': queue, 'dead-letters': deadLetters, 'subscription': subscription, 'topic': topic};
+/** Former addresses, for bookmarks. @type {Record<string, string>} */
+const ALIASES = {'gave-up': 'dead-letters'};
 const REFRESH_MS = 2000;
 const PROJECT = 'sluice-project';
 
@@ -38,7 +40,7 @@ let timer = 0;
 
 /** @param {unknown} error */
 function show(error) {
-  const text = error instanceof CallError ? error.message : `This page has a defect: ${error}`;
+  const text = error instanceof CallError ? error.message : `Internal error in this page: ${error}`;
   if (problem.textContent !== text) fill(problem, text);
   if (!(error instanceof CallError)) console.error(error);
 }
@@ -71,13 +73,13 @@ function refresh() {
   return next;
 }
 
-/** Does not disturb somebody who answers a question. */
+/** Skips the refresh while a dialog is open. */
 function tick() {
   if (document.hidden || document.querySelector('dialog')) timer = setTimeout(tick, REFRESH_MS);
   else refresh();
 }
 
-/** Runs what a button does, and shows what became of it. @type {Context['act']} */
+/** Runs a button's action and shows its result. @type {Context['act']} */
 async function act(action) {
   try {
     const text = await action();
@@ -90,7 +92,8 @@ async function act(action) {
 }
 
 function open() {
-  const [path, query] = location.hash.replace(/^#\/?/, '').split('?');
+  const [address, query] = location.hash.replace(/^#\/?/, '').split('?');
+  const path = ALIASES[address] ?? address;
   const make = PAGES[path] ?? overview;
   const parameters = new URLSearchParams(query);
   // People whose role is bound to one project name it once; the links of the pages do not.

@@ -33,7 +33,7 @@ function draw(chart, history) {
   svg.setAttribute('preserveAspectRatio', 'none');
   svg.setAttribute('class', 'chart');
   svg.setAttribute('role', 'img');
-  svg.setAttribute('aria-label', `${chart.title}: at most ${rate(most)} a second in ${span(first.length * history.step_seconds)}`);
+  svg.setAttribute('aria-label', `${chart.title}: at most ${rate(most)} per second in ${span(first.length * history.step_seconds)}`);
   svg.append(line(first, top, 'first'));
   const failures = Math.max(...second, 0);
   if (failures > 0) svg.append(line(second, top, 'second'));
@@ -44,7 +44,7 @@ function draw(chart, history) {
 /** @type {Chart[]} */
 const CHARTS = [
   {title: 'Tasks created', series: 'tasks_created'},
-  {title: 'Attempts that succeeded', series: 'attempts_succeeded', second: 'attempts_failed', secondTitle: 'failed'},
+  {title: 'Successful attempts', series: 'attempts_succeeded', second: 'attempts_failed', secondTitle: 'failed'},
   {title: 'Messages published', series: 'messages_published'},
   {title: 'Messages delivered', series: 'messages_delivered'},
 ];

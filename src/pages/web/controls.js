@@ -18,11 +18,11 @@ export class Pager {
     this.earlier = h('button', {onclick: () => {
       this.tokens.pop();
       refresh();
-    }}, 'Earlier');
+    }}, 'Previous');
     this.later = h('button', {onclick: () => {
       this.tokens.push(this.next);
       refresh();
-    }}, 'More');
+    }}, 'Next');
     this.elements = [this.earlier, this.later];
   }
 
@@ -44,7 +44,7 @@ export class Pager {
     this.next = next ?? '';
     this.earlier.hidden = this.tokens.length === 1;
     this.later.hidden = !this.next;
-    this.later.textContent = isEmpty ? 'Search further' : 'More';
+    this.later.textContent = isEmpty ? 'Search further' : 'Next';
   }
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Questions to the user: confirmations and forms, as modal dialogs.
+// Prompts: confirmations and forms, as modal dialogs.
 
 import {h} from './dom.js';
 
 /**
  * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean,
  *   choices?: string[]}} Field
- * @typedef {{title: string, text?: string, fields?: Field[], action: string, isDangerous?: boolean}} Question
+ * @typedef {{title: string, text?: string, fields?: Field[], action: string, isDangerous?: boolean}} Prompt
  */
 
 /** @param {Field} field */
@@ -28,29 +28,29 @@ function inputOf(field) {
 }
 
 /** Returns the values of the fields, or null if the user cancels.
- * @param {Question} question @returns {Promise<Record<string, string> | null>} */
-export function ask(question) {
+ * @param {Prompt} prompt @returns {Promise<Record<string, string> | null>} */
+export function ask(prompt) {
   return new Promise((resolve) => {
     /** @type {Record<string, string> | null} */
-    let answer = null;
+    let values = null;
     const cancel = h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel');
-    const action = h('button', {class: question.isDangerous ? 'danger' : 'main'}, question.action);
-    const title = h('h2', {id: 'question'}, question.title);
+    const action = h('button', {class: prompt.isDangerous ? 'danger' : 'main'}, prompt.action);
+    const title = h('h2', {id: 'question'}, prompt.title);
     const form = h('form', {onsubmit: (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
-      answer = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
+      values = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
       dialog.close();
-    }}, title, question.text && h('p', {}, question.text),
-    (question.fields ?? []).map((field) => h('label', {}, field.label, inputOf(field))),
+    }}, title, prompt.text && h('p', {}, prompt.text),
+    (prompt.fields ?? []).map((field) => h('label', {}, field.label, inputOf(field))),
     h('div', {class: 'bar'}, cancel, action));
     const dialog = h('dialog', {'aria-labelledby': 'question', onclose: () => {
       dialog.remove();
-      resolve(answer);
+      resolve(values);
     }}, form);
     document.body.append(dialog);
     dialog.showModal();
     // What cannot be undone is not chosen by pressing Enter twice.
-    if (question.isDangerous) cancel.focus();
+    if (prompt.isDangerous) cancel.focus();
   });
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dead letters of subscriptions: messages in a subscription of their dead letter topic. Sending one again publishes it
-// to its first topic and acknowledges it here.
+// Dead letters of subscriptions: messages in a subscription of their dead letter topic. Redriving one publishes it to its original topic and acknowledges it here.
 
 import {call, CallError, explain, pathOf, post, pubsub} from './api.js';
 import {ask} from './dialogs.js';
@@ -28,7 +27,7 @@ export function messageText(message) {
 async function topicOf(message, topics) {
   const attributes = message.attributes ?? {};
   const source = `projects/${attributes[SOURCE + 'SubscriptionProject']}/subscriptions/${attributes[SOURCE + 'Subscription']}`;
-  if (!attributes[SOURCE + 'Subscription']) throw new CallError(400, `Message ${message.messageId} is no dead letter.`);
+  if (!attributes[SOURCE + 'Subscription']) throw new CallError(400, `Message ${message.messageId} is not a dead letter.`);
   const known = topics.get(source) ?? (await call('GET', `/v1/${pathOf(source)}`)).topic;
   topics.set(source, known);
   return known;
@@ -39,7 +38,7 @@ const published = (message) => ({data: message.data, orderingKey: message.orderi
   attributes: Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE)))});
 
 /**
- * Takes messages, handles the wanted ones and acknowledges them. The others are given back at the end.
+ * Takes messages, handles the wanted ones and acknowledges them. The others are nacked at the end.
  * @param {string} subscription @param {string[] | null} ids null: all that are here now
  * @param {(messages: Json[]) => Promise<void>} handle
  */
@@ -57,7 +56,7 @@ async function take(subscription, ids, handle) {
       const chosen = receivedMessages.filter((/** @type {Json} */ each) => !wanted || wanted.has(each.message.messageId));
       others.push(...receivedMessages.filter((/** @type {Json} */ each) => !chosen.includes(each)).map((/** @type {Json} */ each) => each.ackId));
       if (!chosen.length) continue;
-      // Acknowledged last: a failure in between repeats messages and loses none.
+      // Acknowledged last: a failure in between duplicates messages and loses none.
       const ackIds = chosen.map((/** @type {Json} */ each) => each.ackId);
       others.push(...ackIds);
       await handle(chosen.map((/** @type {Json} */ each) => each.message));
@@ -71,8 +70,8 @@ async function take(subscription, ids, handle) {
   return done;
 }
 
-/** Publishes messages to their first topics, in their order. @param {Json[]} messages */
-async function publishAgain(messages) {
+/** Publishes messages to their original topics, in their order. @param {Json[]} messages */
+async function republish(messages) {
   /** @type {Map<string, string>} */
   const topics = new Map();
   /** @type {Map<string, Json[]>} */
@@ -88,24 +87,24 @@ async function publishAgain(messages) {
 async function edit(subscription, id) {
   const {messages: [message]} = await post('/admin/v1/messages:peek',
     {subscription, page_size: 1, after: String(BigInt(id) - 1n)});
-  if (message?.message_id !== id) throw new CallError(404, 'This message is no longer here.');
+  if (message?.message_id !== id) throw new CallError(404, 'This message no longer exists.');
   const data = fromBase64(message.data);
-  if (data === null) throw new CallError(400, 'Only messages whose data are a text can be edited here.');
-  const answer = await ask({title: `Edit message ${id} and send it again`, action: 'Send again',
+  if (data === null) throw new CallError(400, 'Only messages whose data is text can be edited here.');
+  const values = await ask({title: `Edit and redrive message ${id}`, action: 'Redrive',
     fields: [{name: 'data', label: 'Data', rows: 8, value: data}]});
-  if (!answer) return;
-  const edited = toBase64(answer.data.replaceAll('\r\n', '\n'));
-  const done = await take(subscription, [id], ([taken]) => publishAgain([{...taken, data: edited}]));
-  if (!done) throw new CallError(409, 'A receiver has this message now; nothing was sent.');
-  return `Message ${id} is sent again.`;
+  if (!values) return;
+  const edited = toBase64(values.data.replaceAll('\r\n', '\n'));
+  const done = await take(subscription, [id], ([taken]) => republish([{...taken, data: edited}]));
+  if (!done) throw new CallError(409, 'This message is leased to a receiver; it was not redriven.');
+  return `Message ${id} redriven.`;
 }
 
-/** @param {string} subscription @returns {import('./gave_up.js').Source} */
+/** @param {string} subscription @returns {import('./dead_letters.js').Source} */
 export const messageLetters = (subscription) => ({
   name: subscription,
   what: 'messages',
   hasStatusFilter: false,
-  warning: 'They are published to their first topics again, where every subscription gets them.',
+  warning: 'They are published to their original topics, where every subscription receives them.',
   async list(token) {
     const [found, {backlog, now}] = await Promise.all([post('/admin/v1/messages:peek',
       {subscription, page_size: PAGE_SIZE, ...(token ? {after: token} : {})}), explain(subscription)]);
@@ -117,10 +116,10 @@ export const messageLetters = (subscription) => ({
         details: () => messageText(message)};
     })};
   },
-  async send(ids) {
-    const done = await take(subscription, ids, publishAgain);
-    return `${count(done)} messages are published again.` +
-      (ids && done < ids.length ? ` ${count(ids.length - done)} are with receivers.` : '');
+  async redrive(ids) {
+    const done = await take(subscription, ids, republish);
+    return `${count(done)} messages redriven.` +
+      (ids && done < ids.length ? ` ${count(ids.length - done)} are leased to receivers.` : '');
   },
   async remove(ids) {
     return `${count(await take(subscription, ids, async () => {}))} deleted.`;

@@ -16,14 +16,14 @@ const HISTORY_MS = 10000;
 const QUEUES = {kind: 'queues', title: 'Queues', empty: 'No queue.',
   sum: (/** @type {Json} */ found) => `${count(found.tasks)} tasks`,
   columns: [{title: 'Waits for', class: 'wait'}, {title: 'Queue', class: 'name'}, {title: 'Tasks', class: 'n'},
-    {title: 'Under way', class: 'n'}, {title: 'Sent a second', class: 'n'}, {title: 'Next due', class: 'n'},
-    {title: 'Gave up', class: 'n'}, {title: 'Action', class: 'act', hidden: true}],
-  orders: {name: 'name', backlog: 'most tasks', oldest: 'due first', rate: 'busiest', dead_letters: 'most that gave up'}};
+    {title: 'In flight', class: 'n'}, {title: 'Sent per second', class: 'n'}, {title: 'Next due', class: 'n'},
+    {title: 'Dead letters', class: 'n'}, {title: 'Action', class: 'act', hidden: true}],
+  orders: {name: 'name', backlog: 'most tasks', oldest: 'due first', rate: 'busiest', dead_letters: 'most dead letters'}};
 const SUBSCRIPTIONS = {kind: 'subscriptions', title: 'Subscriptions', empty: 'No subscription.',
   sum: (/** @type {Json} */ found) => `${count(found.backlog)} messages to deliver`,
   columns: [{title: 'Waits for', class: 'wait'}, {title: 'Subscription', class: 'name'}, {title: 'Topic', class: 'name'},
-    {title: 'Backlog', class: 'n'}, {title: 'With receivers', class: 'n'}, {title: 'Receivers', class: 'n'},
-    {title: 'Delivered a second', class: 'n'}, {title: 'Oldest', class: 'n'}],
+    {title: 'Backlog', class: 'n'}, {title: 'Leased', class: 'n'}, {title: 'Receivers', class: 'n'},
+    {title: 'Delivered per second', class: 'n'}, {title: 'Oldest', class: 'n'}],
   orders: {name: 'name', backlog: 'largest backlog', oldest: 'oldest message first'}};
 
 /** A list of the overview call with its filter, order and pages. */
@@ -42,8 +42,8 @@ class ResourceList {
     this.filter = h('input', {type: 'search', oninput: () => move(0)});
     this.order = choice('Order', Object.entries(what.orders), () => move(0));
     this.head = h('small');
-    this.earlier = h('button', {onclick: () => move(this.offset - PAGE_SIZE)}, 'Earlier');
-    this.later = h('button', {onclick: () => move(this.offset + PAGE_SIZE)}, 'More');
+    this.earlier = h('button', {onclick: () => move(this.offset - PAGE_SIZE)}, 'Previous');
+    this.later = h('button', {onclick: () => move(this.offset + PAGE_SIZE)}, 'Next');
     this.table = new Table(what.title, what.columns, what.empty);
     this.element = h('section', {}, h('h2', {}, what.title, this.head),
       h('div', {class: 'bar'}, h('label', {}, 'Find', this.filter), this.order.element, this.earlier, this.later), this.table.element);
@@ -110,9 +110,9 @@ class Overview {
   async update() {
     const project = this.project.select.value;
     const [tasks, messages] = await Promise.all([this.queues.update(project), this.subscriptions.update(project)]);
-    fill(this.sums, facts(['tasks', count(tasks.tasks)], ['attempts under way', count(tasks.in_flight)],
+    fill(this.sums, facts(['tasks', count(tasks.tasks)], ['attempts in flight', count(tasks.in_flight)],
       ['sent in the last minute', count(tasks.executed_last_minute)], ['messages to deliver', count(messages.backlog)],
-      ['gave up', tasks.dead_letters ? h('a', {href: '#/gave-up', 'data-key': 'gave-up'}, count(tasks.dead_letters)) : '0']));
+      ['dead letters', tasks.dead_letters ? h('a', {href: '#/dead-letters', 'data-key': 'dead-letters'}, count(tasks.dead_letters)) : '0']));
     const projects = [...new Set([...tasks.projects, ...messages.projects])].sort();
     const known = new Set([...this.project.select.options].map((option) => option.value));
     this.project.select.append(...projects.filter((each) => !known.has(each)).map((each) => h('option', {value: each}, each)));
@@ -142,7 +142,7 @@ class Overview {
     return {key: row.name, cells: [drawWait(row, now), link('queue', row.name, shortName(row.name)), count(row.tasks),
       count(row.in_flight), `${rate(row.executed_last_minute / 60)} of ${rate(row.max_dispatches_per_second)}`,
       row.tasks ? relative(row.next_schedule_time, now) : '–',
-      row.dead_letters ? link('gave-up', row.name, count(row.dead_letters)) : '0',
+      row.dead_letters ? link('dead-letters', row.name, count(row.dead_letters)) : '0',
       this.context.hasActions && h('button', {'aria-label': `${verb} ${row.name}`, 'data-key': row.name,
         onclick: () => this.context.act(() => setState(row.name, isPaused))}, verb)]};
   }

@@ -13,13 +13,13 @@ import {between, count, idOf, parseDuration, rate, relative, sentence, shortName
 /** @param {string} name @param {boolean} isRunning */
 export async function setState(name, isRunning) {
   await task(name, isRunning ? ':resume' : ':pause');
-  return `${idOf(name)} ${isRunning ? 'goes on' : 'is paused'}.`;
+  return `${idOf(name)} ${isRunning ? 'is running' : 'is paused'}.`;
 }
 
 /** The status of the last attempt. @param {Json} row @param {string} now */
-function lastAnswer(row, now) {
+function lastResponse(row, now) {
   const past = row.attempts.at(-1);
-  if (past) return `${past.http_status ?? 'no answer'} after ${span(past.latency_seconds)}`;
+  if (past) return `${past.http_status ?? 'no response'} after ${span(past.latency_seconds)}`;
   const last = row.last_attempt;
   if (!last) return '–';
   return last.response_time ? `${last.response_status.message} after ${span(between(last.dispatch_time, last.response_time))}`
@@ -30,23 +30,23 @@ function lastAnswer(row, now) {
 async function changeRate(name) {
   const queue = await call('GET', `/v2/${pathOf(name)}`);
   const limits = queue.rateLimits;
-  const answer = await ask({title: `Rate of ${idOf(name)}`, action: 'Change', fields: [
-    {name: 'rate', label: 'Attempts a second, at most', type: 'number', value: String(limits.maxDispatchesPerSecond), required: true},
-    {name: 'concurrent', label: 'Attempts at the same time, at most', type: 'number', value: String(limits.maxConcurrentDispatches), required: true}]});
-  if (!answer) return;
+  const values = await ask({title: `Rate of ${idOf(name)}`, action: 'Change', fields: [
+    {name: 'rate', label: 'Maximum attempts per second', type: 'number', value: String(limits.maxDispatchesPerSecond), required: true},
+    {name: 'concurrent', label: 'Maximum concurrent attempts', type: 'number', value: String(limits.maxConcurrentDispatches), required: true}]});
+  if (!values) return;
   await call('PATCH', `/v2/${pathOf(name)}?updateMask=rateLimits.maxDispatchesPerSecond,rateLimits.maxConcurrentDispatches`,
-    {name, rateLimits: {maxDispatchesPerSecond: Number(answer.rate), maxConcurrentDispatches: Number(answer.concurrent)}});
-  return `${idOf(name)} sends at most ${answer.rate} a second.`;
+    {name, rateLimits: {maxDispatchesPerSecond: Number(values.rate), maxConcurrentDispatches: Number(values.concurrent)}});
+  return `${idOf(name)} sends at most ${values.rate} per second.`;
 }
 
 /** @param {string} name */
 async function createTask(name) {
-  const answer = await ask({title: `New task in ${idOf(name)}`, action: 'Create', fields: [...requestFields(),
+  const values = await ask({title: `New task in ${idOf(name)}`, action: 'Create', fields: [...requestFields(),
     {name: 'delay', label: 'Delay, such as 30s, 5m or 2d', value: '0s'}]});
-  if (!answer) return;
-  const delay = parseDuration(answer.delay);
-  if (delay === null) throw new CallError(400, `"${answer.delay}" is not a duration such as 30s, 5m or 2d.`);
-  const created = await task(name, '/tasks', {task: {httpRequest: requestOf(answer),
+  if (!values) return;
+  const delay = parseDuration(values.delay);
+  if (delay === null) throw new CallError(400, `"${values.delay}" is not a duration such as 30s, 5m or 2d.`);
+  const created = await task(name, '/tasks', {task: {httpRequest: requestOf(values),
     ...(delay > 0 ? {scheduleTime: new Date(Date.now() + delay * 1000).toISOString()} : {})}});
   return `Task ${idOf(created.name)} is created.`;
 }
@@ -54,7 +54,7 @@ async function createTask(name) {
 /** @param {string} name */
 async function purge(name) {
   const {tasks} = await explain(name);
-  if (!await confirm(`Purge ${idOf(name)}?`, `This deletes ${count(tasks)} tasks for good. Those that gave up are kept.`,
+  if (!await confirm(`Purge ${idOf(name)}?`, `This permanently deletes ${count(tasks)} tasks. Dead letters are kept.`,
     `Delete ${count(tasks)} tasks`, true)) return;
   await task(name, ':purge');
   return `${count(tasks)} tasks are deleted.`;
@@ -62,7 +62,7 @@ async function purge(name) {
 
 const NO_TASK = 'No such task here.';
 const COLUMNS = [{title: 'Waits for', class: 'wait'}, {title: 'Task', class: 'name'}, {title: 'Due', class: 'n'},
-  {title: 'Attempts', class: 'n'}, {title: 'Last answer'}, {title: 'Target', class: 'name'},
+  {title: 'Attempts', class: 'n'}, {title: 'Last response'}, {title: 'Target', class: 'name'},
   {title: 'Action', class: 'act', hidden: true}];
 
 class Queue {
@@ -80,8 +80,8 @@ class Queue {
       context.refresh();
     };
     this.filter = h('input', {type: 'search', oninput: restart});
-    this.state = choice('State', [['', 'all'], ['SCHEDULED', 'scheduled'], ['DUE', 'due'], ['RETRYING', 'retried'],
-      ['IN_FLIGHT', 'under way']], restart);
+    this.state = choice('State', [['', 'all'], ['SCHEDULED', 'scheduled'], ['DUE', 'due'], ['RETRYING', 'retrying'],
+      ['IN_FLIGHT', 'in flight']], restart);
     this.table = new Table('Tasks', COLUMNS, NO_TASK);
     this.title = idOf(this.name);
     this.elements = [h('h1', {}, shortName(this.name), h('small', {}, 'queue')), this.why, this.figures, this.actions,
@@ -96,21 +96,21 @@ class Queue {
   async update() {
     const request = this.request();
     const [queue, list] = await Promise.all([explain(this.name), post('/admin/v1/tasks:list', request)]);
-    if (JSON.stringify(request) !== JSON.stringify(this.request())) return;  // the next update answers the new one
+    if (JSON.stringify(request) !== JSON.stringify(this.request())) return;  // the next update handles the new request
     fill(this.why, sentence(queue.tasks ? `Waits: ${queue.summary}` : queue.summary));
     fill(this.figures, facts(['state', queue.state.toLowerCase()], ['tasks', count(queue.tasks)],
-      ['under way', `${count(queue.in_flight)} of ${count(queue.max_concurrent_dispatches)}`],
-      ['sent a second', `${rate(queue.executed_last_minute / 60)} of ${rate(queue.max_dispatches_per_second)}`],
-      ['gave up', queue.dead_letters ? link('gave-up', this.name, count(queue.dead_letters)) : '0']));
+      ['in flight', `${count(queue.in_flight)} of ${count(queue.max_concurrent_dispatches)}`],
+      ['sent per second', `${rate(queue.executed_last_minute / 60)} of ${rate(queue.max_dispatches_per_second)}`],
+      ['dead letters', queue.dead_letters ? link('dead-letters', this.name, count(queue.dead_letters)) : '0']));
     if (this.context.hasActions) fill(this.actions, this.drawActions(queue.state !== 'RUNNING'));
     // One call reads a part of the queue. A part without the text is never read again; states change, so it would have to be.
-    const goesOn = list.tasks.length === 0 && list.next_page_token && request.filter && !request.state;
-    if (goesOn) {
+    const isSearching = list.tasks.length === 0 && list.next_page_token && request.filter && !request.state;
+    if (isSearching) {
       this.pager.skip(list.next_page_token);
       this.context.refresh();
     }
-    this.pager.update(goesOn ? '' : list.next_page_token, list.tasks.length === 0);
-    this.table.empty = goesOn ? 'Searching…' : NO_TASK;
+    this.pager.update(isSearching ? '' : list.next_page_token, list.tasks.length === 0);
+    this.table.empty = isSearching ? 'Searching…' : NO_TASK;
     this.table.update(list.tasks.map((/** @type {Json} */ task) => this.drawTask(task, list.now)));
   }
 
@@ -129,7 +129,7 @@ class Queue {
     const wait = waitOf(/** @type {any} */ (row), now);
     const id = idOf(row.name);
     return {key: row.name, cells: [h('span', {class: wait.style}, wait.text), this.open.button(row.name, id),
-      relative(row.schedule_time, now), count(row.dispatch_count), lastAnswer(row, now), `${row.method} ${row.url}`,
+      relative(row.schedule_time, now), count(row.dispatch_count), lastResponse(row, now), `${row.method} ${row.url}`,
       this.context.hasActions && this.drawButtons(row.name, id)],
     more: this.open.has(row.name) ? [h('h3', {}, `Why ${id} has not run`), reasons(row), attemptList(row.attempts, now)] : undefined};
   }
@@ -143,7 +143,7 @@ class Queue {
       await task(name, ':run');
       return `An attempt of ${id} starts now.`;
     }), button('Delete', async () => {
-      if (!await confirm(`Delete ${id}?`, 'This deletes 1 task for good.', 'Delete 1 task', true)) return;
+      if (!await confirm(`Delete ${id}?`, 'This permanently deletes 1 task.', 'Delete 1 task', true)) return;
       await call('DELETE', `/v2/${pathOf(name)}`);
       return `${id} is deleted.`;
     })];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Forms for HTTP requests, and what became of their attempts.
+// Forms for HTTP requests, and the results of their attempts.
 
 import {CallError} from './api.js';
 import {h} from './dom.js';
@@ -10,7 +10,7 @@ import {relative, sentence, span, toBase64} from './text.js';
 /** Attempts with their status and latency. @param {Json[]} attempts @param {string} now */
 export function attemptList(attempts, now) {
   if (!attempts.length) return h('p', {class: 'soft'}, 'No attempt has failed yet.');
-  return h('table', {}, h('thead', {}, h('tr', {}, ['Attempt', 'Answer', 'Took', 'Sent'].map((title) => h('th', {scope: 'col'}, title)))),
+  return h('table', {}, h('thead', {}, h('tr', {}, ['Attempt', 'Response', 'Latency', 'Sent'].map((title) => h('th', {scope: 'col'}, title)))),
     h('tbody', {}, attempts.map((attempt, i) => h('tr', {}, h('td', {}, i + 1),
       h('td', {class: 'bad'}, attempt.http_status ?? 'none'), h('td', {}, span(attempt.latency_seconds)),
       h('td', {}, relative(attempt.dispatch_time, now))))));
@@ -25,7 +25,7 @@ export function parseHeaders(text) {
   const lines = text.split('\n').filter((line) => line.trim());
   return Object.fromEntries(lines.map((line) => {
     const colon = line.indexOf(':');
-    if (colon < 1) throw new CallError(400, `"${line}" is no header: write Name: value`);
+    if (colon < 1) throw new CallError(400, `"${line}" is not a header: write Name: value`);
     return [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
   }));
 }
@@ -34,13 +34,13 @@ export function parseHeaders(text) {
 export const requestFields = (request = {}) => [
   {name: 'method', label: 'Method', value: request.method ?? 'POST', choices: ['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS']},
   {name: 'url', label: 'URL', type: 'url', value: request.url, required: true},
-  {name: 'headers', label: 'Headers, one a line', rows: 3, value: request.headers},
+  {name: 'headers', label: 'Headers, one per line', rows: 3, value: request.headers},
   {name: 'body', label: 'Body', rows: 5, value: request.body}];
 
-/** @param {Record<string, string>} answer of requestFields */
-export function requestOf(answer) {
-  const hasBody = answer.body && ['POST', 'PUT', 'PATCH'].includes(answer.method);
+/** @param {Record<string, string>} values of requestFields */
+export function requestOf(values) {
+  const hasBody = values.body && ['POST', 'PUT', 'PATCH'].includes(values.method);
   // Forms turn line breaks into two characters.
-  return {httpMethod: answer.method, url: answer.url, headers: parseHeaders(answer.headers),
-    ...(hasBody ? {body: toBase64(answer.body.replaceAll('\r\n', '\n'))} : {})};
+  return {httpMethod: values.method, url: values.url, headers: parseHeaders(values.headers),
+    ...(hasBody ? {body: toBase64(values.body.replaceAll('\r\n', '\n'))} : {})};
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Subscription: why messages wait, its receivers with their credit, and its backlog without taking it.
+// Subscription: why messages wait, its receivers with their credit, and its backlog without leasing it.
 
 import {explain, post} from './api.js';
 import {OpenRows, Pager} from './controls.js';
@@ -39,12 +39,12 @@ class Subscription {
     this.open = new OpenRows(context.refresh);
     this.pager = new Pager(context.refresh);
     this.receivers = new Table('Receivers', [{title: 'Receiver', class: 'name'}, {title: 'Kind'},
-      {title: 'Messages it has', class: 'n'}, {title: 'Bytes it has', class: 'n'}, {title: 'State'}], 'No receiver is connected.');
+      {title: 'Outstanding messages', class: 'n'}, {title: 'Outstanding bytes', class: 'n'}, {title: 'State'}], 'No receiver is connected.');
     this.messages = new Table('Messages', [{title: 'Waits for', class: 'wait'}, {title: 'Message'}, {title: 'Published', class: 'n'},
-      {title: 'Failures', class: 'n'}, {title: 'Key', class: 'name'}], 'No message waits here.');
+      {title: 'Failures', class: 'n'}, {title: 'Key', class: 'name'}], 'No messages.');
     this.title = idOf(this.name);
     this.elements = [h('h1', {}, shortName(this.name), h('small', {}, 'subscription')), this.why, this.warnings, this.figures, this.push,
-      h('h2', {}, 'Receivers'), this.receivers.element, h('h2', {}, 'Messages', h('small', {}, 'shown without taking them')),
+      h('h2', {}, 'Receivers'), this.receivers.element, h('h2', {}, 'Messages', h('small', {}, 'shown without leasing them')),
       h('div', {class: 'bar'}, this.pager.elements), this.messages.element];
   }
 
@@ -55,7 +55,7 @@ class Subscription {
     fill(this.why, sentence(`Waits: ${found.summary}`));
     fill(this.warnings, found.warnings.map((/** @type {Json} */ each) => h('p', {class: 'warn'}, sentence(each.text))));
     fill(this.figures, facts(['topic', link('topic', found.topic, idOf(found.topic))], ['messages to deliver', count(found.backlog)],
-      ['with receivers', count(found.leased)], ['wait for a retry', count(found.waiting)],
+      ['leased', count(found.leased)], ['waiting for redelivery', count(found.waiting)],
       ['oldest', relative(found.oldest_unacked_time, found.now)], ['delivered since the start', count(found.since_start.delivered)]));
     fill(this.push, drawPush(found.push, found.now));
     this.receivers.update(found.receivers.map(drawReceiver));
@@ -65,7 +65,7 @@ class Subscription {
 
   /** @param {Json} message @param {Json} found the subscription @returns {import('./dom.js').Row} */
   drawMessage(message, found) {
-    // A message that could go at once waits for what its subscription waits for.
+    // A message that could be delivered now waits for what its subscription waits for.
     const explained = message.waits.length ? message : {...message, waits: found.waits};
     const wait = waitOf(/** @type {any} */ (explained), found.now);
     const id = message.message_id;

@@ -12,34 +12,34 @@ const PAGE_SIZE = 100;
 /** @param {any} letter */
 const reasonOf = (letter) => {
   const status = letter.attempts.at(-1)?.http_status;
-  return status ? `${status}` : letter.last_message || 'no answer';
+  return status ? `${status}` : letter.last_message || 'no response';
 };
 
 /** @param {string} queue @param {string} id */
 async function edit(queue, id) {
   const letter = (await post('/admin/v1/dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters[0];
-  if (!letter) throw new CallError(404, 'This task is no longer here.');
+  if (!letter) throw new CallError(404, 'This task no longer exists.');
   const body = fromBase64(letter.body);
   if (!/^https?:/.test(letter.url) || letter.has_token || body === null) {
-    throw new CallError(400, 'Only tasks with a URL, without a token and with a text as their body can be edited here.');
+    throw new CallError(400, 'Only tasks with a URL, without a token and with a text body can be edited here.');
   }
   const headers = Object.entries(letter.headers).map(([name, value]) => `${name}: ${value}`).join('\n');
-  const answer = await ask({title: `Edit ${idOf(letter.name)} and send it again`, action: 'Send again',
-    text: 'This creates a new task and deletes the one that gave up.',
+  const values = await ask({title: `Edit and redrive ${idOf(letter.name)}`, action: 'Redrive',
+    text: 'This creates a new task and deletes the dead letter.',
     fields: requestFields({method: letter.method, url: letter.url, headers, body})});
-  if (!answer) return;
-  // In this order, a failure in between leaves one too many rather than none.
-  const created = await task(queue, '/tasks', {task: {httpRequest: requestOf(answer), dispatchDeadline: letter.dispatch_deadline}});
+  if (!values) return;
+  // In this order, a failure in between leaves a duplicate rather than nothing.
+  const created = await task(queue, '/tasks', {task: {httpRequest: requestOf(values), dispatchDeadline: letter.dispatch_deadline}});
   await post('/admin/v1/dead-letters:delete', {queue, ids: [id]});
   return `Task ${idOf(created.name)} is created.`;
 }
 
-/** @param {string} queue @returns {import('./gave_up.js').Source} */
+/** @param {string} queue @returns {import('./dead_letters.js').Source} */
 export const taskLetters = (queue) => ({
   name: queue,
   what: 'tasks',
   hasStatusFilter: true,
-  warning: 'They are due at once, with all their attempts. Their queue decides how fast they leave.',
+  warning: 'They are due immediately, with their attempt counts reset. The queue\'s rate limit applies.',
   async list(token, status) {
     const [found, {dead_letters: total, now}] = await Promise.all([post('/admin/v1/dead-letters:list', {queue,
       page_size: PAGE_SIZE, page_token: token, ...(status ? {last_status: Number(status)} : {})}), explain(queue)]);
@@ -60,11 +60,11 @@ export const taskLetters = (queue) => ({
     } while (token);
     return total;
   },
-  async send(ids, status) {
+  async redrive(ids, status) {
     const which = ids ? {ids} : status ? {last_status: Number(status)} : {all: true};
     const done = await post('/admin/v1/dead-letters:redrive', {queue, ...which});
     const left = done.name_taken.length;
-    return `${count(done.redriven)} tasks are sent again.` + (left ? ` ${count(left)} stay, as other tasks have their names.` : '');
+    return `${count(done.redriven)} tasks redriven.` + (left ? ` ${count(left)} remain because other tasks have their names.` : '');
   },
   async remove(ids) {
     const done = await post('/admin/v1/dead-letters:delete', {queue, ids});

@@ -73,7 +73,7 @@ export function toBase64(text) {
   return btoa(bytes);
 }
 
-/** Null: the bytes are no text. @param {string} base64 @returns {string | null} */
+/** Null: the bytes are not text. @param {string} base64 @returns {string | null} */
 export function fromBase64(base64) {
   const bytes = Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
   try {
@@ -85,16 +85,16 @@ export function fromBase64(base64) {
 
 /** The reasons of the admin API (docs/reference/admin-api.md) in a few words. @type {Record<string, string>} */
 const REASONS = {
-  SCHEDULED: 'scheduled', BACKOFF: 'retries after a failure', QUEUE_PAUSED: 'queue is paused',
+  SCHEDULED: 'scheduled', BACKOFF: 'backoff after a failure', QUEUE_PAUSED: 'queue is paused',
   QUEUE_DISABLED: 'queue is disabled', RATE: 'rate limit of the queue', THROTTLED: 'target is overloaded',
-  CONCURRENCY: 'all allowed attempts are under way', SERVER_CAPACITY: 'server has too many attempts under way',
-  IN_FLIGHT: 'an answer is awaited', BEHIND: 'earlier ones go first', LOADING: 'is being read from disk',
+  CONCURRENCY: 'concurrency limit of the queue', SERVER_CAPACITY: 'server has too many attempts in flight',
+  IN_FLIGHT: 'waiting for the response', BEHIND: 'behind earlier ones', LOADING: 'being read from disk',
   NO_TASKS: 'nothing to send', NO_BACKLOG: 'nothing to deliver', DETACHED: 'detached from its topic',
-  NO_RECEIVER: 'no receiver is connected', NO_CREDIT: 'receivers are at their limits', ALL_LEASED: 'all are with receivers',
-  ALL_RETRIED: 'all failed and are retried', LEASE_LIMIT: 'limit of leased messages',
-  KEYS_TAKEN: 'ordering keys are with receivers', PUSH_PAUSED: 'endpoint failed', PUSH_BUSY: 'endpoint is busy',
-  READING: 'is being read from disk', LEASED: 'is with a receiver', RETRIED: 'failed, is retried', BEHIND_KEY: 'earlier ones of its key go first',
-  FORWARDING: 'goes to the dead letter topic', EXPIRED: 'expired', NOT_STORED: 'no longer stored',
+  NO_RECEIVER: 'no receiver is connected', NO_CREDIT: 'receivers are at their limits', ALL_LEASED: 'all messages are leased',
+  ALL_RETRIED: 'all are waiting for redelivery', LEASE_LIMIT: 'limit of leased messages',
+  KEYS_TAKEN: 'ordering keys are blocked', PUSH_PAUSED: 'endpoint failed', PUSH_BUSY: 'endpoint is busy',
+  READING: 'being read from disk', LEASED: 'leased to a receiver', RETRIED: 'waiting for redelivery', BEHIND_KEY: 'behind earlier ones of its key',
+  FORWARDING: 'moving to the dead letter topic', EXPIRED: 'expired', NOT_STORED: 'no longer stored',
   ACKNOWLEDGED_EARLY: 'acknowledged before an earlier one of its key',
 };
 const CALM = new Set(['NO_TASKS', 'NO_BACKLOG', 'SCHEDULED', 'IN_FLIGHT', 'BEHIND', 'ALL_LEASED', 'LEASED']);
@@ -105,7 +105,7 @@ const CALM = new Set(['NO_TASKS', 'NO_BACKLOG', 'SCHEDULED', 'IN_FLIGHT', 'BEHIN
  */
 export function waitOf(resource, now) {
   const wait = resource.waits[0];
-  if (!wait) return {text: 'nothing: it is under way', style: 'good'};
+  if (!wait) return {text: 'nothing: it is in flight', style: 'good'};
   const until = wait.until && between(now, wait.until) >= 1 ? `, ${relative(wait.until, now)}` : '';
   return {text: (REASONS[wait.reason] ?? wait.reason) + until, style: CALM.has(wait.reason) ? 'soft' : 'warn'};
 }

@@ -12,12 +12,12 @@ const SUBSCRIPTIONS_MAX = 50;
 
 /** @param {string} name */
 async function publish(name) {
-  const answer = await ask({title: `Publish to ${idOf(name)}`, action: 'Publish', fields: [
-    {name: 'data', label: 'Data', rows: 6}, {name: 'attributes', label: 'Attributes, one name: value a line', rows: 3},
+  const values = await ask({title: `Publish to ${idOf(name)}`, action: 'Publish', fields: [
+    {name: 'data', label: 'Data', rows: 6}, {name: 'attributes', label: 'Attributes, one name: value per line', rows: 3},
     {name: 'key', label: 'Ordering key'}]});
-  if (!answer) return;
-  const done = await pubsub(name, ':publish', {messages: [{data: toBase64(answer.data.replaceAll('\r\n', '\n')),
-    attributes: parseHeaders(answer.attributes), ...(answer.key ? {orderingKey: answer.key} : {})}]});
+  if (!values) return;
+  const done = await pubsub(name, ':publish', {messages: [{data: toBase64(values.data.replaceAll('\r\n', '\n')),
+    attributes: parseHeaders(values.attributes), ...(values.key ? {orderingKey: values.key} : {})}]});
   return `Message ${done.messageIds[0]} is published.`;
 }
 
@@ -27,7 +27,7 @@ export function topic(context) {
   const summary = h('p', {class: 'why'});
   const figures = h('div');
   const table = new Table('Subscriptions', [{title: 'Waits for', class: 'wait'}, {title: 'Subscription', class: 'name'},
-    {title: 'Backlog', class: 'n'}, {title: 'With receivers', class: 'n'}, {title: 'Receivers', class: 'n'}], 'No subscription.');
+    {title: 'Backlog', class: 'n'}, {title: 'Leased', class: 'n'}, {title: 'Receivers', class: 'n'}], 'No subscription.');
   return {
     title: idOf(name),
     elements: [h('h1', {}, shortName(name), h('small', {}, 'topic')), summary, figures,

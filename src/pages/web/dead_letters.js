@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Gave up: tasks and messages whose attempts are used up, by queue and by subscription; send them again.
+// Dead letters: tasks and messages whose retries are exhausted, by queue and by subscription; redrive them.
 
 import {post} from './api.js';
 import {choice, OpenRows, Pager} from './controls.js';
@@ -10,7 +10,7 @@ import {taskLetters} from './task_letters.js';
 import {count, shortName} from './text.js';
 
 /**
- * Where dead letters lie. A letter has what its row shows; `details` are shown when it is opened.
+ * A queue or subscription with dead letters. A letter has what its row shows; `details` are shown when it is opened.
  * @typedef {{id: string, name: string, reason: string, about: string, attempts: number, ended: string,
  *   details: () => Node[]}} Letter
  * `total` counts all pages; null: `countWith` has to read them.
@@ -18,13 +18,13 @@ import {count, shortName} from './text.js';
  * `status` is the last HTTP status that letters must have; empty: any.
  * @typedef {{name: string, what: string, hasStatusFilter: boolean, warning: string,
  *   list: (token: string, status: string) => Promise<Letters>, countWith?: (status: string) => Promise<number>,
- *   send: (ids: string[] | null, status: string) => Promise<string>,
+ *   redrive: (ids: string[] | null, status: string) => Promise<string>,
  *   remove: (ids: string[]) => Promise<string>, edit: (id: string) => Promise<string | void>}} Source
  */
 
 const STATUSES = ['400', '401', '403', '404', '408', '409', '422', '429', '500', '502', '503', '504'];
-const COLUMNS = [{title: 'Choose', hidden: true}, {title: 'Last answer', class: 'wait'}, {title: 'Name', class: 'name'},
-  {title: 'What', class: 'name'}, {title: 'Attempts', class: 'n'}, {title: 'Gave up', class: 'n'},
+const COLUMNS = [{title: 'Select', hidden: true}, {title: 'Last response', class: 'wait'}, {title: 'Name', class: 'name'},
+  {title: 'Content', class: 'name'}, {title: 'Attempts', class: 'n'}, {title: 'Failed', class: 'n'},
   {title: 'Action', class: 'act', hidden: true}];
 
 /** Queues and subscriptions that hold dead letters, those with the most first. @param {string} project empty: all */
@@ -40,33 +40,33 @@ async function findSources(project) {
 /** @param {string} name @returns {Source} */
 const sourceOf = (name) => (name.includes('/subscriptions/') ? messageLetters(name) : taskLetters(name));
 
-class GaveUp {
+class DeadLetters {
   /** @param {import('./app.js').Context} context */
   constructor(context) {
     this.context = context;
     const name = context.parameters.get('name');
     this.source = name ? sourceOf(name) : null;
     /** @type {Set<string>} */
-    this.chosen = new Set();
+    this.selected = new Set();
     this.open = new OpenRows(context.refresh);
     this.pager = new Pager(context.refresh);
-    this.where = choice('In', [], () => {
+    this.where = choice('Source', [], () => {
       this.source = sourceOf(this.where.select.value);
       this.status.select.value = '';
       this.restart();
     });
-    this.status = choice('Last answer', [['', 'any'], ['0', 'none'],
+    this.status = choice('Last response', [['', 'any'], ['0', 'none'],
       ...STATUSES.map((each) => /** @type {[string, string]} */ ([each, each]))], () => this.restart());
     this.actions = h('div', {class: 'bar'});
-    this.table = new Table('What gave up', COLUMNS, 'Nothing gave up here.');
-    this.title = 'Gave up';
-    this.elements = [h('h1', {}, 'Gave up'), h('p', {class: 'soft'}, 'Tasks and messages whose attempts are used up.'),
+    this.table = new Table('Dead letters', COLUMNS, 'No dead letters.');
+    this.title = 'Dead letters';
+    this.elements = [h('h1', {}, 'Dead letters'), h('p', {class: 'soft'}, 'Tasks and messages whose retries are exhausted.'),
       h('div', {class: 'bar'}, this.where.element, this.status.element, this.pager.elements), this.actions, this.table.element];
   }
 
   restart() {
     this.pager.restart();
-    this.chosen.clear();
+    this.selected.clear();
     this.open.clear();
     this.context.refresh();
   }
@@ -97,15 +97,15 @@ class GaveUp {
     if (wanted) this.source ??= sourceOf(wanted);
   }
 
-  /** Asks, and sends letters again. @param {string[] | null} ids null: all that the list shows @param {number | null} total */
-  async send(ids, total) {
+  /** Redrives dead letters after a confirmation. @param {string[] | null} ids null: all that the list shows @param {number | null} total */
+  async redrive(ids, total) {
     const source = /** @type {Source} */ (this.source);
     const status = this.status.select.value;
     total ??= await source.countWith?.(status) ?? 0;
     const what = `${ids ? '' : 'all '}${count(total)} ${source.what}`;
-    if (!await confirm(`Send ${what} again?`, source.warning, `Send ${what} again`)) return;
-    const text = await source.send(ids, status);
-    this.chosen.clear();
+    if (!await confirm(`Redrive ${what}?`, source.warning, `Redrive ${what}`)) return;
+    const text = await source.redrive(ids, status);
+    this.selected.clear();
     this.pager.restart();
     return text;
   }
@@ -113,11 +113,11 @@ class GaveUp {
   /** @param {number | null} total */
   drawActions(total) {
     const {act} = this.context;
-    const size = this.chosen.size;
-    return [h('button', {class: 'main', 'data-key': 'all', onclick: () => act(() => this.send(null, total))},
-      total === null ? 'Send all of them again' : `Send all ${count(total)} again`),
-    h('button', {'data-key': 'chosen', disabled: size === 0, onclick: () => act(() => this.send([...this.chosen], size))},
-      `Send ${count(size)} chosen again`)];
+    const size = this.selected.size;
+    return [h('button', {class: 'main', 'data-key': 'all', onclick: () => act(() => this.redrive(null, total))},
+      total === null ? 'Redrive all matching' : `Redrive all ${count(total)}`),
+    h('button', {'data-key': 'selected', disabled: size === 0, onclick: () => act(() => this.redrive([...this.selected], size))},
+      `Redrive ${count(size)} selected`)];
   }
 
   /** @param {Source} source @param {Letter} letter @returns {import('./dom.js').Row} */
@@ -131,9 +131,9 @@ class GaveUp {
 
   /** @param {Letter} letter */
   drawBox(letter) {
-    const box = h('input', {type: 'checkbox', checked: this.chosen.has(letter.id), 'aria-label': `Choose ${letter.name}`,
+    const box = h('input', {type: 'checkbox', checked: this.selected.has(letter.id), 'aria-label': `Select ${letter.name}`,
       'data-key': `choose ${letter.id}`, onchange: () => {
-        box.checked ? this.chosen.add(letter.id) : this.chosen.delete(letter.id);
+        box.checked ? this.selected.add(letter.id) : this.selected.delete(letter.id);
         this.context.refresh();
       }});
     return box;
@@ -144,14 +144,14 @@ class GaveUp {
     /** @param {string} text @param {() => Promise<string | void>} action */
     const button = (text, action) => h('button', {'aria-label': `${text} ${letter.name}`, 'data-key': `${text} ${letter.id}`,
       onclick: () => this.context.act(action)}, text);
-    return [button('Send again', () => this.send([letter.id], 1)), button('Edit', () => source.edit(letter.id)),
+    return [button('Redrive', () => this.redrive([letter.id], 1)), button('Edit', () => source.edit(letter.id)),
       button('Delete', async () => {
-        if (!await confirm(`Delete ${letter.name}?`, `This deletes 1 of the ${source.what} for good.`, 'Delete 1', true)) return;
-        this.chosen.delete(letter.id);
+        if (!await confirm(`Delete ${letter.name}?`, `This permanently deletes 1 of the ${source.what}.`, 'Delete 1', true)) return;
+        this.selected.delete(letter.id);
         return source.remove([letter.id]);
       })];
   }
 }
 
 /** @param {import('./app.js').Context} context @returns {import('./app.js').Page} */
-export const gaveUp = (context) => new GaveUp(context);
+export const deadLetters = (context) => new DeadLetters(context);
