@@ -58,8 +58,7 @@ struct Trust {
 
 class Authenticator {
  public:
-  /// `issuers`: those whose tokens are accepted, once their keys are set. `audiences`: see
-  /// TokenRules.
+  /// Accepts tokens of `issuers` once their keys are set. `audiences`: see TokenRules.
   Authenticator(const std::vector<std::string>& issuers, std::vector<std::string> audiences,
                 Trust trust = {});
   Authenticator(const Authenticator&) = delete;

@@ -7,9 +7,8 @@
 // The issuer of a self-signed token is the account, so it can speak for no other one. Any other
 // issuer is trusted for all names that it writes into `sub`, and into `email` if that is verified.
 //
-// Threading: pure functions. Tokens are untrusted; no claim is used before the signature is
-// verified. Failure: UNAUTHENTICATED with the reason. It is for the log, and reveals nothing of the
-// token except its issuer.
+// Threading: pure functions. No claim of a token is used before its signature is verified.
+// Failure: UNAUTHENTICATED with a reason for the log, which reveals only the token's issuer.
 
 #include <string>
 #include <string_view>

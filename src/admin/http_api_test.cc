@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Proves the routes, errors and responses of the admin API through the handler
+// Tests the routes, errors and responses of the admin API through the handler
 // object, with a fake engine and work done inline: no socket, no thread.
 #include "admin/http_api.h"
 

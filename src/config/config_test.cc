@@ -284,7 +284,7 @@ TEST(Config, ANoBreakSpaceIsNamedAlthoughTheYamlIsValid) {
   EXPECT_TRUE(ParseConfig("# 10\u00a0MB\nlog:\n  level: warn\n", "f.yaml").ok());
 }
 
-// yaml-cpp's LoadAll reports such a file's documents without end.
+// yaml-cpp's LoadAll loops forever on such a file.
 TEST(Config, InvalidYamlDoesNotMakeTheParserHang) {
   for (const char* text : {",i:\n  d: 1{c: d}]\nq\n", ",", ",a: b\n"}) {
     const StatusOr<Config> config = ParseConfig(text, "f.yaml");

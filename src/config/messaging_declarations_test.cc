@@ -44,7 +44,7 @@ TEST(MessagingDeclarations, AnUnchangedFileChangesNothing) {
   front::testing::MessageEngine engine;
   EXPECT_EQ(ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine).created.size(),
             4u);
-  // Equal labels are written in an order of their own each time.
+  // Equal labels may be serialized in a different order each time.
   for (int reload = 0; reload < 50; ++reload) {
     const MessagingReport report =
         ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine);

@@ -80,7 +80,7 @@ TEST(OptionTable, AllowedHostsAndOriginsAreNormalized) {
   EXPECT_EQ(hosts->show(options), "sluice.example,*.svc");
   EXPECT_EQ(origins->show(options), "http://localhost,http://h:*");
   EXPECT_FALSE(hosts->set(options, "a,http://b").ok());
-  EXPECT_EQ(hosts->show(options), "sluice.example,*.svc") << "nothing of a wrong list is kept";
+  EXPECT_EQ(hosts->show(options), "sluice.example,*.svc") << "an invalid list changes nothing";
 }
 
 TEST(OptionTable, FunctionsUrlIsAUrlOrEmpty) {

@@ -16,7 +16,7 @@
 namespace sluice::access::testing {
 namespace {
 
-constexpr int kCoordinateBytes = 32;
+constexpr int kP256Bytes = 32;
 
 std::string PaddedNumber(const BIGNUM* number, int bytes) {
   std::string text(static_cast<std::size_t>(bytes), '\0');
@@ -52,8 +52,8 @@ nlohmann::json TokenSigner::Jwk() const {
   return {{"kty", "EC"},
           {"crv", "P-256"},
           {"kid", key_id_},
-          {"x", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_X, kCoordinateBytes)},
-          {"y", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y, kCoordinateBytes)}};
+          {"x", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_X, kP256Bytes)},
+          {"y", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y, kP256Bytes)}};
 }
 
 std::string TokenSigner::Signature(const std::string& text) const {
@@ -70,8 +70,8 @@ std::string TokenSigner::Signature(const std::string& text) const {
   const unsigned char* at = der.data();
   const std::shared_ptr<ECDSA_SIG> numbers(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(size)),
                                            ECDSA_SIG_free);
-  return Base64Url(PaddedNumber(ECDSA_SIG_get0_r(numbers.get()), kCoordinateBytes) +
-                   PaddedNumber(ECDSA_SIG_get0_s(numbers.get()), kCoordinateBytes));
+  return Base64Url(PaddedNumber(ECDSA_SIG_get0_r(numbers.get()), kP256Bytes) +
+                   PaddedNumber(ECDSA_SIG_get0_s(numbers.get()), kP256Bytes));
 }
 
 std::string TokenSigner::Sign(const nlohmann::json& claims, const nlohmann::json& header) const {

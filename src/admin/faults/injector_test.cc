@@ -25,7 +25,7 @@ constexpr front::Method kGet{"google.cloud.tasks.v2.CloudTasks", "GetTask"};
 /// Far longer than the test runs: a call with this delay does not continue by itself.
 constexpr std::string_view kLong = "1h";
 
-/// Stands still but where a test moves it.
+/// Advances only when a test moves it.
 env::VirtualClock& Clock() {
   static env::VirtualClock clock(absl::FromUnixSeconds(2'000'000'000));
   return clock;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dead letters of subscriptions: messages in a subscription of their dead letter topic. Redriving one publishes it to its original topic and acknowledges it here.
+// Dead letters of subscriptions: messages in a subscription of their dead letter topic. Redriving one publishes it
+// to its original topic and acknowledges it here.
 
 import {call, CallError, explain, pathOf, post, pubsub} from './api.js';
 import {ask} from './dialogs.js';
