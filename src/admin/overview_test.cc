@@ -140,18 +140,13 @@ TEST_F(OverviewTest, RejectsInvalidRequests) {
 }
 
 TEST_F(OverviewTest, OneScanRunsAtATime) {
-  std::vector<std::function<void()>> posted;
-  struct Later final : env::Executor {
-    explicit Later(std::vector<std::function<void()>>* jobs) : jobs_(jobs) {}
-    void Post(std::function<void()> job) override { jobs_->push_back(std::move(job)); }
-    std::vector<std::function<void()>>* jobs_;
-  } later(&posted);
+  env::SteppedExecutor later;
   engine::testing::FakeEngine silent;
   silent.is_silent = true;
   StatsScan<engine::NamedStats> scan(silent, later);
   for (int i = 0; i < 5; ++i) scan.Run([](const auto&) {});
   EXPECT_THAT(silent.TakeSubmitted(), SizeIs(1));
-  EXPECT_THAT(posted, IsEmpty());
+  EXPECT_FALSE(later.RunOne());
 }
 
 }  // namespace

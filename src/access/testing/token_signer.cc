@@ -38,7 +38,9 @@ std::string Parameter(EVP_PKEY* key, const char* name, int bytes) {
 TokenSigner::TokenSigner(std::string algorithm, std::string key_id)
     : algorithm_(std::move(algorithm)),
       key_id_(std::move(key_id)),
-      key_(algorithm_ == "ES256" ? EVP_EC_gen("P-256") : EVP_RSA_gen(2048), EVP_PKEY_free) {
+      key_(algorithm_ == "ES256" ? EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")
+                                 : EVP_RSA_gen(2048),
+           EVP_PKEY_free) {
   SLUICE_CHECK(key_ != nullptr, "OpenSSL makes keys");
 }
 
