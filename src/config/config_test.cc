@@ -308,7 +308,7 @@ TEST(Config, AQueueDeclaredTwiceIsRefusedWithBothPositions) {
       "  - name: projects/p/locations/l/queues/q\n"
       "  - name: projects/p/locations/l/queues/q\n");
   EXPECT_THAT(errors, HasSubstr("sluice.yaml:3:5"));
-  EXPECT_THAT(errors, HasSubstr("declared already at sluice.yaml:2:5"));
+  EXPECT_THAT(errors, HasSubstr("already declared at sluice.yaml:2:5"));
 }
 
 TEST(Config, MinBackoffAboveMaxBackoffIsRefused) {
