@@ -14,7 +14,7 @@
 namespace sluice::gcp {
 namespace {
 
-/// What a line of shell commands comes to.
+/// The output of a line of shell commands.
 StatusOr<std::string> RunShell(const std::string& commands, Duration limit = absl::Seconds(30)) {
   const std::unique_ptr<net::EventLoop> loop = *net::EventLoop::Make();
   ProgramRunner runner(loop.get());
@@ -36,7 +36,7 @@ TEST(ProgramRunner, ReturnsWhatAProgramPrints) {
   EXPECT_EQ(*output, "value\n");
 }
 
-TEST(ProgramRunner, WaitsForTheEndOfAProgramThatHasClosedItsOutput) {
+TEST(ProgramRunner, WaitsForTheExitOfAProgramThatHasClosedItsOutput) {
   EXPECT_EQ(Message(RunShell("exec >&-; sleep 0.02; exit 3").status()),
             "the program /bin/sh: exit code 3");
 }
@@ -44,9 +44,9 @@ TEST(ProgramRunner, WaitsForTheEndOfAProgramThatHasClosedItsOutput) {
 TEST(ProgramRunner, NamesWhyAProgramFailed) {
   EXPECT_EQ(Message(RunShell("kill -TERM $$").status()), "the program /bin/sh: signal 15");
   EXPECT_EQ(Message(RunShell("head -c 2000000 /dev/zero").status()),
-            "the program /bin/sh: it prints more than 1048576 bytes");
+            "the program /bin/sh: its output exceeds 1048576 bytes");
   EXPECT_EQ(Message(RunShell("sleep 1000", absl::Milliseconds(20)).status()),
-            "the program /bin/sh: it did not end within 20ms");
+            "the program /bin/sh: timed out after 20ms");
 }
 
 TEST(ProgramRunner, APathWithoutAProgramIsAnError) {
@@ -71,7 +71,7 @@ TEST(ProgramRunner, AMissingInterpreterIsNotReportedAsAMissingProgram) {
   EXPECT_THAT(Message(status), testing::HasSubstr("its interpreter does not exist"));
 }
 
-TEST(ProgramRunner, EndsItsProgramsWhenItGoes) {
+TEST(ProgramRunner, TheDestructorCancelsRunningPrograms) {
   const std::unique_ptr<net::EventLoop> loop = *net::EventLoop::Make();
   Status status;
   {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs programs and collects what they print. They get no input, and share the standard error of
-// this process.
+// Runs programs on an event loop and collects their standard output. They get no input, and share
+// the standard error of this process.
 //
-// Threading: the loop's thread; the runner may also go when no thread runs the loop any more.
+// Threading: the loop's thread; the runner may also be destroyed after the loop has stopped.
 // Ownership: the loop outlives the runner.
-// Failure: messages name the program, but not what it printed.
+// Failure: messages name the program, but omit its output.
 
 #include <memory>
 #include <string>
@@ -34,7 +34,7 @@ class ProgramRunner {
   explicit ProgramRunner(net::EventLoop* loop);
   ProgramRunner(const ProgramRunner&) = delete;
   ProgramRunner& operator=(const ProgramRunner&) = delete;
-  /// Kills programs that still run; their calls end with CANCELLED.
+  /// Kills programs that are still running; their calls fail with CANCELLED.
   ~ProgramRunner();
 
   /// `done` is called once, perhaps before this returns. Errors: UNAVAILABLE, since another run may
