@@ -31,7 +31,6 @@ sluice_library(sluice_cli
     delivery_settings.cc
     descriptor_limit.cc
     download.cc
-    end_signals.cc
     explain.cc
     group_watchdog.cc
     input_lines.cc
@@ -103,7 +102,7 @@ endif()
 sluice_test(cli_test
   SOURCES
     admin_client_test.cc client_token_test.cc data_directory_test.cc descriptor_limit_test.cc program_test.cc
-    settings_test.cc short_names_test.cc signals_test.cc startup_message_test.cc suggestion_test.cc
+    settings_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

@@ -23,9 +23,8 @@ StatusOr<std::string> ReadClientToken(const std::string& token_file, std::string
 Status CheckClientToken(const gcp::ServiceOptions& service) {
   if (service.host_port.empty()) return absl::OkStatus();  // Google's
   const gcp::ServiceAddress address = gcp::AddressOf(service, {});
-  const StatusOr<net::HttpUrl> url = net::HttpUrl::Parse("http://" + address.target);
   const bool is_private = address.credentials.kind != gcp::Credentials::Kind::kPlaintext ||
-                          (url.ok() && url->IsLoopback());
+                          net::IsLoopbackTarget(address.target);
   return ReadClientToken(address.credentials.identity.token_file, address.target, is_private)
       .status();
 }

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/consume.h"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <stop_token>
 #include <string_view>
@@ -13,10 +9,9 @@
 
 #include "cli/admin_client.h"
 #include "cli/client_token.h"
-#include "cli/end_signals.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
-#include "net/unique_fd.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
 #include "sluice/gcp/service_address.h"
@@ -48,18 +43,13 @@ bool IsVariableName(std::string_view name) {
 /// Runs until a signal or an error.
 Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& subscription,
                    const Program& program, Duration later, consumer::HandlerSettings settings) {
-  EndSignals signals;
-  const net::UniqueFd ended(::eventfd(0, EFD_CLOEXEC));
+  const env::SignalHandler signals = HandleSignals();
   std::stop_source running;
   consumer::ConsumerOptions options;
   options.drain = program.grace;
   options.overtime = program.grace + kKillMargin;
   options.after_drain = [&] {
     running.request_stop();
-    return absl::OkStatus();
-  };
-  options.after_stop = [&] {
-    ::eventfd_write(ended.get(), 1);
     return absl::OkStatus();
   };
   options.log = [](std::string_view line) { PrintError("{}", line); };
@@ -71,14 +61,8 @@ Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& 
       },
       std::move(settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
-  for (;;) {
-    std::array<pollfd, 2> events = {pollfd{ended.get(), POLLIN, 0},
-                                    pollfd{signals.fd(), POLLIN, 0}};
-    if (::poll(events.data(), events.size(), -1) < 0) continue;
-    if ((events[0].revents & POLLIN) != 0) return consumer.Wait();
-    signals.Take();
-    consumer.Stop();
-  }
+  const std::stop_callback on_signal(signals.stop_token(), [&consumer] { consumer.Stop(); });
+  return consumer.Wait();
 }
 
 }  // namespace
@@ -106,22 +90,22 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
 
 MessageOutcome RunForMessage(const Program& program, Duration later,
                              const consumer::Message& message, const std::stop_token& stop) {
-  ProgramEnd end = RunProgram(program, {.variables = VariablesOf(message),
-                                        .input = message.data(),
-                                        .stop = stop,
-                                        .lost = message.stop()});
-  switch (end.answer) {
-    case ProgramEnd::Answer::kDone:
+  ProgramResult result = RunProgram(program, {.variables = VariablesOf(message),
+                                              .input = message.data(),
+                                              .stop = stop,
+                                              .lost = message.stop()});
+  switch (result.kind) {
+    case ProgramResult::Kind::kDone:
       return consumer::Ack();
-    case ProgramEnd::Answer::kLater:  // without any delay, it would count as a failure
-      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(end.reason));
-    case ProgramEnd::Answer::kDeadLetter:
-      return consumer::DeadLetter(std::move(end.reason));
-    case ProgramEnd::Answer::kFailed:
+    case ProgramResult::Kind::kLater:  // without any delay, it would count as a failure
+      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(result.reason));
+    case ProgramResult::Kind::kDeadLetter:
+      return consumer::DeadLetter(std::move(result.reason));
+    case ProgramResult::Kind::kFailed:
       break;
   }
-  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + end.reason
-                                               : std::move(end.reason));
+  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + result.reason
+                                               : std::move(result.reason));
 }
 
 void ConsumeCommand::AddTo(CLI::App* app) {

@@ -90,7 +90,7 @@ GroupWatchdog::~GroupWatchdog() {
 }
 
 Status GroupWatchdog::EnsureRunning() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (watchdog_ > 0 && ::waitpid(watchdog_, nullptr, WNOHANG) == 0) return absl::OkStatus();
   watchdog_ = -1;
   if (groups_ == nullptr) {

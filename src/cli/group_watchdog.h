@@ -15,9 +15,9 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 
 #include "net/unique_fd.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -40,10 +40,11 @@ class GroupWatchdog {
   void Remove(pid_t group);
 
  private:
-  std::mutex mutex_;                              // guards starting the watchdog
-  std::atomic<std::uint64_t>* groups_ = nullptr;  // one bit per process id; never unmapped
-  pid_t watchdog_ = -1;
-  net::UniqueFd lifeline_;
+  // One bit per process id. Set once by EnsureRunning, and never unmapped.
+  std::atomic<std::uint64_t>* groups_ = nullptr;
+  env::Mutex mutex_;
+  pid_t watchdog_ ABSL_GUARDED_BY(mutex_) = -1;
+  net::UniqueFd lifeline_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::cli

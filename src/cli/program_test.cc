@@ -22,26 +22,26 @@
 namespace sluice::cli {
 namespace {
 
-using Answer = ProgramEnd::Answer;
+using Kind = ProgramResult::Kind;
 using consumer::Outcome;
 
 Program Shell(const std::string& commands) { return {.words = {"/bin/sh", "-c", commands, "sh"}}; }
 
-/// Runs commands that succeed if what they find is right.
+/// The commands check their own expectations.
 void ExpectDone(const std::string& commands, ProgramRun run) {
-  const ProgramEnd end = RunProgram(Shell(commands), std::move(run));
-  EXPECT_EQ(end.answer, Answer::kDone) << commands << ": " << end.reason;
+  const ProgramResult result = RunProgram(Shell(commands), std::move(run));
+  EXPECT_EQ(result.kind, Kind::kDone) << commands << ": " << result.reason;
 }
 
-TEST(Program, TheExitCodeIsTheAnswer) {
-  const auto end = [](const char* commands) { return RunProgram(Shell(commands), {}); };
-  EXPECT_EQ(end("exit 0").answer, Answer::kDone);
-  EXPECT_EQ(end("exit 75").answer, Answer::kLater);
-  EXPECT_EQ(end("exit 65").answer, Answer::kDeadLetter);
-  EXPECT_EQ(end("exit 3").answer, Answer::kFailed);
-  EXPECT_EQ(end("exit 3").reason, "exit code 3");
-  EXPECT_EQ(end("kill -9 $$").answer, Answer::kFailed);
-  EXPECT_EQ(end("kill -9 $$").reason, "signal 9");
+TEST(Program, TheExitCodeIsTheResult) {
+  const auto result = [](const char* commands) { return RunProgram(Shell(commands), {}); };
+  EXPECT_EQ(result("exit 0").kind, Kind::kDone);
+  EXPECT_EQ(result("exit 75").kind, Kind::kLater);
+  EXPECT_EQ(result("exit 65").kind, Kind::kDeadLetter);
+  EXPECT_EQ(result("exit 3").kind, Kind::kFailed);
+  EXPECT_EQ(result("exit 3").reason, "exit code 3");
+  EXPECT_EQ(result("kill -9 $$").kind, Kind::kFailed);
+  EXPECT_EQ(result("kill -9 $$").reason, "signal 9");
   EXPECT_EQ(RunProgram({.words = {"/no/such/program"}}, {}).reason, "exit code 127");
 }
 
@@ -60,7 +60,7 @@ TEST(Program, ReadsItsInputOrNot) {
   ExpectDone("[ $(cat; cat) = ab ]", {.input = "ab"});
 }
 
-TEST(Program, IsAskedToEndAndThenKilled) {
+TEST(Program, IsTerminatedAndThenKilled) {
   std::stop_source stop;
   stop.request_stop();
   EXPECT_EQ(RunProgram(Shell("sleep 60"), {.stop = stop.get_token()}).reason, "signal 15");
@@ -128,9 +128,9 @@ TEST_F(ProgramInFolder, ALossShortensTheGraceOfAStop) {
     std::ifstream events(fifo);
     for (std::string event; events >> event;) (event == "ready" ? stop : lost).request_stop();
   });
-  const ProgramEnd end = RunProgram(
+  const ProgramResult result = RunProgram(
       program, {.arguments = {fifo}, .stop = stop.get_token(), .lost = lost.get_token()});
-  EXPECT_EQ(end.reason, "signal 9");
+  EXPECT_EQ(result.reason, "signal 9");
   EXPECT_TRUE(lost.stop_requested());
 }
 
@@ -145,10 +145,10 @@ TEST(Program, IsStoppedWithoutAFreeDescriptor) {
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
   std::stop_source stop;
   stop.request_stop();
-  const ProgramEnd end =
+  const ProgramResult result =
       RunProgram({.words = {"sleep", "20"}}, {.input = "x", .stop = stop.get_token()});
   ::setrlimit(RLIMIT_NOFILE, &saved);
-  EXPECT_EQ(end.reason, "signal 15");
+  EXPECT_EQ(result.reason, "signal 15");
 }
 
 // A subreaper inherits orphans as the first process of a container does.
@@ -189,7 +189,7 @@ TEST(Consume, TheOutcomeIsThatOfTheProgram) {
   EXPECT_THAT(ended.reason, testing::HasSubstr("--grace"));
 }
 
-TEST(Consume, VariablesHaveWhatTheMessageHasBesidesItsData) {
+TEST(Consume, VariablesHoldTheMetadataOfTheMessage) {
   const std::vector<std::string> variables = VariablesOf(
       Received("x", 2, {{"kind", "new\nline"}, {"content-type", "\"a\""}, {"zero", {'a', '\0'}}}));
   const std::vector<std::string> expected = {
@@ -203,7 +203,7 @@ TEST(Consume, VariablesHaveWhatTheMessageHasBesidesItsData) {
   EXPECT_THAT(variables, testing::UnorderedElementsAreArray(expected));
 }
 
-// Linux starts no program with a longer variable.
+// Linux limits the length of a variable.
 TEST(Consume, ProgramsStartWithTheLargestAttributes) {
   for (const char byte : {'v', '\n'}) {
     std::map<std::string, std::string> attributes;

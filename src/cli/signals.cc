@@ -1,81 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/signals.h"
 
-#include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <string_view>
+#include <utility>
 
 namespace sluice::cli {
 namespace {
 
-/// Ends our own thread.
-constexpr int kEndSignal = SIGUSR2;
-
-sigset_t Watched() {
-  sigset_t set;
-  ::sigemptyset(&set);
-  for (const int signal : {SIGTERM, SIGINT, SIGHUP, kEndSignal}) ::sigaddset(&set, signal);
-  return set;
-}
-
-[[noreturn]] void ExitAtOnce() {
-  constexpr std::string_view kText = "sluice: stopped at once by a second signal\n";
+void ExitImmediately(int /*signal*/) {
+  constexpr std::string_view kText = "sluice: received a second signal; exiting immediately\n";
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
   ::_exit(EXIT_FAILURE);
 }
 
 }  // namespace
 
-Signals::Signals() {
-  ::signal(SIGPIPE, SIG_IGN);
-  const sigset_t watched = Watched();
-  ::pthread_sigmask(SIG_BLOCK, &watched, nullptr);
-  thread_ = std::thread([this] { Run(); });
+env::SignalHandler HandleSignals(std::function<void()> on_hangup) {
+  return env::SignalHandler({.stops_on_hangup = on_hangup == nullptr,
+                             .on_hangup = std::move(on_hangup),
+                             .duplicate_window = kDuplicateSignalWindow,
+                             .on_second_stop = &ExitImmediately,
+                             .blocks_signals = true,
+                             .restores_actions = false});
 }
 
-Signals::~Signals() { Release(); }
+Signals::Signals()
+    : handler_(HandleSignals([this] { Post(Event::kReload); })),
+      on_stop_(handler_.stop_token(), [this] { Post(Event::kStop); }) {
+  ::signal(SIGPIPE, SIG_IGN);
+}
 
 Signals::Event Signals::Wait() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return stops_.has_any() || !due_.empty(); });
-  if (stops_.has_any()) return Event::kStop;
-  return due_.extract(due_.begin()).value();
+  const env::MutexLock lock(mutex_);
+  while (pending_.empty()) posted_.Wait(mutex_);
+  const Event event = *pending_.begin();
+  if (event != Event::kStop) pending_.erase(event);
+  return event;
 }
 
 void Signals::Post(Event event) {
-  const std::lock_guard lock(mutex_);
-  due_.insert(event);
-  changed_.notify_one();
+  const env::MutexLock lock(mutex_);
+  pending_.insert(event);
+  posted_.NotifyOne();
 }
 
 bool Signals::Release() {
-  std::call_once(is_released_, [this] {
-    is_ending_ = true;
-    ::pthread_kill(thread_.native_handle(), kEndSignal);
-    thread_.join();
-  });
-  const std::lock_guard lock(mutex_);
-  return stops_.has_any();
-}
-
-void Signals::Run() {
-  const sigset_t watched = Watched();
-  while (true) {
-    int signal = 0;
-    if (::sigwait(&watched, &signal) != 0) continue;
-    if (signal == kEndSignal && is_ending_) return;
-    if (signal == kEndSignal) continue;  // from another process
-    const std::lock_guard lock(mutex_);
-    if (signal == SIGHUP) {
-      due_.insert(Event::kReload);
-    } else if (!stops_.Take(std::chrono::steady_clock::now())) {
-      ExitAtOnce();
-    }
-    changed_.notify_one();
-  }
+  handler_.Release();
+  return handler_.stop_requested();
 }
 
 }  // namespace sluice::cli

@@ -4,10 +4,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <csignal>
 #include <cstdio>
-#include <mutex>
 #include <optional>
 #include <thread>
 
@@ -16,6 +14,7 @@
 #include "cli/client_token.h"
 #include "cli/signals.h"
 #include "env/posix/file_system.h"
+#include "env/sleep.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
 #include "runner/host.h"
@@ -34,27 +33,7 @@ constexpr std::uint64_t kConfigBytesMax = 1 << 20;
 // The interval for acknowledging messages without checkpoints.
 constexpr Duration kAcknowledgeInterval = absl::Seconds(1);
 // The interval for checking whether the next progress line is due.
-constexpr auto kProgressPollInterval = std::chrono::milliseconds(100);
-
-volatile std::sig_atomic_t g_stop_wanted = 0;
-
-void OnStopSignal(int /*signal*/) { g_stop_wanted = 1; }
-
-/// Some time after the first stop signal, restores the default action, so that a second one ends
-/// the process. Records after the last checkpoint are read again then.
-void RestoreSignalActions(runner::SteadyTime now, std::optional<runner::SteadyTime>* stopped_at) {
-  if (g_stop_wanted == 0) return;
-  if (!*stopped_at) *stopped_at = now;
-  if (now - **stopped_at < kRepeatedSignalWindow) return;
-  std::signal(SIGTERM, SIG_DFL);
-  std::signal(SIGINT, SIG_DFL);
-}
-
-void HandleStopSignals() {
-  std::signal(SIGTERM, OnStopSignal);
-  std::signal(SIGINT, OnStopSignal);
-  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
-}
+constexpr Duration kProgressPollInterval = absl::Milliseconds(100);
 
 /// Ignores write errors: a full disk for standard error must not end the run.
 void PrintSinkMessage(std::string_view line) {
@@ -214,7 +193,11 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
 
-  HandleStopSignals();
+  // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
+  // the records since the last checkpoint again.
+  const env::SignalHandler signals(
+      {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
   runner::Progress progress(stderr, is_terminal, &metrics);
   runner::Host* running = nullptr;
@@ -227,7 +210,7 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
        .now = [&clock] { return clock.Now(); },
        .on_poll =
            [&] {
-             if (g_stop_wanted != 0) running->Stop();
+             if (signals.stop_requested()) running->Stop();
            }});
   running = &host;
   progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
@@ -235,20 +218,12 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   {
     // On its own thread, because the run may wait long for a commit.
     const std::jthread reporter([&](const std::stop_token& stop) {
-      std::mutex mutex;
-      std::unique_lock lock(mutex);
-      std::condition_variable_any never;
-      std::optional<runner::SteadyTime> stopped_at;
-      while (!never.wait_for(lock, stop, kProgressPollInterval,
-                             [&stop] { return stop.stop_requested(); })) {
-        RestoreSignalActions(clock.Now(), &stopped_at);
-        progress.Show(host.stats(), clock.Now());
-      }
+      while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
     });
     status = host.Run();
   }
   progress.Show(host.stats(), clock.Now(), true);
-  if (status.ok() && g_stop_wanted == 0) {
+  if (status.ok() && !signals.stop_requested()) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
   }

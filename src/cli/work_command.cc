@@ -4,103 +4,75 @@
 #include <fmt/format.h>
 #include <signal.h>
 
-#include <algorithm>
 #include <atomic>
-#include <condition_variable>
-#include <mutex>
+#include <cstdint>
 #include <stop_token>
-#include <thread>
-#include <utility>
+
+#include "env/thread_pool.h"
 
 namespace sluice::cli {
 namespace {
 
 using workqueue::Outcome;
 
-/// Why a command was told to stop; the first cause counts.
-class CommandStop {
- public:
-  enum class Cause : std::uint8_t { kNone, kShutdown, kTimeout };
-
-  /// Requests the stop after `delay`, unless the returned thread is destroyed first.
-  std::jthread RequestAfter(Duration delay, Cause cause) {
-    return std::jthread([this, delay, cause](const std::stop_token& cancelled) {
-      constexpr Duration kDelayMax = absl::Hours(24 * 365 * 100);  // the clock must not overflow
-      std::mutex mutex;
-      std::unique_lock lock(mutex);
-      std::condition_variable_any().wait_for(lock, cancelled,
-                                             absl::ToChronoNanoseconds(std::min(delay, kDelayMax)),
-                                             [] { return false; });
-      if (cancelled.stop_requested()) return;
-      Cause none = Cause::kNone;
-      cause_.compare_exchange_strong(none, cause);
-      source_.request_stop();
-    });
-  }
-  [[nodiscard]] std::stop_token token() const { return source_.get_token(); }
-  [[nodiscard]] Cause cause() const { return cause_; }
-
- private:
-  std::stop_source source_;
-  std::atomic<Cause> cause_ = Cause::kNone;
-};
+enum class StopCause : std::uint8_t { kNone, kShutdown, kTimeout };
 
 /// Service managers may send SIGTERM to the commands at the same time as to this process.
-bool WasTerminated(const ProgramEnd& end) {
+bool WasTerminated(const env::ExitStatus& status) {
   constexpr int kShellSignalBase = 128;
-  return end.reason == fmt::format("signal {}", SIGTERM) ||
-         end.reason == fmt::format("exit code {}", kShellSignalBase + SIGTERM);
+  return status.signal == SIGTERM || status.code == kShellSignalBase + SIGTERM;
 }
 
-Outcome OutcomeOfCommand(const WorkCommand& command, const ProgramEnd& end) {
-  switch (end.answer) {
-    case ProgramEnd::Answer::kDone:
+Outcome OutcomeOfCommand(const WorkCommand& command, const ProgramResult& result) {
+  switch (result.kind) {
+    case ProgramResult::Kind::kDone:
       return Outcome::Done();
-    case ProgramEnd::Answer::kLater:
+    case ProgramResult::Kind::kLater:
       return Outcome::Later(command.later_delay);
-    case ProgramEnd::Answer::kDeadLetter:
-      return Outcome::DeadLetter(end.reason);
-    case ProgramEnd::Answer::kFailed:
+    case ProgramResult::Kind::kDeadLetter:
+      return Outcome::DeadLetter(result.reason);
+    case ProgramResult::Kind::kFailed:
       break;
   }
-  return Outcome::Failed(end.reason);
+  return Outcome::Failed(result.reason);
 }
 
 }  // namespace
 
 Outcome RunWorkCommand(const WorkCommand& command, const workqueue::Run& run) {
-  using Cause = CommandStop::Cause;
-  // Other producers can queue such a key. The command would get only its beginning.
+  // Other producers can queue such a key. The command would see it truncated.
   if (run.key.find('\0') != std::string::npos) {
     return Outcome::DeadLetter("a key with a NUL character cannot be an argument");
   }
-  CommandStop stop;
-  std::jthread timeout;
-  if (command.timeout != absl::InfiniteDuration()) {
-    timeout = stop.RequestAfter(command.timeout, Cause::kTimeout);
-  }
-  std::jthread grace;
+  std::stop_source stop;
+  std::atomic<StopCause> first_cause = StopCause::kNone;
+  env::ThreadPool timer({.name = "stop-timer"});
+  const auto stop_after = [&](Duration delay, StopCause why) {
+    timer.PostAfter(delay, [&stop, &first_cause, why] {
+      if (!stop.stop_requested()) first_cause = why;
+      stop.request_stop();
+    });
+  };
+  if (command.timeout != absl::InfiniteDuration()) stop_after(command.timeout, StopCause::kTimeout);
   const std::stop_callback on_shutdown(run.stop, [&] {
-    if (!run.lost.stop_requested())
-      grace = stop.RequestAfter(command.program.grace, Cause::kShutdown);
+    if (!run.lost.stop_requested()) stop_after(command.program.grace, StopCause::kShutdown);
   });
-  const ProgramEnd end = RunProgram(
+  const ProgramResult result = RunProgram(
       command.program, {.arguments = {run.key},
                         .variables = {fmt::format("SLUICE_ATTEMPT={}", run.attempt),
                                       fmt::format("SLUICE_MAX_ATTEMPTS={}", run.attempts_max),
                                       fmt::format("SLUICE_PRIORITY={}", run.priority),
                                       fmt::format("SLUICE_FENCING_TOKEN={}", run.fencing_token)},
-                        .stop = stop.token(),
+                        .stop = stop.get_token(),
                         .lost = run.lost});
-  const Cause cause = stop.cause();
-  // After a timeout the exit code says how the command took the signal, not whether its work is
-  // done.
+  const StopCause cause = first_cause;
+  // After a timeout, the exit code reflects the signal, not whether the work is done.
   Outcome outcome =
-      cause == Cause::kTimeout
+      cause == StopCause::kTimeout
           ? Outcome::Failed("timed out after " + absl::FormatDuration(command.timeout))
-          : OutcomeOfCommand(command, end);
+          : OutcomeOfCommand(command, result);
   outcome.is_unrelated_to_stop =
-      cause == Cause::kTimeout || (cause == Cause::kNone && !WasTerminated(end));
+      cause == StopCause::kTimeout || (cause == StopCause::kNone && !WasTerminated(result.exit));
   return outcome;
 }
 

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work_dispatcher.h"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <array>
 #include <chrono>
 #include <map>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
-#include "cli/end_signals.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
 #include "cli/work_events.h"
 #include "cli/work_queue.h"
 #include "env/posix/file_system.h"
-#include "net/unique_fd.h"
+#include "env/sleep.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/dispatcher.h"
 
 namespace sluice::cli {
@@ -25,7 +22,7 @@ namespace {
 
 using workqueue::FailureEvent;
 
-constexpr int kMetricsIntervalMs = 10'000;
+constexpr Duration kMetricsInterval = absl::Seconds(10);
 constexpr std::uint64_t kConcurrencyMax = 1000;
 
 struct DispatchSettings {
@@ -56,7 +53,7 @@ class StoreErrorLog {
  public:
   void Print(const Status& error) {
     const auto now = std::chrono::steady_clock::now();
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::erase_if(printed_,
                   [now](const auto& entry) { return now - entry.second >= kRepeatAfter; });
     const std::string text(Message(error));
@@ -69,8 +66,8 @@ class StoreErrorLog {
   static constexpr std::chrono::seconds kRepeatAfter{30};
   static constexpr std::size_t kRememberedMax = 100;
 
-  std::mutex mutex_;
-  std::map<std::string, std::chrono::steady_clock::time_point> printed_;
+  env::Mutex mutex_;
+  std::map<std::string, std::chrono::steady_clock::time_point> printed_ ABSL_GUARDED_BY(mutex_);
 };
 
 StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
@@ -103,25 +100,6 @@ void WriteMetrics(const std::string& file, const workqueue::Metrics& metrics) {
   env::PosixFileSystem files;
   if (const Status status = env::WriteFileAtomically(files, file, metrics.Text()); !status.ok()) {
     PrintError("--metrics-file: {}", Message(status));
-  }
-}
-
-/// Returns when the dispatcher has ended, by itself or after a signal.
-void RunUntilSignal(workqueue::Dispatcher& dispatcher, EndSignals& signals,
-                    const std::function<void()>& write_metrics) {
-  const net::UniqueFd ended(::eventfd(0, EFD_CLOEXEC));
-  SLUICE_CHECK(ended.get() >= 0, "no descriptor for the end of the run");
-  std::jthread running([&](const std::stop_token& stop) {
-    dispatcher.Run(stop);
-    ::eventfd_write(ended.get(), 1);
-  });
-  std::array<pollfd, 2> events = {pollfd{signals.fd(), POLLIN, 0}, pollfd{ended.get(), POLLIN, 0}};
-  while ((events[1].revents & POLLIN) == 0) {
-    const int count = ::poll(events.data(), events.size(), kMetricsIntervalMs);
-    if (count == 0) write_metrics();
-    if (count <= 0 || (events[0].revents & POLLIN) == 0) continue;
-    signals.Take();
-    running.request_stop();
   }
 }
 
@@ -170,7 +148,7 @@ ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatc
                        const MakeWorkHandler& make_handler) {
   StatusOr<DispatchSettings> settings = SettingsOf(flags);
   if (!settings.ok()) return Fail(settings.status());
-  EndSignals signals;
+  const env::SignalHandler signals = HandleSignals();
   const auto open =
       OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings->queue);
   if (!open.ok()) return Fail(open.status());
@@ -186,7 +164,12 @@ ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatc
   settings->dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
   workqueue::Dispatcher dispatcher(&(*open)->queue(), *std::move(handler), settings->dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, (*open)->metrics()); };
-  RunUntilSignal(dispatcher, signals, write_metrics);
+  {
+    const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
+      while (env::SleepFor(kMetricsInterval, stop)) write_metrics();
+    });
+    dispatcher.Run(signals.stop_token());
+  }
   write_metrics();
   return ExitCode::kOk;
 }

@@ -31,6 +31,8 @@ std::string FirstSet(std::initializer_list<const char*> variables) {
   return "unknown";
 }
 
+void SleepForRetry(Duration backoff) { env::SleepFor(backoff); }
+
 /// Also true for two paths of one existing folder.
 bool IsSameStore(const std::string& a, const std::string& b) {
   std::error_code no_folder;
@@ -55,7 +57,8 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenBucket(const st
   }
   auto cloud = std::make_unique<workqueue::CloudStore>(bucket, transport_.get(), &clock_);
   workqueue::CloudStore* const below = cloud.get();
-  auto store = std::make_unique<workqueue::RepeatingStore>(std::move(cloud), &random_, &env::Pause);
+  auto store =
+      std::make_unique<workqueue::RepeatingStore>(std::move(cloud), &random_, &SleepForRetry);
   const Status checked = store->Read([below] { return below->CheckBucket(); });
   if (checked.ok()) return store;
   return Status(checked.code(),
@@ -89,7 +92,7 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
                                                 .clock = &open->clock_,
                                                 .random = &open->random_,
                                                 .metrics = &open->metrics_,
-                                                .pause = &env::Pause};
+                                                .pause = &SleepForRetry};
   // A refresh over the network takes a tenth of a second now and then.
   if (open->transport_ != nullptr) environment.refresh_threads = 8;
   SLUICE_ASSIGN_OR_RETURN(open->queue_, workqueue::WorkQueue::Make(environment, options));

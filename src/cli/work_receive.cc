@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <string_view>
 
-#include "cli/end_signals.h"
 #include "cli/port_file.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
 #include "cli/work_queue.h"
 #include "env/posix/file_system.h"
+#include "env/sleep.h"
 #include "sluice/workqueue/receiver.h"
 
 namespace sluice::cli {
@@ -39,7 +40,7 @@ void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
 }
 
 ExitCode RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiveFlags& flags) {
-  EndSignals signals;
+  const env::SignalHandler signals = HandleSignals();
   const auto open = OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
                                     {.name = flags.name, .leaves_hints = true});
   if (!open.ok()) return Fail(open.status());
@@ -55,7 +56,7 @@ ExitCode RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiv
   }
   PrintLine("listening on {}", (*receiver)->address());
   std::fflush(stdout);
-  signals.Take();
+  env::SleepFor(absl::InfiniteDuration(), signals.stop_token());
   (*receiver)->Stop();
   return ExitCode::kOk;
 }
