@@ -9,13 +9,10 @@
 
 namespace sluice::cli {
 
-ExitCode Backup(const std::string& server, const std::string& dir) {
+CommandResult Backup(const std::string& server, const std::string& dir) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(dir, error);
-  if (dir.empty() || error) {
-    PrintError("\"{}\" is not the name of a directory", dir);
-    return ExitCode::kUsage;
-  }
+  if (dir.empty() || error) return InvalidArgument("invalid directory name \"{}\"", dir);
   AdminRequest request;
   request.server = server;
   request.path = "/admin/v1/backup";
@@ -23,8 +20,8 @@ ExitCode Backup(const std::string& server, const std::string& dir) {
   request.has_timeout = false;
   const StatusOr<nlohmann::json> answer = CallAdmin(request);
   if (!answer.ok()) {
-    PrintError("no backup: {}", Message(answer.status()));
-    return absl::IsInvalidArgument(answer.status()) ? ExitCode::kUsage : ExitCode::kFailure;
+    return Status(answer.status().code(),
+                  fmt::format("backup failed: {}", Message(answer.status())));
   }
   PrintLine("backup written to {}", answer->value("dir", dir));
   return ExitCode::kOk;

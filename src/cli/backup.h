@@ -10,6 +10,6 @@
 namespace sluice::cli {
 
 /// `dir` may be relative to the current directory. The server must run on this machine.
-ExitCode Backup(const std::string& server, const std::string& dir);
+CommandResult Backup(const std::string& server, const std::string& dir);
 
 }  // namespace sluice::cli

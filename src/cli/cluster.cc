@@ -84,18 +84,17 @@ void ClusterCommands::AddTo(CLI::App* app) {
   }
 }
 
-ExitCode ClusterCommands::Run() const {
-  const Status status = *hand_over_ ? HandOver() : *raise_format_ ? RaiseFormat() : Show();
-  return status.ok() ? ExitCode::kOk : Fail(status);
+CommandResult ClusterCommands::Run() const {
+  return *hand_over_ ? HandOver() : *raise_format_ ? RaiseFormat() : Show();
 }
 
-Status ClusterCommands::Show() const {
+CommandResult ClusterCommands::Show() const {
   SLUICE_ASSIGN_OR_RETURN(const Json cluster, GetCluster(server_));
   is_json_ ? PrintJson(cluster) : PrintCluster(cluster);
-  return {};
+  return ExitCode::kOk;
 }
 
-Status ClusterCommands::HandOver() const {
+CommandResult ClusterCommands::HandOver() const {
   const AdminRequest request{server_, std::string(admin::kHandOverPath),
                              BodyOf({{"to", successor_}})};
   SLUICE_ASSIGN_OR_RETURN(const Json begun, CallAdmin(request));
@@ -106,17 +105,17 @@ Status ClusterCommands::HandOver() const {
     return Aborted("{} has taken over in place of {}", owner, successor_);
   }
   is_json_ ? PrintJson(cluster) : PrintLine("the owner is {}", owner);
-  return {};
+  return ExitCode::kOk;
 }
 
-Status ClusterCommands::RaiseFormat() const {
+CommandResult ClusterCommands::RaiseFormat() const {
   Json body = Json::object();
   if (format_.has_value()) body["format"] = *format_;
   const AdminRequest request{server_, std::string(admin::kRaiseFormatPath), BodyOf(body)};
   const auto raise = [&request] { return CallAdmin(request); };
   SLUICE_ASSIGN_OR_RETURN(const Json raised, RepeatWhileUnavailable(kRaiseWaitMax, raise));
   is_json_ ? PrintJson(raised) : PrintLine("the format is {}", ValueText(raised, "/format", "-"));
-  return {};
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

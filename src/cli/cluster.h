@@ -3,7 +3,7 @@
 
 // `sluice cluster` with `hand-over` and `raise-format`, by the admin API of any node.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -11,7 +11,6 @@
 #include <string>
 
 #include "cli/exit_code.h"
-#include "sluice/status.h"
 
 namespace sluice::cli {
 
@@ -20,13 +19,12 @@ class ClusterCommands {
   /// Adds `cluster` with its subcommands. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
-  Status Show() const;
-  Status HandOver() const;
-  Status RaiseFormat() const;
+  CommandResult Show() const;
+  CommandResult HandOver() const;
+  CommandResult RaiseFormat() const;
 
   CLI::App* command_ = nullptr;
   CLI::App* hand_over_ = nullptr;

@@ -151,7 +151,7 @@ class Commands {
   ExitCode RunServer() { return Serve(serve_flags_.Given()); }
 
   /// Runs the parsed command, which is not serve. May throw std::system_error from fmt::print.
-  ExitCode Run() {
+  CommandResult Run() {
     if (*backup_) return Backup(server_, backup_dir_);
     if (*explain_) return Explain(server_, names_.Resource(explained_), message_);
     if (queues_.is_chosen()) return queues_.Run();
@@ -219,7 +219,8 @@ int RunCommandLine(int argc, char** argv) {
   if (commands.is_serve()) return static_cast<int>(commands.RunServer());
   ExitCode code = ExitCode::kOk;
   try {
-    code = commands.Run();
+    const CommandResult result = commands.Run();
+    code = result.ok() ? *result : Fail(result.status());
   } catch (const std::system_error& error) {  // from fmt::print
     return FailOutput(error.code());
   }

@@ -166,21 +166,19 @@ StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) con
   return settings;
 }
 
-ExitCode ConsumeCommand::Run() const {
-  const auto run = [this]() -> Status {
-    SLUICE_RETURN_IF_ERROR(CheckProgram(words_.front()));
-    Program program{.words = words_};
-    SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
-    SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
-    SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
-    SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
-    SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
-    SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
-    return RunConsumer(consumer::PubSub({.service = std::move(service)}),
-                       names_.Subscription(subscription_), program, later, std::move(settings));
-  };
-  const Status status = run();
-  return status.ok() ? ExitCode::kOk : Fail(status);
+CommandResult ConsumeCommand::Run() const {
+  SLUICE_RETURN_IF_ERROR(CheckProgram(words_.front()));
+  Program program{.words = words_};
+  SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
+  SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
+  SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
+  SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
+  SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
+  SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
+  SLUICE_RETURN_IF_ERROR(RunConsumer(consumer::PubSub({.service = std::move(service)}),
+                                     names_.Subscription(subscription_), program, later,
+                                     std::move(settings)));
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -36,7 +36,7 @@ class ConsumeCommand {
   /// This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   StatusOr<consumer::HandlerSettings> Settings(Duration later) const;

@@ -90,22 +90,21 @@ void DeadLetterCommands::AddTo(CLI::App* tasks) {
   }
 }
 
-ExitCode DeadLetterCommands::Run() const {
+CommandResult DeadLetterCommands::Run() const {
   if (*list_) return List();
   if (*show_) return Show();
   return Change(*redrive_ ? "redrive" : "delete");
 }
 
-ExitCode DeadLetterCommands::List() const {
+CommandResult DeadLetterCommands::List() const {
   Json body = ToJson(Queue(), selection_);
   for (std::uint64_t left = limit_; left > 0;) {
     if (left < kPageMax) body["page_size"] = left;
-    const StatusOr<Json> answer = Ask(server_, "list", body);
-    if (!answer.ok()) return Fail(answer.status());
+    SLUICE_ASSIGN_OR_RETURN(const Json answer, Ask(server_, "list", body));
     if (!is_json_ && !body.contains("page_token")) {
       PrintLine("{:<12} {:<28} {:>8} {:<10} {}", "ID", "GAVE UP", "ATTEMPTS", "LAST", "NAME");
     }
-    for (const Json& letter : answer->value("dead_letters", Json::array())) {
+    for (const Json& letter : answer.value("dead_letters", Json::array())) {
       --left;
       if (is_json_) {
         PrintJson(letter);
@@ -115,19 +114,19 @@ ExitCode DeadLetterCommands::List() const {
                 letter.value("end_time", ""), letter.value("dispatch_count", 0), LastStatus(letter),
                 letter.value("name", ""));
     }
-    if (!answer->contains("next_page_token")) break;
-    body["page_token"] = (*answer)["next_page_token"];
+    if (!answer.contains("next_page_token")) break;
+    body["page_token"] = answer["next_page_token"];
   }
   return ExitCode::kOk;
 }
 
-ExitCode DeadLetterCommands::Show() const {
-  const StatusOr<Json> answer =
-      Ask(server_, "list", {{"queue", Queue()}, {"ids", {shown_id_}}, {"view", "FULL"}});
-  if (!answer.ok()) return Fail(answer.status());
-  const Json letters = answer->value("dead_letters", Json::array());
+CommandResult DeadLetterCommands::Show() const {
+  SLUICE_ASSIGN_OR_RETURN(
+      const Json answer,
+      Ask(server_, "list", {{"queue", Queue()}, {"ids", {shown_id_}}, {"view", "FULL"}}));
+  const Json letters = answer.value("dead_letters", Json::array());
   if (letters.empty()) {
-    return Fail(NotFound("queue {} has no dead letter {}", Queue(), shown_id_));
+    return NotFound("queue {} has no dead letter {}", Queue(), shown_id_);
   }
   if (is_json_) {
     PrintJson(letters[0]);
@@ -137,23 +136,22 @@ ExitCode DeadLetterCommands::Show() const {
   return ExitCode::kOk;
 }
 
-ExitCode DeadLetterCommands::Change(const std::string& verb) const {
+CommandResult DeadLetterCommands::Change(const std::string& verb) const {
   Json body = ToJson(Queue(), selection_);
   if (selection_.is_all) body["all"] = true;
-  const StatusOr<Json> answer = Ask(server_, verb, body);
-  if (!answer.ok()) return Fail(answer.status());
+  SLUICE_ASSIGN_OR_RETURN(const Json answer, Ask(server_, verb, body));
   if (is_json_) {
-    PrintJson(*answer);
+    PrintJson(answer);
   } else if (verb == "redrive") {
-    PrintLine("{} sent again", answer->value("redriven", 0));
-    for (const Json& id : answer->value("name_taken", Json::array())) {
+    PrintLine("{} sent again", answer.value("redriven", 0));
+    for (const Json& id : answer.value("name_taken", Json::array())) {
       PrintLine("{} stays: another task has its name", id.get<std::string>());
     }
   } else {
-    PrintLine("{} deleted", answer->value("deleted", 0));
+    PrintLine("{} deleted", answer.value("deleted", 0));
   }
   bool is_complete = true;
-  for (const Json& id : answer->value("not_found", Json::array())) {
+  for (const Json& id : answer.value("not_found", Json::array())) {
     PrintError("queue {} has no dead letter {}", Queue(), id.get<std::string>());
     is_complete = false;
   }

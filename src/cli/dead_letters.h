@@ -4,7 +4,7 @@
 // `sluice tasks dead-letters`: lists, shows, redrives and deletes tasks that have used up their
 // attempts, through the admin API of a running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -29,15 +29,14 @@ class DeadLetterCommands {
   /// Adds `dead-letters` with its subcommands to `tasks`. This must outlive the parser.
   void AddTo(CLI::App* tasks);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   void AddSelection(CLI::App* command);
   [[nodiscard]] std::string Queue() const { return names_.Queue(queue_); }
-  ExitCode List() const;
-  ExitCode Show() const;
-  ExitCode Change(const std::string& verb) const;
+  CommandResult List() const;
+  CommandResult Show() const;
+  CommandResult Change(const std::string& verb) const;
 
   CLI::App* command_ = nullptr;
   CLI::App* list_ = nullptr;

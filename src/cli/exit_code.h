@@ -20,6 +20,9 @@ enum class ExitCode : int {
   kDataDamaged = 4  // the data cannot be used
 };
 
+/// The exit code of a command that has reported its outcome, or an error for the caller to print.
+using CommandResult = StatusOr<ExitCode>;
+
 /// An error that ends the command.
 struct Failure {
   ExitCode code = ExitCode::kFailure;

@@ -129,27 +129,27 @@ StatusOr<Json> FetchExplanation(const std::string& server, std::string_view name
   return CallAdmin(request);
 }
 
-ExitCode Explain(const std::string& server, const std::string& name, const std::string& message) {
-  if (const Status status = CheckName(name); !status.ok()) return Fail(status);
+CommandResult Explain(const std::string& server, const std::string& name,
+                      const std::string& message) {
+  SLUICE_RETURN_IF_ERROR(CheckName(name));
   const bool is_subscription = SubscriptionName::Parse(name).ok();
   const bool is_topic = TopicName::Parse(name).ok();
   const bool is_queue = QueueName::Parse(name).ok();
   if (!is_subscription && !message.empty()) {
-    return Fail(
-        InvalidArgument("a message id goes with the name of a subscription, as "
-                        "projects/P/subscriptions/S; \"{}\" is none",
-                        name));
+    return InvalidArgument(
+        "a message id goes with the name of a subscription, as "
+        "projects/P/subscriptions/S; \"{}\" is none",
+        name);
   }
-  const StatusOr<Json> answer = FetchExplanation(server, name, message);
-  if (!answer.ok()) return Fail(answer.status());
+  SLUICE_ASSIGN_OR_RETURN(const Json answer, FetchExplanation(server, name, message));
   if (is_subscription) {
-    PrintSubscription(*answer);
+    PrintSubscription(answer);
   } else if (is_topic) {
-    PrintTopic(*answer);
+    PrintTopic(answer);
   } else if (is_queue) {
-    PrintQueue(*answer);
+    PrintQueue(answer);
   } else {
-    PrintTask(*answer);
+    PrintTask(answer);
   }
   return ExitCode::kOk;
 }

@@ -19,6 +19,7 @@ StatusOr<nlohmann::json> FetchExplanation(const std::string& server, std::string
                                           std::string_view message = "");
 
 /// Prints it as text.
-ExitCode Explain(const std::string& server, const std::string& name, const std::string& message);
+CommandResult Explain(const std::string& server, const std::string& name,
+                      const std::string& message);
 
 }  // namespace sluice::cli

@@ -102,7 +102,7 @@ void PrintMessage(const Json& received) {
 }
 
 /// Makes the messages available to other receivers immediately.
-Status Return(const PublicApi& service, const std::string& subscription, const Json& ids) {
+Status Nack(const PublicApi& service, const std::string& subscription, const Json& ids) {
   for (std::size_t begin = 0; begin < ids.size(); begin += kBatchCountMax) {
     const auto first = ids.begin() + static_cast<std::ptrdiff_t>(begin);
     const auto count = std::min(kBatchCountMax, ids.size() - begin);
@@ -146,18 +146,16 @@ StatusOr<Json> PublishCommand::Attributes() const {
   return attributes;
 }
 
-ExitCode PublishCommand::Run() const {
-  const StatusOr<TopicName> topic = TopicName::Parse(names_.Topic(topic_));
-  if (!topic.ok()) return Fail(topic.status());
-  const StatusOr<Json> attributes = Attributes();
-  if (!attributes.ok()) return Fail(attributes.status());
+CommandResult PublishCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(topic_)));
+  SLUICE_ASSIGN_OR_RETURN(const Json attributes, Attributes());
   Json like = Json::object();
-  if (!attributes->empty()) like["attributes"] = *attributes;
+  if (!attributes.empty()) like["attributes"] = attributes;
   if (!ordering_key_.empty()) like["orderingKey"] = ordering_key_;
   const PublicApi service(server_, PublicApi::kPubsub);
-  Publisher publisher(&service, topic->ToString(), std::move(like), is_json_);
-  const Status status = PublishAll(messages_, &publisher);
-  return status.ok() ? ExitCode::kOk : Fail(status);
+  Publisher publisher(&service, topic.ToString(), std::move(like), is_json_);
+  SLUICE_RETURN_IF_ERROR(PublishAll(messages_, &publisher));
+  return ExitCode::kOk;
 }
 
 void PullCommand::AddTo(CLI::App* app) {
@@ -174,18 +172,18 @@ void PullCommand::AddTo(CLI::App* app) {
   AddServerOption(command_, &server_);
 }
 
-ExitCode PullCommand::Run() const {
-  const StatusOr<SubscriptionName> subscription =
-      SubscriptionName::Parse(names_.Subscription(subscription_));
-  if (!subscription.ok()) return Fail(subscription.status());
-  const std::string name = subscription->ToString();
+CommandResult PullCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const SubscriptionName subscription,
+                          SubscriptionName::Parse(names_.Subscription(subscription_)));
+  const std::string name = subscription.ToString();
   const PublicApi service(server_, PublicApi::kPubsub);
   Json unacknowledged = Json::array();
   for (std::uint64_t left = count_max_; left > 0;) {
-    const StatusOr<Json> pulled = service.Call(
-        name, "pull", {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}});
-    if (!pulled.ok()) return Fail(pulled.status());
-    const Json messages = pulled->value("receivedMessages", Json::array());
+    SLUICE_ASSIGN_OR_RETURN(
+        const Json pulled,
+        service.Call(name, "pull",
+                     {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}}));
+    const Json messages = pulled.value("receivedMessages", Json::array());
     if (messages.empty()) break;
     Json ids = Json::array();
     for (const Json& each : messages) {
@@ -200,11 +198,10 @@ ExitCode PullCommand::Run() const {
     }
     // A reader that has gone must not lose messages.
     if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
-    const StatusOr<Json> acknowledged = service.Call(name, "acknowledge", {{"ackIds", ids}});
-    if (!acknowledged.ok()) return Fail(acknowledged.status());
+    SLUICE_RETURN_IF_ERROR(service.Call(name, "acknowledge", {{"ackIds", ids}}).status());
   }
-  const Status returned = Return(service, name, unacknowledged);
-  return returned.ok() ? ExitCode::kOk : Fail(returned);
+  SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -3,7 +3,7 @@
 
 // `sluice publish` and `sluice pull`, through the public API of a running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -22,8 +22,7 @@ class PublishCommand {
   /// Adds `publish`. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   [[nodiscard]] StatusOr<nlohmann::json> Attributes() const;
@@ -43,8 +42,7 @@ class PullCommand {
   /// Adds `pull`. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   CLI::App* command_ = nullptr;

@@ -94,19 +94,19 @@ void QueueCommands::AddCreate() {
                       "A task that failed this often becomes a dead letter; -1: never");
 }
 
-ExitCode QueueCommands::Run() const {
+CommandResult QueueCommands::Run() const {
   if (*list_) return List();
   // Checks all names before the first call, so that a typing error changes nothing.
   const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
   for (const std::string& queue : queues) {
-    if (const auto name = QueueName::Parse(queue); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
   }
   if (*create_) return Create(queues);
   return *show_ ? Show(queues.front())
                 : Change(queues, command_->get_subcommands().front()->get_name());
 }
 
-ExitCode QueueCommands::Create(const std::vector<std::string>& queues) const {
+CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
   Json queue = Json::object();
   if (rate_) queue["rateLimits"]["maxDispatchesPerSecond"] = *rate_;
   if (concurrency_) queue["rateLimits"]["maxConcurrentDispatches"] = *concurrency_;
@@ -121,34 +121,33 @@ ExitCode QueueCommands::Create(const std::vector<std::string>& queues) const {
   });
 }
 
-ExitCode QueueCommands::List() const {
+CommandResult QueueCommands::List() const {
   const PublicApi service(server_);
-  const StatusOr<std::vector<std::string>> locations = Locations(service, names_.Project(parent_));
-  if (!locations.ok()) return Fail(locations.status());
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> locations,
+                          Locations(service, names_.Project(parent_)));
   if (!is_json_) {
     PrintLine("{:<8} {:>9} {:>9} {:>12}  {}", "STATE", "TASKS", "IN FLIGHT", "RATE/S", "NAME");
   }
   std::uint64_t left = limit_;
-  for (const std::string& location : *locations) {
+  for (const std::string& location : locations) {
     const Status status =
         service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
           if (is_json_) PrintJson(queue);
           if (!is_json_) PrintQueueRow(queue);
         });
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return status;
   }
   return ExitCode::kOk;
 }
 
-ExitCode QueueCommands::Show(const std::string& queue) const {
-  const StatusOr<Json> found = PublicApi(server_).Get(queue, kWithStats);
-  if (!found.ok()) return Fail(found.status());
-  PrintResource(*found, is_json_);
+CommandResult QueueCommands::Show(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
+  PrintResource(found, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode QueueCommands::Change(const std::vector<std::string>& queues,
-                               std::string_view verb) const {
+CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
+                                    std::string_view verb) const {
   const PublicApi service(server_);
   if (verb == "delete") return DeleteNamed(service, queues, is_json_);
   return ForEachName(queues, [&](const std::string& name) -> Status {

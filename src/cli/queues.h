@@ -4,7 +4,7 @@
 // `sluice queues`: creates, lists, shows, pauses, resumes, purges and deletes queues through the
 // public API of a running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <optional>
@@ -23,16 +23,15 @@ class QueueCommands {
   /// Adds `queues` with its subcommands. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   void AddCreate();
-  ExitCode Create(const std::vector<std::string>& queues) const;
-  ExitCode List() const;
-  ExitCode Show(const std::string& queue) const;
+  CommandResult Create(const std::vector<std::string>& queues) const;
+  CommandResult List() const;
+  CommandResult Show(const std::string& queue) const;
   /// Runs `verb` for the queues.
-  ExitCode Change(const std::vector<std::string>& queues, std::string_view verb) const;
+  CommandResult Change(const std::vector<std::string>& queues, std::string_view verb) const;
 
   CLI::App* command_ = nullptr;
   CLI::App* create_ = nullptr;

@@ -117,20 +117,19 @@ void SubscriptionCommands::AddCreate() {
                     "Deliver no acknowledged message again");
 }
 
-ExitCode SubscriptionCommands::Run() const {
+CommandResult SubscriptionCommands::Run() const {
   if (*list_) return List();
   const std::vector<std::string> names = names_.All(subscriptions_, &ShortNames::Subscription);
   // Checks all names before the first call, so that a typing error changes nothing.
   for (const std::string& each : names) {
-    if (const auto name = SubscriptionName::Parse(each); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(SubscriptionName::Parse(each).status());
   }
   const PublicApi service(server_, PublicApi::kPubsub);
   if (*create_) return Create(names);
   if (*delete_) return DeleteNamed(service, names, is_json_);
   if (*peek_) return Peek(names.front());
-  const StatusOr<Json> subscription = service.Get(names.front(), "");
-  if (!subscription.ok()) return Fail(subscription.status());
-  PrintResource(*subscription, is_json_);
+  SLUICE_ASSIGN_OR_RETURN(const Json subscription, service.Get(names.front(), ""));
+  PrintResource(subscription, is_json_);
   return ExitCode::kOk;
 }
 
@@ -157,21 +156,20 @@ StatusOr<Json> SubscriptionCommands::NewSubscription() const {
   return made;
 }
 
-ExitCode SubscriptionCommands::Create(const std::vector<std::string>& names) const {
-  const StatusOr<Json> subscription = NewSubscription();
-  if (!subscription.ok()) return Fail(subscription.status());
+CommandResult SubscriptionCommands::Create(const std::vector<std::string>& names) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json subscription, NewSubscription());
   const PublicApi service(server_, PublicApi::kPubsub);
   return ForEachName(names, [&](const std::string& name) -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const Json created, service.Put(name, *subscription));
+    SLUICE_ASSIGN_OR_RETURN(const Json created, service.Put(name, subscription));
     PrintName(created, is_json_);
     return absl::OkStatus();
   });
 }
 
-ExitCode SubscriptionCommands::List() const {
+CommandResult SubscriptionCommands::List() const {
   const std::string project = names_.Project(project_);
   if (!ParseProjectName(project).ok()) {
-    return Fail(InvalidArgument("\"{}\" is not a project (projects/PROJECT)", project));
+    return InvalidArgument("\"{}\" is not a project (projects/PROJECT)", project);
   }
   std::vector<std::string> names;
   std::uint64_t left = limit_;
@@ -179,21 +177,21 @@ ExitCode SubscriptionCommands::List() const {
       PublicApi(server_, PublicApi::kPubsub)
           .List(project, "subscriptions", "", &left,
                 [&](const Json& subscription) { names.push_back(subscription.value("name", "")); });
-  if (!listed.ok()) return Fail(listed);
+  if (!listed.ok()) return listed;
   if (!is_json_) {
     PrintLine("{:>9} {:>9} {:>12}  {:<12}  {}", "BACKLOG", "LEASED", "OLDEST", "WAITS FOR", "NAME");
   }
   for (const std::string& name : names) {
     const StatusOr<Json> subscription = FetchExplanation(server_, name);
     if (absl::IsNotFound(subscription.status())) continue;  // deleted since it was listed
-    if (!subscription.ok()) return Fail(subscription.status());
+    if (!subscription.ok()) return subscription.status();
     if (is_json_) PrintJson(*subscription);
     if (!is_json_) PrintSubscriptionRow(*subscription);
   }
   return ExitCode::kOk;
 }
 
-ExitCode SubscriptionCommands::Peek(const std::string& subscription) const {
+CommandResult SubscriptionCommands::Peek(const std::string& subscription) const {
   Json body = {{"subscription", subscription}};
   if (!after_.empty()) body["after"] = after_;
   int left = count_max_;
@@ -203,16 +201,15 @@ ExitCode SubscriptionCommands::Peek(const std::string& subscription) const {
     request.server = server_;
     request.path = "/admin/v1/messages:peek";
     request.json_body = BodyOf(body);
-    const StatusOr<Json> answer = CallAdmin(request);
-    if (!answer.ok()) return Fail(answer.status());
-    for (const Json& message : answer->value("messages", Json::array())) {
+    SLUICE_ASSIGN_OR_RETURN(const Json answer, CallAdmin(request));
+    for (const Json& message : answer.value("messages", Json::array())) {
       if (is_json_) PrintJson(message);
       if (!is_json_) PrintPeeked(message);
       --left;
     }
     // A page may be short or empty because of a filter or a read from disk.
-    if (!answer->contains("next_after")) break;
-    body["after"] = (*answer)["next_after"];
+    if (!answer.contains("next_after")) break;
+    body["after"] = answer["next_after"];
   }
   return ExitCode::kOk;
 }

@@ -4,7 +4,7 @@
 // `sluice subscriptions`: creates, lists, shows and deletes subscriptions, and shows the messages
 // of their backlogs without leasing them, through the APIs of a running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
@@ -23,8 +23,7 @@ class SubscriptionCommands {
   /// Adds `subscriptions` with its subcommands. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   struct Settings {
@@ -40,9 +39,9 @@ class SubscriptionCommands {
 
   void AddCreate();
   [[nodiscard]] StatusOr<nlohmann::json> NewSubscription() const;
-  ExitCode Create(const std::vector<std::string>& names) const;
-  ExitCode List() const;
-  ExitCode Peek(const std::string& subscription) const;
+  CommandResult Create(const std::vector<std::string>& names) const;
+  CommandResult List() const;
+  CommandResult Peek(const std::string& subscription) const;
 
   CLI::App* command_ = nullptr;
   CLI::App* create_ = nullptr;

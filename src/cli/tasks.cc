@@ -96,34 +96,33 @@ bool TaskCommands::is_chosen() const {
   return list_ != nullptr && (*create_ || *list_ || *show_ || *run_ || *delete_);
 }
 
-ExitCode TaskCommands::Run() const {
+CommandResult TaskCommands::Run() const {
   if (*create_ || *list_) {
     const std::string queue = names_.Queue(queue_);
-    if (const auto name = QueueName::Parse(queue); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
     return *create_ ? Create(queue) : List(queue);
   }
   // Checks all names before the first call, so that a typing error changes nothing.
   const std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
   for (const std::string& task : tasks) {
     if (task.find('/') == std::string::npos) {
-      return Fail(InvalidArgument("\"{}\" names no task; write QUEUE/TASK or a full name", task));
+      return InvalidArgument("\"{}\" names no task; write QUEUE/TASK or a full name", task);
     }
-    if (const auto name = TaskName::Parse(task); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(TaskName::Parse(task).status());
   }
   if (*show_) return Show(tasks.front());
   return *run_ ? RunNow(tasks) : DeleteNamed(PublicApi(server_), tasks, is_json_);
 }
 
-ExitCode TaskCommands::Create(const std::string& queue) const {
-  const StatusOr<Json> task = TaskOf(new_, queue);
-  if (!task.ok()) return Fail(task.status());
-  const StatusOr<Json> created = PublicApi(server_).Create(queue + "/tasks", {{"task", *task}});
-  if (!created.ok()) return Fail(created.status());
-  PrintName(*created, is_json_);
+CommandResult TaskCommands::Create(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json task, TaskOf(new_, queue));
+  SLUICE_ASSIGN_OR_RETURN(const Json created,
+                          PublicApi(server_).Create(queue + "/tasks", {{"task", task}}));
+  PrintName(created, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode TaskCommands::List(const std::string& queue) const {
+CommandResult TaskCommands::List(const std::string& queue) const {
   bool has_headings = is_json_;
   const auto print_headings = [&has_headings] {  // not above an error
     if (std::exchange(has_headings, true)) return;
@@ -135,19 +134,18 @@ ExitCode TaskCommands::List(const std::string& queue) const {
     if (is_json_) PrintJson(task);
     if (!is_json_) PrintTaskRow(task);
   });
-  if (!status.ok()) return Fail(status);
+  if (!status.ok()) return status;
   print_headings();
   return ExitCode::kOk;
 }
 
-ExitCode TaskCommands::Show(const std::string& task) const {
-  const StatusOr<Json> found = PublicApi(server_).Get(task, "responseView=FULL");
-  if (!found.ok()) return Fail(found.status());
-  PrintResource(*found, is_json_);
+CommandResult TaskCommands::Show(const std::string& task) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(task, "responseView=FULL"));
+  PrintResource(found, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode TaskCommands::RunNow(const std::vector<std::string>& tasks) const {
+CommandResult TaskCommands::RunNow(const std::vector<std::string>& tasks) const {
   const PublicApi service(server_);
   return ForEachName(tasks, [&](const std::string& name) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const Json task, service.Call(name, "run"));

@@ -4,7 +4,7 @@
 // `sluice tasks create|list|show|run|delete`, through the public API of a running server. For dead
 // letters see dead_letters.h.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -30,15 +30,14 @@ class TaskCommands {
   /// Adds the subcommands to `tasks`. This must outlive the parser.
   void AddTo(CLI::App* tasks);
   [[nodiscard]] bool is_chosen() const;
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   void AddCreate(CLI::App* tasks);
-  ExitCode Create(const std::string& queue) const;
-  ExitCode List(const std::string& queue) const;
-  ExitCode Show(const std::string& task) const;
-  ExitCode RunNow(const std::vector<std::string>& tasks) const;
+  CommandResult Create(const std::string& queue) const;
+  CommandResult List(const std::string& queue) const;
+  CommandResult Show(const std::string& task) const;
+  CommandResult RunNow(const std::vector<std::string>& tasks) const;
 
   CLI::App* create_ = nullptr;
   CLI::App* list_ = nullptr;

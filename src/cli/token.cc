@@ -8,7 +8,6 @@
 
 #include "access/token_table.h"
 #include "base/text_encoding.h"
-#include "cli/resources.h"
 #include "env/posix/file_system.h"
 
 namespace sluice::cli {
@@ -58,18 +57,16 @@ void TokenCommands::AddTo(CLI::App* app) {
       ->type_name("FILE");
 }
 
-ExitCode TokenCommands::Run() const {
-  const StatusOr<access::NewToken> made = Make(name_, groups_);
-  if (!made.ok()) return Fail(made.status());
+CommandResult TokenCommands::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const access::NewToken made, Make(name_, groups_));
   if (file_.empty()) {
-    fmt::print("token: {}\nline:  {}\n", made->token, made->line);
+    fmt::print("token: {}\nline:  {}\n", made.token, made.line);
     return ExitCode::kOk;
   }
-  if (const Status status = Append(file_, made->line); !status.ok()) {
-    return Fail(Status(absl::StatusCode::kFailedPrecondition,
-                       fmt::format("{}: {}", file_, Message(status))));
+  if (const Status status = Append(file_, made.line); !status.ok()) {
+    return FailedPrecondition("{}: {}", file_, Message(status));
   }
-  fmt::print("{}\n", made->token);
+  fmt::print("{}\n", made.token);
   return ExitCode::kOk;
 }
 

@@ -4,7 +4,7 @@
 // `sluice token create`: makes a bearer token for a client and its line in the server's file of
 // tokens (access/token_table.h). Needs no running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -19,8 +19,7 @@ class TokenCommands {
   /// Adds `token` with its subcommand. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
   CLI::App* command_ = nullptr;

@@ -39,28 +39,27 @@ void TopicCommands::AddTo(CLI::App* app) {
   }
 }
 
-ExitCode TopicCommands::Run() const {
+CommandResult TopicCommands::Run() const {
   if (*list_) return List();
   const std::vector<std::string> topics = names_.All(topics_, &ShortNames::Topic);
   // Checks all names before the first call, so that a typing error changes nothing.
   for (const std::string& topic : topics) {
-    if (const auto name = TopicName::Parse(topic); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(TopicName::Parse(topic).status());
   }
   if (*create_) return Create(topics);
   const PublicApi service(server_, PublicApi::kPubsub);
   if (!*show_) return DeleteNamed(service, topics, is_json_);
-  const StatusOr<Json> topic = service.Get(topics.front(), "");
-  if (!topic.ok()) return Fail(topic.status());
-  PrintResource(*topic, is_json_);
+  SLUICE_ASSIGN_OR_RETURN(const Json topic, service.Get(topics.front(), ""));
+  PrintResource(topic, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode TopicCommands::Create(const std::vector<std::string>& topics) const {
+CommandResult TopicCommands::Create(const std::vector<std::string>& topics) const {
   Json topic = Json::object();
   if (!retention_.empty()) {
-    const StatusOr<std::int64_t> retention = ParseSeconds("message-retention-duration", retention_);
-    if (!retention.ok()) return Fail(retention.status());
-    topic["messageRetentionDuration"] = fmt::format("{}s", *retention);
+    SLUICE_ASSIGN_OR_RETURN(const std::int64_t retention,
+                            ParseSeconds("message-retention-duration", retention_));
+    topic["messageRetentionDuration"] = fmt::format("{}s", retention);
   }
   const PublicApi service(server_, PublicApi::kPubsub);
   return ForEachName(topics, [&](const std::string& name) -> Status {
@@ -70,14 +69,15 @@ ExitCode TopicCommands::Create(const std::vector<std::string>& topics) const {
   });
 }
 
-ExitCode TopicCommands::List() const {
+CommandResult TopicCommands::List() const {
   const std::string project = names_.Project(project_);
-  if (const auto name = ParseProjectName(project); !name.ok()) return Fail(name.status());
+  SLUICE_RETURN_IF_ERROR(ParseProjectName(project).status());
   std::uint64_t left = limit_;
   const Status status = PublicApi(server_, PublicApi::kPubsub)
                             .List(project, "topics", "", &left,
                                   [this](const Json& topic) { PrintName(topic, is_json_); });
-  return status.ok() ? ExitCode::kOk : Fail(status);
+  if (!status.ok()) return status;
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -3,7 +3,7 @@
 
 // `sluice topics create|list|show|delete`, through the public API of a running server.
 //
-// Threading: blocks the calling thread. Failure: a message on standard error and the exit code.
+// Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -20,12 +20,11 @@ class TopicCommands {
   /// Adds `topics` with its subcommands. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
-  /// Runs the parsed command.
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
-  ExitCode Create(const std::vector<std::string>& topics) const;
-  ExitCode List() const;
+  CommandResult Create(const std::vector<std::string>& topics) const;
+  CommandResult List() const;
 
   CLI::App* command_ = nullptr;
   CLI::App* create_ = nullptr;

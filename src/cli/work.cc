@@ -200,7 +200,7 @@ void WorkCommands::AddTo(CLI::App* app) {
   }
 }
 
-ExitCode WorkCommands::Run() const {
+CommandResult WorkCommands::Run() const {
   if (*run_) return RunWork(stores_, run_flags_);
   if (*receive_) return RunWorkReceive(stores_, receive_flags_);
   if (*dispatch_) return RunWorkDispatch(stores_, dispatch_flags_);
@@ -212,74 +212,69 @@ ExitCode WorkCommands::Run() const {
   return Depth();
 }
 
-ExitCode WorkCommands::Enqueue() const {
+CommandResult WorkCommands::Enqueue() const {
   workqueue::EnqueueOptions options = {.priority = priority_};
-  const StatusOr<Duration> delay = ParseSpan("delay", delay_.empty() ? "0s" : delay_);
-  if (!delay.ok()) return Fail(delay.status());
+  SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", delay_.empty() ? "0s" : delay_));
   const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
   if (workqueue::IsStoreFull(open.status())) {
-    return Fail(ResourceExhausted("{}; 0 keys were stored", Message(open.status())));
+    return ResourceExhausted("{}; 0 keys were stored", Message(open.status()));
   }
-  if (!open.ok()) return Fail(open.status());
-  if (!delay_.empty()) options.not_before = (*open)->store().Now() + *delay;
+  if (!open.ok()) return open.status();
+  if (!delay_.empty()) options.not_before = (*open)->store().Now() + delay;
   Enqueuer enqueuer(&(*open)->queue(), options);
-  const Status status = keys_ == std::vector<std::string>{"-"} ? EnqueueLines(&enqueuer)
-                                                               : EnqueueArguments(keys_, &enqueuer);
-  return status.ok() ? enqueuer.code() : Fail(status);
+  SLUICE_RETURN_IF_ERROR(keys_ == std::vector<std::string>{"-"}
+                             ? EnqueueLines(&enqueuer)
+                             : EnqueueArguments(keys_, &enqueuer));
+  return enqueuer.code();
 }
 
-ExitCode WorkCommands::List() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::List() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   if (!is_json_) {
     PrintLine("{:<11} {:>8} {:>8} {:<20} {}", "STATE", "PRIORITY", "ATTEMPTS", "TIME", "KEY");
   }
   std::uint64_t left = limit_;
   for (const KeyState state : {KeyState::kInProgress, KeyState::kQueued, KeyState::kDeadLetter}) {
     if (!state_.empty() && state_ != NameOf(state)) continue;
-    const Status status = ForEach((*open)->store(), state, [&](const Object& object) {
+    const Status status = ForEach(open->store(), state, [&](const Object& object) {
       if (left == 0) return false;
       --left;
       if (is_json_) PrintJson(JsonOf(state, object));
       if (!is_json_) PrintKeyRow(state, object);
       return true;
     });
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return status;
   }
   return ExitCode::kOk;
 }
 
-ExitCode WorkCommands::Get() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
-  const auto info = (*open)->queue().Get(keys_.front());
-  if (!info.ok()) return Fail(info.status());
-  PrintResource(JsonOf(info->state, info->object), is_json_);
+CommandResult WorkCommands::Get() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto info, open->queue().Get(keys_.front()));
+  PrintResource(JsonOf(info.state, info.object), is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode WorkCommands::Requeue() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::Requeue() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   return ForEachName(
-      keys_, [&](const std::string& key) { return RequeueRunning(**open, key, is_forced_); });
+      keys_, [&](const std::string& key) { return RequeueRunning(*open, key, is_forced_); });
 }
 
-ExitCode WorkCommands::Revive() const {
-  if (keys_.empty() && !has_all_) return Fail(InvalidArgument("name keys, or use --all"));
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::Revive() const {
+  if (keys_.empty() && !has_all_) return InvalidArgument("name keys, or use --all");
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {
-    const Status status = ForEach((*open)->store(), KeyState::kDeadLetter, [&](const Object& dead) {
+    const Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
       keys.emplace_back(workqueue::KeyOf(dead.name));
       return true;
     });
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return status;
   }
   std::uint64_t revived = 0;
   const ExitCode code = ForEachName(keys, [&](const std::string& key) -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const bool is_revived, (*open)->queue().Revive(key));
+    SLUICE_ASSIGN_OR_RETURN(const bool is_revived, open->queue().Revive(key));
     if (is_revived) ++revived;
     return absl::OkStatus();
   });
@@ -287,12 +282,10 @@ ExitCode WorkCommands::Revive() const {
   return code;
 }
 
-ExitCode WorkCommands::Depth() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
-  const auto depth = (*open)->queue().QueuedDepth(limit_);
-  if (!depth.ok()) return Fail(depth.status());
-  PrintLine("{}", *depth);
+CommandResult WorkCommands::Depth() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto depth, open->queue().QueuedDepth(limit_));
+  PrintLine("{}", depth);
   return ExitCode::kOk;
 }
 

@@ -21,15 +21,15 @@ class WorkCommands {
   /// This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return work_ != nullptr && work_->parsed(); }
-  ExitCode Run() const;
+  CommandResult Run() const;
 
  private:
-  ExitCode Enqueue() const;
-  ExitCode List() const;
-  ExitCode Get() const;
-  ExitCode Requeue() const;
-  ExitCode Revive() const;
-  ExitCode Depth() const;
+  CommandResult Enqueue() const;
+  CommandResult List() const;
+  CommandResult Get() const;
+  CommandResult Requeue() const;
+  CommandResult Revive() const;
+  CommandResult Depth() const;
 
   CLI::App* work_ = nullptr;
   CLI::App* enqueue_ = nullptr;

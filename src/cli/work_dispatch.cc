@@ -54,14 +54,14 @@ void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
   AddSpanFlag(command, "--grace", &flags->grace, "Time for runs to end after SIGTERM");
 }
 
-ExitCode RunWorkDispatch(const std::vector<std::string>& stores, const WorkDispatchFlags& flags) {
-  StatusOr<WorkerClientOptions> options = OptionsOf(flags);
-  if (!options.ok()) return Fail(options.status());
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(WorkerClientOptions options, OptionsOf(flags));
   std::unique_ptr<WorkerClient> client;
   const auto make_handler =
       [&](const workqueue::ObjectStore& opened) -> StatusOr<workqueue::Handler> {
-    options->now = [&opened] { return opened.Now(); };
-    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(*options));
+    options.now = [&opened] { return opened.Now(); };
+    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(options));
     return [&client](const workqueue::Run& run) { return client->Process(run); };
   };
   return RunDispatcher(stores, flags.dispatcher, make_handler);

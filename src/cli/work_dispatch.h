@@ -24,6 +24,7 @@ struct WorkDispatchFlags {
 };
 
 void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags);
-ExitCode RunWorkDispatch(const std::vector<std::string>& stores, const WorkDispatchFlags& flags);
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags);
 
 }  // namespace sluice::cli

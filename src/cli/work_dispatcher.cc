@@ -144,26 +144,23 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
               "Warn when a key is claimed this long after it became due; 0: never");
 }
 
-ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatcherFlags& flags,
-                       const MakeWorkHandler& make_handler) {
-  StatusOr<DispatchSettings> settings = SettingsOf(flags);
-  if (!settings.ok()) return Fail(settings.status());
+CommandResult RunDispatcher(const std::vector<std::string>& stores,
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler) {
+  SLUICE_ASSIGN_OR_RETURN(DispatchSettings settings, SettingsOf(flags));
   const env::SignalHandler signals = HandleSignals();
-  const auto open =
-      OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings->queue);
-  if (!open.ok()) return Fail(open.status());
-  StatusOr<workqueue::Handler> handler = make_handler((*open)->store());
-  if (!handler.ok()) return Fail(handler.status());
-  const auto events = OpenFailureEvents(flags.event_url, flags.name);
-  if (!events.ok()) return Fail(events.status());
-  settings->dispatcher.on_failure = [&events](const FailureEvent& failure) {
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto open,
+      OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings.queue));
+  SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
+  SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
+  settings.dispatcher.on_failure = [&events](const FailureEvent& failure) {
     PrintFailure(failure);
-    if (*events != nullptr) (*events)->Report(failure);
+    if (events != nullptr) events->Report(failure);
   };
   StoreErrorLog errors;
-  settings->dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
-  workqueue::Dispatcher dispatcher(&(*open)->queue(), *std::move(handler), settings->dispatcher);
-  const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, (*open)->metrics()); };
+  settings.dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
+  workqueue::Dispatcher dispatcher(&open->queue(), std::move(handler), settings.dispatcher);
+  const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
   {
     const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
       while (env::SleepFor(kMetricsInterval, stop)) write_metrics();

@@ -47,7 +47,7 @@ using MakeWorkHandler =
     std::function<StatusOr<workqueue::Handler>(const workqueue::ObjectStore& store)>;
 
 /// Runs keys until --max or a signal.
-ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatcherFlags& flags,
-                       const MakeWorkHandler& make_handler);
+CommandResult RunDispatcher(const std::vector<std::string>& stores,
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler);
 
 }  // namespace sluice::cli

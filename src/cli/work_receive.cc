@@ -39,25 +39,25 @@ void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
       ->type_name("FILE");
 }
 
-ExitCode RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiveFlags& flags) {
+CommandResult RunWorkReceive(const std::vector<std::string>& stores,
+                             const WorkReceiveFlags& flags) {
   const env::SignalHandler signals = HandleSignals();
-  const auto open = OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
-                                    {.name = flags.name, .leaves_hints = true});
-  if (!open.ok()) return Fail(open.status());
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
+                                          {.name = flags.name, .leaves_hints = true}));
   workqueue::ReceiverOptions options{.listen = flags.listen,
-                                     .metrics = [&open] { return (*open)->metrics().Text(); }};
+                                     .metrics = [&open] { return open->metrics().Text(); }};
   // A folder takes any number of changes of a key.
   const auto is_folder = [](const std::string& store) { return !store.starts_with("gs://"); };
   if (std::ranges::all_of(stores, is_folder)) options.write_interval = absl::ZeroDuration();
-  const auto receiver = workqueue::Receiver::Start(&(*open)->queue(), options);
-  if (!receiver.ok()) return Fail(receiver.status());
-  if (const Status written = WritePort(flags.port_file, (*receiver)->address()); !written.ok()) {
-    return Fail(InvalidArgument("--port-file: {}", Message(written)));
+  SLUICE_ASSIGN_OR_RETURN(const auto receiver, workqueue::Receiver::Start(&open->queue(), options));
+  if (const Status written = WritePort(flags.port_file, receiver->address()); !written.ok()) {
+    return InvalidArgument("--port-file: {}", Message(written));
   }
-  PrintLine("listening on {}", (*receiver)->address());
+  PrintLine("listening on {}", receiver->address());
   std::fflush(stdout);
   env::SleepFor(absl::InfiniteDuration(), signals.stop_token());
-  (*receiver)->Stop();
+  receiver->Stop();
   return ExitCode::kOk;
 }
 

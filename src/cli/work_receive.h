@@ -20,6 +20,6 @@ struct WorkReceiveFlags {
 };
 
 void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags);
-ExitCode RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiveFlags& flags);
+CommandResult RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiveFlags& flags);
 
 }  // namespace sluice::cli

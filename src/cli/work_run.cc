@@ -36,17 +36,16 @@ void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
               "A command that runs longer is stopped and has failed; 0: no limit");
 }
 
-ExitCode RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {
-  const StatusOr<WorkCommand> command = CommandOf(flags);
-  if (!command.ok()) return Fail(command.status());
+CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(const WorkCommand command, CommandOf(flags));
   std::atomic<bool> is_announced = false;
   const auto run_key = [&](const workqueue::Run& run) {
     const std::stop_callback announce(run.stop, [&] {
       if (run.lost.stop_requested() || is_announced.exchange(true)) return;
       PrintError("shutting down: running commands have {} to finish; a second signal kills them",
-                 absl::FormatDuration(command->program.grace));
+                 absl::FormatDuration(command.program.grace));
     });
-    return RunWorkCommand(*command, run);
+    return RunWorkCommand(command, run);
   };
   const auto make_handler =
       [&](const workqueue::ObjectStore& /*store*/) -> StatusOr<workqueue::Handler> {

@@ -25,6 +25,6 @@ struct WorkRunFlags {
 };
 
 void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags);
-ExitCode RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags);
+CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags);
 
 }  // namespace sluice::cli
