@@ -18,12 +18,12 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
   request.path = "/admin/v1/backup";
   request.json_body = BodyOf({{"dir", absolute.lexically_normal().string()}});
   request.has_timeout = false;
-  const StatusOr<nlohmann::json> answer = CallAdmin(request);
-  if (!answer.ok()) {
-    return Status(answer.status().code(),
-                  fmt::format("backup failed: {}", Message(answer.status())));
+  const StatusOr<nlohmann::json> response = CallAdmin(request);
+  if (!response.ok()) {
+    return Status(response.status().code(),
+                  fmt::format("backup failed: {}", Message(response.status())));
   }
-  PrintLine("backup written to {}", answer->value("dir", dir));
+  PrintLine("backup written to {}", response->value("dir", dir));
   return ExitCode::kOk;
 }
 

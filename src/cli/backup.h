@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice backup DIR`: makes a running server write a backup.
+// `sluice backup DIR`: asks a running server to write a backup.
 
 #include <string>
 

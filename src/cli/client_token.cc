@@ -11,7 +11,7 @@ StatusOr<std::string> ReadClientToken(const std::string& token_file, std::string
   if (token_file.empty()) return std::string();
   if (!is_private) {
     return InvalidArgument(
-        "SLUICE_TOKEN_FILE is set, but {} is another machine without TLS; use "
+        "SLUICE_TOKEN_FILE is set, but {} is a remote host without TLS; use "
         "https://, or unset the variable",
         server);
   }

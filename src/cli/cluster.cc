@@ -18,18 +18,18 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr Duration kClusterPollInterval = absl::Milliseconds(50);
-/// Includes the time that the owner gives its open attempts.
+/// Includes the time that the owner gives its attempts in flight.
 constexpr auto kHandOverWaitMax = std::chrono::seconds(60);
-/// Outlasts the time in which a new owner learns of its standbys.
+/// Longer than a new owner needs to discover its standbys.
 constexpr auto kRaiseWaitMax = std::chrono::seconds(3);
 
-StatusOr<Json> RepeatWhileUnavailable(std::chrono::seconds wait_max,
-                                      const std::function<StatusOr<Json>()>& call) {
+StatusOr<Json> RetryWhileUnavailable(std::chrono::seconds wait_max,
+                                     const std::function<StatusOr<Json>()>& call) {
   const auto end = std::chrono::steady_clock::now() + wait_max;
   while (true) {
-    StatusOr<Json> answer = call();
-    if (!absl::IsUnavailable(answer.status()) || std::chrono::steady_clock::now() > end) {
-      return answer;
+    StatusOr<Json> response = call();
+    if (!absl::IsUnavailable(response.status()) || std::chrono::steady_clock::now() > end) {
+      return response;
     }
     env::SleepFor(kClusterPollInterval);
   }
@@ -39,12 +39,12 @@ StatusOr<Json> GetCluster(const std::string& server) {
   return CallAdmin({server, std::string(admin::kClusterPath), std::nullopt});
 }
 
-/// The cluster, once an owner after that of `epoch` serves.
+/// Returns the cluster once the successor of the owner of `epoch` is serving.
 StatusOr<Json> AwaitNextOwner(const std::string& server, const std::string& epoch) {
-  return RepeatWhileUnavailable(kHandOverWaitMax, [&]() -> StatusOr<Json> {
+  return RetryWhileUnavailable(kHandOverWaitMax, [&]() -> StatusOr<Json> {
     SLUICE_ASSIGN_OR_RETURN(Json cluster, GetCluster(server));
     if (ValueText(cluster, "/epoch", "") != epoch && !cluster.contains("problem")) return cluster;
-    return Unavailable("the hand-over has begun, but no node has taken over yet");
+    return Unavailable("the hand-over has started, but no node has taken over yet");
   });
 }
 
@@ -61,26 +61,27 @@ void PrintCluster(const Json& cluster) {
               cell("/version"), cell("/address"));
   }
   if (!cluster.contains("problem")) return;
-  PrintLine("as {} sees it: {}", ValueText(cluster, "/view_of", "-"),
+  PrintLine("problem reported by {}: {}", ValueText(cluster, "/view_of", "-"),
             ValueText(cluster, "/problem", ""));
 }
 
 }  // namespace
 
 void ClusterCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("cluster", "Show the nodes of a cluster; change owner or format.");
+  command_ =
+      app->add_subcommand("cluster", "Show the nodes of a cluster, or change its owner or format.");
   command_->require_subcommand(0, 1);
-  hand_over_ =
-      command_->add_subcommand("hand-over", "Let a standby take over; the owner becomes one.");
-  hand_over_->add_option("--to", successor_, "The standby, by its address; otherwise any")
+  hand_over_ = command_->add_subcommand("hand-over", "Transfer ownership to a standby.");
+  hand_over_->add_option("--to", successor_, "Address of the new owner [default: any standby]")
       ->type_name("HOST:PORT");
   raise_format_ = command_->add_subcommand(
       "raise-format",
-      "Write a newer format, which older versions cannot read. There is no way back.");
-  raise_format_->add_option("FORMAT", format_, "Otherwise the newest of the owner's version");
+      "Switch to a newer data format, which older versions cannot read. This cannot be undone.");
+  raise_format_->add_option("FORMAT", format_,
+                            "Format number [default: the newest that the owner supports]");
   for (CLI::App* command : {command_, hand_over_, raise_format_}) {
     AddServerOption(command, &server_);
-    command->add_flag("--json", is_json_, "Print the server's JSON");
+    command->add_flag("--json", is_json_, "Print JSON");
   }
 }
 
@@ -97,12 +98,12 @@ CommandResult ClusterCommands::Show() const {
 CommandResult ClusterCommands::HandOver() const {
   const AdminRequest request{server_, std::string(admin::kHandOverPath),
                              BodyOf({{"to", successor_}})};
-  SLUICE_ASSIGN_OR_RETURN(const Json begun, CallAdmin(request));
+  SLUICE_ASSIGN_OR_RETURN(const Json started, CallAdmin(request));
   SLUICE_ASSIGN_OR_RETURN(const Json cluster,
-                          AwaitNextOwner(server_, ValueText(begun, "/epoch", "")));
+                          AwaitNextOwner(server_, ValueText(started, "/epoch", "")));
   const std::string owner = ValueText(cluster, "/owner", "");
   if (!successor_.empty() && owner != successor_) {
-    return Aborted("{} has taken over in place of {}", owner, successor_);
+    return Aborted("{} took over instead of {}", owner, successor_);
   }
   is_json_ ? PrintJson(cluster) : PrintLine("the owner is {}", owner);
   return ExitCode::kOk;
@@ -113,7 +114,7 @@ CommandResult ClusterCommands::RaiseFormat() const {
   if (format_.has_value()) body["format"] = *format_;
   const AdminRequest request{server_, std::string(admin::kRaiseFormatPath), BodyOf(body)};
   const auto raise = [&request] { return CallAdmin(request); };
-  SLUICE_ASSIGN_OR_RETURN(const Json raised, RepeatWhileUnavailable(kRaiseWaitMax, raise));
+  SLUICE_ASSIGN_OR_RETURN(const Json raised, RetryWhileUnavailable(kRaiseWaitMax, raise));
   is_json_ ? PrintJson(raised) : PrintLine("the format is {}", ValueText(raised, "/format", "-"));
   return ExitCode::kOk;
 }

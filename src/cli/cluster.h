@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice cluster` with `hand-over` and `raise-format`, by the admin API of any node.
+// `sluice cluster` with `hand-over` and `raise-format`, through the admin API of any node.
 //
 // Threading: blocks the calling thread.
 

@@ -98,7 +98,7 @@ int FailOutput(const std::error_code& error) {
   return static_cast<int>(ExitCode::kFailure);
 }
 
-/// Help and version also end the parse, but are not failures.
+/// Help and version also end parsing, but are not failures.
 int FailParse(CLI::App& app, const CLI::ParseError& error,
               const std::vector<std::string>& arguments) {
   app.failure_message([&arguments](const CLI::App* failed, const CLI::Error& why) {
@@ -117,20 +117,20 @@ class Commands {
   /// This must outlive the parser.
   void AddTo(CLI::App* app) {
     serve_ = app->add_subcommand(
-        "serve", "Run the server. Flags win over the environment, it over the file.");
+        "serve", "Run the server. Precedence: flags, environment, configuration file.");
     AddServeFlags(serve_, &serve_flags_);
     version_ =
         app->add_subcommand("version", "Print the version and the commit it was built from.");
-    backup_ = app->add_subcommand("backup", "Make a running server write a backup.");
+    backup_ = app->add_subcommand("backup", "Back up a running server.");
     backup_->add_option("DIR", backup_dir_, "A new directory on the server's machine")->required();
-    explain_ = app->add_subcommand(
-        "explain", "Explain why a task or a queue waits, or why a message was not delivered.");
+    explain_ =
+        app->add_subcommand("explain", "Explain why a task, a queue or a message is waiting.");
     explain_
         ->add_option("NAME", explained_,
                      "queues/Q, queues/Q/tasks/T, subscriptions/S, topics/T, or a full name")
         ->required();
     names_.AddLocationOptions(explain_);
-    explain_->add_option("MESSAGE_ID", message_, "A message of the subscription");
+    explain_->add_option("MESSAGE_ID", message_, "A message in the subscription");
     for (CLI::App* command : {backup_, explain_}) AddServerOption(command, &server_);
     queues_.AddTo(app);
     CLI::App* tasks = app->add_subcommand("tasks", "Create, list, show, run and delete tasks.");
@@ -201,11 +201,12 @@ int RunCommandLine(int argc, char** argv) {
   // for each call, in clients and servers.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   Commands commands;
-  CLI::App app("Sluice: durable task queues that speak the Cloud Tasks API.", "sluice");
+  CLI::App app("Sluice: durable task queues and messaging, with the Cloud Tasks and Pub/Sub APIs.",
+               "sluice");
   app.set_version_flag("--version", VersionLine());
   app.require_subcommand(1);
   commands.AddTo(&app);
-  app.add_subcommand("sink", "Create tasks from a stream of records (sink --help).");
+  app.add_subcommand("sink", "Create tasks from a stream of records (see sink --help).");
   if (argc > 1 && std::string_view(argv[1]) == "sink") {
     // Its keys have dots, which the parser would interpret as subcommands.
     return static_cast<int>(Sink({argv + 2, argv + argc}));

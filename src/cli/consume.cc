@@ -22,12 +22,12 @@ namespace {
 using MessageOutcome = consumer::Outcome;
 
 constexpr std::size_t kWorkersMax = 10'000;
-/// For a killed command to disappear.
+/// Time for a killed command to exit.
 constexpr Duration kKillMargin = absl::Seconds(5);
 /// Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN).
 constexpr std::size_t kVariableBytesMax = (std::size_t{128} << 10) - 1;
 
-/// Adds a variable unless no program could get its value: variables end at a zero byte.
+/// Skips a variable that exec cannot pass: one that is too long or contains a NUL byte.
 void AddVariable(std::string_view name, std::string_view value, std::vector<std::string>* out) {
   if (value.find('\0') != std::string_view::npos) return;
   if (name.size() + 1 + value.size() > kVariableBytesMax) return;
@@ -109,42 +109,38 @@ MessageOutcome RunForMessage(const Program& program, Duration later,
 }
 
 void ConsumeCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("consume",
-                                 "Run a command for each message: consume SUBSCRIPTION -- COMMAND");
+  command_ = app->add_subcommand("consume", "Run a command for each message of a subscription.");
   command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
       ->required();
   command_
       ->add_option("COMMAND", words_,
-                   "After --: the program and its arguments; it reads the data from standard input")
+                   "Program and arguments, after --; gets the message data on standard input")
       ->required();
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
-  command_->add_option("--workers", workers_, "Commands that run at the same time")
+  command_->add_option("--workers", workers_, "Maximum number of concurrent commands")
       ->capture_default_str()
       ->check(CLI::Range(std::size_t{1}, kWorkersMax));
   command_->add_option("--max-attempts", attempts_max_,
-                       "Deliveries until a message moves to --dead-letter, 5 to 100");
-  command_->add_option("--dead-letter", dead_letter_,
-                       "The topic of the subscription's dead letters");
+                       "Delivery attempts before a message moves to --dead-letter, 5 to 100");
+  command_->add_option("--dead-letter", dead_letter_, "Dead letter topic of the subscription");
   command_->add_option(
       "--topic", topic_,
-      "Create the subscription on this topic, and the topics, if they are missing");
+      "Topic to subscribe to; creates the subscription and topics if they are missing");
   command_
       ->add_option("--max-messages", messages_max_,
-                   "Most messages to hold at a time; default: 1000, or --workers if that is more")
+                   "Maximum number of leased messages [default: the larger of 1000 and --workers]")
       ->check(CLI::PositiveNumber);
   AddSpanFlag(command_, "--lease", &lease_,
               "Time until the messages of a crashed consumer are redelivered, 10s to 10m");
   AddSpanFlag(command_, "--max-lease", &lease_max_,
-              "Longest time to hold a message; at least --timeout and --later");
-  AddSpanFlag(command_, "--later", &later_, "Wait after exit code 75");
-  AddSpanFlag(command_, "--backoff", &backoff_,
-              "Delay after the first failure; doubles with each one");
+              "Maximum time to extend a lease; raised to cover --timeout and --later");
+  AddSpanFlag(command_, "--later", &later_, "Retry delay after exit code 75");
+  AddSpanFlag(command_, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
   AddSpanFlag(command_, "--grace", &grace_,
-              "At a stop, time for commands to finish before SIGTERM, and again before SIGKILL");
+              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
   command_
-      ->add_option("--timeout", timeout_,
-                   "A command that runs longer is stopped, and its message retried")
+      ->add_option("--timeout", timeout_, "Stop a command after this time and retry its message")
       ->type_name("DURATION");
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice consume`: each message of a subscription is given to a new process of a command
-// (program.h), with the data on its standard input.
+// `sluice consume`: each message of a subscription starts a new process (program.h), with the data
+// on its standard input.
 //
 // After SIGTERM, SIGINT or SIGHUP, it has the grace period to handle the messages that it holds.
-// Commands that still run then get SIGTERM, and SIGKILL after another grace period. A second signal
-// kills them at once.
+// Commands still running then get SIGTERM, and SIGKILL after another grace period. A second signal
+// kills them immediately.
 
 #include <CLI/CLI.hpp>
 #include <cstddef>
@@ -28,7 +28,7 @@ namespace sluice::cli {
 consumer::Outcome RunForMessage(const Program& program, Duration later,
                                 const consumer::Message& message, const std::stop_token& stop);
 
-/// The variables in which a command finds what a message has besides its data.
+/// The environment variables that pass a message's metadata to the command.
 std::vector<std::string> VariablesOf(const consumer::Message& message);
 
 class ConsumeCommand {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice tasks dead-letters`: lists, shows, redrives and deletes tasks that have used up their
-// attempts, through the admin API of a running server.
+// `sluice tasks dead-letters`: lists, shows, redrives and deletes tasks whose retries are
+// exhausted, through the admin API of a running server.
 //
 // Threading: blocks the calling thread.
 

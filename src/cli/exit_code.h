@@ -39,7 +39,7 @@ struct Failure {
   return {DataExitCode(status), fmt::format("data in {}: {}", where, Message(status))};
 }
 
-/// Something that the settings name could not be used.
+/// A resource named in the settings could not be used.
 [[nodiscard]] inline Failure SettingsFailure(const Status& status) {
   const bool is_usage = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
   return {is_usage ? ExitCode::kUsage : ExitCode::kFailure, std::string(Message(status))};

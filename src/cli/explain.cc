@@ -15,25 +15,25 @@ namespace {
 
 using Json = nlohmann::json;
 
-void PrintReasons(const Json& answer, const char* list) {
-  for (const Json& each : answer.value(list, Json::array())) {
+void PrintReasons(const Json& response, const char* list) {
+  for (const Json& each : response.value(list, Json::array())) {
     PrintLine("  {:<18} {}", each.value("reason", ""), each.value("text", ""));
   }
 }
 
-void PrintWaits(const Json& answer) {
-  if (answer.value("waits", Json::array()).empty()) {
-    PrintLine("  {}", answer.value("summary", ""));
+void PrintWaits(const Json& response) {
+  if (response.value("waits", Json::array()).empty()) {
+    PrintLine("  {}", response.value("summary", ""));
   }
-  PrintReasons(answer, "waits");
+  PrintReasons(response, "waits");
 }
 
-void PrintTask(const Json& answer) {
-  PrintLine("{}", answer.value("name", ""));
-  PrintWaits(answer);
-  PrintLine("  schedule time {}, attempts {} sent, {} answered", answer.value("schedule_time", ""),
-            answer.value("dispatch_count", 0), answer.value("response_count", 0));
-  const Json attempt = answer.value("last_attempt", Json::object());
+void PrintTask(const Json& response) {
+  PrintLine("{}", response.value("name", ""));
+  PrintWaits(response);
+  PrintLine("  schedule time {}, {} attempts, {} responses", response.value("schedule_time", ""),
+            response.value("dispatch_count", 0), response.value("response_count", 0));
+  const Json attempt = response.value("last_attempt", Json::object());
   if (attempt.contains("response_status")) {
     const Json& status = attempt["response_status"];
     PrintLine("  last attempt at {}: code {} {}", attempt.value("dispatch_time", ""),
@@ -41,21 +41,22 @@ void PrintTask(const Json& answer) {
   }
 }
 
-std::string Retention(const Json& answer) {
-  const Json retention = answer.value("retention", Json::object());
+std::string Retention(const Json& response) {
+  const Json retention = response.value("retention", Json::object());
   const std::string effective = retention.value("effective", "");
-  const std::string asked = retention.value("asked", effective);
-  return asked == effective ? effective : fmt::format("{} (asked for: {})", effective, asked);
+  const std::string requested = retention.value("asked", effective);
+  return requested == effective ? effective
+                                : fmt::format("{} (requested: {})", effective, requested);
 }
 
 void PrintReceiver(const Json& receiver) {
   if (receiver.value("kind", "") != "stream") return;
-  PrintLine("  stream from {}: {} messages out{}{}", receiver.value("peer", ""),
+  PrintLine("  stream from {}: {}{} messages outstanding{}", receiver.value("peer", ""),
             receiver.value("outstanding_messages", 0),
             receiver.contains("outstanding_messages_max")
                 ? fmt::format(" of {}", receiver.value("outstanding_messages_max", 0))
                 : "",
-            receiver.value("does_not_read", false) ? "; it does not read what it was sent" : "");
+            receiver.value("does_not_read", false) ? "; the client is not reading" : "");
 }
 
 void PrintMessageWaits(const Json& message) {
@@ -68,15 +69,15 @@ void PrintMessageWaits(const Json& message) {
   }
 }
 
-void PrintSubscription(const Json& answer) {
-  if (answer.contains("message")) PrintMessageWaits(answer["message"]);
-  PrintLine("{}", answer.value("name", ""));
-  PrintWaits(answer);
-  PrintReasons(answer, "warnings");
-  PrintLine("  backlog {}, leased {}, waiting {}; kept for {}", answer.value("backlog", 0),
-            answer.value("leased", 0), answer.value("waiting", 0), Retention(answer));
-  for (const Json& receiver : answer.value("receivers", Json::array())) PrintReceiver(receiver);
-  const Json push = answer.value("push", Json::object());
+void PrintSubscription(const Json& response) {
+  if (response.contains("message")) PrintMessageWaits(response["message"]);
+  PrintLine("{}", response.value("name", ""));
+  PrintWaits(response);
+  PrintReasons(response, "warnings");
+  PrintLine("  backlog {}, leased {}, waiting {}; retention {}", response.value("backlog", 0),
+            response.value("leased", 0), response.value("waiting", 0), Retention(response));
+  for (const Json& receiver : response.value("receivers", Json::array())) PrintReceiver(receiver);
+  const Json push = response.value("push", Json::object());
   if (push.contains("last_failure")) {
     const Json& failure = push["last_failure"];
     PrintLine("  last failed push at {}: {} {}", failure.value("time", ""),
@@ -86,22 +87,22 @@ void PrintSubscription(const Json& answer) {
   }
 }
 
-void PrintQueue(const Json& answer) {
-  PrintLine("{}", answer.value("name", ""));
-  PrintWaits(answer);
-  PrintLine("  {} tasks, {} of them under way; {} attempts in the last minute; {} gave up",
-            answer.value("tasks", 0), answer.value("in_flight", 0),
-            answer.value("executed_last_minute", 0), answer.value("dead_letters", 0));
+void PrintQueue(const Json& response) {
+  PrintLine("{}", response.value("name", ""));
+  PrintWaits(response);
+  PrintLine("  {} tasks, {} in flight; {} attempts in the last minute; {} dead letters",
+            response.value("tasks", 0), response.value("in_flight", 0),
+            response.value("executed_last_minute", 0), response.value("dead_letters", 0));
 }
 
-void PrintTopic(const Json& answer) {
-  PrintLine("{}", answer.value("name", ""));
-  PrintLine("  {}", answer.value("summary", ""));
-  PrintLine("  {} messages published; kept for {}", answer.value("messages_published", 0),
-            Retention(answer));
+void PrintTopic(const Json& response) {
+  PrintLine("{}", response.value("name", ""));
+  PrintLine("  {}", response.value("summary", ""));
+  PrintLine("  {} messages published; retention {}", response.value("messages_published", 0),
+            Retention(response));
 }
 
-/// Checks a name as one of the resource type that it appears to have.
+/// Validates a name according to the resource type that it appears to have.
 Status CheckName(const std::string& name) {
   const auto has = [&name](std::string_view part) { return name.find(part) != std::string::npos; };
   if (has("/subscriptions/")) return SubscriptionName::Parse(name).status();
@@ -109,7 +110,7 @@ Status CheckName(const std::string& name) {
   if (has("/tasks/")) return TaskName::Parse(name).status();
   if (has("/queues/")) return QueueName::Parse(name).status();
   return InvalidArgument(
-      "\"{}\" names no task, queue, subscription or topic; write queues/Q, queues/Q/tasks/T, "
+      "\"{}\" is not a task, queue, subscription or topic; use queues/Q, queues/Q/tasks/T, "
       "subscriptions/S, topics/T or a full name",
       name);
 }
@@ -136,20 +137,17 @@ CommandResult Explain(const std::string& server, const std::string& name,
   const bool is_topic = TopicName::Parse(name).ok();
   const bool is_queue = QueueName::Parse(name).ok();
   if (!is_subscription && !message.empty()) {
-    return InvalidArgument(
-        "a message id goes with the name of a subscription, as "
-        "projects/P/subscriptions/S; \"{}\" is none",
-        name);
+    return InvalidArgument("MESSAGE_ID requires a subscription, but \"{}\" is not one", name);
   }
-  SLUICE_ASSIGN_OR_RETURN(const Json answer, FetchExplanation(server, name, message));
+  SLUICE_ASSIGN_OR_RETURN(const Json response, FetchExplanation(server, name, message));
   if (is_subscription) {
-    PrintSubscription(answer);
+    PrintSubscription(response);
   } else if (is_topic) {
-    PrintTopic(answer);
+    PrintTopic(response);
   } else if (is_queue) {
-    PrintQueue(answer);
+    PrintQueue(response);
   } else {
-    PrintTask(answer);
+    PrintTask(response);
   }
   return ExitCode::kOk;
 }

@@ -24,16 +24,19 @@ constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
 /// Publishes messages in batches and prints their ids.
 class Publisher {
  public:
-  /// `like` has the fields that all messages share.
-  Publisher(const PublicApi* service, std::string topic, Json like, bool is_json)
-      : service_(*service), topic_(std::move(topic)), like_(std::move(like)), is_json_(is_json) {}
+  /// `common` has the fields that all messages share.
+  Publisher(const PublicApi* service, std::string topic, Json common, bool is_json)
+      : service_(*service),
+        topic_(std::move(topic)),
+        common_(std::move(common)),
+        is_json_(is_json) {}
 
   Status Add(std::string_view data) {
     const std::size_t bytes = data.size() + shared_bytes_;
     const bool is_full =
         batch_.size() == kBatchCountMax || (!batch_.empty() && bytes_ + bytes > kBatchBytesMax);
     if (is_full) SLUICE_RETURN_IF_ERROR(Flush());
-    Json message = like_;
+    Json message = common_;
     message["data"] = absl::Base64Escape({data.data(), data.size()});
     batch_.push_back(std::move(message));
     bytes_ += bytes;
@@ -61,10 +64,10 @@ class Publisher {
  private:
   const PublicApi& service_;
   const std::string topic_;
-  const Json like_;
+  const Json common_;
   // Attributes and ordering key count towards the request's limit, once per message.
   const std::size_t shared_bytes_ =
-      like_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
+      common_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
   const bool is_json_;
   Json batch_ = Json::array();
   std::size_t bytes_ = 0;
@@ -118,18 +121,18 @@ Status Nack(const PublicApi& service, const std::string& subscription, const Jso
 }  // namespace
 
 void PublishCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("publish", "Publish messages, and print their ids.");
+  command_ = app->add_subcommand("publish", "Publish messages and print their IDs.");
   command_->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
   command_
       ->add_option("MESSAGE", messages_,
-                   "One or several texts, or - for the lines of standard input")
+                   "Message data, or - to publish each line of standard input")
       ->required();
-  command_->add_option("--attribute", attributes_, "NAME=VALUE, for all messages; can be repeated")
+  command_->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
       ->allow_extra_args(false);
   command_->add_option(
       "--ordering-key", ordering_key_,
-      "Messages with the same key are delivered in order, if the subscription says so");
-  command_->add_flag("--json", is_json_, "Print JSON, an object a line");
+      "Messages with the same key are delivered in order if the subscription enables it");
+  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
@@ -139,7 +142,7 @@ StatusOr<Json> PublishCommand::Attributes() const {
   for (const std::string& each : attributes_) {
     const std::size_t sign = each.find('=');
     if (sign == 0 || sign == std::string::npos) {
-      return InvalidArgument("--attribute {}: not in the form NAME=VALUE", each);
+      return InvalidArgument("--attribute {}: expected NAME=VALUE", each);
     }
     attributes[each.substr(0, sign)] = each.substr(sign + 1);
   }
@@ -149,25 +152,25 @@ StatusOr<Json> PublishCommand::Attributes() const {
 CommandResult PublishCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(topic_)));
   SLUICE_ASSIGN_OR_RETURN(const Json attributes, Attributes());
-  Json like = Json::object();
-  if (!attributes.empty()) like["attributes"] = attributes;
-  if (!ordering_key_.empty()) like["orderingKey"] = ordering_key_;
+  Json common = Json::object();
+  if (!attributes.empty()) common["attributes"] = attributes;
+  if (!ordering_key_.empty()) common["orderingKey"] = ordering_key_;
   const PublicApi service(server_, PublicApi::kPubsub);
-  Publisher publisher(&service, topic.ToString(), std::move(like), is_json_);
+  Publisher publisher(&service, topic.ToString(), std::move(common), is_json_);
   SLUICE_RETURN_IF_ERROR(PublishAll(messages_, &publisher));
   return ExitCode::kOk;
 }
 
 void PullCommand::AddTo(CLI::App* app) {
   command_ = app->add_subcommand(
-      "pull", "Print messages of a subscription. They are delivered again unless --ack is given.");
+      "pull", "Print messages from a subscription. Without --ack, they are redelivered.");
   command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
       ->required();
-  command_->add_option("--max,--limit", count_max_, "How many at most")
+  command_->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
-  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after they were printed");
-  command_->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
+  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
@@ -196,7 +199,7 @@ CommandResult PullCommand::Run() const {
       unacknowledged.insert(unacknowledged.end(), ids.begin(), ids.end());
       continue;
     }
-    // A reader that has gone must not lose messages.
+    // Do not acknowledge messages that could not be written.
     if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
     SLUICE_RETURN_IF_ERROR(service.Call(name, "acknowledge", {{"ackIds", ids}}).status());
   }

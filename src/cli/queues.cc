@@ -20,7 +20,7 @@ double NumberAt(const Json& queue, const char* pointer) {
   return queue.contains(place) && queue.at(place).is_number() ? queue.at(place).get<double>() : 0;
 }
 
-/// The configured rate, and before it the current one while the target is overloaded.
+/// The configured rate, preceded by the effective one while the target is overloaded.
 std::string RateText(const Json& queue) {
   const double configured = NumberAt(queue, "/rateLimits/maxDispatchesPerSecond");
   const double now = NumberAt(queue, "/stats/effectiveExecutionRate");
@@ -55,7 +55,7 @@ StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std
 }  // namespace
 
 void QueueCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("queues", "Create, list, show and change queues.");
+  command_ = app->add_subcommand("queues", "Create, list, show, pause, purge and delete queues.");
   command_->require_subcommand(1);
   AddCreate();
   list_ = command_->add_subcommand("list", "List the queues of a project or a location.");
@@ -64,20 +64,20 @@ void QueueCommands::AddTo(CLI::App* app) {
   show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
   std::vector<CLI::App*> commands = {create_, list_, show_};
   for (const auto& [verb, help] :
-       {std::pair("pause", "Stop sending tasks; new ones are still accepted."),
-        std::pair("resume", "Send tasks again."),
+       {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
+        std::pair("resume", "Resume dispatching tasks."),
         std::pair("purge", "Delete all tasks. This cannot be undone."),
         std::pair("delete", "Delete queues with all their tasks. This cannot be undone.")}) {
     commands.push_back(command_->add_subcommand(verb, help));
     commands.back()
-        ->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or several")
+        ->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
         ->required();
   }
   show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
       ->required()
       ->expected(1);
   for (CLI::App* command : commands) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
@@ -85,18 +85,18 @@ void QueueCommands::AddTo(CLI::App* app) {
 
 void QueueCommands::AddCreate() {
   create_ = command_->add_subcommand("create", "Create queues.");
-  create_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or several")
+  create_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
       ->required();
-  create_->add_option("--max-dispatches-per-second", rate_, "The rate at which tasks are sent");
+  create_->add_option("--max-dispatches-per-second", rate_, "Rate limit of the queue");
   create_->add_option("--max-concurrent-dispatches", concurrency_,
-                      "How many requests may be open at the same time");
+                      "Maximum number of requests in flight");
   create_->add_option("--max-attempts", attempts_max_,
-                      "A task that failed this often becomes a dead letter; -1: never");
+                      "Attempts before a task becomes a dead letter; -1: unlimited");
 }
 
 CommandResult QueueCommands::Run() const {
   if (*list_) return List();
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
   for (const std::string& queue : queues) {
     SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());

@@ -66,7 +66,7 @@ void AddServerOption(CLI::App* command, std::string* server) {
 std::string CheckCount(const std::string& text) {
   const bool is_count = std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; }) &&
                         text.find_first_not_of('0') != std::string::npos;
-  return is_count ? "" : fmt::format("\"{}\" is not a whole number above zero", text);
+  return is_count ? "" : fmt::format("\"{}\" is not a positive integer", text);
 }
 
 void AddLimitOption(CLI::App* command, std::uint64_t* limit) {
@@ -80,7 +80,7 @@ void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const 
 StatusOr<Duration> ParseSpan(std::string_view flag, const std::string& text) {
   const std::optional<Duration> span = ParseDurationText(text);
   if (!span || *span < absl::ZeroDuration() || *span == absl::InfiniteDuration()) {
-    return InvalidArgument("--{} {}: not a duration such as 30s, 5m or 2d", flag, text);
+    return InvalidArgument("--{} {}: expected a duration such as 30s, 5m or 2d", flag, text);
   }
   return *span;
 }
@@ -88,7 +88,7 @@ StatusOr<Duration> ParseSpan(std::string_view flag, const std::string& text) {
 StatusOr<std::int64_t> ParseSeconds(std::string_view flag, const std::string& text) {
   SLUICE_ASSIGN_OR_RETURN(const Duration span, ParseSpan(flag, text));
   if (span == absl::Trunc(span, absl::Seconds(1))) return absl::ToInt64Seconds(span);
-  return InvalidArgument("--{} {}: not whole seconds", flag, text);
+  return InvalidArgument("--{} {}: expected a whole number of seconds", flag, text);
 }
 
 ExitCode Fail(const Status& status) {

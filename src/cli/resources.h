@@ -72,8 +72,8 @@ class PublicApi {
   StatusOr<Json> Put(std::string_view name, const Json& resource) const;
   Status Delete(std::string_view name) const;
 
-  /// Hands every `member` of the listing below `parent` to `each`, in the server's order,
-  /// through all pages, until `left`, which is counted down, is zero.
+  /// Calls `each` for every `member` below `parent`, in the server's order and across all pages.
+  /// Decrements `left` for each, and stops at zero.
   Status List(std::string_view parent, std::string_view member, std::string_view query,
               std::uint64_t* left, const std::function<void(const Json&)>& each) const;
 
@@ -95,7 +95,7 @@ void PrintResource(const nlohmann::json& resource, bool is_json);
 /// Prints the name of a resource, or the server's JSON.
 void PrintName(const nlohmann::json& resource, bool is_json);
 
-/// Runs `act` for all names, also after a failure.
+/// Runs `act` for all names, even after a failure.
 ExitCode ForEachName(const std::vector<std::string>& names,
                      const std::function<Status(const std::string&)>& act);
 

@@ -21,14 +21,13 @@ void ShortNames::AddProjectOption(CLI::App* command) {
   // Does not use CLI11's `envname`: see AddServerOption.
   const char* const given = std::getenv("SLUICE_PROJECT");  // NOLINT(concurrency-mt-unsafe)
   project_ = given != nullptr && *given != '\0' ? given : "local";
-  command->add_option("--project", project_, "The project of short names [SLUICE_PROJECT]")
+  command->add_option("--project", project_, "Project for short names [SLUICE_PROJECT]")
       ->capture_default_str();
 }
 
 void ShortNames::AddLocationOptions(CLI::App* command) {
   AddProjectOption(command);
-  command->add_option("--location", location_, "The location of short names")
-      ->capture_default_str();
+  command->add_option("--location", location_, "Location for short names")->capture_default_str();
 }
 
 std::string ShortNames::Project(std::string_view text) const {

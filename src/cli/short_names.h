@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Full names of resources from what people type. `orders` is the topic
+// Expands short resource names to full ones. `orders` is the topic
 // projects/PROJECT/topics/orders or the queue projects/PROJECT/locations/LOCATION/queues/orders;
 // names that begin with "projects/" stay as they are.
 //
-// Threading: one thread. Failure: none. The result is not checked; a text that is no valid id gives
-// a name that the parsers of base/names.h and base/message_names.h refuse.
+// Threading: one thread. Failure: none. The result is not checked; an invalid id gives a name that
+// the parsers of base/names.h and base/message_names.h reject.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -30,7 +30,7 @@ class ShortNames {
   [[nodiscard]] std::string Queue(std::string_view text) const;
   /// QUEUE/TASK is the short form.
   [[nodiscard]] std::string Task(std::string_view text) const;
-  /// Of a text with its collection: `topics/T`, `subscriptions/S`, `queues/Q` or
+  /// For a name that starts with its collection: `topics/T`, `subscriptions/S`, `queues/Q` or
   /// `queues/Q/tasks/T`.
   [[nodiscard]] std::string Resource(std::string_view text) const;
 

@@ -20,7 +20,7 @@ TEST(ShortNames, AreCompletedByProjectAndLocation) {
   EXPECT_EQ(names.Resource("topics/orders"), "projects/shop/topics/orders");
 }
 
-TEST(ShortNames, FullNamesStay) {
+TEST(ShortNames, FullNamesAreUnchanged) {
   CLI::App app;
   ShortNames names;
   names.AddLocationOptions(&app);

@@ -44,15 +44,16 @@ void PrintSinkMessage(std::string_view line) {
 void PrintHelp() {
   fmt::print(
       "Usage: sluice sink --from FILE --queue NAME --http.url URL [OPTION ...]\n\n"
-      "Reads records, which are JSON objects, and makes a task of each.\n\n");
+      "Reads records (JSON objects) and creates a task for each.\n\n");
   for (const runner::Option& option : runner::Options()) {
     const std::string& value = option.default_value;
     fmt::print("  --{:<42} {}{}\n", fmt::format("{} {}", option.key, option.value_form),
                option.help, value.empty() ? "" : fmt::format(" ({})", value));
   }
   fmt::print("  --{:<42} {}\n", "http.headers.NAME TEMPLATE",
-             "One header; app-engine.headers.NAME too");
-  fmt::print("  --{:<42} {}\n", "config FILE", "YAML with the same keys; flags win");
+             "One header; likewise app-engine.headers.NAME");
+  fmt::print("  --{:<42} {}\n", "config FILE",
+             "YAML file with the same keys; flags take precedence");
 }
 
 bool IsSwitch(std::string_view key) {
@@ -76,13 +77,13 @@ StatusOr<runner::GivenOptions> ReadFlags(const std::vector<std::string>& argumen
     } else if (i + 1 < arguments.size()) {
       given.emplace_back(std::move(key), arguments[++i]);
     } else {
-      return InvalidArgument("option {}: it has no value", key);
+      return InvalidArgument("option {}: missing value", key);
     }
   }
   return given;
 }
 
-/// Whether a flag overrides an option of the file. Names of headers are case-insensitive, and one
+/// Whether a flag overrides an option from the file. Header names are case-insensitive, and one
 /// option may set all headers.
 bool Replaces(std::string_view flag, std::string_view in_file) {
   if (flag == in_file) return true;
@@ -126,7 +127,7 @@ ExitCode FailSink(ExitCode code, const Status& status) {
   return code;
 }
 
-ExitCode ExitCodeOf(const Status& status) {
+ExitCode ExitCodeOfRun(const Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kDataLoss:
       return ExitCode::kDataDamaged;
@@ -137,12 +138,12 @@ ExitCode ExitCodeOf(const Status& status) {
   }
 }
 
-ExitCode CodeOfOpening(const Status& status) {
+ExitCode ExitCodeOfOpen(const Status& status) {
   return absl::IsInvalidArgument(status) ? ExitCode::kUsage : ExitCode::kFailure;
 }
 
 /// For errors of the newest checkpoint. I/O errors are not damage.
-ExitCode CodeOfCheckpoint(const Status& status) {
+ExitCode ExitCodeOfCheckpoint(const Status& status) {
   return absl::IsDataLoss(status) || absl::IsUnimplemented(status) ? ExitCode::kDataDamaged
                                                                    : ExitCode::kFailure;
 }
@@ -166,12 +167,12 @@ Status CheckTokenFor(const runner::ServicePlace& place) {
 ExitCode RunWith(const runner::RunnerOptions& options) {
   Status token = CheckTokenFor(options.tasks_at);
   token.Update(CheckTokenFor(options.messages_at));
-  if (!token.ok()) return FailSink(CodeOfOpening(token), token);
+  if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
   env::PosixFileSystem files;
   const env::SteadyClock clock;
   const auto warn = [](std::string_view line) { PrintSinkMessage(line); };
   auto source = runner::MakeSource(options, warn);
-  if (!source.ok()) return FailSink(CodeOfOpening(source.status()), source.status());
+  if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
 
   std::optional<runner::CheckpointStore> checkpoints;
   if (!options.checkpoint_dir.empty()) {
@@ -183,12 +184,12 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
     }
     checkpoints.emplace(*std::move(store));
     const auto latest = checkpoints->Latest();  // before a client is created
-    if (!latest.ok()) return FailSink(CodeOfCheckpoint(latest.status()), latest.status());
+    if (!latest.ok()) return FailSink(ExitCodeOfCheckpoint(latest.status()), latest.status());
   }
 
   sink::MetricRegistry metrics;
   auto sink = runner::MakeTaskSink(options, &metrics, warn);
-  if (!sink.ok()) return FailSink(CodeOfOpening(sink.status()), sink.status());
+  if (!sink.ok()) return FailSink(ExitCodeOfOpen(sink.status()), sink.status());
 
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
@@ -216,7 +217,7 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
   Status status;
   {
-    // On its own thread, because the run may wait long for a commit.
+    // On its own thread, because the run may block for a long time on a commit.
     const std::jthread reporter([&](const std::stop_token& stop) {
       while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
     });
@@ -227,7 +228,7 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
   }
-  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOf(status), status);
+  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ namespace sluice::cli {
 
 /// `arguments` are those after `sink`: `--key value` or `--key=value` for each option, `--config
 /// FILE` for an options file, `--help`. SIGTERM and SIGINT end the run after a last checkpoint; a
-/// second one ends it at once, unless it comes within half a second of the first.
+/// second one kills it, unless it arrives within half a second of the first.
 ExitCode Sink(const std::vector<std::string>& arguments);
 
 }  // namespace sluice::cli

@@ -21,13 +21,14 @@ constexpr std::size_t kDataShownMax = 60;
 constexpr const char* kSubscription = "S or projects/P/subscriptions/S";
 
 /// The beginning of the data, without an incomplete character at the end.
-std::string BeginOf(const Json& message) {
+std::string DataPreview(const Json& message) {
   std::string data;
   if (!absl::Base64Unescape(message.value("data", ""), &data)) return "";
   if (data.size() <= kDataShownMax) return data;
   std::size_t end = kDataShownMax;
-  constexpr std::size_t kMoreBytesMax = 3;
-  while (end > kDataShownMax - kMoreBytesMax && (static_cast<unsigned char>(data[end]) >> 6) == 2) {
+  constexpr std::size_t kContinuationBytesMax = 3;
+  while (end > kDataShownMax - kContinuationBytesMax &&
+         (static_cast<unsigned char>(data[end]) >> 6) == 2) {
     --end;
   }
   return data.substr(0, end) + "...";
@@ -35,7 +36,7 @@ std::string BeginOf(const Json& message) {
 
 void PrintPeeked(const Json& message) {
   PrintLine("{:<10} {:<28} {}", message.value("message_id", ""), message.value("publish_time", ""),
-            BeginOf(message));
+            DataPreview(message));
   if (message.contains("ordering_key")) {
     PrintLine("{:<10} key {}", "", message.value("ordering_key", ""));
   }
@@ -73,7 +74,7 @@ void SubscriptionCommands::AddTo(CLI::App* app) {
       command_->add_subcommand("list", "List the subscriptions of a project and their backlogs.");
   list_->add_option("PROJECT", project_, "P or projects/P [default: --project]");
   AddLimitOption(list_, &limit_);
-  peek_ = command_->add_subcommand("peek", "Show messages of the backlog without leasing them.");
+  peek_ = command_->add_subcommand("peek", "Show messages in the backlog without leasing them.");
   show_ = command_->add_subcommand("show", "Show all settings of a subscription.");
   delete_ = command_->add_subcommand("delete",
                                      "Delete subscriptions with their backlogs. This cannot be "
@@ -81,46 +82,48 @@ void SubscriptionCommands::AddTo(CLI::App* app) {
   for (CLI::App* command : {peek_, show_}) {
     command->add_option("SUBSCRIPTION", subscriptions_, kSubscription)->required()->expected(1);
   }
-  delete_
-      ->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or several", kSubscription))
+  delete_->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
       ->required();
-  peek_->add_option("--max,--limit", count_max_, "How many")
+  peek_->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
-  peek_->add_option("--after", after_, "Start after the message with this id");
+  peek_->add_option("--after", after_, "Start after the message with this ID");
   for (CLI::App* command : {create_, list_, show_, peek_, delete_}) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
 }
 
 void SubscriptionCommands::AddCreate() {
-  create_ = command_->add_subcommand("create", "Create subscriptions of a topic.");
-  create_
-      ->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or several", kSubscription))
+  create_ = command_->add_subcommand("create", "Create subscriptions to a topic.");
+  create_->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
       ->required();
   create_->add_option("--topic", new_.topic, "T or projects/P/topics/T")->required();
   create_
       ->add_option("--ack-deadline", new_.ack_deadline,
-                   "A message that is not acknowledged in this time is delivered again")
+                   "Redeliver a message that is not acknowledged within this time")
       ->type_name("DURATION");
-  create_->add_option("--message-filter", new_.filter, "Only messages with these attributes");
-  create_->add_option("--push-endpoint", new_.push_endpoint, "Send messages to this URL");
-  auto* const topic = create_->add_option("--dead-letter-topic", new_.dead_letter_topic,
-                                          "Where messages go that failed too often");
-  create_->add_option("--max-delivery-attempts", new_.attempts_max, "How often that is")
+  create_->add_option("--message-filter", new_.filter,
+                      "Deliver only messages that match this filter");
+  create_->add_option("--push-endpoint", new_.push_endpoint, "Push messages to this URL");
+  auto* const topic =
+      create_->add_option("--dead-letter-topic", new_.dead_letter_topic,
+                          "Topic for messages whose delivery attempts are exhausted");
+  create_
+      ->add_option("--max-delivery-attempts", new_.attempts_max,
+                   "Attempts before a message becomes a dead letter")
       ->needs(topic);
   create_->add_flag("--enable-message-ordering", new_.is_ordered,
                     "Deliver messages with the same ordering key in order");
   create_->add_flag("--enable-exactly-once-delivery", new_.is_exactly_once,
-                    "Deliver no acknowledged message again");
+                    "Never redeliver an acknowledged message");
 }
 
 CommandResult SubscriptionCommands::Run() const {
   if (*list_) return List();
   const std::vector<std::string> names = names_.All(subscriptions_, &ShortNames::Subscription);
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   for (const std::string& each : names) {
     SLUICE_RETURN_IF_ERROR(SubscriptionName::Parse(each).status());
   }
@@ -138,22 +141,22 @@ StatusOr<Json> SubscriptionCommands::NewSubscription() const {
     SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(text)));
     return topic.ToString();
   };
-  Json made;
-  SLUICE_ASSIGN_OR_RETURN(made["topic"], topic_name(new_.topic));
-  if (!new_.filter.empty()) made["filter"] = new_.filter;
-  if (!new_.push_endpoint.empty()) made["pushConfig"]["pushEndpoint"] = new_.push_endpoint;
-  if (new_.is_ordered) made["enableMessageOrdering"] = true;
-  if (new_.is_exactly_once) made["enableExactlyOnceDelivery"] = true;
+  Json resource;
+  SLUICE_ASSIGN_OR_RETURN(resource["topic"], topic_name(new_.topic));
+  if (!new_.filter.empty()) resource["filter"] = new_.filter;
+  if (!new_.push_endpoint.empty()) resource["pushConfig"]["pushEndpoint"] = new_.push_endpoint;
+  if (new_.is_ordered) resource["enableMessageOrdering"] = true;
+  if (new_.is_exactly_once) resource["enableExactlyOnceDelivery"] = true;
   if (!new_.ack_deadline.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(made["ackDeadlineSeconds"],
+    SLUICE_ASSIGN_OR_RETURN(resource["ackDeadlineSeconds"],
                             ParseSeconds("ack-deadline", new_.ack_deadline));
   }
   if (!new_.dead_letter_topic.empty()) {
-    Json& policy = made["deadLetterPolicy"];
+    Json& policy = resource["deadLetterPolicy"];
     SLUICE_ASSIGN_OR_RETURN(policy["deadLetterTopic"], topic_name(new_.dead_letter_topic));
     if (new_.attempts_max) policy["maxDeliveryAttempts"] = *new_.attempts_max;
   }
-  return made;
+  return resource;
 }
 
 CommandResult SubscriptionCommands::Create(const std::vector<std::string>& names) const {
@@ -201,15 +204,15 @@ CommandResult SubscriptionCommands::Peek(const std::string& subscription) const 
     request.server = server_;
     request.path = "/admin/v1/messages:peek";
     request.json_body = BodyOf(body);
-    SLUICE_ASSIGN_OR_RETURN(const Json answer, CallAdmin(request));
-    for (const Json& message : answer.value("messages", Json::array())) {
+    SLUICE_ASSIGN_OR_RETURN(const Json response, CallAdmin(request));
+    for (const Json& message : response.value("messages", Json::array())) {
       if (is_json_) PrintJson(message);
       if (!is_json_) PrintPeeked(message);
       --left;
     }
     // A page may be short or empty because of a filter or a read from disk.
-    if (!answer.contains("next_after")) break;
-    body["after"] = answer["next_after"];
+    if (!response.contains("next_after")) break;
+    body["after"] = response["next_after"];
   }
   return ExitCode::kOk;
 }

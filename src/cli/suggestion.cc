@@ -27,8 +27,9 @@ std::vector<std::string> NamesOf(const std::vector<const CLI::App*>& commands) {
 std::string UnknownCommand(const std::string& word, const std::vector<const CLI::App*>& commands) {
   const std::vector<std::string> names = NamesOf(commands);
   const std::string meant = DidYouMean(word, {names.begin(), names.end()});
-  return fmt::format("there is no command \"{}\"{}", word,
-                     meant.empty() ? fmt::format("; there are {}", fmt::join(names, ", ")) : meant);
+  return fmt::format(
+      "unknown command \"{}\"{}", word,
+      meant.empty() ? fmt::format("; expected one of {}", fmt::join(names, ", ")) : meant);
 }
 
 /// A subcommand of `app` that has `flag`, with its parents; empty if there is none.
@@ -49,7 +50,7 @@ std::string UnknownFlag(const std::string& flag, const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
   }
-  return fmt::format("there is no flag {}{}", flag, DidYouMean(flag, {names.begin(), names.end()}));
+  return fmt::format("unknown flag {}{}", flag, DidYouMean(flag, {names.begin(), names.end()}));
 }
 
 }  // namespace
@@ -57,15 +58,15 @@ std::string UnknownFlag(const std::string& flag, const CLI::App& app) {
 std::string UnknownWord(const CLI::App& app, const std::vector<std::string>& arguments) {
   const CLI::App* at = &app;
   for (auto word = arguments.begin(); word != arguments.end(); ++word) {
-    if (*word == kFlagBegin) return "";  // what follows are values
+    if (*word == kFlagBegin) return "";  // the rest are values
     const std::vector<const CLI::App*> commands = CommandsOf(*at);
     if (word->starts_with(kFlagBegin) || (word->starts_with('-') && !commands.empty())) {
       const std::size_t equals = word->find('=');
       const std::string flag = word->substr(0, equals);
       const CLI::Option* option = at->get_option_no_throw(flag);
       if (option == nullptr) return UnknownFlag(flag, *at);
-      const bool has_value_behind = equals == std::string::npos && option->get_items_expected() > 0;
-      if (has_value_behind && std::next(word) != arguments.end()) ++word;
+      const bool takes_next_word = equals == std::string::npos && option->get_items_expected() > 0;
+      if (takes_next_word && std::next(word) != arguments.end()) ++word;
       continue;
     }
     if (commands.empty()) continue;  // a value
@@ -75,7 +76,7 @@ std::string UnknownWord(const CLI::App& app, const std::vector<std::string>& arg
   }
   const std::vector<const CLI::App*> commands = CommandsOf(*at);
   if (commands.empty()) return "";
-  return fmt::format("a command is missing; there are {}", fmt::join(NamesOf(commands), ", "));
+  return fmt::format("missing command; expected one of {}", fmt::join(NamesOf(commands), ", "));
 }
 
 }  // namespace sluice::cli

@@ -10,7 +10,7 @@
 namespace sluice::cli {
 
 /// The error for the first of `arguments` (without the program's name) that is neither a command
-/// nor a flag at its position: `there is no command "lsit"; did you mean list?`. Or that a command
+/// nor a flag at its position: `unknown command "lsit"; did you mean list?`. Or that a command
 /// is missing. Empty for other errors.
 [[nodiscard]] std::string UnknownWord(const CLI::App& app,
                                       const std::vector<std::string>& arguments);

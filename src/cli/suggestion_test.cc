@@ -24,22 +24,22 @@ class Suggestion : public ::testing::Test {
 
 TEST_F(Suggestion, AMistypedCommandGetsASuggestion) {
   EXPECT_EQ(UnknownWord(app_, {"tassk", "list", "q"}),
-            "there is no command \"tassk\"; did you mean tasks?");
+            "unknown command \"tassk\"; did you mean tasks?");
   EXPECT_EQ(UnknownWord(app_, {"tasks", "lsit", "q"}),
-            "there is no command \"lsit\"; did you mean list?");
+            "unknown command \"lsit\"; did you mean list?");
 }
 
 TEST_F(Suggestion, AnUnknownCommandGetsTheListOfCommands) {
   EXPECT_EQ(UnknownWord(app_, {"explode"}),
-            "there is no command \"explode\"; there are tasks, serve");
+            "unknown command \"explode\"; expected one of tasks, serve");
 }
 
 TEST_F(Suggestion, AMistypedFlagGetsASuggestion) {
   EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--sever", "a", "q"}),
-            "there is no flag --sever; did you mean --server?");
+            "unknown flag --sever; did you mean --server?");
   EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "q", "--jsn=1"}),
-            "there is no flag --jsn; did you mean --json?");
-  EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--unheard-of"}), "there is no flag --unheard-of");
+            "unknown flag --jsn; did you mean --json?");
+  EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--unheard-of"}), "unknown flag --unheard-of");
 }
 
 TEST_F(Suggestion, ValuesAreNotCheckedAsCommands) {
@@ -49,15 +49,15 @@ TEST_F(Suggestion, ValuesAreNotCheckedAsCommands) {
 }
 
 TEST_F(Suggestion, AMissingCommandGetsTheListOfCommands) {
-  EXPECT_EQ(UnknownWord(app_, {}), "a command is missing; there are tasks, serve");
-  EXPECT_EQ(UnknownWord(app_, {"tasks"}), "a command is missing; there are list, show");
+  EXPECT_EQ(UnknownWord(app_, {}), "missing command; expected one of tasks, serve");
+  EXPECT_EQ(UnknownWord(app_, {"tasks"}), "missing command; expected one of list, show");
 }
 
 TEST_F(Suggestion, AFlagBeforeItsCommandGetsTheRightPosition) {
   constexpr const char* kPlace = "--json must follow its command, such as ";
   EXPECT_EQ(UnknownWord(app_, {"--json", "tasks", "list"}), kPlace + std::string("tasks list"));
   EXPECT_EQ(UnknownWord(app_, {"tasks", "--json", "list"}), kPlace + std::string("list"));
-  EXPECT_EQ(UnknownWord(app_, {"tasks", "-x", "list"}), "there is no flag -x");
+  EXPECT_EQ(UnknownWord(app_, {"tasks", "-x", "list"}), "unknown flag -x");
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ constexpr const char* kQueue = "Q or projects/P/locations/L/queues/Q";
 std::string LastText(const Json& task) {
   const Json attempt = task.value("lastAttempt", Json::object());
   if (!attempt.contains("dispatchTime")) return "-";
-  if (!attempt.contains("responseTime")) return "under way";
+  if (!attempt.contains("responseTime")) return "in flight";
   const auto code = ParseNumber<int>(ValueText(attempt, "/responseStatus/code", "0"));
   return std::string(front::NameOf(static_cast<absl::StatusCode>(code.value_or(0))));
 }
@@ -40,35 +40,34 @@ StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queu
   for (const std::string& header : task.headers) {
     const std::size_t colon = header.find(':');
     if (colon == 0 || colon == std::string::npos) {
-      return InvalidArgument("--header {}: not in the form NAME: VALUE", header);
+      return InvalidArgument("--header {}: expected NAME: VALUE", header);
     }
     std::string value = header.substr(colon + 1);
     absl::StripAsciiWhitespace(&value);
     request["headers"][header.substr(0, colon)] = value;
   }
-  Json made = {{"httpRequest", std::move(request)}};
-  if (!task.id.empty()) made["name"] = fmt::format("{}/tasks/{}", queue, task.id);
+  Json resource = {{"httpRequest", std::move(request)}};
+  if (!task.id.empty()) resource["name"] = fmt::format("{}/tasks/{}", queue, task.id);
   if (!task.delay.empty()) {
     SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", task.delay));
-    made["scheduleTime"] =
+    resource["scheduleTime"] =
         absl::FormatTime(absl::RFC3339_full, env::SystemClock().Now() + delay, absl::UTCTimeZone());
   }
-  return made;
+  return resource;
 }
 
 }  // namespace
 
 void TaskCommands::AddCreate(CLI::App* tasks) {
-  create_ = tasks->add_subcommand("create", "Create a task: an HTTP request.");
+  create_ = tasks->add_subcommand("create", "Create a task that sends an HTTP request.");
   create_->add_option("QUEUE", queue_, kQueue)->required();
-  create_->add_option("URL", new_.url, "Where the request goes")->required();
-  create_->add_option("--method", new_.method, "The HTTP method")->capture_default_str();
-  create_->add_option("--header", new_.headers, "NAME: VALUE; can be repeated")
-      ->allow_extra_args(false);
-  create_->add_option("--body", new_.body, "The text that is sent");
-  create_->add_option("--delay", new_.delay, "Send it after this time at the earliest")
+  create_->add_option("URL", new_.url, "Target URL")->required();
+  create_->add_option("--method", new_.method, "HTTP method")->capture_default_str();
+  create_->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
+  create_->add_option("--body", new_.body, "Request body");
+  create_->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
-  create_->add_option("--id", new_.id, "The id of the task, which makes it unique");
+  create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
 }
 
 void TaskCommands::AddTo(CLI::App* tasks) {
@@ -76,17 +75,17 @@ void TaskCommands::AddTo(CLI::App* tasks) {
   list_ = tasks->add_subcommand("list", "List the tasks of a queue.");
   show_ = tasks->add_subcommand("show", "Show all fields of a task, including its body.");
   run_ = tasks->add_subcommand(
-      "run", "Send tasks now, regardless of their schedule time and their queue.");
+      "run", "Dispatch tasks now, ignoring their schedule and the queue's state and limits.");
   delete_ = tasks->add_subcommand("delete", "Delete tasks. This cannot be undone.");
   list_->add_option("QUEUE", queue_, kQueue)->required();
   AddLimitOption(list_, &limit_);
   constexpr const char* kTask = "Q/T or projects/P/locations/L/queues/Q/tasks/T";
   show_->add_option("TASK", tasks_, kTask)->required()->expected(1);
   for (CLI::App* command : {run_, delete_}) {
-    command->add_option("TASK", tasks_, fmt::format("{}; one or several", kTask))->required();
+    command->add_option("TASK", tasks_, fmt::format("{}; one or more", kTask))->required();
   }
   for (CLI::App* command : {create_, list_, show_, run_, delete_}) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
@@ -102,11 +101,11 @@ CommandResult TaskCommands::Run() const {
     SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
     return *create_ ? Create(queue) : List(queue);
   }
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   const std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
   for (const std::string& task : tasks) {
     if (task.find('/') == std::string::npos) {
-      return InvalidArgument("\"{}\" names no task; write QUEUE/TASK or a full name", task);
+      return InvalidArgument("\"{}\" is not a task name; use QUEUE/TASK or a full name", task);
     }
     SLUICE_RETURN_IF_ERROR(TaskName::Parse(task).status());
   }

@@ -13,16 +13,17 @@
 namespace sluice::cli {
 namespace {
 
-StatusOr<access::NewToken> Make(const std::string& name, const std::vector<std::string>& groups) {
+StatusOr<access::NewToken> GenerateToken(const std::string& name,
+                                         const std::vector<std::string>& groups) {
   std::array<char, access::kTokenRandomBytes> random{};
   if (RAND_priv_bytes(reinterpret_cast<unsigned char*>(random.data()),
                       static_cast<int>(random.size())) != 1) {
-    return Internal("the system gives no random bytes");
+    return Internal("cannot generate random bytes");
   }
   return access::MakeToken(name, groups, random);
 }
 
-/// Adds a line, also to a file whose last line has no end.
+/// Appends a line, even if the file does not end with a newline.
 Status Append(const std::string& path, std::string line) {
   env::PosixFileSystem files;
   SLUICE_ASSIGN_OR_RETURN(const auto file, files.Open(path, env::OpenMode::kCreate));
@@ -42,31 +43,29 @@ Status Append(const std::string& path, std::string line) {
 }  // namespace
 
 void TokenCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("token", "Make tokens with which clients show who they are.");
+  command_ = app->add_subcommand("token", "Manage bearer tokens that authenticate clients.");
   command_->require_subcommand(1);
   CLI::App* const create = command_->add_subcommand(
-      "create", "Make a token and its line for the file that the server reads (access.tokens).");
-  create
-      ->add_option("NAME", name_,
-                   "Whose token it is: an email address, or the name of a service account")
+      "create", "Create a token and its entry for the server's token file (access.tokens).");
+  create->add_option("NAME", name_, "The principal: an email address or a service account name")
       ->required();
-  create->add_option("--group", groups_, "A group that it belongs to; may be repeated")
+  create->add_option("--group", groups_, "A group of the principal; repeatable")
       ->allow_extra_args(false)
       ->type_name("NAME");
-  create->add_option("--file", file_, "Add the line to this file, and print the token alone")
+  create->add_option("--file", file_, "Append the entry to this file and print only the token")
       ->type_name("FILE");
 }
 
 CommandResult TokenCommands::Run() const {
-  SLUICE_ASSIGN_OR_RETURN(const access::NewToken made, Make(name_, groups_));
+  SLUICE_ASSIGN_OR_RETURN(const access::NewToken created, GenerateToken(name_, groups_));
   if (file_.empty()) {
-    fmt::print("token: {}\nline:  {}\n", made.token, made.line);
+    fmt::print("token: {}\nline:  {}\n", created.token, created.line);
     return ExitCode::kOk;
   }
-  if (const Status status = Append(file_, made.line); !status.ok()) {
+  if (const Status status = Append(file_, created.line); !status.ok()) {
     return FailedPrecondition("{}: {}", file_, Message(status));
   }
-  fmt::print("{}\n", made.token);
+  fmt::print("{}\n", created.token);
   return ExitCode::kOk;
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice token create`: makes a bearer token for a client and its line in the server's file of
-// tokens (access/token_table.h). Needs no running server.
+// `sluice token create`: creates a bearer token for a client and its entry for the server's token
+// file (access/token_table.h). Needs no running server.
 //
 // Threading: blocks the calling thread.
 

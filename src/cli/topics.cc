@@ -19,7 +19,7 @@ void TopicCommands::AddTo(CLI::App* app) {
   create_ = command_->add_subcommand("create", "Create topics.");
   create_
       ->add_option("--message-retention-duration", retention_,
-                   "Keep messages for this time, also acknowledged ones")
+                   "Retain messages for this time, even if acknowledged")
       ->type_name("DURATION");
   list_ = command_->add_subcommand("list", "List the topics of a project.");
   list_->add_option("PROJECT", project_, "P or projects/P [default: --project]");
@@ -30,10 +30,10 @@ void TopicCommands::AddTo(CLI::App* app) {
   constexpr const char* kTopic = "T or projects/P/topics/T";
   show_->add_option("TOPIC", topics_, kTopic)->required()->expected(1);
   for (CLI::App* command : {create_, removal}) {
-    command->add_option("TOPIC", topics_, fmt::format("{}; one or several", kTopic))->required();
+    command->add_option("TOPIC", topics_, fmt::format("{}; one or more", kTopic))->required();
   }
   for (CLI::App* command : {create_, list_, show_, removal}) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
@@ -42,7 +42,7 @@ void TopicCommands::AddTo(CLI::App* app) {
 CommandResult TopicCommands::Run() const {
   if (*list_) return List();
   const std::vector<std::string> topics = names_.All(topics_, &ShortNames::Topic);
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   for (const std::string& topic : topics) {
     SLUICE_RETURN_IF_ERROR(TopicName::Parse(topic).status());
   }

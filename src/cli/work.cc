@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, 3> kStateNames = {"queued", "in-progress"
 
 std::string_view NameOf(KeyState state) { return kStateNames.at(static_cast<std::size_t>(state)); }
 
-/// When the key may run, began to run, or failed for good.
+/// When the key may run, started to run, or became a dead letter.
 Time TimeOf(KeyState state, const Object& object) {
   if (state == KeyState::kDeadLetter) return workqueue::FailedTimeOf(object);
   if (state == KeyState::kInProgress) return object.created;
@@ -53,13 +53,13 @@ void PrintKeyRow(KeyState state, const Object& object) {
             workqueue::KeyOf(object.name));
 }
 
-/// Whether the error would also hit the keys that follow.
-bool IsOfWholeStore(const Status& status) {
+/// Whether the error would also affect the remaining keys.
+bool AffectsWholeStore(const Status& status) {
   if (absl::IsResourceExhausted(status)) return workqueue::IsStoreFull(status);
   return !absl::IsInvalidArgument(status) && !absl::IsAborted(status);
 }
 
-/// Queues keys in groups, each in one commit. Keys that fail alone are reported; an error of the
+/// Queues keys in groups, each in one commit. Errors of single keys are printed; an error of the
 /// whole store is returned, and says how far the input got.
 class Enqueuer {
  public:
@@ -77,7 +77,7 @@ class Enqueuer {
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (results[i].ok()) {
         ++stored_;
-      } else if (!IsOfWholeStore(results[i])) {
+      } else if (!AffectsWholeStore(results[i])) {
         PrintError("key {}: {}", keys[i].key, Message(results[i]));
         code_ = ExitCode::kFailure;
       } else if (!stopped_at) {
@@ -136,20 +136,19 @@ Status ForEach(workqueue::ObjectStore& store, KeyState state,
   }
 }
 
-/// Requeues a key that another process runs, if that has ended or `is_forced`.
+/// Requeues a key that is in progress, if its process has exited or `is_forced`.
 Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
   if (key.empty()) return workqueue::ValidateKey(key);
   SLUICE_RETURN_IF_ERROR(workqueue::ValidateStoredKey(KeyState::kInProgress, key));
   SLUICE_ASSIGN_OR_RETURN(const Object held,
                           open.store().Get(workqueue::ObjectName(KeyState::kInProgress, key)));
   if (!is_forced && !open.queue().IsOrphaned(held)) {
-    return FailedPrecondition("key {}: its process has a lease until {}; --force takes it anyway",
-                              key,
+    return FailedPrecondition("key {}: leased until {}; use --force to requeue it anyway", key,
                               TimeText(workqueue::LeaseOf(held.metadata).value_or(held.created)));
   }
   SLUICE_ASSIGN_OR_RETURN(const workqueue::Requeued requeued, open.queue().Requeue(held));
   if (!requeued.queued) {
-    return Aborted("key {}: its process has just refreshed the lease or ended the run", key);
+    return Aborted("key {}: its worker just extended the lease or finished the run", key);
   }
   return absl::OkStatus();
 }
@@ -157,43 +156,43 @@ Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
 }  // namespace
 
 void WorkCommands::AddTo(CLI::App* app) {
-  work_ = app->add_subcommand("work",
-                              "Queue keys in a folder or a bucket, and run a command for each.");
+  work_ =
+      app->add_subcommand("work", "Manage and process a work queue in a directory or a bucket.");
   work_->require_subcommand(1);
-  enqueue_ = work_->add_subcommand("enqueue", "Queue keys. A queued key stays one key.");
-  enqueue_->add_option("KEY", keys_, "One or several, or - for the lines of standard input")
+  enqueue_ = work_->add_subcommand("enqueue", "Add keys to the queue. Duplicates are merged.");
+  enqueue_->add_option("KEY", keys_, "Keys, or - to read one per line from standard input")
       ->required();
-  enqueue_->add_option("--priority", priority_, "Larger first")->capture_default_str();
-  enqueue_->add_option("--delay", delay_, "Run the keys after this time at the earliest")
-      ->type_name("DURATION");
-  list_ = work_->add_subcommand("ls", "List keys in progress, queued and dead-lettered.");
-  list_->add_option("--state", state_, "Only queued, in-progress or dead-letter")
+  enqueue_->add_option("--priority", priority_, "Higher priorities run first")
+      ->capture_default_str();
+  enqueue_->add_option("--delay", delay_, "Delay before the keys may run")->type_name("DURATION");
+  list_ = work_->add_subcommand("ls", "List keys that are in progress, queued or dead letters.");
+  list_->add_option("--state", state_, "List only keys in this state")
       ->check(CLI::IsMember({"queued", "in-progress", "dead-letter"}));
   AddLimitOption(list_, &limit_);
   get_ = work_->add_subcommand("get", "Show the state of a key.");
   get_->add_option("KEY", keys_, "The key")->required()->expected(1);
   for (CLI::App* command : {list_, get_}) {
-    command->add_flag("--json", is_json_, "Print a JSON object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
   }
-  requeue_ = work_->add_subcommand("requeue", "Queue keys again whose process has ended.");
-  requeue_->add_option("KEY", keys_, "One or several")->required();
-  requeue_->add_flag("--force", is_forced_, "Also take keys from processes that run them");
-  revive_ = work_->add_subcommand("revive", "Queue dead-lettered keys again.");
-  auto* const revived = revive_->add_option("KEY", keys_, "One or several");
+  requeue_ = work_->add_subcommand("requeue", "Requeue keys whose worker has exited.");
+  requeue_->add_option("KEY", keys_, "One or more keys")->required();
+  requeue_->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
+  revive_ = work_->add_subcommand("revive", "Return dead letters to the queue.");
+  auto* const revived = revive_->add_option("KEY", keys_, "One or more keys");
   revive_->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
   depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
   AddLimitOption(depth_, &limit_);
-  run_ = work_->add_subcommand("run", "Run a command for each key: run --store DIR -- COMMAND");
+  run_ = work_->add_subcommand("run", "Run a command for each key.");
   AddWorkRunFlags(run_, &run_flags_);
-  receive_ = work_->add_subcommand("receive", "Serve a queue to producers over gRPC.");
+  receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
   AddWorkReceiveFlags(receive_, &receive_flags_);
-  dispatch_ = work_->add_subcommand("dispatch", "Run keys on a worker, which is called over gRPC.");
+  dispatch_ = work_->add_subcommand("dispatch", "Dispatch keys to a worker over gRPC.");
   AddWorkDispatchFlags(dispatch_, &dispatch_flags_);
   for (CLI::App* command :
        {enqueue_, list_, get_, requeue_, revive_, depth_, run_, receive_, dispatch_}) {
     command
         ->add_option("--store", stores_,
-                     "A folder, or gs://BUCKET; repeated: the shards of the queue, in order")
+                     "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
         ->required()
         ->allow_extra_args(false)
         ->type_name("STORE");
@@ -262,7 +261,7 @@ CommandResult WorkCommands::Requeue() const {
 }
 
 CommandResult WorkCommands::Revive() const {
-  if (keys_.empty() && !has_all_) return InvalidArgument("name keys, or use --all");
+  if (keys_.empty() && !has_all_) return InvalidArgument("specify keys or --all");
   SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {

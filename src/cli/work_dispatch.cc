@@ -41,17 +41,16 @@ void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
       ->type_name("URL");
   AddWorkDispatcherFlags(command, &flags->dispatcher);
   command->add_option("--audience", flags->audience,
-                      "The audience of ID tokens for an https target, if it is not the URL");
+                      "Audience of the ID tokens for an https target [default: the URL]");
   command->add_flag("--no-id-tokens", flags->has_no_id_tokens,
-                    "Call the target without an ID token, as SLUICE_TOKEN_FILE or "
-                    "SLUICE_CLIENT_CERTIFICATE say");
+                    "Send no ID token; authenticate with SLUICE_TOKEN_FILE or "
+                    "SLUICE_CLIENT_CERTIFICATE, if set");
   command
       ->add_option("--tls-ca", flags->tls_ca,
                    "Trust these certificates (PEM) instead of the system's")
       ->type_name("FILE");
-  AddSpanFlag(command, "--timeout", &flags->timeout,
-              "A run that takes longer has failed; 0: no limit");
-  AddSpanFlag(command, "--grace", &flags->grace, "Time for runs to end after SIGTERM");
+  AddSpanFlag(command, "--timeout", &flags->timeout, "Fail a run after this time; 0: no limit");
+  AddSpanFlag(command, "--grace", &flags->grace, "On shutdown, time for runs in flight to finish");
 }
 
 CommandResult RunWorkDispatch(const std::vector<std::string>& stores,

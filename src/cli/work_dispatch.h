@@ -2,7 +2,7 @@
 #pragma once
 
 // `sluice work dispatch`: a dispatcher whose keys run on a worker, another process that it calls
-// over gRPC (sluice/workqueue/worker_client.h). For its end see work_dispatcher.h.
+// over gRPC (sluice/workqueue/worker_client.h). For shutdown, see work_dispatcher.h.
 
 #include <CLI/CLI.hpp>
 #include <string>

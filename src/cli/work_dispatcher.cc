@@ -31,9 +31,8 @@ struct DispatchSettings {
 };
 
 void PrintFailure(const FailureEvent& failure) {
-  constexpr std::array<std::string_view, 5> kActions = {"it runs again", "it is a dead letter",
-                                                        "it is dropped", "it was lost",
-                                                        "it runs again when its lease has ended"};
+  constexpr std::array<std::string_view, 5> kActions = {
+      "retrying", "dead-lettered", "dropped", "lease lost", "retrying after the lease expires"};
   PrintError("key {}: attempt {}: {}; {}", failure.key, failure.attempts, failure.error,
              kActions.at(static_cast<std::size_t>(failure.action)));
 }
@@ -47,15 +46,15 @@ void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
       warning.tenant.empty() ? "" : " tenant=" + warning.tenant);
 }
 
-/// Prints errors of the store. During an outage every worker gets the same one again and again, so
-/// each text is printed once in kRepeatAfter. Any thread.
+/// Prints errors of the store. During an outage every worker keeps getting the same one, so
+/// duplicates are suppressed for a while. Any thread.
 class StoreErrorLog {
  public:
   void Print(const Status& error) {
     const auto now = std::chrono::steady_clock::now();
     const env::MutexLock lock(mutex_);
     std::erase_if(printed_,
-                  [now](const auto& entry) { return now - entry.second >= kRepeatAfter; });
+                  [now](const auto& entry) { return now - entry.second >= kSuppressionWindow; });
     const std::string text(Message(error));
     if (printed_.contains(text)) return;
     if (printed_.size() < kRememberedMax) printed_.emplace(text, now);
@@ -63,7 +62,7 @@ class StoreErrorLog {
   }
 
  private:
-  static constexpr std::chrono::seconds kRepeatAfter{30};
+  static constexpr std::chrono::seconds kSuppressionWindow{30};
   static constexpr std::size_t kRememberedMax = 100;
 
   env::Mutex mutex_;
@@ -106,35 +105,36 @@ void WriteMetrics(const std::string& file, const workqueue::Metrics& metrics) {
 }  // namespace
 
 void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
-  command->add_option("--concurrency", flags->concurrency, "Keys that run at the same time")
+  command->add_option("--concurrency", flags->concurrency, "Maximum number of concurrent runs")
       ->capture_default_str()
       ->check(CLI::Range(std::uint64_t{1}, kConcurrencyMax));
   command->add_option("--total-concurrency", flags->total_concurrency,
-                      "Start no key while all processes together run so many; 0: no limit");
+                      "Concurrency limit across all processes; 0: no limit");
   command->add_option("--owner-concurrency", flags->owner_concurrency,
-                      "The same for all processes with this --identity");
+                      "Concurrency limit across processes with this --identity; 0: no limit");
   command->add_option("--batch-size", flags->batch_size,
-                      "Start at most so many keys in a second; 0: no limit");
-  command->add_option("--max", flags->runs_max, "End after this many runs; 0: no limit");
+                      "Maximum number of keys started per second; 0: no limit");
+  command->add_option("--max", flags->runs_max, "Exit after this many runs; 0: no limit");
   command
       ->add_option("--max-attempts", flags->attempts_max,
-                   "A key that failed this often becomes a dead letter; 0: never")
+                   "Attempts before a key becomes a dead letter; 0: unlimited")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
   AddSpanFlag(command, "--lease", &flags->lease,
-              "Others take the keys of a process that ended after this time");
+              "Time until other processes take over the keys of a crashed one");
   AddSpanFlag(command, "--backoff", &flags->backoff,
-              "Wait after the first failure, doubled each time up to 10m");
-  command->add_option("--tenant-separator", flags->tenant_separator,
-                      "Keys of one priority take turns by the text before this separator");
+              "Initial retry delay; doubles with each failure, up to 10m");
+  command->add_option(
+      "--tenant-separator", flags->tenant_separator,
+      "The text before this separator is a key's tenant; tenants are served round-robin");
   command->add_option("--identity", flags->identity, "Recorded as the owner of running keys");
-  command->add_option("--name", flags->name, "The name of the queue in metrics and events");
+  command->add_option("--name", flags->name, "Queue name in metrics and events");
   command
       ->add_option("--event-url", flags->event_url,
                    "Send a CloudEvent for each failed run to this HTTP endpoint")
       ->type_name("URL");
   command->add_option("--metrics-file", flags->metrics_file,
-                      "Write metrics in Prometheus' text format every 10 seconds");
+                      "Write Prometheus metrics to this file every 10 seconds");
   command
       ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
                    "Keys with more attempts appear in the metric workqueue_task_max_attempts")

@@ -2,10 +2,10 @@
 #pragma once
 
 // What `sluice work run` and `sluice work dispatch` share: a dispatcher in this process, its flags,
-// its messages and metrics, and its end.
+// its messages and metrics, and its shutdown.
 //
-// SIGTERM, SIGINT and SIGHUP end it: no more keys begin, and the runs are told to stop. A second
-// signal ends the process at once; its keys run again when their leases have ended.
+// SIGTERM, SIGINT and SIGHUP shut it down: no more keys start, and runs are asked to stop. A second
+// signal exits the process immediately; its keys are retried when their leases expire.
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
@@ -42,7 +42,7 @@ struct WorkDispatcherFlags {
 
 void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags);
 
-/// Makes the handler when the store is open. It outlives the dispatcher.
+/// Creates the handler once the store is open. It outlives the dispatcher.
 using MakeWorkHandler =
     std::function<StatusOr<workqueue::Handler>(const workqueue::ObjectStore& store)>;
 

@@ -19,7 +19,7 @@ Status Post(gcp::RestClient& client, const std::string& target, const std::strin
       const gcp::RestClient::Response response,
       client.Send({.method = "POST", .target = target, .content_type = kEventType, .body = body}));
   if (response.status / 100 == 2) return absl::OkStatus();
-  return Unavailable("the endpoint answered with status {}", response.status);
+  return Unavailable("the endpoint responded with HTTP status {}", response.status);
 }
 
 }  // namespace

@@ -49,17 +49,17 @@ OpenQueue::OpenQueue(const std::string& queue_name)
 StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenBucket(const std::string& bucket) {
   constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
   if (bucket.empty() || bucket.find_first_not_of(kNameCharacters) != std::string::npos) {
-    return InvalidArgument("--store {}{}: not the name of a bucket", kBucketScheme, bucket);
+    return InvalidArgument("--store {}{}: invalid bucket name", kBucketScheme, bucket);
   }
   if (transport_ == nullptr) {
     SLUICE_ASSIGN_OR_RETURN(transport_,
                             workqueue::CloudTransport::Make(Variable("STORAGE_EMULATOR_HOST")));
   }
   auto cloud = std::make_unique<workqueue::CloudStore>(bucket, transport_.get(), &clock_);
-  workqueue::CloudStore* const below = cloud.get();
+  workqueue::CloudStore* const unretried = cloud.get();
   auto store =
       std::make_unique<workqueue::RepeatingStore>(std::move(cloud), &random_, &SleepForRetry);
-  const Status checked = store->Read([below] { return below->CheckBucket(); });
+  const Status checked = store->Read([unretried] { return unretried->CheckBucket(); });
   if (checked.ok()) return store;
   return Status(checked.code(),
                 fmt::format("--store {}{}: {}", kBucketScheme, bucket, Message(checked)));
@@ -69,7 +69,7 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
                                                                        Missing missing) {
   if (location.starts_with(kBucketScheme)) return OpenBucket(location.substr(kBucketScheme.size()));
   if (location.find("://") != std::string::npos) {
-    return InvalidArgument("--store {}: neither a folder nor {}BUCKET", location, kBucketScheme);
+    return InvalidArgument("--store {}: expected a directory or {}BUCKET", location, kBucketScheme);
   }
   return workqueue::FolderStore::Open(location, missing, &clock_);
 }
@@ -82,7 +82,7 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
   for (const std::string& location : locations) {
     const auto is_same = [&](const std::string& other) { return IsSameStore(location, other); };
     if (std::ranges::count_if(locations, is_same) > 1) {
-      return InvalidArgument("--store {}: named more than once", location);
+      return InvalidArgument("--store {}: specified more than once", location);
     }
     SLUICE_ASSIGN_OR_RETURN(shards.emplace_back(), open->OpenStore(location, missing));
   }
@@ -93,7 +93,7 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
                                                 .random = &open->random_,
                                                 .metrics = &open->metrics_,
                                                 .pause = &SleepForRetry};
-  // A refresh over the network takes a tenth of a second now and then.
+  // A lease extension over the network occasionally takes 100 ms.
   if (open->transport_ != nullptr) environment.refresh_threads = 8;
   SLUICE_ASSIGN_OR_RETURN(open->queue_, workqueue::WorkQueue::Make(environment, options));
   return open;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The queue of a `sluice work` command, with its store and what both need.
+// The queue of a `sluice work` command, with its store and their dependencies.
 //
 // Threading: any thread. Failure: INVALID_ARGUMENT for a store that is neither a folder nor a
 // bucket of Cloud Storage; errors of FolderStore::Open and CloudTransport::Make.

@@ -27,14 +27,14 @@ Status WritePort(const std::string& file, std::string_view address) {
 
 void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
   workqueue::ListenOptions& listen = flags->listen;
-  command->add_option("--listen", listen.address, "With port 0 the system chooses one")
+  command->add_option("--listen", listen.address, "Address to listen on; port 0 picks a free port")
       ->capture_default_str()
       ->type_name("HOST:PORT");
   command->add_flag("--allow-plaintext-remote", listen.allow_plaintext_remote,
-                    "Serve other machines without TLS, as behind a proxy");
+                    "Allow remote clients without TLS, such as behind a proxy");
   command->add_option("--tls-cert", listen.tls_cert, "Certificate chain (PEM)")->type_name("FILE");
   command->add_option("--tls-key", listen.tls_key, "Private key (PEM)")->type_name("FILE");
-  command->add_option("--name", flags->name, "The name of the queue in metrics");
+  command->add_option("--name", flags->name, "Queue name in metrics");
   command->add_option("--port-file", flags->port_file, "Write the port to this file when ready")
       ->type_name("FILE");
 }
@@ -47,7 +47,7 @@ CommandResult RunWorkReceive(const std::vector<std::string>& stores,
                                           {.name = flags.name, .leaves_hints = true}));
   workqueue::ReceiverOptions options{.listen = flags.listen,
                                      .metrics = [&open] { return open->metrics().Text(); }};
-  // A folder takes any number of changes of a key.
+  // Unlike a bucket, a folder does not limit the write rate of a key.
   const auto is_folder = [](const std::string& store) { return !store.starts_with("gs://"); };
   if (std::ranges::all_of(stores, is_folder)) options.write_interval = absl::ZeroDuration();
   SLUICE_ASSIGN_OR_RETURN(const auto receiver, workqueue::Receiver::Start(&open->queue(), options));

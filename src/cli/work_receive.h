@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice work receive`: takes keys for a queue over gRPC (sluice/workqueue/receiver.h). SIGTERM,
-// SIGINT and SIGHUP end it when the open calls have been answered.
+// `sluice work receive`: accepts keys for a queue over gRPC (sluice/workqueue/receiver.h). SIGTERM,
+// SIGINT and SIGHUP shut it down once the calls in flight have completed.
 
 #include <CLI/CLI.hpp>
 #include <string>

@@ -26,14 +26,14 @@ StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
 void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
   command
       ->add_option("COMMAND", flags->command,
-                   "After --: the program and its arguments; the key is added as the last one")
+                   "Program and arguments, after --; the key is appended as the last argument")
       ->required();
   AddWorkDispatcherFlags(command, &flags->dispatcher);
-  AddSpanFlag(command, "--later", &flags->later, "Wait after exit code 75");
+  AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
   AddSpanFlag(command, "--grace", &flags->grace,
-              "At shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
   AddSpanFlag(command, "--timeout", &flags->timeout,
-              "A command that runs longer is stopped and has failed; 0: no limit");
+              "Stop a command after this time and count a failure; 0: no limit");
 }
 
 CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice work run`: dispatcher and worker in one process. Each key is given to a new process of a
-// command.
+// `sluice work run`: dispatcher and worker in one process. Each key starts a new process.
 //
-// At its end (work_dispatcher.h) the commands have the grace to finish, then get SIGTERM, and
-// SIGKILL after another grace. A second signal kills them.
+// On shutdown (work_dispatcher.h), commands have the grace period to finish, then get SIGTERM, and
+// SIGKILL after another grace period. A second signal kills them.
 
 #include <CLI/CLI.hpp>
 #include <string>

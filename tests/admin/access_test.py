@@ -228,9 +228,9 @@ class Access(unittest.TestCase):
         self.publish(shop, POLICY_TOPIC)
         asked = ["pubsub.topics.publish", "pubsub.topics.delete"]
         for client, held in ((shop, asked[:1]), (root, asked), (self.publisher("worker"), [])):
-            answer = client.test_iam_permissions(
+            response = client.test_iam_permissions(
                 iam_policy_pb2.TestIamPermissionsRequest(resource=POLICY_TOPIC, permissions=asked))
-            self.assertEqual(list(answer.permissions), held)
+            self.assertEqual(list(response.permissions), held)
         root.set_iam_policy(iam_policy_pb2.SetIamPolicyRequest(resource=POLICY_TOPIC, policy=policy_pb2.Policy()))
         with self.assertRaises(exceptions.PermissionDenied):
             self.publish(shop, POLICY_TOPIC)
@@ -272,7 +272,7 @@ class Access(unittest.TestCase):
         self.assertIsInstance(ended[0], exceptions.ServiceUnavailable)
         self.assertEqual(len(received), count, "a message was sent to a client without a valid token")
 
-    def test_a_refusal_names_what_the_client_lacks(self):
+    def test_a_denial_names_the_missing_permission(self):
         with self.assertRaisesRegex(exceptions.PermissionDenied,
                                     f"serviceAccount:shop lacks the permission pubsub.topics.delete on {TOPIC}"):
             self.publisher("shop").delete_topic(topic=TOPIC)
@@ -498,7 +498,7 @@ class ServiceAccounts(OwnServer):
         self.assertEqual((count(plain), count(signed)), (2, 0))
         self.assertEqual(json.loads(batch(f"{QUEUES}/missing", self.task()))["error"]["code"], 5)
 
-    def test_a_task_cannot_take_the_token_of_its_queue_elsewhere(self):
+    def test_a_task_cannot_redirect_the_token_of_its_queue(self):
         host = {"host": "127.0.0.1"}
         for index, (status, override, url) in enumerate((
                 (403, {}, None),
@@ -514,7 +514,7 @@ class ServiceAccounts(OwnServer):
         own = self.queue("own", oidcToken=self.token(MINE))
         self.expect(200, "shop", "POST", f"/v2/{own}/tasks", {"task": self.task()})
 
-    def test_a_new_token_of_a_queue_counts_at_once(self):
+    def test_a_new_token_of_a_queue_applies_immediately(self):
         updated, declared = self.queue("updated"), self.queue("declared")
         create = lambda queue: self.call("shop", "POST", f"/v2/{queue}/tasks", {"task": self.task()})[0]
         target = {"oidcToken": self.token(THEIRS)}
@@ -673,7 +673,7 @@ class Revocation(OwnServer):
             wait_until(lambda: reason in self.log(), SOON, self.log)
             self.expect(200, "alice", "GET", "/metrics")
 
-    def test_keys_that_cannot_be_fetched_expire_and_come_back(self):
+    def test_keys_that_cannot_be_fetched_expire_and_recover(self):
         self.trust(self.url, keys_max_age="1s")
         self.response = (500, b"")
         self.await_status(503)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sluice's own clients show a server with access control who they are: by a token file or a client certificate.
+"""Sluice's own clients authenticate to a server with access control, with a token file or a client certificate.
 Run: client_identity_test.py --server BINARY [--flink-repository DIR]
 """
 

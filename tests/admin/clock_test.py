@@ -136,7 +136,7 @@ class WrongClock(ClockTest):
         """The difference between the time of the engine and the real time in seconds."""
         return (self.engine_time() - real_time()).total_seconds()
 
-    def test_a_clock_that_is_ahead_for_a_while_sends_and_ends_nothing(self):
+    def test_a_temporary_clock_jump_dispatches_and_expires_nothing(self):
         self.fill()
         self.create(QUEUE, b"next week", after=7 * DAY)
         self.set_clock(40 * DAY)
@@ -153,7 +153,7 @@ class WrongClock(ClockTest):
         self.assertNotIn(b"next week", self.target.bodies())
         self.assertLess(abs(self.lead()), 5)
 
-    def test_a_start_with_a_clock_that_is_ahead_ends_nothing_then_and_after_the_next(self):
+    def test_a_start_with_a_fast_clock_expires_nothing_even_after_a_restart(self):
         self.fill()
         for ahead in (40 * DAY, 0):
             self.server.stop()
@@ -164,7 +164,7 @@ class WrongClock(ClockTest):
             self.wait_for(body)
             self.expect_everything()
 
-    def test_a_clock_set_back_again_and_again_gives_the_engine_no_lead(self):
+    def test_a_clock_that_is_set_back_repeatedly_does_not_advance_the_engine(self):
         for _ in range(4):
             self.set_clock(-3600)
             self.lead()
@@ -176,11 +176,11 @@ class VirtualClock(ClockTest):
     ARGUMENTS = ("--virtual-time",)
 
     def move(self, **how):
-        status, answer = http_call(self.server, "POST", "/admin/v1/time:advance", how)
-        self.assertEqual(status, 200, answer)
-        return answer["now"]
+        status, response = http_call(self.server, "POST", "/admin/v1/time:advance", how)
+        self.assertEqual(status, 200, response)
+        return response["now"]
 
-    def test_a_restart_and_a_move_to_about_the_same_moment_end_nothing(self):
+    def test_a_restart_and_a_move_to_about_the_same_time_expire_nothing(self):
         then = moment(self.move(by="20d"))
         self.fill()
         for seconds in (1, 0):
@@ -192,7 +192,7 @@ class VirtualClock(ClockTest):
             self.expect_everything()
             self.expect_name_taken()
 
-    def test_time_passes_as_told_also_on_data_from_later(self):
+    def test_virtual_time_advances_even_on_data_from_the_future(self):
         self.move(by="20d")
         self.fill()
         self.server.stop()
@@ -202,7 +202,7 @@ class VirtualClock(ClockTest):
         self.move(by="10s")
         wait_until(lambda: self.explain()["leased"] == 0, SOON, lambda: f"{self.explain()}")
 
-    def test_the_log_tells_of_a_subscription_that_expired(self):
+    def test_an_expired_subscription_is_logged(self):
         self.fill()
         self.move(by="26h")
         wait_until(lambda: "subscription_expired" in self.server.output(), SOON, self.server.output)

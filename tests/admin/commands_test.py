@@ -26,7 +26,7 @@ from certificates import Authority  # noqa: E402
 from server import Server, Target, scratch, wait_until  # noqa: E402
 
 BINARY = None
-OK, FAILED, WRONG_USE = 0, 1, 2
+OK, FAILED, USAGE = 0, 1, 2
 
 
 class Commands(unittest.TestCase):
@@ -82,7 +82,7 @@ class Commands(unittest.TestCase):
     def task_ids(self):
         return sorted(task.name.rsplit("/", 1)[1] for task in self.client.list_tasks(parent=self.queue))
 
-    def test_the_flag_names_the_server_whatever_the_environment_says(self):
+    def test_the_server_flag_overrides_the_environment(self):
         elsewhere = {**os.environ, "SLUICE_SERVER": self.nobody}
         for command in (["queues", "pause", self.queue], ["queues", "list", self.parent],
                         ["tasks", "list", self.queue], ["tasks", "dead-letters", "list", self.queue]):
@@ -145,15 +145,15 @@ class Commands(unittest.TestCase):
             self.client.get_queue(name=self.queue)
         self.assertEqual(len(list(self.client.list_tasks(parent=kept))), 1)
 
-    def test_a_slip_in_one_name_changes_nothing(self):
+    def test_a_typo_in_one_name_changes_nothing(self):
         for wrong in (self.queue + "/", self.parent, self.queue + "/tasks/t", "q?", self.queue + "?x=/../y"):
-            _, error = self.sluice("queues", "delete", self.queue, wrong, code=WRONG_USE)
+            _, error = self.sluice("queues", "delete", self.queue, wrong, code=USAGE)
             self.assertIn(wrong, error)
         task = self.create("t")
-        self.assertIn(self.queue, self.sluice("tasks", "delete", task, self.queue, code=WRONG_USE)[1])
+        self.assertIn(self.queue, self.sluice("tasks", "delete", task, self.queue, code=USAGE)[1])
         self.assertEqual(self.task_ids(), ["t"])
 
-    def test_what_is_missing_is_named_and_the_others_are_done(self):
+    def test_a_missing_resource_is_reported_and_others_proceed(self):
         missing = f"{self.parent}/queues/missing"
         out, error = self.sluice("queues", "pause", missing, self.queue, code=FAILED)
         self.assertIn(missing, error)
@@ -164,10 +164,10 @@ class Commands(unittest.TestCase):
             error = self.sluice("tasks", verb, f"{self.queue}/tasks/none", code=FAILED)[1]
             self.assertIn(f"{self.queue}/tasks/none", error)
 
-    def test_wrong_use_and_an_absent_server_have_codes_of_their_own(self):
-        self.assertIn("projects/PROJECT", self.sluice("queues", "list", self.queue, code=WRONG_USE)[1])
-        self.sluice("queues", "show", code=WRONG_USE)
-        self.sluice("queues", "explode", self.queue, code=WRONG_USE)
+    def test_usage_and_connection_errors_have_different_codes(self):
+        self.assertIn("projects/PROJECT", self.sluice("queues", "list", self.queue, code=USAGE)[1])
+        self.sluice("queues", "show", code=USAGE)
+        self.sluice("queues", "explode", self.queue, code=USAGE)
         self.assertIn(self.nobody, self.sluice("queues", "list", self.parent, code=FAILED, server=self.nobody)[1])
 
     def test_tasks_are_listed_through_all_pages(self):
@@ -207,10 +207,10 @@ class Commands(unittest.TestCase):
         self.assertEqual(len(self.objects("tasks", "list", self.queue, "--limit", "2")), 2)
         self.assertEqual(len(self.objects("tasks", "list", self.queue, "--limit", "9")), 3)
         self.assertEqual(len(self.objects("queues", "list", self.project, "--limit", "2")), 2)
-        self.assertIn("whole number above zero", self.sluice("tasks", "list", self.queue, "--limit", "0",
-                                                             code=WRONG_USE)[1])
+        self.assertIn("not a positive integer", self.sluice("tasks", "list", self.queue, "--limit", "0",
+                                                             code=USAGE)[1])
 
-    def test_a_terminal_obeys_nothing_that_users_wrote(self):
+    def test_control_characters_in_user_data_are_escaped(self):
         url = f"http://{self.nobody}/größe/\u202egnp.exe"
         name = self.create("t", url=url, body="\u009b31m\x1b[2J\n".encode(), headers={"X-A": "a\u2066b"})
         shown = self.sluice("tasks", "show", name)[0]
@@ -220,19 +220,19 @@ class Commands(unittest.TestCase):
         (task,) = self.objects("tasks", "show", name)
         self.assertEqual(task["httpRequest"]["url"], url)
         raw = self.sluice("tasks", "show", name, "--json")[0]
-        error = self.sluice("tasks", "show", "projects/p\x1b[31m\u202e", code=WRONG_USE)[1]
-        typed = self.sluice("tasks", "shwo\x1b[31m", code=WRONG_USE)[1]
+        error = self.sluice("tasks", "show", "projects/p\x1b[31m\u202e", code=USAGE)[1]
+        typed = self.sluice("tasks", "shwo\x1b[31m", code=USAGE)[1]
         for text in (shown, raw, error, typed):
             self.assertEqual([c for c in text if c != "\n" and (c < " " or "\x7f" <= c < "\xa0" or c in "\u202e\u2066")],
                              [], text)
 
-    def test_a_slip_is_answered_with_what_was_meant(self):
-        self.assertIn("did you mean tasks?", self.sluice("task", "list", self.queue, code=WRONG_USE)[1])
-        self.assertIn("did you mean list?", self.sluice("queues", "lsit", self.parent, code=WRONG_USE)[1])
+    def test_a_typo_gets_a_suggestion(self):
+        self.assertIn("did you mean tasks?", self.sluice("task", "list", self.queue, code=USAGE)[1])
+        self.assertIn("did you mean list?", self.sluice("queues", "lsit", self.parent, code=USAGE)[1])
         self.assertIn("did you mean --limit?", self.sluice("queues", "list", self.parent, "--limt", "1",
-                                                           code=WRONG_USE)[1])
+                                                           code=USAGE)[1])
         sink = subprocess.run([str(BINARY), "sink", "--form", "x"], capture_output=True, text=True, timeout=60)
-        self.assertEqual(sink.returncode, WRONG_USE)
+        self.assertEqual(sink.returncode, USAGE)
         self.assertIn("did you mean from?", sink.stderr)
 
     def test_a_queue_is_explained(self):
@@ -240,10 +240,10 @@ class Commands(unittest.TestCase):
         self.create("t")
         said = self.sluice("explain", self.queue)[0]
         self.assertIn("QUEUE_PAUSED", said)
-        self.assertIn("1 tasks, 0 of them under way", said)
+        self.assertIn("1 tasks, 0 in flight", said)
         self.assertIn("none", self.sluice("explain", f"{self.parent}/queues/none", code=FAILED)[1])
         self.assertIn("the subscription id has 1 char",
-                      self.sluice("explain", "projects/p/subscriptions/s", "1", code=WRONG_USE)[1])
+                      self.sluice("explain", "projects/p/subscriptions/s", "1", code=USAGE)[1])
 
     def test_a_task_is_run_and_its_failure_listed(self):
         target = Target(lambda request: 503)
@@ -260,7 +260,7 @@ class Commands(unittest.TestCase):
 
 
 class ServerWithTls(unittest.TestCase):
-    def test_a_backup_is_asked_for_on_the_servers_own_machine(self):
+    def test_a_backup_can_be_requested_over_loopback(self):
         with tempfile.TemporaryDirectory() as folder:
             authority = Authority(folder, "test-authority")
             certificate, key = authority.sign("server", "DNS:sluice.example")

@@ -66,7 +66,7 @@ class DailyCommands(unittest.TestCase):
         self.assertEqual(self.sluice("topics", "list"), topic + "\n")
         self.assertIn(worker, self.sluice("subscriptions", "list"))
 
-    def test_lines_of_a_file_as_people_save_it(self):
+    def test_lines_are_read_in_common_encodings(self):
         self.sluice("topics", "create", "top")
         self.sluice("subscriptions", "create", "sub", "--topic", "top", "--enable-message-ordering")
         lines = [f"line {i} ä" for i in range(1500)]
@@ -150,14 +150,14 @@ class DailyCommands(unittest.TestCase):
             self.sluice("tasks", "delete", "q/later")
             self.assertEqual(self.objects("tasks", "list", "q"), [])
 
-    def test_the_flags_win_over_the_environment(self):
+    def test_flags_override_the_environment(self):
         self.sluice("queues", "create", "q", "--project", "other-project", "--location", "here")
         (queue,) = self.objects("queues", "list", "other-project")
         self.assertEqual(queue["name"], "projects/other-project/locations/here/queues/q")
         self.assertEqual(self.objects("queues", "list"), [])
         self.assertEqual(self.sluice("topics", "create", "top", SLUICE_PROJECT=""), "projects/local/topics/top\n")
 
-    def test_wrong_input_is_named(self):
+    def test_errors_name_the_invalid_input(self):
         self.sluice("topics", "create", "top")
         for arguments, cause in ((["topics", "create", "1"], "1"),
                                  (["topics", "create", "fine", "a/b"], "a/b"),
@@ -169,8 +169,8 @@ class DailyCommands(unittest.TestCase):
             self.assertIn(cause, self.sluice(*arguments, code=2))
         self.assertEqual(self.sluice("topics", "list"), f"projects/{self.project}/topics/top\n")
         self.assertIn("0 messages were published", self.sluice("publish", "absent", "x", code=1))
-        self.assertIn("write QUEUE/TASK", self.sluice("tasks", "delete", "q", code=2))
-        self.assertIn("write queues/Q", self.sluice("explain", "top", code=2))
+        self.assertIn("use QUEUE/TASK", self.sluice("tasks", "delete", "q", code=2))
+        self.assertIn("use queues/Q", self.sluice("explain", "top", code=2))
 
     def test_an_error_has_no_headings_above_it(self):
         self.sluice("queues", "create", "empty")

@@ -76,8 +76,8 @@ class DeadLetters(unittest.TestCase):
             f"http://{self.server.address}/admin/v1/dead-letters:{verb}", json.dumps(body).encode(),
             {"Content-Type": "application/json"})
         try:
-            with urllib.request.urlopen(request, timeout=60) as answer:
-                return answer.status, json.load(answer)
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return response.status, json.load(response)
         except urllib.error.HTTPError as error:
             return error.code, json.load(error)
 
@@ -86,7 +86,7 @@ class DeadLetters(unittest.TestCase):
             self.create(name)
         wait_until(lambda: len(self.letters()) >= len(names), 30, lambda: str(self.letters()))
 
-    def test_the_log_warns_of_tasks_that_gave_up_and_counts_the_rest(self):
+    def test_the_first_dead_letter_is_logged_and_the_rest_are_counted(self):
         self.kill_tasks("a", "b", "c")
         self.server.stop()
         log = self.server.output()
@@ -98,7 +98,7 @@ class DeadLetters(unittest.TestCase):
         self.kill_tasks("a", "b", "c")
         self.assertEqual(len(self.letters("--limit", "2")), 2)
 
-    def test_a_task_that_gave_up_is_shown_and_sent_again_after_a_crash(self):
+    def test_a_dead_letter_is_shown_and_redriven_after_a_crash(self):
         name = self.create("order-17")
         wait_until(self.letters, 30, lambda: "no dead letter")
         with self.assertRaises(Exception) as gone:
@@ -110,11 +110,11 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual(letter["name"], name)
         self.assertEqual([a["http_status"] for a in letter["attempts"]], [503, 503])
         text = self.sluice("show", QUEUE, letter["id"])
-        for part in ("order-17", "HTTP 503", "cGF5bG9hZA==", "X-Order: 17", "2 attempts sent"):
+        for part in ("order-17", "HTTP 503", "cGF5bG9hZA==", "X-Order: 17", "2 attempts, 2 responses"):
             self.assertIn(part, text)
         self.status = 200
         arrived = len(self.target.requests)
-        self.assertIn("1 sent again", self.sluice("redrive", QUEUE, "--all"))
+        self.assertIn("1 redriven", self.sluice("redrive", QUEUE, "--all"))
         wait_until(lambda: len(self.target.requests) > arrived, 30, lambda: "nothing arrived")
         again = self.target.requests[-1]
         self.assertEqual(again.body, b"payload")
@@ -122,7 +122,7 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual(again.header("X-CloudTasks-TaskRetryCount"), "0")
         self.assertEqual(self.letters(), [])
 
-    def test_an_attempt_that_a_crash_cut_off_is_named(self):
+    def test_an_attempt_interrupted_by_a_crash_is_reported(self):
         is_killed = threading.Event()
         self.target.answer = lambda request: 503 if len(self.target.requests) == 1 else is_killed.wait(60) and 200
         self.create("cut-off")
@@ -135,7 +135,7 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual((letter["dispatch_count"], len(letter["attempts"])), (2, 1))
         self.assertIn("the server stopped", self.sluice("show", QUEUE, letter["id"]))
 
-    def test_what_redrive_and_delete_answered_outlives_the_process(self):
+    def test_redrive_and_delete_are_durable(self):
         self.kill_tasks("again", "gone")
         ids = {letter["name"].rsplit("/", 1)[1]: letter["id"] for letter in self.letters()}
         self.client().pause_queue(name=QUEUE)
@@ -149,7 +149,7 @@ class DeadLetters(unittest.TestCase):
         self.server.start()
         self.assertEqual(self.letters(), [])
 
-    def test_a_backup_holds_them_and_a_restored_server_sends_them_again(self):
+    def test_dead_letters_can_be_redriven_from_a_backup(self):
         self.kill_tasks("order-17")
         backup = pathlib.Path(self.scratch.name) / "backup"
         subprocess.run([str(BINARY), "backup", str(backup), "--server", self.server.address],
@@ -163,7 +163,7 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual([a["http_status"] for a in letter["attempts"]], [503, 503])
         self.status = 200
         arrived = self.target.count()
-        self.assertIn("1 sent again", self.sluice("redrive", QUEUE, "--id", letter["id"]))
+        self.assertIn("1 redriven", self.sluice("redrive", QUEUE, "--id", letter["id"]))
         wait_until(lambda: self.target.count() > arrived, 30, lambda: "nothing arrived")
         again = self.target.requests[-1]
         self.assertEqual((again.body, again.header("X-CloudTasks-TaskName")), (b"payload", "order-17"))
@@ -189,8 +189,8 @@ class DeadLetters(unittest.TestCase):
         (letter,) = self.letters()
         self.client().pause_queue(name=QUEUE)
         self.sluice("redrive", QUEUE, "--id", letter["id"])
-        status, answer = self.call("redrive", {"queue": QUEUE, "ids": [letter["id"]]})
-        self.assertEqual((status, answer["redriven"], answer["not_found"]), (200, 0, [letter["id"]]))
+        status, response = self.call("redrive", {"queue": QUEUE, "ids": [letter["id"]]})
+        self.assertEqual((status, response["redriven"], response["not_found"]), (200, 0, [letter["id"]]))
         self.assertTrue(self.client().get_task(name=letter["name"]))
 
     def test_pages(self):
@@ -229,9 +229,9 @@ class DeadLetters(unittest.TestCase):
                 ("delete", {"queue": QUEUE, "ids": ["1"], "last_status": 1}, 400, "ids"),
                 ("explode", {"queue": QUEUE}, 404, "explode")]:
             with self.subTest(verb=verb, body=body):
-                status, answer = self.call(verb, body)
-                self.assertEqual(status, code, answer)
-                self.assertIn(part, answer["error"]["message"])
+                status, response = self.call(verb, body)
+                self.assertEqual(status, code, response)
+                self.assertIn(part, response["error"]["message"])
         self.assertIn("sluice:", self.sluice("redrive", QUEUE, code=2))
         self.assertIn("has no dead letter 7", self.sluice("show", QUEUE, "7", code=1))
 

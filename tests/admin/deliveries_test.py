@@ -161,7 +161,7 @@ class Company(DeliveryTest):
         self.assert_explained(server, self.create_task(server, target.url), target.url)
         self.assertEqual(target.count(), 1)
 
-    def test_a_key_that_does_not_fit_stops_the_start(self):
+    def test_a_mismatched_key_fails_the_start(self):
         certificate, key = self.authority.sign("one")[0], self.authority.sign("two")[1]
         with self.assertRaisesRegex(AssertionError, "ended with 2:\n.*dispatch.client_cert"):
             self.start("--dispatch-client-cert", certificate, "--dispatch-client-key", key)

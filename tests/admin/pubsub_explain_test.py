@@ -33,7 +33,7 @@ class Explain(PubsubTest):
     def of_subscription(self, name):
         return self.metric(f"sluice_subscription_{name}", f'subscription="{self.subscription}"')
 
-    def test_the_command_line_says_who_has_a_message(self):
+    def test_explain_shows_who_holds_a_message(self):
         self.new_pair()
         self.publish("first", "second")
         stream = self.stream(max_outstanding_messages=1, client_id="worker-7")
@@ -41,7 +41,7 @@ class Explain(PubsubTest):
         said = self.run_sluice("explain", self.subscription, id)
         self.assertIn("LEASED", said)
         self.assertIn("NO_CREDIT", said)
-        self.assertIn("1 messages out of 1", said)
+        self.assertIn("1 of 1 messages outstanding", said)
         self.assertIn("message", self.run_sluice("explain", self.subscription, "77", code=1))
         self.assertIn("projects/p/topics/", self.run_sluice("explain", self.topic))
         self.run_sluice("explain", "projects/p/nothing/x", code=2)
@@ -75,7 +75,7 @@ class Explain(PubsubTest):
         self.assertEqual(self.run_sluice("subscriptions", "list", "projects/nobody").splitlines(), [head])
         self.assertIn("is not a project", self.run_sluice("subscriptions", "list", self.topic, code=2))
 
-    def test_a_dead_letter_topic_without_a_subscription_is_told(self):
+    def test_a_dead_letter_topic_without_a_subscription_is_reported(self):
         dead = self.topic + "-dead"
         self.new_topic(dead)
         self.new_pair(dead_letter_policy={"dead_letter_topic": dead, "max_delivery_attempts": 5})
@@ -90,7 +90,7 @@ class Explain(PubsubTest):
         self.assertEqual(self.of_subscription("redelivered_total"), 4)
         self.assertIn("DEAD_LETTERED", self.run_sluice("explain", self.subscription, "1"))
 
-    def test_a_failing_endpoint_is_told_with_its_answer(self):
+    def test_a_failing_endpoint_is_reported_with_its_status(self):
         target = Target(lambda request: 418)
         self.addCleanup(target.close)
         refused = 'outcome="refused"'
@@ -118,7 +118,7 @@ class Explain(PubsubTest):
         self.assertAlmostEqual(told, began, delta=5)
         self.assertEqual(texts(self.pull_until(1)), ["m"])
 
-    def test_an_expired_lease_comes_again_within_250_ms(self):
+    def test_a_message_is_redelivered_within_250_ms_of_its_deadline(self):
         self.new_pair()
         self.publish("m")
         [got] = self.pull_until(1)
@@ -126,9 +126,9 @@ class Explain(PubsubTest):
         for _ in range(5):
             self.modack([got], 1)
             due = time.monotonic() + 1  # or slightly earlier
-            answer = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=30)
+            response = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=30)
             late.append(time.monotonic() - due)
-            [got] = answer.received_messages
+            [got] = response.received_messages
         self.assertLess(sorted(late)[2], 0.25, f"seconds after the deadlines: {late}")
         self.assertGreater(min(late), -0.25, f"seconds after the deadlines: {late}")
 

@@ -50,13 +50,13 @@ class Faults(PubsubTest):
         self.publish_once("kept")
         self.assertEqual(texts(self.pull_until(1)), ["kept"])
 
-    def test_a_publish_whose_answer_is_lost_is_published(self):
+    def test_a_publish_whose_response_is_lost_is_published(self):
         self.fault("Publish", "after_commit", "drop_reply", duration="0s")
         with self.refused(exceptions.Cancelled):
             self.publish_once("m")
         self.assertEqual(texts(self.pull_until(1)), ["m"])
 
-    def test_a_pull_whose_answer_is_lost_has_leased(self):
+    def test_a_pull_whose_response_is_lost_has_leased(self):
         self.publish("m")
         self.fault("Pull", "after_commit", "fail", code="DATA_LOSS")
         with self.refused(exceptions.DataLoss):
@@ -91,7 +91,7 @@ class Faults(PubsubTest):
         self.assertGreaterEqual(time.monotonic() - began, 0.3)
         self.assertEqual(self.hits(rule), 1)
 
-    def test_a_stream_that_breaks_with_messages_on_their_way(self):
+    def test_a_stream_that_breaks_with_messages_in_flight(self):
         for action in ({"action": "fail", "code": "UNAVAILABLE"}, {"action": "drop_reply", "duration": "0s"}):
             with self.subTest(**action):
                 self.fault("StreamingPull", "after_commit", **action)

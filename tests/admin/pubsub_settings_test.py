@@ -24,9 +24,9 @@ from server import Target, wait_until  # noqa: E402
 
 class Settings(PubsubTest):
     def explain(self, name=None):
-        status, answer = http_call(self.server, "GET", f"/admin/v1/explain/{name or self.subscription}")
-        self.assertEqual(status, 200, answer)
-        return answer
+        status, response = http_call(self.server, "GET", f"/admin/v1/explain/{name or self.subscription}")
+        self.assertEqual(status, 200, response)
+        return response
 
     def wait_reason(self, reason):
         wait_until(lambda: self.explain()["waits"][0]["reason"] == reason, SOON, lambda: str(self.explain()))
@@ -36,7 +36,7 @@ class Counts(Settings):
     ARGUMENTS = ("--limits-topics-max", "2", "--limits-subscriptions-max", "1",
                  "--limits-snapshots-max", "1", "--limits-schemas-max", "1")
 
-    def test_there_are_no_more_than_the_limits_allow(self):
+    def test_resource_counts_are_limited(self):
         self.new_pair()
         self.new_topic(self.topic + "-2")
         schema = {"type": "AVRO", "definition": '{"type":"record","name":"r","fields":[]}'}
@@ -83,16 +83,16 @@ class Behaviour(Settings):
             self.ack(got)
         self.assertEqual(google_info(error.exception).reason, "EXACTLY_ONCE_ACKID_FAILURE")
 
-    def test_a_pull_waits_as_long_as_is_set(self):
+    def test_a_pull_waits_for_the_configured_time(self):
         self.new_pair()
         began = time.monotonic()
-        answer = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=60)
+        response = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=60)
         waited = time.monotonic() - began
-        self.assertEqual(len(answer.received_messages), 0)
+        self.assertEqual(len(response.received_messages), 0)
         self.assertGreaterEqual(waited, 0.3)
         self.assertLess(waited, 4.5, "the default is 5 s")
 
-    def test_a_topic_keeps_messages_without_asking(self):
+    def test_a_topic_without_a_retention_gets_the_configured_one(self):
         self.new_pair()
         self.publish("m")
         self.ack(self.pull_until(1))
@@ -104,7 +104,7 @@ class Behaviour(Settings):
         told = self.subscriber.get_subscription(subscription=self.subscription)
         self.assertEqual(told.topic_message_retention_duration.total_seconds(), 3600)
 
-    def test_a_stream_has_no_more_outstanding_than_is_set(self):
+    def test_outstanding_messages_of_a_stream_are_limited(self):
         self.new_pair()
         self.publish("a", "b", "c")
         stream = self.stream(max_outstanding_messages=5000)
@@ -114,7 +114,7 @@ class Behaviour(Settings):
         self.ack(stream.messages[:1])
         stream.wait_messages(3)
 
-    def test_a_subscription_has_no_more_leased_than_is_set(self):
+    def test_leased_messages_of_a_subscription_are_limited(self):
         self.new_pair()
         self.publish(*"abcdefg")
         got = self.pull_until(5)
@@ -123,7 +123,7 @@ class Behaviour(Settings):
         self.ack(got[:2])
         self.assertEqual(texts(self.pull_until(2)), ["f", "g"])
 
-    def test_a_publish_has_no_more_bytes_than_is_set(self):
+    def test_the_size_of_a_publish_is_limited(self):
         self.new_pair()
         self.publish("x" * 2000)
         with self.refused(exceptions.InvalidArgument) as error:
@@ -131,7 +131,7 @@ class Behaviour(Settings):
         self.assertIn("the limit is 2048", error.exception.message)
         self.assertEqual(len(self.pull_until(1)), 1)
 
-    def test_an_endpoint_gets_no_more_requests_at_once_than_is_set(self):
+    def test_concurrent_pushes_to_an_endpoint_are_limited(self):
         target = Target()
         self.addCleanup(target.close)
         self.new_pair(push_config={"push_endpoint": target.url})
@@ -143,7 +143,7 @@ class Behaviour(Settings):
 class Ceiling(Settings):
     ARGUMENTS = ("--virtual-time", "--pubsub-retention-max", "1m")
 
-    def test_no_message_outlives_the_ceiling_and_both_retentions_are_told(self):
+    def test_retention_is_capped_and_both_values_are_reported(self):
         hour = duration_pb2.Duration(seconds=3600)
         self.new_topic(message_retention_duration=hour)
         self.new_subscription(message_retention_duration=hour)
@@ -165,7 +165,7 @@ class Ceiling(Settings):
 class Streams(Settings):
     ARGUMENTS = ("--pubsub-stream-life", "500ms")
 
-    def test_an_old_stream_ends_and_its_client_goes_on(self):
+    def test_an_old_stream_ends_and_its_client_reconnects(self):
         self.new_pair()
         error = self.stream().wait_end()
         self.assertIsInstance(error, exceptions.ServiceUnavailable)

@@ -45,8 +45,8 @@ class QueueFaults(unittest.TestCase):
     def admin(self, path, body):
         request = urllib.request.Request(f"http://{self.server.address}/admin/v1/{path}",
                                          json.dumps(body).encode(), {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=60) as answer:
-            return json.load(answer)
+        with urllib.request.urlopen(request, timeout=60) as response:
+            return json.load(response)
 
     def create(self, queue, path):
         return self.client.create_task(parent=queue, task={"http_request": {"url": self.target.url + path}})
