@@ -50,7 +50,7 @@ void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
 /// duplicates are suppressed for a while. Any thread.
 class StoreErrorLog {
  public:
-  void Print(const Status& error) {
+  void Report(const Status& error) {
     const auto now = std::chrono::steady_clock::now();
     const env::MutexLock lock(mutex_);
     std::erase_if(printed_,
@@ -158,7 +158,7 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
     if (events != nullptr) events->Report(failure);
   };
   StoreErrorLog errors;
-  settings.dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
+  settings.dispatcher.on_error = [&errors](const Status& error) { errors.Report(error); };
   workqueue::Dispatcher dispatcher(&open->queue(), std::move(handler), settings.dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
   {

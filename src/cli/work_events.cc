@@ -14,7 +14,7 @@ using gcp::Credentials;
 /// The media type of a whole event as JSON.
 constexpr const char* kEventType = "application/cloudevents+json; charset=utf-8";
 
-Status Post(gcp::RestClient& client, const std::string& target, const std::string& body) {
+Status PostEvent(gcp::RestClient& client, const std::string& target, const std::string& body) {
   SLUICE_ASSIGN_OR_RETURN(
       const gcp::RestClient::Response response,
       client.Send({.method = "POST", .target = target, .content_type = kEventType, .body = body}));
@@ -37,7 +37,7 @@ StatusOr<std::unique_ptr<workqueue::FailureEvents>> OpenFailureEvents(
            .credentials = {.kind = kind}}));
   return std::make_unique<workqueue::FailureEvents>(
       queue_name, [client = std::move(client), target = parsed->target](const std::string& body) {
-        return Post(*client, target, body);
+        return PostEvent(*client, target, body);
       });
 }
 
