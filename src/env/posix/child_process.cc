@@ -137,7 +137,7 @@ ExitStatus ChildProcess::Reap() { return *ReapWith(0); }
 std::optional<ExitStatus> ChildProcess::TryReap() { return ReapWith(WNOHANG); }
 
 std::optional<ExitStatus> ChildProcess::ReapWith(int flags) {
-  SLUICE_CHECK(pid_ > 0, "there is no child to reap");
+  SLUICE_CHECK(pid_ > 0, "the child is not running");
   int status = 0;
   pid_t reaped = 0;
   do {
