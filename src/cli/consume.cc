@@ -110,6 +110,7 @@ MessageOutcome RunForMessage(const Program& program, Duration later,
 
 void ConsumeCommand::AddTo(CLI::App* app) {
   command_ = app->add_subcommand("consume", "Run a command for each message of a subscription.");
+  command_->footer("Example: sluice consume orders --workers 4 -- ./handler");
   command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
       ->required();
   command_

@@ -183,6 +183,7 @@ void WorkCommands::AddTo(CLI::App* app) {
   depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
   AddLimitOption(depth_, &limit_);
   run_ = work_->add_subcommand("run", "Run a command for each key.");
+  run_->footer("Example: sluice work run --store ./queue -- ./handler");
   AddWorkRunFlags(run_, &run_flags_);
   receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
   AddWorkReceiveFlags(receive_, &receive_flags_);
