@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Any node of a cluster answers, and operators move its owner and its format."""
+"""Any node of a cluster serves requests, and operators move its owner and its format."""
 
 import concurrent.futures
 import contextlib
@@ -112,8 +112,8 @@ class ThreeNodes(ClusterTest):
         self.assertEqual(code, 503)
         self.assertIn(self.owner.address, text)
         for node, expected in ((self.standby, NOT_SERVING), (self.owner, SERVING)):
-            answer, call = self.clients(node).channel.unary_unary("/grpc.health.v1.Health/Check").with_call(b"")
-            self.assertEqual((answer, dict(call.initial_metadata())["sluice-owner"]), (expected, self.owner.address))
+            response, call = self.clients(node).channel.unary_unary("/grpc.health.v1.Health/Check").with_call(b"")
+            self.assertEqual((response, dict(call.initial_metadata())["sluice-owner"]), (expected, self.owner.address))
         self.assertIn(f"sluice: standby on {self.standby.address}", self.standby.output())
 
     def test_official_clients_work_through_a_standby(self):

@@ -18,21 +18,21 @@ class Driver:
     def __init__(self, *arguments):
         program = os.environ["SLUICE_JOURNAL_DRIVER"]
         self.process = subprocess.Popen([program, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.bounds = self.answer()
+        self.bounds = self.read_response()
 
     def send(self, command):
         print(command, file=self.process.stdin, flush=True)
 
-    def answer(self):
-        assert select.select([self.process.stdout], [], [], 90)[0], "the journal does not answer"
+    def read_response(self):
+        assert select.select([self.process.stdout], [], [], 90)[0], "the journal does not respond"
         return self.process.stdout.readline().strip()
 
     def ask(self, *commands):
-        """Returns the last answer."""
+        """Returns the last response."""
         for command in commands:
             self.send(command)
-            answer = self.answer()
-        return answer
+            response = self.read_response()
+        return response
 
     def close(self):
         with self.process:
@@ -105,8 +105,8 @@ class JournalTest(unittest.TestCase):
             journal.send("until 100")
         self.brokers.delete_topic(self.topic)
         deadline = time.monotonic() + 60
-        while "was deleted" not in (answer := writer.ask("append 1 10")):
-            self.assertLess(time.monotonic(), deadline, answer)
-        self.assertRegex(early.answer(), "OUT_OF_RANGE.* offset 2")
-        self.assertRegex(late.answer(), "OUT_OF_RANGE.* offset 6")
-        self.assertRegex(reader.answer(), "FAILED_PRECONDITION.* was deleted")
+        while "was deleted" not in (response := writer.ask("append 1 10")):
+            self.assertLess(time.monotonic(), deadline, response)
+        self.assertRegex(early.read_response(), "OUT_OF_RANGE.* offset 2")
+        self.assertRegex(late.read_response(), "OUT_OF_RANGE.* offset 6")
+        self.assertRegex(reader.read_response(), "FAILED_PRECONDITION.* was deleted")

@@ -48,16 +48,16 @@ class RefusalsTest(ClusterCase):
         self.assert_refused(self.start_cluster(0, without_head).add(), "old records")
         self.assert_refused(self.add_copy(self.start_cluster(0, without_tail), node), "lost its tail", "--cluster-adopt")
 
-        anew = self.start_cluster(0, self.new_topic())
-        self.add_copy(anew, node, "--cluster-adopt").start()
-        founder, second = anew.owner(), anew.add()
+        rebuilt = self.start_cluster(0, self.new_topic())
+        self.add_copy(rebuilt, node, "--cluster-adopt").start()
+        founder, second = rebuilt.owner(), rebuilt.add()
         self.assert_refused(second, "data that are not in the topic", "backup")
         shutil.rmtree(second.data_dir)
         NodeClients(founder).create_task(b"second")
         self.back_up(founder, second.data_dir)
         second.start()
         founder.stop()
-        self.assertEqual(NodeClients(anew.owner()).task_bodies(), [b"first", b"second"])
+        self.assertEqual(NodeClients(rebuilt.owner()).task_bodies(), [b"first", b"second"])
 
     def test_node_runs_alone_only_on_request_and_cannot_return(self):
         node = self.stopped_node()

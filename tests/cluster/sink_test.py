@@ -84,7 +84,7 @@ class KafkaSinkTest(sink.SinkTestCase):
         self.guarantee = "at-least-once"
         lines = self.run_with_kills()
         counts = sink.bodies(self.api, self.queue)
-        print(f"the kills repeated {sum(counts.values()) - len(lines)} of {len(lines)} records")
+        print(f"the kills duplicated {sum(counts.values()) - len(lines)} of {len(lines)} records")
         self.assertEqual(set(counts), set(lines))
 
     def test_latest_is_kept_at_once_and_new_partitions_are_read_from_their_beginning(self):
@@ -144,7 +144,7 @@ class KafkaSinkTest(sink.SinkTestCase):
         producer.commit_transaction(60)
         wait_until(lambda: len(self.brokers.records(self.topic)) == 2, 60, lambda: "the commit does not arrive")
         self.run_to_end()
-        self.brokers.delete_records(self.topic, -1)  # the marker at the end is no loss
+        self.brokers.delete_records(self.topic, -1)  # the marker at the end is not a loss
         self.run_to_end()
         self.assert_each_once([committed, undecided])
 
