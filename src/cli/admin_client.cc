@@ -4,14 +4,14 @@
 #include <curl/curl.h>
 
 #include <algorithm>
-#include <cstdlib>
+#include <cstddef>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string_view>
 
 #include "admin/server_options.h"
+#include "base/server_address.h"
 #include "cli/client_token.h"
-#include "dispatch/curl_trust.h"
 #include "front/errors.h"
 #include "sluice/gcp/credentials.h"
 
@@ -20,17 +20,9 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr long kConnectSecondsMax = 5;
-constexpr long kAnswerSecondsMax = 30;
-constexpr std::size_t kAnswerBytesMax = std::size_t{16} << 20;
+constexpr Duration kAdminTimeout = absl::Seconds(30);
+constexpr std::size_t kAdminResponseBytesMax = std::size_t{16} << 20;
 constexpr std::string_view kPlainHttp = "http://";
-
-std::size_t CollectAnswer(char* data, std::size_t size, std::size_t count, void* body) {
-  auto* text = static_cast<std::string*>(body);
-  if (text->size() + size * count > kAnswerBytesMax) return 0;
-  text->append(data, size * count);
-  return size * count;
-}
 
 /// For an address without a port: the address with the default port, for the error message.
 std::optional<std::string> WithPort(std::string_view address) {
@@ -67,27 +59,15 @@ absl::StatusCode StatusCodeNamed(std::string_view name) {
   return absl::StatusCode::kInternal;
 }
 
-/// The token of SLUICE_TOKEN_FILE, which leaves this machine only over TLS.
-Status AddToken(const gcp::ClientIdentity& identity, const std::string& url, curl_slist* headers) {
-  if (identity.token_file.empty()) return absl::OkStatus();
-  const bool is_private = url.starts_with("https://") || IsLoopback(url);
-  SLUICE_ASSIGN_OR_RETURN(const std::string token,
-                          ReadClientToken(identity.token_file, url, is_private));
-  SLUICE_CHECK(::curl_slist_append(
-                   headers, fmt::format("Authorization: Bearer {}", token).c_str()) != nullptr,
-               "there is memory");
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 StatusOr<std::string> BaseUrl(std::string_view server) {
   const bool has_scheme = server.find("://") != std::string_view::npos;
   while (server.ends_with('/')) server.remove_suffix(1);
   if (has_scheme) return std::string(server);
-  if (const std::optional<std::string> meant = WithPort(server.substr(0, server.find('/')))) {
+  if (const std::optional<std::string> suggestion = WithPort(server.substr(0, server.find('/')))) {
     return InvalidArgument("the port is missing in the server's address \"{}\"; write {}", server,
-                           *meant);
+                           *suggestion);
   }
   return fmt::format("{}{}", kPlainHttp, server);
 }
@@ -97,69 +77,54 @@ std::string BodyOf(const Json& body) {
 }
 
 StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
-  SLUICE_ASSIGN_OR_RETURN(std::string url, BaseUrl(request.server));
-  url += request.path;
-  const std::unique_ptr<CURL, void (*)(CURL*)> curl(::curl_easy_init(), &::curl_easy_cleanup);
-  SLUICE_CHECK(curl != nullptr, "libcurl gives a handle");
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(
-      ::curl_slist_append(nullptr, request.json_body.has_value() ? "Content-Type: application/json"
-                                                                 : "Accept: application/json"),
-      &::curl_slist_free_all);
+  SLUICE_ASSIGN_OR_RETURN(const std::string base_url, BaseUrl(request.server));
   const gcp::ClientIdentity identity = gcp::ClientIdentity::FromEnvironment();
-  SLUICE_RETURN_IF_ERROR(AddToken(identity, url, headers.get()));
-  RawResponse answer;
-  ::curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
-  ::curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "http,https");
-  ::curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, "*");
-  dispatch::SetTrustedCertificates(curl.get());
+  server::FetchRequest fetch;
+  fetch.url = base_url + request.path;
+  fetch.method = request.method;
+  fetch.body = request.json_body;
+  fetch.headers.emplace_back(fetch.body.has_value() ? "Content-Type: application/json"
+                                                    : "Accept: application/json");
+  const bool is_loopback = IsLoopback(fetch.url);
+  if (!identity.token_file.empty()) {
+    const bool is_private = SchemeOf(fetch.url) == UrlScheme::kHttps || is_loopback;
+    SLUICE_ASSIGN_OR_RETURN(const std::string token,
+                            ReadClientToken(identity.token_file, fetch.url, is_private));
+    fetch.headers.push_back(fmt::format("Authorization: Bearer {}", token));
+  }
+  fetch.response_bytes_max = kAdminResponseBytesMax;
+  if (request.has_timeout) fetch.timeout = kAdminTimeout;
+  fetch.may_use_proxy = false;
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
-  if (IsLoopback(url)) ::curl_easy_setopt(curl.get(), CURLOPT_SSL_VERIFYHOST, 0L);
-  ::curl_easy_setopt(curl.get(), CURLOPT_NOSIGNAL, 1L);
-  ::curl_easy_setopt(curl.get(), CURLOPT_CONNECTTIMEOUT, kConnectSecondsMax);
-  if (request.has_timeout) ::curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT, kAnswerSecondsMax);
-  ::curl_easy_setopt(curl.get(), CURLOPT_WRITEFUNCTION, &CollectAnswer);
-  ::curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &answer.body);
-  if (request.json_body.has_value()) {
-    ::curl_easy_setopt(curl.get(), CURLOPT_POSTFIELDSIZE_LARGE,
-                       static_cast<curl_off_t>(request.json_body->size()));
-    ::curl_easy_setopt(curl.get(), CURLOPT_POSTFIELDS, request.json_body->data());
-  }
-  ::curl_easy_setopt(curl.get(), CURLOPT_HTTPHEADER, headers.get());
-  if (!identity.certificate_file.empty()) {
-    ::curl_easy_setopt(curl.get(), CURLOPT_SSLCERT, identity.certificate_file.c_str());
-    ::curl_easy_setopt(curl.get(), CURLOPT_SSLKEY, identity.certificate_key_file.c_str());
-  }
-  if (request.method != nullptr) {
-    ::curl_easy_setopt(curl.get(), CURLOPT_CUSTOMREQUEST, request.method);
-  }
-  if (const CURLcode code = ::curl_easy_perform(curl.get()); code != CURLE_OK) {
-    return Unavailable("no answer from a server at {}: {}{}", request.server,
-                       ::curl_easy_strerror(code),
-                       code == CURLE_COULDNT_CONNECT ? " (`sluice serve` starts one)" : "");
-  }
-  ::curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.http_status);
-  return answer;
+  fetch.verifies_host_name = !is_loopback;
+  fetch.certificate_file = identity.certificate_file;
+  fetch.certificate_key_file = identity.certificate_key_file;
+  StatusOr<RawResponse> response = server::Fetch(fetch);
+  if (response.ok()) return response;
+  return Unavailable("no response from a server at {}: {}{}", request.server,
+                     Message(response.status()),
+                     absl::IsUnavailable(response.status()) ? " (`sluice serve` starts one)" : "");
 }
 
 StatusOr<Json> CallAdmin(const AdminRequest& request) {
-  SLUICE_ASSIGN_OR_RETURN(const RawResponse answer, CallAdminRaw(request));
-  Json json = Json::parse(answer.body, nullptr, /*allow_exceptions=*/false);
+  SLUICE_ASSIGN_OR_RETURN(const RawResponse response, CallAdminRaw(request));
+  Json json = Json::parse(response.body, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string server, BaseUrl(request.server));
     // The response of a port that accepts TLS only.
-    if (answer.http_status == 400 && server.starts_with(kPlainHttp)) {
+    if (response.http_status == 400 && server.starts_with(kPlainHttp)) {
       return FailedPrecondition(
-          "{} refuses plain HTTP; if it is a sluice server with TLS, name it https://{}",
+          "{} refuses plain HTTP; if it is a sluice server with TLS, use https://{}",
           request.server, server.substr(kPlainHttp.size()));
     }
-    return Internal("{} answered HTTP {} without JSON; is it a sluice server?", request.server,
-                    answer.http_status);
+    return Internal("{} returned HTTP {} without JSON; is it a sluice server?", request.server,
+                    response.http_status);
   }
-  if (answer.http_status == 200) return json;
+  if (response.http_status == 200) return json;
   const Json error = json.value("error", Json::object());
-  if (!error.is_object()) return Internal("HTTP {}", answer.http_status);
+  if (!error.is_object()) return Internal("HTTP {}", response.http_status);
   return Status(StatusCodeNamed(error.value("status", "")),
-                error.value("message", fmt::format("HTTP {}", answer.http_status)));
+                error.value("message", fmt::format("HTTP {}", response.http_status)));
 }
 
 }  // namespace sluice::cli

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/http_fetch.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -36,10 +37,7 @@ struct AdminRequest {
 StatusOr<nlohmann::json> CallAdmin(const AdminRequest& request);
 
 /// The response with any status and content.
-struct RawResponse {
-  long http_status = 0;
-  std::string body;
-};
+using RawResponse = server::FetchResponse;
 StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request);
 
 }  // namespace sluice::cli

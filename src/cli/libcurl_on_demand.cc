@@ -8,7 +8,7 @@
 // usual. A function that is missing here links libcurl to the program again; a test in
 // smoke_test.cc notices it.
 //
-// Threading: as libcurl. Failure: without the library, the process ends with the loader's message.
+// Threading: as libcurl. Failure: without the library, the process exits with the loader's message.
 
 #include <curl/curl.h>
 

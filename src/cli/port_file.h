@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The file with the port of a server, for whoever let the system choose it.
+// The file with the port of a server, for scripts that let the system choose it.
 //
 // Threading: any thread; blocks.
 
@@ -16,16 +16,16 @@
 
 namespace sluice::cli {
 
-/// Whoever waits for the file reads the whole port, or finds no file. It is not synced, since it
-/// says nothing after a crash of the machine.
+/// A reader finds either the whole port or no file. It is not synced, since it is meaningless after
+/// a crash of the machine.
 inline Status WritePortFile(env::FileSystem& files, const std::string& path,
                             std::string_view port) {
-  const std::string draft = path + ".new";
+  const std::string temporary = path + ".new";
   SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> file,
-                          files.Open(draft, env::OpenMode::kCreate));
+                          files.Open(temporary, env::OpenMode::kCreate));
   SLUICE_RETURN_IF_ERROR(file->Truncate(0));
   SLUICE_RETURN_IF_ERROR(file->WriteAt(0, fmt::format("{}\n", port)));
-  return files.Rename(draft, path);
+  return files.Rename(temporary, path);
 }
 
 }  // namespace sluice::cli

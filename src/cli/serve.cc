@@ -7,23 +7,26 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <variant>
 
 #include "base/printable.h"
-#include "cli/descriptor_limit.h"
 #include "cli/port_file.h"
-#include "cli/restart.h"
-#include "cli/server.h"
 #include "cli/signals.h"
 #include "cli/startup_message.h"
 #include "cli/version.h"
 #include "env/posix/file_system.h"
+#include "server/descriptor_limit.h"
+#include "server/restart.h"
+#include "server/server.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
+
+using FailureKind = server::Failure::Kind;
 
 constexpr std::string_view kQuickstartName = "quickstart.yaml";
 
@@ -34,17 +37,27 @@ void Print(std::FILE* stream, std::string_view lines) {
   std::fflush(stream);
 }
 
-ExitCode FailServer(const Failure& failure) {
+ExitCode FailServer(const server::Failure& failure) {
   Print(stderr, fmt::format("sluice: {}\n", failure.message));
-  return failure.code;
+  switch (failure.kind) {
+    case FailureKind::kSettings:
+      return ExitCode::kUsage;
+    case FailureKind::kDataInUse:
+      return ExitCode::kDataInUse;
+    case FailureKind::kDataDamaged:
+      return ExitCode::kDataDamaged;
+    case FailureKind::kOther:
+      break;
+  }
+  return ExitCode::kFailure;
 }
 
 ExitCode FailPortFile(const std::string& path, const Status& status) {
-  return FailServer({ExitCode::kFailure, fmt::format("port file {}: {}", path, Message(status))});
+  return FailServer({FailureKind::kOther, fmt::format("port file {}: {}", path, Message(status))});
 }
 
-StatusOr<Settings> Load(const FlagValues& flags, env::FileSystem& files) {
-  return LoadSettings(
+StatusOr<server::Settings> Load(const FlagValues& flags, env::FileSystem& files) {
+  return server::LoadSettings(
       flags,
       // Read before any thread starts, and nothing here writes to the environment.
       [](const char* name) -> const char* {
@@ -55,7 +68,7 @@ StatusOr<Settings> Load(const FlagValues& flags, env::FileSystem& files) {
 
 void WarnOfFewDescriptors(std::uint64_t limit, const admin::ServerOptions& options,
                           admin::Logger& log) {
-  const std::uint64_t needed = DescriptorsNeeded(options);
+  const std::uint64_t needed = server::DescriptorsNeeded(options);
   if (limit >= needed) return;
   log.Warn("descriptor_limit_low", {{"resource", "RLIMIT_NOFILE"},
                                     {"limit", limit},
@@ -63,13 +76,13 @@ void WarnOfFewDescriptors(std::uint64_t limit, const admin::ServerOptions& optio
                                     {"advice", "raise the hard limit (ulimit -n, LimitNOFILE=)"}});
 }
 
-void PrintStartupMessage(const Settings& settings, const Server& server) {
+void PrintStartupMessage(const server::Settings& settings, const server::Server& server) {
   StartupInfo info;
   info.options = &settings.options;
   info.addresses = &server.addresses();
   info.recovery = &server.recovery();
   info.applied = &server.applied();
-  info.is_access_controlled = server.is_access_controlled();
+  info.is_access_controlled = settings.is_access_controlled();
   const std::string queue =
       settings.config.queues.empty() ? "" : settings.config.queues.front().name.ToString();
   info.queue = queue;
@@ -80,9 +93,10 @@ void PrintStartupMessage(const Settings& settings, const Server& server) {
   Print(stdout, last_line(server.addresses().front()));
 }
 
-void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log, Server& server) {
+void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log,
+            server::Server& server) {
   server.ReloadTls();  // first: an error in the file must not keep an expired certificate in use
-  const StatusOr<Settings> settings = Load(flags, files);
+  const StatusOr<server::Settings> settings = Load(flags, files);
   if (!settings.ok()) {
     log.Error("reload_refused", {{"reason", Message(settings.status())}});
     return;
@@ -90,8 +104,8 @@ void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log,
   server.Reload(*settings);
 }
 
-/// There is no way back from owner to standby but a new start, for which no supervisor is needed.
-class ServerProcess final : public NodeProcess {
+/// An owner becomes a standby again only by a restart, which the process performs itself.
+class ServerProcess final : public server::NodeProcess {
  public:
   ServerProcess(Signals& signals, admin::Logger& log) : signals_(signals), log_(log) {}
 
@@ -99,9 +113,8 @@ class ServerProcess final : public NodeProcess {
   void OnHandOver() override { signals_.Post(Signals::Event::kHandOver); }
   // Acts on the calling thread, since the main one may wait for the engine.
   void OnFailed(const Status& status) override {
-    const ExitCode code = absl::IsAborted(status)
-                              ? ReturnAsStandby(Message(status))
-                              : FailServer({DataExitCode(status), std::string(Message(status))});
+    const ExitCode code = absl::IsAborted(status) ? ReturnAsStandby(Message(status))
+                                                  : FailServer(server::DataFailure(status));
     ::_exit(static_cast<int>(code));
   }
 
@@ -109,7 +122,7 @@ class ServerProcess final : public NodeProcess {
   ExitCode ReturnAsStandby(std::string_view reason) {
     if (signals_.Release()) return ExitCode::kOk;
     log_.Info("restarting", {{"reason", reason}});
-    return FailServer({ExitCode::kFailure, std::string(Message(RestartProcess()))});
+    return FailServer({FailureKind::kOther, std::string(Message(server::RestartProcess()))});
   }
 
  private:
@@ -124,12 +137,12 @@ ExitCode Serve(const FlagValues& flags) {
   // Before other threads start, since it applies to all. RocksDB otherwise creates files that
   // everybody can read, in the data directory and in backups.
   ::umask(S_IRWXG | S_IRWXO);
-  const std::uint64_t descriptor_limit = RaiseDescriptorLimit();
+  const std::uint64_t descriptor_limit = server::RaiseDescriptorLimit();
   env::PosixFileSystem files;
   env::SystemClock clock;
-  const StatusOr<Settings> settings = Load(flags, files);
+  const StatusOr<server::Settings> settings = Load(flags, files);
   if (!settings.ok()) {
-    return FailServer({ExitCode::kUsage, std::string(Message(settings.status()))});
+    return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
   }
   const admin::ServerOptions& options = settings->options;
   admin::Logger log(options.log_level, options.log_format, clock);
@@ -142,10 +155,15 @@ ExitCode Serve(const FlagValues& flags) {
   }
 
   ServerProcess process(signals, log);
-  auto started = Server::Start(*settings, ConnectionsMax(descriptor_limit, options), log, clock,
-                               files, process);
-  if (const auto* failure = std::get_if<Failure>(&started)) return FailServer(*failure);
-  Server& server = *std::get<std::unique_ptr<Server>>(started);
+  auto started = server::Server::Start(
+      *settings, {.log = &log,
+                  .clock = &clock,
+                  .files = &files,
+                  .process = &process,
+                  .version = kVersion,
+                  .connections_max = server::ConnectionsMax(descriptor_limit, options)});
+  if (const auto* failure = std::get_if<server::Failure>(&started)) return FailServer(*failure);
+  server::Server& server = *std::get<std::unique_ptr<server::Server>>(started);
   for (const std::string& warning : server.recovery().warnings) {
     log.Warn("recovery", {{"warning", warning}});
   }

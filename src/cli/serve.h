@@ -4,9 +4,11 @@
 // `sluice serve`: runs a server until a signal stops it.
 
 #include "cli/exit_code.h"
-#include "cli/settings.h"
+#include "server/settings.h"
 
 namespace sluice::cli {
+
+using server::FlagValues;
 
 /// Blocks until the server has stopped. Prints errors.
 ExitCode Serve(const FlagValues& flags);

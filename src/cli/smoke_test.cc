@@ -58,8 +58,8 @@ class SmokeTest : public ::testing::Test {
 };
 
 long StatusOf(const std::string& server, const std::string& path) {
-  const StatusOr<RawResponse> answer = CallAdminRaw({server, path, std::nullopt});
-  return answer.ok() ? answer->http_status : 0;
+  const StatusOr<RawResponse> response = CallAdminRaw({server, path, std::nullopt});
+  return response.ok() ? response->http_status : 0;
 }
 
 constexpr int Code(ExitCode code) { return static_cast<int>(code); }
@@ -327,7 +327,7 @@ TEST_F(SmokeTest, OtherUsersCannotReadDataAndBackups) {
   again.WaitReady();
   EXPECT_THAT(OpenToOthers(Path("data")), IsEmpty());
   EXPECT_EQ(std::filesystem::status(Path("data")).permissions(), std::filesystem::perms{0755})
-      << "that is for whoever made it to say";
+      << "its creator chose the mode";
   ::umask(before);
 }
 
@@ -343,7 +343,7 @@ TEST_F(SmokeTest, ExplainReportsAMissingServerOrTask) {
   run.Wait();
   Process nobody({"explain", task, "--server", address});
   EXPECT_EQ(nobody.Wait(), Code(ExitCode::kFailure));
-  EXPECT_THAT(nobody.output(), HasSubstr("no answer from a server at " + address));
+  EXPECT_THAT(nobody.output(), HasSubstr("no response from a server at " + address));
 }
 
 TEST_F(SmokeTest, DamagedDataIsRefusedWithTheLossAndHowToProceed) {

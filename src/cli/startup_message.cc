@@ -27,14 +27,14 @@ std::string DataSentence(const admin::ServerOptions& options) {
 }
 
 std::string AccessSentence(const StartupInfo& input) {
-  if (!input.is_access_controlled) return "open: everyone who reaches the port may do everything";
+  if (!input.is_access_controlled) return "open: any client that reaches the port has full access";
   const admin::AccessOptions& access = input.options->access;
-  std::vector<std::string_view> ways;
-  if (!access.tokens.empty()) ways.emplace_back("tokens");
-  if (!access.client_ca.empty()) ways.emplace_back("client certificates");
-  if (!access.issuers.empty()) ways.emplace_back("tokens of issuers");
-  return fmt::format("by role; clients show {}{}",
-                     ways.empty() ? "nothing" : fmt::format("{}", fmt::join(ways, ", ")),
+  std::vector<std::string_view> methods;
+  if (!access.tokens.empty()) methods.emplace_back("tokens");
+  if (!access.client_ca.empty()) methods.emplace_back("client certificates");
+  if (!access.issuers.empty()) methods.emplace_back("tokens from trusted issuers");
+  return fmt::format("by role; authentication: {}{}",
+                     methods.empty() ? "none" : fmt::format("{}", fmt::join(methods, ", ")),
                      access.iam_policies ? "; stored access policies are enforced" : "");
 }
 
@@ -48,7 +48,7 @@ void AppendExamples(const StartupInfo& input, std::string* text) {
   2. Receive tasks, and create three with the official client, which `make demo` installs:
        python3 docs/examples/receiver.py &
        .deps/venv/bin/python docs/examples/create_tasks.py {0}
-  3. See what the queues do, and why a task has not run yet:
+  3. See what the queues are doing, and why a task has not run yet:
        curl -s http://{0}/metrics | grep sluice_queue
        sluice explain {1}/tasks/TASK
 
@@ -78,13 +78,14 @@ void AppendExamples(const StartupInfo& input, std::string* text) {
 }  // namespace
 
 std::string RecoverySentence(const log::RecoveryReport& report) {
-  if (report.frames_replayed == 0 && report.end == log::kBeginning)
+  if (report.frames_replayed == 0 && report.end == log::kBeginning) {
     return "new, nothing to recover";
+  }
   std::string text =
       fmt::format("{} frames ({} bytes) replayed{}", report.frames_replayed, report.bytes_replayed,
-                  report.was_sealed ? ", clean end" : ", no clean end");
+                  report.was_sealed ? ", clean shutdown" : ", unclean shutdown");
   if (report.bytes_cut > 0) {
-    text += fmt::format("; an unproven last frame of {} bytes was cut: {}", report.bytes_cut,
+    text += fmt::format("; an incomplete last frame of {} bytes was removed: {}", report.bytes_cut,
                         report.cut_reason);
   }
   return text;
@@ -120,7 +121,7 @@ std::string StartupMessage(const StartupInfo& input) {
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
   if (options.virtual_time) {
-    text += "  time       virtual: it moves only by POST /admin/v1/time:advance\n";
+    text += "  time       virtual: advances only by POST /admin/v1/time:advance\n";
   }
   if (options.enable_fault_injection) {
     text += "  faults     can be injected by POST /admin/v1/faults\n";

@@ -28,7 +28,7 @@ struct StartupInfo {
 
 [[nodiscard]] std::string StartupMessage(const StartupInfo& input);
 [[nodiscard]] std::string ReadyLine(std::string_view address);
-/// In its place on a node of a cluster, until that takes over.
+/// Printed instead of the ready line by a node of a cluster, until it takes over.
 [[nodiscard]] std::string StandbyLine(std::string_view address);
 
 /// What recovery replayed and removed, as one sentence.

@@ -50,13 +50,13 @@ TEST(StartupMessage, RecoveryReportsReplayedAndRemovedFrames) {
   report.frames_replayed = 3;
   report.bytes_replayed = 120;
   report.was_sealed = true;
-  EXPECT_EQ(RecoverySentence(report), "3 frames (120 bytes) replayed, clean end");
+  EXPECT_EQ(RecoverySentence(report), "3 frames (120 bytes) replayed, clean shutdown");
   report.was_sealed = false;
   report.bytes_cut = 40;
   report.cut_reason = "torn";
   EXPECT_EQ(RecoverySentence(report),
-            "3 frames (120 bytes) replayed, no clean end; an unproven last frame of 40 bytes was "
-            "cut: torn");
+            "3 frames (120 bytes) replayed, unclean shutdown; an incomplete last frame of 40 bytes "
+            "was removed: torn");
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ class SecretTest(unittest.TestCase):
         """Returns the code and the response of the owner, for a client on its loopback interface."""
         outcomes = []
 
-        def is_answered():
+        def is_served():
             owner = self.cluster.owner()
             voucher = message(_1=owner.status()["epoch"], _2=path, _3="127.0.0.1:1", _4=certificate_name)
             proof = base64.b64encode(hmac.digest(secret, voucher, "sha256") + voucher).decode()
@@ -62,7 +62,7 @@ class SecretTest(unittest.TestCase):
                     outcomes.append((error.code(), b""))
             return outcomes[-1][0] != grpc.StatusCode.UNAVAILABLE
 
-        wait_until(is_answered, READY_SECONDS, self.cluster.output)
+        wait_until(is_served, READY_SECONDS, self.cluster.output)
         return outcomes[-1]
 
     def restart_owner(self):
@@ -105,5 +105,5 @@ class SecretTest(unittest.TestCase):
         self.cluster.add()
         self.cluster.start()
         request = message(_1="POST", _2="/admin/v1/backup", _5=json.dumps({"dir": str(self.folder / "backup")}))
-        self.assertIn(b"not answered for another node", self.call_as_node(self.first_secret(), FORWARD, request)[1])
+        self.assertIn(b"cannot be forwarded from another node", self.call_as_node(self.first_secret(), FORWARD, request)[1])
         self.assertFalse((self.folder / "backup").exists())

@@ -1,0 +1,31 @@
+if(SLUICE_CORE_ONLY)
+  return()
+endif()
+
+set(SLUICE_SPEAKS_API ON)
+
+sluice_library(sluice_server
+  SOURCES
+    access_control.cc
+    access_sources.cc
+    data_directory.cc
+    declarations.cc
+    delivery_settings.cc
+    descriptor_limit.cc
+    engine_parts.cc
+    front_parts.cc
+    http_fetch.cc
+    membership.cc
+    process_stats.cc
+    readiness.cc
+    restart.cc
+    server.cc
+    settings.cc
+    shared_issuer.cc
+  DEPS
+    sluice_access sluice_admin sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka sluice_pages
+    sluice_store_rocksdb)
+
+sluice_test(server_test
+  SOURCES data_directory_test.cc descriptor_limit_test.cc part_list_test.cc settings_test.cc
+  DEPS sluice_server sluice_env_sim)

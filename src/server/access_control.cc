@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/access_control.h"
+
+#include <string>
+#include <utility>
+
+namespace sluice::server {
+namespace {
+
+std::vector<std::string> IssuersOf(const admin::AccessOptions& options) {
+  std::vector<std::string> issuers;
+  issuers.reserve(options.issuers.size());
+  for (const std::string& entry : options.issuers) {
+    issuers.push_back(admin::ParseIssuerKeys(entry)->issuer);
+  }
+  return issuers;
+}
+
+std::unique_ptr<front::StoredPolicies> PoliciesOf(const admin::AccessOptions& options,
+                                                  const AccessControl::Dependencies& parts) {
+  if (!options.iam_policies) return nullptr;
+  return std::make_unique<front::StoredPolicies>(parts.engine, parts.clock, parts.worker);
+}
+
+}  // namespace
+
+StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& settings,
+                                                              const Dependencies& dependencies) {
+  auto access = std::make_unique<AccessControl>(settings, dependencies);
+  SLUICE_RETURN_IF_ERROR(access->sources_.Load());
+  if (!settings.options.access.require_act_as) {
+    dependencies.log->Warn(
+        "act_as_not_required",
+        {{"reason",
+          "any client that can create a task or a push subscription can obtain a token for any "
+          "service account"},
+         {"advice",
+          "bind roles/iam.serviceAccountUser on projects/-/serviceAccounts/EMAIL in "
+          "access.bindings, then set access.require_act_as: true"}});
+  }
+  return access;
+}
+
+AccessControl::AccessControl(const Settings& settings, const Dependencies& dependencies)
+    : warnings_("access_refused", "who", dependencies.log, dependencies.log_writer),
+      authenticator_(IssuersOf(settings.options.access), settings.options.access.audiences,
+                     {.has_client_ca = !settings.options.access.client_ca.empty(),
+                      .email_issuers = settings.options.access.trusted_email_issuers}),
+      sources_(settings.options.access, &authenticator_, dependencies.clock, dependencies.files,
+               dependencies.log),
+      refusals_([this](const front::Refusal& refusal) { Warn(refusal); }),
+      policies_(PoliciesOf(settings.options.access, dependencies)),
+      calls_(&authenticator_, dependencies.clock, &refusals_, policies_.get(),
+             settings.options.access.require_act_as),
+      guard_({&authenticator_, dependencies.clock, &refusals_, policies_ != nullptr}) {
+  authenticator_.SetBindings(settings.config.bindings);
+}
+
+void AccessControl::Reload(const Settings& settings) {
+  authenticator_.SetBindings(settings.config.bindings);
+  calls_.queue_targets().Clear();  // the file may have changed queues
+  sources_.Refresh();
+}
+
+void AccessControl::Warn(const front::Refusal& refusal) {
+  warnings_.Warn(refusal.who, [refusal](admin::Logger& log) {
+    log.Warn("access_refused",
+             {{"who", refusal.who}, {"call", refusal.call}, {"reason", refusal.reason}});
+  });
+}
+
+}  // namespace sluice::server

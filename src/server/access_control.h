@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Connects the parts of access control, and logs the requests that it denies.
+//
+// Threading: guard, calls and stats from any thread; the rest from the server's.
+// Ownership: the dependencies outlive it. It outlives the services and the network server.
+// Failure: as access_sources.h.
+
+#include <memory>
+#include <vector>
+
+#include "access/authenticator.h"
+#include "admin/logging.h"
+#include "admin/warning_limiter.h"
+#include "engine/engine.h"
+#include "env/executor.h"
+#include "front/access/call_access.h"
+#include "front/access/entry_guard.h"
+#include "server/access_sources.h"
+#include "server/settings.h"
+
+namespace sluice::server {
+
+class AccessControl {
+ public:
+  struct Dependencies {
+    engine::Engine* engine = nullptr;
+    const env::Clock* clock = nullptr;  // real time
+    env::FileSystem* files = nullptr;
+    admin::Logger* log = nullptr;
+    env::Executor* log_writer = nullptr;
+    env::Executor* worker = nullptr;  // resumes calls that waited for a stored policy
+  };
+
+  /// Errors: INVALID_ARGUMENT naming a file.
+  static StatusOr<std::unique_ptr<AccessControl>> Start(const Settings& settings,
+                                                        const Dependencies& dependencies);
+
+  AccessControl(const Settings& settings, const Dependencies& dependencies);
+
+  /// Uses the bindings of `settings`, and reads all files that have changed.
+  void Reload(const Settings& settings);
+
+  [[nodiscard]] front::EntryGuard* guard() { return &guard_; }
+  [[nodiscard]] front::CallAccess* calls() { return &calls_; }
+  [[nodiscard]] front::RefusalStats stats() const { return refusals_.stats(); }
+
+ private:
+  void Warn(const front::Refusal& refusal);
+
+  admin::WarningLimiter warnings_;
+  access::Authenticator authenticator_;
+  AccessSources sources_;
+  front::Refusals refusals_;
+  std::unique_ptr<front::StoredPolicies> policies_;  // if they are enforced
+  front::CallAccess calls_;
+  front::EntryGuard guard_;
+};
+
+}  // namespace sluice::server

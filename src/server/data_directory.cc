@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/data_directory.h"
+
+#include "engine/backup.h"
+#include "env/posix/owner_rights.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::string_view kLockName = "LOCK";
+constexpr std::string_view kSigningKeysName = "signing-keys.json";
+
+/// Creates the directory and its parents, and syncs each parent.
+Status CreateDurably(env::FileSystem& files, const std::string& path) {
+  if (const auto stat = files.Stat(path); stat.ok()) {
+    if (stat->is_directory) return {};
+    return FailedPrecondition("{} is a file, not a directory", path);
+  }
+  const std::string parent = env::ParentPath(path);
+  if (parent != path && parent != "." && parent != "/") {
+    SLUICE_RETURN_IF_ERROR(CreateDurably(files, parent));
+  }
+  SLUICE_RETURN_IF_ERROR(files.CreateDirectory(path));
+  return files.SyncDirectory(parent);
+}
+
+Failure CannotUse(const std::string& path, const Status& status, Failure::Kind kind) {
+  return {kind, fmt::format("data directory {}: {}", path, Message(status))};
+}
+
+}  // namespace
+
+std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
+                                                         const std::string& path) {
+  if (const Status status = CreateDurably(files, path); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kOther);
+  }
+  StatusOr<std::unique_ptr<env::FileLock>> lock = files.Lock(env::JoinPath(path, kLockName));
+  if (absl::IsFailedPrecondition(lock.status())) {
+    return Failure{Failure::Kind::kDataInUse,
+                   fmt::format("data directory {} is in use: another sluice process holds {}; "
+                               "stop it, or choose another directory with --data-dir",
+                               path, env::JoinPath(path, kLockName))};
+  }
+  if (!lock.ok()) return CannotUse(path, lock.status(), Failure::Kind::kOther);
+  if (const Status status = engine::CheckBackupComplete(files, path); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kDataDamaged);
+  }
+  DataDirectory directory(path, *std::move(lock));
+  if (const Status status = CreateDurably(files, directory.log_dir()); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kOther);
+  }
+  return directory;
+}
+
+Status DataDirectory::RestrictToOwner() const {
+  Status first;
+  for (const Status& status :
+       {env::RestrictFolderToOwner(log_dir()), env::RestrictFolderToOwner(store_dir()),
+        env::RestrictToOwner(signing_keys_path())}) {
+    // At the first start only the log's directory exists.
+    if (first.ok() && !absl::IsNotFound(status)) first = status;
+  }
+  return first;
+}
+
+std::string DataDirectory::log_dir() const { return env::JoinPath(path_, engine::kLogDirName); }
+std::string DataDirectory::signing_keys_path() const {
+  return env::JoinPath(path_, kSigningKeysName);
+}
+std::string DataDirectory::store_dir() const { return env::JoinPath(path_, engine::kStoreDirName); }
+
+}  // namespace sluice::server

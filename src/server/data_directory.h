@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The data directory of a server. It is created if it does not exist, and locked as long as this
+// object exists, so that two servers never write to it.
+//   LOCK     the lock file; remains after the server has stopped
+//   log/     the log (src/log)
+//   store/   RocksDB (src/store)
+//   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
+// Only the server's user can read its content. The directory itself keeps the mode with which it
+// was created.
+//
+// Threading: one thread. Failure: see Open.
+
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "env/file_system.h"
+#include "server/failure.h"
+
+namespace sluice::server {
+
+class DataDirectory {
+ public:
+  /// Failures: kDataInUse if another process has locked it; kDataDamaged for an incomplete backup;
+  /// kOther for I/O errors.
+  static std::variant<DataDirectory, Failure> Open(env::FileSystem& files, const std::string& path);
+
+  /// Removes the permissions of other users from the data, which a copy made with other tools may
+  /// have. Errors: PERMISSION_DENIED for files of another user.
+  Status RestrictToOwner() const;
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::string log_dir() const;
+  [[nodiscard]] std::string store_dir() const;
+  [[nodiscard]] std::string signing_keys_path() const;
+
+ private:
+  DataDirectory(std::string path, std::unique_ptr<env::FileLock> lock)
+      : path_(std::move(path)), lock_(std::move(lock)) {}
+
+  std::string path_;
+  std::unique_ptr<env::FileLock> lock_;
+};
+
+}  // namespace sluice::server

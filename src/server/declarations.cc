@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/declarations.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace sluice::server {
+
+admin::ApplyReport ApplyDeclaredQueues(const admin::Config& config, engine::Engine& engine,
+                                       admin::Logger& log) {
+  admin::ApplyReport report = admin::ApplyQueues(config, engine);
+  for (const admin::QueueChange& change : report.changes) {
+    const bool is_new = change.kind == admin::QueueChange::Kind::kCreated;
+    log.Info(is_new ? "queue_created" : "queue_updated",
+             {{"queue", change.name.ToString()},
+              {"changes", fmt::format("{}", fmt::join(change.details, ", "))}});
+  }
+  for (const std::string& failure : report.failures) {
+    log.Error("queue_not_applied", {{"reason", failure}});
+  }
+  return report;
+}
+
+void ApplyDeclaredMessaging(const admin::Config& config, engine::Engine& engine,
+                            admin::Logger& log) {
+  const admin::MessagingReport report = admin::ApplyMessaging(config.messaging, engine);
+  for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
+  for (const std::string& name : report.updated) log.Info("resource_updated", {{"name", name}});
+  for (const std::string& failure : report.failures) {
+    log.Error("resource_refused", {{"reason", failure}});
+  }
+}
+
+void WarnOfUnlistedAccounts(const admin::Config& config, const admin::ServerOptions& options,
+                            admin::Logger& log) {
+  const std::vector<std::string>& listed = options.tokens_service_accounts;
+  if (listed.empty()) return;
+  std::map<std::string, std::string> unlisted;  // by resource
+  const auto check = [&](const auto& resource, const std::string& email) {
+    if (email.empty() || std::ranges::find(listed, email) != listed.end()) return;
+    unlisted[resource.ToString()] = email;
+  };
+  for (const admin::QueueDeclaration& queue : config.queues) {
+    if (queue.settings.targets == nullptr) continue;
+    check(queue.name, queue.settings.targets->oauth_email.value_or(""));
+    check(queue.name, queue.settings.targets->oidc_email.value_or(""));
+  }
+  for (const admin::SubscriptionDeclaration& each : config.messaging.subscriptions) {
+    if (each.config.push) check(each.name, each.config.push->service_account_email);
+  }
+  for (const auto& [name, account] : unlisted) {
+    log.Warn(
+        "service_account_not_listed",
+        {{"name", name}, {"account", account}, {"advice", "add it to tokens.service_accounts"}});
+  }
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Starts the engine and the parts that it uses.
+
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "admin/attempt_log.h"
+#include "dispatch/app_engine.h"
+#include "env/memory/file_system.h"
+#include "front/pubsub/methods.h"
+#include "front/tasks/locations.h"
+#include "front/tasks/operations.h"
+#include "front/tasks/service.h"
+#include "server/parts.h"
+#include "server/shared_issuer.h"
+#include "sluice/env/system.h"
+#include "store/model_store.h"
+#include "store/rocksdb_store.h"
+
+namespace sluice::server {
+namespace {
+
+/// The first start waits until this segment is zeroed. Later ones are prepared in the background.
+constexpr std::uint64_t kFirstSegmentBytes = std::uint64_t{1} << 20;
+
+env::ThreadPool* MakeThread(PartObjects& objects, const char* name) {
+  return objects.Make<env::ThreadPool>(env::ThreadPool::Options{.name = name});
+}
+
+void OpenMemory(Context& context, PartObjects& objects) {
+  auto* files = objects.Make<env::MemoryFileSystem>();
+  auto* engine = context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
+  engine->files = files;
+  engine->log_dir = "log";
+  engine->store = std::make_unique<store::ModelStore>();
+  const Status status = files->CreateDirectory(engine->log_dir);
+  SLUICE_CHECK(status.ok(), Message(status));
+}
+
+std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
+  auto opened = DataDirectory::Open(*context.host.files, context.options.data_dir);
+  if (auto* failure = std::get_if<Failure>(&opened)) return std::move(*failure);
+  context.data = objects.Make<DataDirectory>(std::get<DataDirectory>(std::move(opened)));
+  const DataDirectory& data = *context.data;
+  if (const Status status = data.RestrictToOwner(); !status.ok()) {
+    context.host.log->Warn("data_open_to_others", {{"reason", Message(status)}});
+  }
+  StatusOr<std::unique_ptr<store::Store>> store = store::OpenRocksDb({.path = data.store_dir()});
+  if (!store.ok()) {
+    return Failure{absl::IsFailedPrecondition(store.status()) ? Failure::Kind::kDataInUse
+                                                              : DataFailure(store.status()).kind,
+                   fmt::format("store {}: {}", data.store_dir(), Message(store.status()))};
+  }
+  auto* engine = context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
+  engine->files = context.host.files;
+  engine->log_dir = data.log_dir();
+  engine->store = *std::move(store);
+  engine->backup_files.push_back(data.signing_keys_path());
+  return std::nullopt;
+}
+
+/// The methods that fault rules may name. A rule applies to every API that has the name.
+std::vector<std::string> FaultMethodNames() {
+  std::set<std::string> names;
+  for (const auto methods : {front::TasksServiceV2::Methods(), front::LocationsService::Methods(),
+                             front::OperationsService::Methods()}) {
+    for (const front::Method& method : methods) names.emplace(method.name);
+  }
+  for (const front::Method* method : front::method::kPubsubMethods) names.emplace(method->name);
+  return {names.begin(), names.end()};
+}
+
+dispatch::TargetOptions TargetOptionsOf(const admin::ServerOptions& options) {
+  dispatch::TargetOptions targets;
+  StatusOr<dispatch::AppEngineTable> table =
+      dispatch::MakeAppEngineTable(options.app_engine_targets);
+  SLUICE_CHECK(table.ok(), "the option was checked when it was set");
+  targets.app_engine = *std::move(table);
+  targets.app_engine_deadline = options.app_engine_dispatch_deadline;
+  targets.empty_override_clears = options.dispatch_empty_override_clears;
+  return targets;
+}
+
+engine::Options EngineOptionsOf(const Context& context) {
+  const admin::ServerOptions& options = context.options;
+  engine::Options engine;
+  engine.is_dispatching = false;  // until the port is bound
+  engine.is_time_virtual = options.virtual_time;
+  engine.limits = options.limits;
+  engine.message_limits = options.message_limits;
+  engine.log.durability = options.durability;
+  engine.log.segment_bytes_first = kFirstSegmentBytes;
+  engine.log.executor = context.log_preallocator;
+  engine.log.clock = context.host.clock;
+  engine.log.new_log_id = env::SystemRandom().Bits();
+  engine.log.accept_loss_at = options.accept_log_loss;
+  return engine;
+}
+
+engine::Engine::Dependencies TakeEngineDependencies(Context& context) {
+  engine::Engine::Dependencies dependencies = std::move(*context.engine_dependencies);
+  dependencies.clock = context.clock;
+  dependencies.push_dispatcher = context.push_sender;
+  dependencies.listener = context.readiness;
+  dependencies.random_seed = env::SystemRandom().Bits();
+  return dependencies;
+}
+
+}  // namespace
+
+std::optional<Failure> OpenStorage(Context& context, PartObjects& objects) {
+  if (context.options.in_memory) {
+    OpenMemory(context, objects);
+  } else if (auto failure = OpenDisk(context, objects)) {
+    return failure;
+  }
+  context.log_preallocator = MakeThread(objects, "log-zeros");
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects) {
+  if (context.options.virtual_time) {
+    context.clock = context.virtual_clock = objects.Make<env::VirtualClock>(context.start_time);
+  }
+  if (context.options.enable_fault_injection) {
+    context.faults = objects.Make<admin::FaultInjector>(context.clock, context.options.fault_seed,
+                                                        FaultMethodNames());
+  }
+  const std::initializer_list<std::span<const front::Method>> services = {
+      front::TasksServiceV2::Methods(), front::TasksServiceV2Beta3::Methods(),
+      front::LocationsService::Methods(), front::OperationsService::Methods()};
+  context.rpc_recorder = objects.Make<admin::RpcRecorder>(services, front::method::kPubsubMethods);
+  return std::nullopt;
+}
+
+std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
+  dispatch::KeyRing::Options keys;
+  keys.life_time = context.options.tokens_key_lifetime;
+  if (context.data != nullptr) {
+    keys.files = context.host.files;
+    keys.path = context.data->signing_keys_path();
+  }
+  if (context.options.cluster.is_on()) {
+    keys.share = [&context](std::string text) {
+      return ShareSigningKeys(context.membership->node(), std::move(text));
+    };
+  }
+  StatusOr<std::unique_ptr<dispatch::KeyRing>> ring = dispatch::KeyRing::Open(std::move(keys));
+  if (!ring.ok()) return DataFailure(ring.status());
+  context.keys = ring->get();
+  context.issuer = objects.Make<dispatch::TokenIssuer>(
+      dispatch::TokenIssuer::Dependencies{*std::move(ring), context.host.clock});
+  context.token_worker = MakeThread(objects, "tokens");
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
+  const admin::ServerOptions& options = context.options;
+  const dispatch::DispatchTokens tokens{context.issuer, context.token_worker};
+  dispatch::HttpClient::Options client = context.settings.delivery;
+  client.in_flight_max =
+      static_cast<std::size_t>(options.limits.in_flight_max) + core::kForcedAttemptsMax;
+  context.dispatcher =
+      objects.Make<dispatch::TaskDispatcher>(client, TargetOptionsOf(options), tokens);
+  client.in_flight_max = options.message_limits.pushes_max;
+  context.push_sender = objects.Make<dispatch::PushSender>(client, tokens);
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
+  context.log_writer = MakeThread(objects, "log-writer");
+  context.readiness = objects.Make<Readiness>(*context.host.log, *context.log_writer);
+  context.engine_dependencies->dispatcher =
+      objects.Make<admin::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
+  context.worker = MakeThread(objects, "worker");
+  context.schema_worker = MakeThread(objects, "schemas");
+  context.backup_worker = MakeThread(objects, "backup");
+  return std::nullopt;
+}
+
+std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
+  const admin::ServerOptions& options = context.options;
+  const auto open = options.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
+  auto opened = open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
+  if (!opened.ok()) {
+    return DataFailure(options.in_memory ? "memory" : options.data_dir, opened.status());
+  }
+  context.engine = objects.Own(*std::move(opened));
+  if (context.virtual_clock != nullptr) {
+    context.clock_registration =
+        context.virtual_clock->OnAdvance([&context] { context.engine->ClockMoved(); });
+  }
+  return std::nullopt;
+}
+
+std::optional<Failure> JoinCluster(Context& context, PartObjects& objects) {
+  auto membership = std::make_unique<Membership>(
+      context.options,
+      Membership::Dependencies{context.host.process, context.readiness, context.host.log,
+                               context.log_writer, context.host.version});
+  if (auto failure = membership->Join(EngineOptionsOf(context), TakeEngineDependencies(context),
+                                      &context.recovery)) {
+    return failure;
+  }
+  context.engine = &membership->engine();
+  context.router = membership->router();
+  context.cluster_api = &membership->api();
+  context.membership = objects.Own(std::move(membership));
+  return std::nullopt;
+}
+
+}  // namespace sluice::server

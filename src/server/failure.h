@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Why a server cannot start or continue. Each kind has an exit code (docs/reference/cli.md).
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "sluice/status.h"
+
+namespace sluice::server {
+
+struct Failure {
+  enum class Kind : std::uint8_t { kOther, kSettings, kDataInUse, kDataDamaged };
+
+  Kind kind = Kind::kOther;
+  std::string message;
+};
+
+/// An error from the log, the store or the journal.
+[[nodiscard]] inline Failure DataFailure(const Status& status) {
+  const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
+  return {is_damage ? Failure::Kind::kDataDamaged : Failure::Kind::kOther,
+          std::string(Message(status))};
+}
+
+/// The data in `where` could not be opened.
+[[nodiscard]] inline Failure DataFailure(std::string_view where, const Status& status) {
+  return {DataFailure(status).kind, fmt::format("data in {}: {}", where, Message(status))};
+}
+
+/// Something that the settings name could not be used.
+[[nodiscard]] inline Failure SettingsFailure(const Status& status) {
+  const bool is_invalid = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
+  return {is_invalid ? Failure::Kind::kSettings : Failure::Kind::kOther,
+          std::string(Message(status))};
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Starts the parts between the port and the engine.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "admin/issuer_api.h"
+#include "front/pubsub/grpc.h"
+#include "front/pubsub/rest.h"
+#include "front/rest/firebase_rest.h"
+#include "front/rest/tasks_rest.h"
+#include "front/tasks/grpc.h"
+#include "front/tasks/locations.h"
+#include "front/tasks/operations.h"
+#include "front/tasks/service.h"
+#include "pages/pages.h"
+#include "server/parts.h"
+#include "server/process_stats.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::size_t kRequestSlack = std::size_t{2} << 20;
+/// Short, because the clients of a stopping node are better served by another one.
+constexpr Duration kNodeDrainDeadline = absl::Milliseconds(250);
+
+front::net::ServerOptions PortOptionsOf(const Context& context) {
+  const admin::ServerOptions& options = context.options;
+  front::net::ServerOptions port;
+  // Both protocols accept more than the largest publish, so that the API reports the error.
+  const std::size_t publish_bytes_max = options.pubsub.publish_bytes_max;
+  const std::size_t in_base64 = publish_bytes_max / 3 * 4;
+  port.grpc.receive_bytes_max =
+      std::max(port.grpc.receive_bytes_max, static_cast<int>(publish_bytes_max + kRequestSlack));
+  port.http.body_bytes_max = std::max(port.http.body_bytes_max, in_base64 + kRequestSlack);
+  port.listen.clear();
+  for (const admin::ListenAddress& address : options.listen) {
+    port.listen.push_back(address.ToString());
+  }
+  if (!options.tls_cert.empty()) {
+    port.tls = front::net::TlsFiles{options.tls_cert, options.tls_key, options.access.client_ca};
+  }
+  port.is_remote_plaintext_allowed = options.allow_plaintext_remote;
+  port.connections.connections_max = context.host.connections_max;
+  port.drain_deadline = options.cluster.is_on() ? kNodeDrainDeadline : options.shutdown_grace;
+  return port;
+}
+
+/// Uses parts that start after the admin API, which refuses requests until the server is ready.
+admin::MetricsInput CollectStats(const Context& context) {
+  admin::MetricsInput input;
+  input.dispatch = context.dispatcher->stats();
+  input.connections = context.port->stats();
+  if (context.access != nullptr) input.refusals = context.access->stats();
+  input.rpcs = context.rpc_recorder->Read();
+  input.rpcs_open = context.rpc_recorder->open_count();
+  if (context.faults != nullptr) input.fault_calls_held = context.faults->held_count();
+  if (context.cluster_api != nullptr) input.cluster = context.cluster_api->stats();
+  input.process = ReadProcessStats(context.start_time);
+  input.version = context.host.version;
+  return input;
+}
+
+struct ApiServices {
+  front::TasksServiceV2* tasks = nullptr;
+  front::TasksServiceV2Beta3* tasks_beta = nullptr;
+  front::LocationsService* locations = nullptr;
+  front::OperationsService* operations = nullptr;
+  front::PubsubServices* pubsub = nullptr;
+  front::FirebaseTasks* firebase = nullptr;
+};
+
+ApiServices MakeServices(const Context& context, PartObjects& objects) {
+  const admin::ServerOptions& options = context.options;
+  front::CallAccess* const access = context.access == nullptr ? nullptr : context.access->calls();
+  const front::TasksDependencies tasks{context.engine,
+                                       context.clock,
+                                       context.faults,
+                                       context.rpc_recorder,
+                                       options.tokens_service_accounts,
+                                       access};
+  // The key is read on first use, since a standby has no engine yet.
+  const auto* ack_ids =
+      objects.Make<front::AckIdSealer>([&context] { return context.engine->identity_key(); });
+  front::PubsubOptions pubsub = options.pubsub;
+  // Virtual time does not advance while a pull waits.
+  if (options.virtual_time) pubsub.pull_wait = absl::ZeroDuration();
+
+  ApiServices services;
+  services.tasks = objects.Make<front::TasksServiceV2>(tasks);
+  services.tasks_beta = objects.Make<front::TasksServiceV2Beta3>(tasks);
+  services.locations = objects.Make<front::LocationsService>(tasks, options.locations);
+  services.operations = objects.Make<front::OperationsService>(tasks);
+  services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
+      context.engine, context.clock, context.schema_worker, context.faults, context.rpc_recorder,
+      ack_ids, pubsub, access, options.tokens_service_accounts});
+  services.firebase =
+      objects.Make<front::FirebaseTasks>(services.tasks, options.firebase_functions_url);
+  return services;
+}
+
+std::unique_ptr<front::RestApi> MakeRestApi(const ApiServices& services, env::Executor* worker,
+                                            std::size_t request_bytes_max) {
+  auto rest = std::make_unique<front::RestApi>(worker, request_bytes_max);
+  front::AddPubsub(services.pubsub, rest.get());
+  front::AddTasks(services.tasks, rest.get());
+  front::AddTasks(services.tasks_beta, rest.get());
+  front::AddLocations(services.locations, rest.get());
+  services.firebase->AddTo(rest.get());
+  front::AddOperations(services.operations, rest.get());
+  return rest;
+}
+
+net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& context) {
+  net::GrpcMethods methods;
+  front::AddTasks(services.tasks, &methods);
+  front::AddTasks(services.tasks_beta, &methods);
+  front::AddLocations(services.locations, &methods);
+  front::AddOperations(services.operations, &methods);
+  front::AddPubsub(services.pubsub, &methods);
+  if (context.access != nullptr) methods.SetGuard(context.access->guard());
+  if (context.router == nullptr) return methods;
+  return context.router->Wrap(std::move(methods),
+                              std::bind_front(&HttpRoutes::HandleForwarded, context.routes));
+}
+
+}  // namespace
+
+std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
+  context.history = objects.Make<admin::History>(*context.engine, *context.host.clock);
+  admin::HttpApi::Dependencies api;
+  api.engine = context.engine;
+  api.clock = context.clock;
+  api.virtual_clock = context.virtual_clock;
+  api.faults = context.faults;
+  api.collect_stats = [&context] { return CollectStats(context); };
+  api.history = context.history;
+  api.worker = context.worker;
+  api.backup_worker = context.backup_worker;
+  api.log = context.host.log;
+  api.outbound_policy = context.settings.delivery.policy;
+  api.cluster = context.cluster_api;
+  context.admin_api = objects.Make<admin::HttpApi>(std::move(api));
+  return std::nullopt;
+}
+
+std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects) {
+  StatusOr<std::unique_ptr<AccessControl>> access = AccessControl::Start(
+      context.settings, {context.engine, context.host.clock, context.host.files, context.host.log,
+                         context.log_writer, context.worker});
+  if (!access.ok()) return SettingsFailure(access.status());
+  context.access = objects.Own(*std::move(access));
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
+  const admin::ServerOptions& options = context.options;
+  const ApiServices services = MakeServices(context, objects);
+  auto* issuer_api = objects.Make<admin::IssuerApi>(context.issuer, context.worker);
+  const pages::Pages* ui = nullptr;
+  if (options.ui != admin::UiMode::kOff) {
+    ui = objects.Make<pages::Pages>(context.host.version, options.ui == admin::UiMode::kReadOnly);
+  }
+  context.routes = objects.Make<HttpRoutes>(
+      options.web,
+      std::bind_front(MakeRestApi, services, context.worker,
+                      PortOptionsOf(context).http.body_bytes_max),
+      issuer_api, context.admin_api, context.access == nullptr ? nullptr : context.access->guard(),
+      ui, context.router);
+  context.methods = objects.Make<net::GrpcMethods>(MakeGrpcMethods(services, context));
+  return std::nullopt;
+}
+
+std::optional<Failure> OpenPort(Context& context, PartObjects& objects) {
+  front::net::ServerOptions options = PortOptionsOf(context);
+  // The issuer's URL may contain the port, and the first request may already need a token. A
+  // standby replaces the URL when it takes over.
+  options.on_bound = [&context](std::uint16_t number) {
+    context.issuer->SetIssuer(admin::IssuerUrl(context.options, number));
+  };
+  auto port = front::net::Server::Start(options, std::move(*context.methods), context.routes);
+  if (!port.ok()) return SettingsFailure(port.status());
+  context.port = objects.Own(*std::move(port));
+  return std::nullopt;
+}
+
+}  // namespace sluice::server

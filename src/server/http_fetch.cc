@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/http_fetch.h"
+
+#include <curl/curl.h>
+
+#include <memory>
+#include <utility>
+
+#include "dispatch/curl_trust.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr long kConnectSecondsMax = 5;
+
+struct FetchState {
+  const FetchRequest* request = nullptr;
+  FetchResponse response = {};
+};
+
+std::size_t AppendToBody(char* data, std::size_t size, std::size_t count, void* state) {
+  auto& [request, response] = *static_cast<FetchState*>(state);
+  if (response.body.size() + size * count > request->response_bytes_max) return 0;  // aborts
+  response.body.append(data, size * count);
+  return size * count;
+}
+
+int AbortIfCancelled(void* state, curl_off_t /*to_receive*/, curl_off_t /*received*/,
+                     curl_off_t /*to_send*/, curl_off_t /*sent*/) {
+  return static_cast<FetchState*>(state)->request->is_cancelled() ? 1 : 0;
+}
+
+void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
+  ::curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+  ::curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+  ::curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, kConnectSecondsMax);
+  if (request.timeout.has_value()) {
+    const long milliseconds = absl::ToInt64Milliseconds(*request.timeout);
+    ::curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds);
+  }
+  if (!request.may_use_proxy) ::curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  dispatch::SetTrustedCertificates(curl);
+  if (!request.verifies_host_name) ::curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+  if (!request.certificate_file.empty()) {
+    ::curl_easy_setopt(curl, CURLOPT_SSLCERT, request.certificate_file.c_str());
+    ::curl_easy_setopt(curl, CURLOPT_SSLKEY, request.certificate_key_file.c_str());
+  }
+}
+
+}  // namespace
+
+StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, &::curl_slist_free_all);
+  const std::unique_ptr<CURL, void (*)(CURL*)> handle(::curl_easy_init(), &::curl_easy_cleanup);
+  CURL* const curl = handle.get();
+  SLUICE_CHECK(curl != nullptr, "libcurl allocates a handle");
+  for (const std::string& header : request.headers) {
+    headers.reset(::curl_slist_append(headers.release(), header.c_str()));
+    SLUICE_CHECK(headers != nullptr, "libcurl allocates a header");
+  }
+  SetConnectionOptions(curl, request);
+  ::curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
+  ::curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);
+  ::curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
+  if (request.body.has_value()) {
+    ::curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE,
+                       static_cast<curl_off_t>(request.body->size()));
+    ::curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request.body->data());
+  }
+  FetchState state{&request};
+  ::curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, &AppendToBody);
+  ::curl_easy_setopt(curl, CURLOPT_WRITEDATA, &state);
+  if (request.is_cancelled) {
+    ::curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+    ::curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &AbortIfCancelled);
+    ::curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &state);
+  }
+  const CURLcode code = ::curl_easy_perform(curl);
+  if (code == CURLE_WRITE_ERROR) return absl::ResourceExhaustedError("the response is too large");
+  if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
+  if (code != CURLE_OK) return absl::UnknownError(::curl_easy_strerror(code));
+  ::curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &state.response.http_status);
+  return std::move(state.response);
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Routes HTTP requests to the REST APIs, the token issuer, the admin API and the web pages, after
+// the check of host name and origin (front/net/web_access.h) and, with access control, of the
+// client. A standby then forwards requests that are not about itself.
+//
+// The REST APIs are built on first use: their routes come from the descriptors of the
+// APIs, which take some milliseconds to build.
+//
+// Threading: as its handlers.
+// Ownership: the handlers outlive this; the REST APIs belong to it.
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "admin/cluster_api.h"
+#include "admin/http_api.h"
+#include "admin/issuer_api.h"
+#include "admin/json_response.h"
+#include "front/access/entry_guard.h"
+#include "front/cluster/router.h"
+#include "front/net/web_access.h"
+#include "front/rest/rest_api.h"
+#include "pages/pages.h"
+
+namespace sluice::server {
+
+class HttpRoutes final : public front::net::HttpHandler {
+ public:
+  using MakeRest = std::function<std::unique_ptr<front::RestApi>()>;
+
+  /// `make_rest` is called at most once, on the thread of a request. `guard` is null without access
+  /// control, `pages` when they are disabled, `router` without a cluster.
+  HttpRoutes(front::net::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
+             admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
+             front::cluster::Router* router)
+      : access_(std::move(access)),
+        guard_(guard),
+        make_rest_(std::move(make_rest)),
+        issuer_(issuer),
+        admin_(admin),
+        pages_(pages),
+        router_(router) {}
+
+  void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override {
+    front::net::HttpResponder shared = access_.WithCorsHeaders(request, std::move(responder));
+    if (!IsPublic(request)) {
+      if (std::optional<front::net::HttpResponse> response = access_.Answer(request)) {
+        return shared.Send(*std::move(response));
+      }
+    }
+    // Nodes call each other by gRPC only.
+    if (router_ != nullptr && request.FindHeader(front::cluster::kProofHeader) != nullptr) {
+      return shared.Send(admin::ErrorResponse(front::cluster::Unproven()));
+    }
+    Admit(std::move(request), std::move(shared));
+  }
+
+  /// For a request from a standby, which has checked host name and origin.
+  void HandleForwarded(front::net::HttpRequest request, front::net::HttpResponder responder) {
+    if (admin::HttpApi::IsAboutNode(request.path)) {
+      return responder.Send(admin::ErrorResponse(
+          FailedPrecondition("{} cannot be forwarded from another node", request.path)));
+    }
+    Admit(std::move(request), std::move(responder));
+  }
+
+  std::optional<front::net::HttpResponse> RefusePage(
+      const front::net::HttpRequest& header) override {
+    return access_.Answer(header);
+  }
+
+ private:
+  [[nodiscard]] bool IsForPages(const front::net::HttpRequest& request) const {
+    return pages_ != nullptr && pages::Pages::Owns(request.path);
+  }
+
+  /// Paths that return only health or public data. Load balancers send health checks with their own
+  /// host names, and handlers request the keys by the issuer's name.
+  [[nodiscard]] bool IsPublic(const front::net::HttpRequest& request) const {
+    const bool is_read = request.method == "GET" || request.method == "HEAD";
+    return is_read && (request.path == "/" || request.path == "/healthz" ||
+                       admin::IssuerApi::Owns(request.path) || IsForPages(request));
+  }
+
+  bool IsForApi(std::string_view path) {
+    return !admin::IssuerApi::Owns(path) && !admin::HttpApi::Owns(path) && Rest().Owns(path);
+  }
+
+  /// A standby serves "/" for liveness checks, and its own view of a cluster that has no owner.
+  [[nodiscard]] bool IsForOtherNode(std::string_view path) const {
+    return router_ != nullptr && !router_->is_serving() && path != "/" &&
+           path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
+  }
+
+  void Admit(front::net::HttpRequest request, front::net::HttpResponder responder) {
+    if (guard_ != nullptr) {
+      if (std::optional<front::net::HttpResponse> refusal =
+              guard_->Refuse(&request, IsForApi(request.path))) {
+        return responder.Send(*std::move(refusal));
+      }
+    }
+    Route(std::move(request), std::move(responder));
+  }
+
+  void Route(front::net::HttpRequest request, front::net::HttpResponder responder) {
+    if (IsForOtherNode(request.path)) {
+      router_->Forward(std::move(request), std::move(responder));
+    } else if (IsForPages(request)) {
+      responder.Send(pages_->Answer(request));
+    } else if (request.path == "/" && request.method == "GET") {
+      if (pages_ != nullptr && pages::Pages::IsBrowser(request)) {
+        return responder.Send(pages::Pages::RedirectToPages());
+      }
+      // Clients of the Pub/Sub emulator use this to detect it.
+      responder.Send({.status = 200, .content_type = "text/plain", .headers = {}, .body = "Ok"});
+    } else if (admin::IssuerApi::Owns(request.path)) {
+      issuer_->Handle(std::move(request), std::move(responder));
+    } else if (IsForApi(request.path)) {
+      Rest().Handle(std::move(request), std::move(responder));
+    } else {
+      admin_->Handle(std::move(request), std::move(responder));
+    }
+  }
+
+  front::RestApi& Rest() {
+    std::call_once(is_rest_made_, [this] { rest_ = make_rest_(); });
+    return *rest_;
+  }
+
+  const front::net::WebAccess access_;
+  front::EntryGuard* const guard_;
+  const MakeRest make_rest_;
+  std::once_flag is_rest_made_;
+  std::unique_ptr<front::RestApi> rest_;
+  admin::IssuerApi* const issuer_;
+  admin::HttpApi* const admin_;
+  const pages::Pages* const pages_;
+  front::cluster::Router* const router_;
+};
+
+}  // namespace sluice::server

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/membership.h"
+
+#include <string_view>
+#include <utility>
+
+#include "journal/kafka_journal.h"
+#include "net/tls_client_context.h"
+
+namespace sluice::server {
+namespace {
+
+journal::MemberOptions MemberOptionsOf(const admin::ServerOptions& options) {
+  return {.cluster = options.cluster.name,
+          .address = admin::AdvertisedAddress(options).ToString(),
+          .lease = options.cluster.lease,
+          .linger = options.cluster.linger,
+          .format_max = options.cluster.format,
+          .may_adopt = options.cluster.adopt};
+}
+
+StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const admin::ServerOptions& options,
+                                                    std::string_view version) {
+  front::cluster::LinkOptions link;
+  link.self = {admin::AdvertisedAddress(options).ToString(), std::string(version),
+               options.cluster.format};
+  link.wait_max = 2 * options.cluster.lease + absl::Seconds(1);  // outlasts a takeover
+  if (options.tls_cert.empty()) return link;
+  auto tls = net::TlsClientContext::Make(options.cluster.ca);
+  if (!tls.ok()) return InvalidArgument("cluster.ca: {}", Message(tls.status()));
+  link.secure = net::TlsClientContext::ConnectWith(*std::move(tls), "h2");
+  return link;
+}
+
+void LogChange(const engine::ClusterView& from, const engine::ClusterView& to, admin::Logger& log) {
+  if (to.epoch != from.epoch || to.owner != from.owner || to.format != from.format) {
+    log.Info("cluster_changed", {{"owner", to.owner}, {"epoch", to.epoch}, {"format", to.format}});
+  }
+  if (from.foreign_records == 0 && to.foreign_records > 0) {
+    log.Warn("journal_has_foreign_records", {{"effect", "they are skipped"}});
+  }
+  if (!from.is_owner || !to.is_owner || from.has_lease == to.has_lease) return;
+  if (to.has_lease) return log.Info("lease_back");
+  log.Warn("lease_lost", {{"effect", "calls wait for the journal; the server is not ready"}});
+}
+
+}  // namespace
+
+front::cluster::Router* Membership::router() {
+  const env::MutexLock lock(mutex_);
+  return router_.get();
+}
+
+void Membership::DestroyRouter() {
+  const env::MutexLock lock(mutex_);
+  router_.reset();
+}
+
+std::optional<Failure> Membership::Join(const engine::Options& engine,
+                                        engine::Engine::Dependencies dependencies,
+                                        log::RecoveryReport* report) {
+  auto link = LinkOptionsOf(options_, parts_.version);
+  if (!link.ok()) return SettingsFailure(link.status());
+  auto loop = net::LoopThread::Start();
+  if (!loop.ok()) return SettingsFailure(loop.status());
+  auto journal = journal::OpenKafkaJournal({.url = options_.cluster.journal,
+                                            .properties_file = options_.cluster.journal_properties,
+                                            .skips_topic_check = options_.cluster.skip_topic_check,
+                                            .warn = [parts = parts_](std::string_view text) {
+                                              parts.log_writer->Post(
+                                                  [log = parts.log, warning = std::string(text)] {
+                                                    log->Warn("journal", {{"warning", warning}});
+                                                  });
+                                            }});
+  if (!journal.ok()) return SettingsFailure(journal.status());
+  parts_.readiness->SetActive(false);
+  auto node = engine::ClusterNode::Open(
+      MemberOptionsOf(options_), engine,
+      {*std::move(journal), this, &random_, std::move(dependencies)}, report);
+  if (!node.ok()) return DataFailure(options_.data_dir, node.status());
+  node_ = *std::move(node);
+  engine_ = std::make_unique<NodeEngine>(node_.get());
+
+  const env::MutexLock lock(mutex_);
+  router_ =
+      std::make_unique<front::cluster::Router>(*std::move(link), node_.get(), *std::move(loop));
+  api_ = std::make_unique<admin::ClusterApi>(admin::ClusterApi::Dependencies{
+      options_.cluster.name, node_.get(), router_.get(),
+      [this](std::string successor) { BeginHandOver(std::move(successor)); }});
+  return std::nullopt;
+}
+
+void Membership::BeginServing() {
+  const env::MutexLock lock(mutex_);
+  router_->BeginServing();
+  parts_.readiness->SetActive(seen_.has_lease);
+}
+
+void Membership::BeginHandOver(std::string successor) {
+  const env::MutexLock lock(mutex_);
+  successor_ = std::move(successor);
+  parts_.process->OnHandOver();
+}
+
+void Membership::PrepareStop() {
+  router()->link().BeginDrain();
+  if (!router()->is_serving()) return;
+  env::MutexLock lock(mutex_);
+  std::string successor = successor_;
+  lock.Unlock();
+  node_->PrepareHandOver(std::move(successor), options_.shutdown_grace);
+}
+
+void Membership::OnChanged(const engine::ClusterView& view) {
+  const env::MutexLock lock(mutex_);
+  const engine::ClusterView before = std::exchange(seen_, view);
+  parts_.log_writer->Post([before, view, log = parts_.log] { LogChange(before, view, *log); });
+  if (router_ == nullptr) return;
+  router_->link().Wake();
+  parts_.readiness->SetActive(router_->is_serving() && view.has_lease);
+  if (view.is_owner && !before.is_owner) parts_.process->OnElected();
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Connects the parts that make a server a node of a cluster: journal, node, router and admin API.
+// Logs changes of the cluster, and tells the process when it has to act.
+//
+// Threading: from the server's thread; its parts from any.
+// Ownership: the dependencies outlive it. It outlives the services and the network server.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "admin/cluster_api.h"
+#include "admin/logging.h"
+#include "admin/server_options.h"
+#include "engine/cluster_node.h"
+#include "env/executor.h"
+#include "front/cluster/router.h"
+#include "server/failure.h"
+#include "server/node_engine.h"
+#include "server/readiness.h"
+#include "sluice/env/mutex.h"
+#include "sluice/env/system.h"
+
+namespace sluice::server {
+
+/// What a node needs of its process. Called on any thread.
+class NodeProcess {
+ public:
+  /// The process must call Server::TakeOver. Must not block.
+  virtual void OnElected() = 0;
+  /// The process must call Server::Stop, and then restart. Must not block.
+  virtual void OnHandOver() = 0;
+  /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
+  virtual void OnFailed(const Status& status) = 0;
+
+ protected:
+  ~NodeProcess() = default;
+};
+
+class Membership final : private engine::ClusterListener {
+ public:
+  struct Dependencies {
+    NodeProcess* process = nullptr;
+    Readiness* readiness = nullptr;
+    admin::Logger* log = nullptr;
+    env::Executor* log_writer = nullptr;
+    std::string_view version;
+  };
+
+  Membership(const admin::ServerOptions& options, const Dependencies& dependencies)
+      : options_(options), parts_(dependencies) {}
+  Membership(const Membership&) = delete;
+  Membership& operator=(const Membership&) = delete;
+  ~Membership() override { DestroyRouter(); }
+
+  /// Follows the journal as a standby. Failures: kSettings for settings and topics that do not fit,
+  /// kDataDamaged for data that the journal does not continue, otherwise kOther.
+  std::optional<Failure> Join(const engine::Options& engine,
+                              engine::Engine::Dependencies dependencies,
+                              log::RecoveryReport* report);
+
+  // --- After Join ---
+
+  /// Calls are served here from now on. Requires: the engine has taken over.
+  void BeginServing();
+  /// On the owner, waits up to `shutdown_grace` for attempts in flight, while still serving calls.
+  void PrepareStop();
+  /// Cancels the calls to the owner. The router and the node call each other from their threads, so
+  /// this precedes the node's destruction. Idempotent.
+  void DestroyRouter();
+
+  [[nodiscard]] engine::ClusterNode& node() { return *node_; }
+  [[nodiscard]] NodeEngine& engine() { return *engine_; }
+  [[nodiscard]] front::cluster::Router* router();
+  [[nodiscard]] const admin::ClusterApi& api() const { return *api_; }
+
+ private:
+  void OnChanged(const engine::ClusterView& view) override;
+  void OnFailed(const Status& status) override { parts_.process->OnFailed(status); }
+  void BeginHandOver(std::string successor);
+
+  const admin::ServerOptions& options_;
+  const Dependencies parts_;
+  env::SystemRandom random_;
+
+  env::Mutex mutex_;
+  engine::ClusterView seen_ ABSL_GUARDED_BY(mutex_);
+  std::string successor_ ABSL_GUARDED_BY(mutex_);
+  std::unique_ptr<front::cluster::Router> router_ ABSL_GUARDED_BY(mutex_);
+
+  std::unique_ptr<engine::ClusterNode> node_;
+  std::unique_ptr<NodeEngine> engine_;
+  std::unique_ptr<admin::ClusterApi> api_;
+};
+
+}  // namespace sluice::server

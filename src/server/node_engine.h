@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// A proxy for the engine of a cluster node, which exists only after a takeover. It lets a standby
+// build and validate all its services at startup, and keep its sockets when it is elected. Until
+// then it refuses commands, and a backup copies the standby's data.
+//
+// Threading: TakeOver and Stop from one thread; the rest as Engine.
+// Ownership: the node outlives it.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "engine/cluster_node.h"
+#include "engine/engine.h"
+
+namespace sluice::server {
+
+class NodeEngine final : public engine::Engine {
+ public:
+  explicit NodeEngine(engine::ClusterNode* node) : node_(*node) {}
+
+  /// As ClusterNode::TakeOver.
+  Status TakeOver() {
+    has_attempted_ = true;
+    SLUICE_ASSIGN_OR_RETURN(engine_, node_.TakeOver());
+    is_open_ = true;
+    return {};
+  }
+
+  void Submit(engine::Command command, engine::Done done) override {
+    if (!is_open_) return done(Unavailable("this node is a standby"));
+    engine_->Submit(std::move(command), std::move(done));
+  }
+  Status Backup(const std::string& dir) override {
+    return is_open_ ? engine_->Backup(dir) : node_.Backup(dir);
+  }
+  void Stop(Duration grace) override {
+    // A node that was elected while it stopped also leaves the cluster cleanly.
+    if (!has_attempted_ && node_.view().is_owner) {
+      IgnoreError(TakeOver(), "the other nodes then wait for the lease to expire");
+    }
+    if (is_open_) engine_->Stop(grace);
+  }
+
+  // --- Only after TakeOver ---
+  void StartDispatch() override { Opened().StartDispatch(); }
+  void ClockMoved() override { Opened().ClockMoved(); }
+  [[nodiscard]] engine::EngineMetrics Metrics() const override { return Opened().Metrics(); }
+  [[nodiscard]] std::uint64_t identity_key() const override { return Opened().identity_key(); }
+  [[nodiscard]] Time now() const override { return Opened().now(); }
+
+ private:
+  [[nodiscard]] Engine& Opened() const {
+    SLUICE_CHECK(is_open_, "a standby forwards what needs the engine");
+    return *engine_;
+  }
+
+  engine::ClusterNode& node_;
+  bool has_attempted_ = false;
+  std::unique_ptr<Engine> engine_;
+  std::atomic<bool> is_open_ = false;  // publishes engine_
+};
+
+}  // namespace sluice::server

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The functions that start the parts of a server, and the context through which they find each
+// other. server.cc has their order.
+//
+// Threading: the server's thread.
+
+#include <future>
+#include <optional>
+#include <utility>
+
+#include "admin/cluster_api.h"
+#include "admin/faults.h"
+#include "admin/history.h"
+#include "admin/http_api.h"
+#include "admin/queue_apply.h"
+#include "admin/rpc_recorder.h"
+#include "dispatch/push_sender.h"
+#include "dispatch/task_dispatcher.h"
+#include "dispatch/tokens/token_issuer.h"
+#include "engine/engine.h"
+#include "env/thread_pool.h"
+#include "env/virtual_clock.h"
+#include "front/cluster/router.h"
+#include "front/net/server.h"
+#include "net/grpc_handler.h"
+#include "server/access_control.h"
+#include "server/data_directory.h"
+#include "server/failure.h"
+#include "server/http_routes.h"
+#include "server/membership.h"
+#include "server/part_list.h"
+#include "server/readiness.h"
+#include "server/settings.h"
+
+namespace sluice::server {
+
+/// What the process provides to a server.
+struct Host {
+  admin::Logger* log = nullptr;
+  env::Clock* clock = nullptr;  // real time
+  env::FileSystem* files = nullptr;
+  NodeProcess* process = nullptr;  // only a node of a cluster needs it
+  const char* version = "";
+  int connections_max = 0;
+};
+
+/// Each pointer is set by the part that owns the object, and is valid until the server has stopped.
+struct Context {
+  Context(Settings initial, const Host& provided) : settings(std::move(initial)), host(provided) {}
+
+  Settings settings;  // a reload replaces the declarations that a standby has yet to apply
+  const admin::ServerOptions& options = settings.options;
+  const Host host;
+  const Time start_time = host.clock->Now();
+  bool is_standby = options.cluster.is_on();
+  log::RecoveryReport recovery;
+  admin::ApplyReport applied;
+
+  DataDirectory* data = nullptr;                                // null with in_memory
+  engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
+  env::ThreadPool* log_preallocator = nullptr;
+
+  env::Clock* clock = host.clock;              // of the engine and the APIs
+  env::VirtualClock* virtual_clock = nullptr;  // null without virtual_time
+  admin::FaultInjector* faults = nullptr;      // null without enable_fault_injection
+  admin::RpcRecorder* rpc_recorder = nullptr;
+
+  dispatch::KeyRing* keys = nullptr;
+  dispatch::TokenIssuer* issuer = nullptr;
+  env::ThreadPool* token_worker = nullptr;
+  dispatch::TaskDispatcher* dispatcher = nullptr;
+  dispatch::PushSender* push_sender = nullptr;
+
+  env::ThreadPool* log_writer = nullptr;
+  Readiness* readiness = nullptr;
+
+  env::ThreadPool* worker = nullptr;         // of all services
+  env::ThreadPool* schema_worker = nullptr;  // a large publish takes seconds
+  env::ThreadPool* backup_worker = nullptr;
+
+  engine::Engine* engine = nullptr;
+  env::VirtualClock::Registration clock_registration;
+  Membership* membership = nullptr;  // these three are null without a cluster
+  front::cluster::Router* router = nullptr;
+  const admin::ClusterApi* cluster_api = nullptr;
+
+  admin::History* history = nullptr;
+  admin::HttpApi* admin_api = nullptr;
+  AccessControl* access = nullptr;  // null: all requests are allowed
+  HttpRoutes* routes = nullptr;
+  net::GrpcMethods* methods = nullptr;  // until the port takes them
+  front::net::Server* port = nullptr;
+
+  // From the stop of the port to that of the engine.
+  Duration attempts_grace = options.shutdown_grace;
+  std::future<void> background_drain;
+};
+
+// --- engine_parts.cc ---
+std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);
+std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects);
+std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects);
+std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects);
+std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects);
+std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects);
+std::optional<Failure> OpenEngine(Context& context, PartObjects& objects);
+std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
+
+// --- front_parts.cc ---
+std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects);
+std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects);
+std::optional<Failure> MakeApis(Context& context, PartObjects& objects);
+std::optional<Failure> OpenPort(Context& context, PartObjects& objects);
+
+}  // namespace sluice::server

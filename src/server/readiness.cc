@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/readiness.h"
+
+#include "admin/attempt_log.h"
+#include "admin/explain_messages.h"
+
+namespace sluice::server {
+
+void Readiness::Begin(admin::HttpApi* http, front::net::Server* net) {
+  const env::MutexLock lock(mutex_);
+  http_ = http;
+  net_ = net;
+  http_->SetPhase(admin::HttpApi::Phase::kReady);
+  Update();
+}
+
+void Readiness::SetActive(bool is_active) {
+  const env::MutexLock lock(mutex_);
+  is_active_ = is_active;
+  Update();
+}
+
+void Readiness::End() {
+  const env::MutexLock lock(mutex_);
+  if (http_ == nullptr) return;
+  http_->SetPhase(admin::HttpApi::Phase::kStopping);
+  net_->SetServing(false);
+  http_ = nullptr;
+  net_ = nullptr;
+}
+
+void Readiness::Update() {
+  if (http_ == nullptr) return;
+  http_->SetSpaceLow(is_space_low_);
+  net_->SetServing(is_active_ && !is_space_low_);
+}
+
+void Readiness::OnSpaceLow(bool is_low) {
+  {
+    const env::MutexLock lock(mutex_);
+    is_space_low_ = is_low;
+    Update();
+  }
+  writer_.Post([this, is_low] {
+    if (is_low) {
+      log_.Error("disk_space_low", {{"effect", "new work is refused; the server is not ready"}});
+    } else {
+      log_.Info("disk_space_back", {{"effect", "new work is accepted again"}});
+    }
+  });
+}
+
+void Readiness::OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) {
+  writer_.Post([this, letters] {
+    log_.Warn("dead_letters_unread",
+              {{"subscription", letters.subscription.ToString()},
+               {"dead_letter_topic", letters.topic.ToString()},
+               {"reason", "the topic has no subscription: messages sent there are lost"}});
+  });
+}
+
+void Readiness::OnUnreadableMessages(const engine::UnreadableMessages& messages) {
+  writer_.Post([this, messages] {
+    log_.Error(
+        messages.is_lost ? "messages_lost" : "messages_unreadable",
+        {{"reason", Message(messages.reason)},
+         {"topic_number", messages.topic},
+         {"message_id", messages.first},
+         {"effect", messages.is_lost ? "subscriptions continue after them"
+                                     : "subscriptions that need them wait; a seek skips them"}});
+  });
+}
+
+void Readiness::OnSubscriptionExpired(const core::SubscriptionExpired& expired) {
+  writer_.Post([this, expired] {
+    log_.Warn("subscription_expired", {{"subscription", expired.name.ToString()},
+                                       {"unused_for", absl::FormatDuration(expired.ttl)},
+                                       {"messages_lost", expired.backlog}});
+  });
+}
+
+void Readiness::OnClockSkew(Duration clock_ahead) {
+  writer_.Post([this, clock_ahead] {
+    if (clock_ahead == absl::ZeroDuration()) {
+      log_.Info("clock_agrees", {{"effect", "the server's time follows the clock again"}});
+      return;
+    }
+    const bool is_ahead = clock_ahead > absl::ZeroDuration();
+    log_.Warn(
+        "clock_differs",
+        {{is_ahead ? "ahead_by" : "behind_by",
+          absl::FormatDuration(absl::Trunc(absl::AbsDuration(clock_ahead), absl::Seconds(1)))},
+         {"effect", is_ahead
+                        ? "the server's time follows when the clock has been stable for a minute"
+                        : "the server's time runs 10% slower until the clock has caught up"}});
+  });
+}
+
+void Readiness::OnTaskGaveUp(const core::TaskGaveUp& task) {
+  const std::string queue = task.queue.ToString();
+  tasks_.Warn(queue, [queue, task](admin::Logger& log) {
+    log.Warn("task_gave_up", {{"queue", queue},
+                              {"task", task.body->task_id},
+                              {"attempts", task.dispatch_count},
+                              {"url", admin::UrlForLog(task.body->request.url)},
+                              {"last", task.last.message}});
+  });
+}
+
+void Readiness::OnPushFailed(const core::FailedPush& push) {
+  const std::string subscription = push.subscription.ToString();
+  pushes_.Warn(subscription, [subscription, push](admin::Logger& log) {
+    log.Warn("push_failed", {{"subscription", subscription},
+                             {"endpoint", admin::UrlForLog(push.endpoint)},
+                             {"status", push.outcome.http_status},
+                             {"reason", admin::NameOf(push.outcome.kind)},
+                             {"message", push.outcome.message}});
+  });
+}
+
+void Readiness::EndWarnings() {
+  tasks_.Stop();
+  pushes_.Stop();
+}
+
+}  // namespace sluice::server

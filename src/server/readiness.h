@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Receives events from the engine and logs them. While the disk is nearly full, reports to HTTP and
+// gRPC health checks that the server is not ready (docs/adr/0015).
+//
+// Threading: any thread; the engine calls this on its lane, and these calls never block.
+// Ownership: log and writer outlive this. The arguments of Begin must live until End.
+
+#include "admin/http_api.h"
+#include "admin/logging.h"
+#include "admin/warning_limiter.h"
+#include "engine/engine.h"
+#include "env/executor.h"
+#include "front/net/server.h"
+#include "sluice/env/mutex.h"
+
+namespace sluice::server {
+
+class Readiness final : public engine::EngineListener {
+ public:
+  /// `writer` writes the log lines, which may block.
+  Readiness(admin::Logger& log, env::Executor& writer)
+      : log_(log),
+        writer_(writer),
+        tasks_("tasks_gave_up", "queue", &log, &writer),
+        pushes_("pushes_failed", "subscription", &log, &writer) {}
+
+  /// The server is ready. From now on `http` and `net` report its state.
+  void Begin(admin::HttpApi* http, front::net::Server* net);
+  /// False on a node of a cluster that does not serve or has no lease.
+  void SetActive(bool is_active);
+  /// The server is stopping. Does not use `http` and `net` any more.
+  void End();
+  /// Logs the remaining counts of warnings. To be called after the engine has stopped and before
+  /// the writer is destroyed.
+  void EndWarnings();
+
+  // --- EngineListener ---
+  void OnSpaceLow(bool is_low) override;
+  void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override;
+  void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
+  void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override;
+  void OnClockSkew(Duration clock_ahead) override;
+  void OnTaskGaveUp(const core::TaskGaveUp& task) override;
+  void OnPushFailed(const core::FailedPush& push) override;
+
+ private:
+  void Update() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  admin::Logger& log_;
+  env::Executor& writer_;
+  admin::WarningLimiter tasks_;
+  admin::WarningLimiter pushes_;
+  env::Mutex mutex_;
+  bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_active_ ABSL_GUARDED_BY(mutex_) = true;
+  admin::HttpApi* http_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  front::net::Server* net_ ABSL_GUARDED_BY(mutex_) = nullptr;
+};
+
+}  // namespace sluice::server

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/server.h"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include "server/declarations.h"
+#include "server/parts.h"
+#include "server/shared_issuer.h"
+
+namespace sluice::server {
+namespace {
+
+/// For the attempts that the engine started during the drain, if that used up the grace period.
+constexpr Duration kLastAttemptsGrace = absl::Seconds(1);
+/// For the calls that are about to reach the engine of an owner that hands over.
+constexpr auto kHandOverDrain = std::chrono::milliseconds(50);
+
+std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /*objects*/) {
+  const admin::Config& config = context.settings.config;
+  if (!context.is_standby) {
+    context.applied = ApplyDeclaredQueues(config, *context.engine, *context.host.log);
+    if (const auto& failures = context.applied.failures; !failures.empty()) {
+      return Failure{Failure::Kind::kOther, fmt::format("{}", fmt::join(failures, "\n"))};
+    }
+    // These errors do not stop the start: API calls may have changed a resource so that its
+    // declaration no longer fits, and only a running server can be repaired.
+    ApplyDeclaredMessaging(config, *context.engine, *context.host.log);
+  }
+  WarnOfUnlistedAccounts(config, context.options, *context.host.log);
+  return std::nullopt;
+}
+
+/// Starts what needs both the engine and the port.
+void BeginWork(Context& context) {
+  context.history->Start();
+  context.engine->StartDispatch();
+}
+
+std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
+  if (!context.is_standby) BeginWork(context);
+  context.readiness->Begin(context.admin_api, context.port);
+  return std::nullopt;
+}
+
+void BecomeUnready(Context& context) {
+  context.readiness->End();
+  // Calls that a fault rule delays would use up the grace period.
+  if (context.faults != nullptr) context.faults->Stop();
+}
+
+void DrainPort(Context& context) {
+  if (context.router != nullptr && context.router->is_serving()) {
+    // No node serves until this engine has stopped, so it must not wait for slow clients.
+    context.background_drain = std::async(std::launch::async, [&context] { context.port->Stop(); });
+    context.background_drain.wait_for(kHandOverDrain);
+    context.attempts_grace = absl::ZeroDuration();
+    return;
+  }
+  const auto begin = std::chrono::steady_clock::now();
+  context.port->Stop();
+  const Duration grace = context.options.shutdown_grace;
+  const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
+  context.attempts_grace = std::max(grace - spent, std::min(grace, kLastAttemptsGrace));
+}
+
+void StopEngine(Context& context) {
+  context.clock_registration.Reset();
+  context.engine->Stop(context.attempts_grace);
+  if (context.background_drain.valid()) context.background_drain.wait();
+}
+
+void StopWorkers(Context& context) {
+  context.backup_worker->Stop();  // stopping the engine has aborted its backup
+  context.schema_worker->Stop();  // passes its responses to the next one
+  context.worker->Stop();
+}
+
+void StopDispatchers(Context& context) {
+  context.dispatcher->Stop(absl::ZeroDuration());
+  context.push_sender->Stop(absl::ZeroDuration());
+}
+
+void FlushEventLog(Context& context) {
+  context.readiness->EndWarnings();
+  context.log_writer->Stop();
+}
+
+/// The parts, in the order in which they start. A shutdown, also after a failed start, runs every
+/// `stop` from the bottom to the top, and then destroys the parts from the bottom to the top.
+std::vector<Part<Context>> PartsOf(const Settings& settings) {
+  const bool is_node = settings.options.cluster.is_on();
+  return {
+      // Holds the lock of the data directory until everything else is destroyed.
+      {.start = OpenStorage},
+      // The virtual clock, fault rules and call metrics, to which calls inside the engine refer.
+      {.start = MakeInstruments},
+      // Stops after the dispatchers, which then drop the attempts that still wait for a token, and
+      // before anything is destroyed: its jobs call the dispatchers and the cluster node.
+      {.start = OpenTokenIssuer, .stop = [](Context& context) { context.token_worker->Stop(); }},
+      // They run until the engine has stopped waiting for attempts, and report no outcome to a
+      // destroyed engine.
+      {.start = MakeDispatchers, .stop = StopDispatchers},
+      // Has no `stop`: access control and the cluster node log until they are destroyed.
+      {.start = MakeEventLog, .before_destroy = FlushEventLog},
+      // They render the responses to the engine's last commands, while the port still exists.
+      {.start = MakeWorkers, .stop = StopWorkers},
+      // Waits for attempts in flight, and makes everything durable. An owner leaves the cluster.
+      {.is_enabled = !is_node, .start = OpenEngine, .stop = StopEngine},
+      {.is_enabled = is_node, .start = JoinCluster, .stop = StopEngine},
+      // Before the port opens, so that the first request finds the declared resources.
+      {.start = ApplyInitialDeclarations},
+      {.start = MakeAdminApi},
+      // Calls to the owner complete in the admin API, so the router is destroyed before it.
+      {.is_enabled = is_node,
+       .before_destroy = [](Context& context) { context.membership->DestroyRouter(); }},
+      {.is_enabled = settings.is_access_controlled(), .start = StartAccessControl},
+      {.start = MakeApis},
+      // Drains while the engine still serves the calls in flight.
+      {.start = OpenPort, .stop = DrainPort},
+      // Nothing is dispatched until the port is bound. Health checks fail before the drain begins.
+      {.start = BecomeReady, .stop = BecomeUnready},
+      // An owner waits for its attempts first, while it is still ready and serves calls.
+      {.is_enabled = is_node, .stop = [](Context& context) { context.membership->PrepareStop(); }},
+  };
+}
+
+}  // namespace
+
+std::variant<std::unique_ptr<Server>, Failure> Server::Start(const Settings& settings,
+                                                             const Host& host) {
+  std::unique_ptr<Server> server(new Server(settings, host));
+  if (auto failure = server->parts_.Start(PartsOf(settings))) return *std::move(failure);
+  return server;
+}
+
+std::optional<Failure> Server::TakeOver() {
+  engine::ClusterNode& node = context_.membership->node();
+  Status status = context_.membership->engine().TakeOver();
+  if (status.ok()) {
+    status = SyncSigningKeys(node, *context_.host.files, context_.data->signing_keys_path());
+  }
+  if (status.ok()) status = context_.keys->Load();
+  if (!status.ok()) return DataFailure(context_.options.data_dir, status);
+  StatusOr<std::string> issuer_url = SharedIssuerUrl(node, context_.options);
+  if (!issuer_url.ok()) return SettingsFailure(issuer_url.status());
+  context_.issuer->SetIssuer(*std::move(issuer_url));
+  // A declaration that does not fit is only logged: it would make one node after another exit.
+  ApplyDeclaredQueues(context_.settings.config, *context_.engine, *context_.host.log);
+  ApplyDeclaredMessaging(context_.settings.config, *context_.engine, *context_.host.log);
+  context_.is_standby = false;
+  BeginWork(context_);
+  context_.membership->BeginServing();
+  return std::nullopt;
+}
+
+void Server::ReloadTls() {
+  const std::string& certificate = context_.options.tls_cert;
+  if (certificate.empty()) return;
+  if (const Status status = context_.port->ReloadTls(); status.ok()) {
+    context_.host.log->Info("tls_reloaded", {{"certificate", certificate}});
+  } else {
+    context_.host.log->Error("tls_reload_refused", {{"reason", Message(status)}});
+  }
+}
+
+void Server::Reload(const Settings& settings) {
+  admin::Logger& log = *context_.host.log;
+  for (const std::string& key : Differences(context_.options, settings.options)) {
+    log.Warn("option_needs_restart", {{"key", key}});
+  }
+  WarnOfUnlistedAccounts(settings.config, context_.options, log);
+  if (context_.is_standby) {
+    context_.settings.config = settings.config;
+    log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
+  } else {
+    const admin::ApplyReport report = ApplyDeclaredQueues(settings.config, *context_.engine, log);
+    log.Info("queues_reloaded", {{"summary", admin::Summary(report)}});
+    ApplyDeclaredMessaging(settings.config, *context_.engine, log);
+  }
+  if (settings.is_access_controlled() != (context_.access != nullptr)) {
+    log.Warn("option_needs_restart", {{"key", "access.bindings"}});
+  } else if (context_.access != nullptr) {
+    context_.access->Reload(settings);
+  }
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "env/sim/file_system.h"
+
+namespace sluice::server {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+class SettingsTest : public ::testing::Test {
+ protected:
+  void WriteConfig(std::string_view text) {
+    ASSERT_TRUE(env::WriteFileAtomically(files_, "c.yaml", text).ok());
+  }
+  StatusOr<Settings> Load() {
+    return LoadSettings(
+        flags_,
+        [this](const char* name) -> const char* {
+          const auto found = variables_.find(name);
+          return found == variables_.end() ? nullptr : found->second.c_str();
+        },
+        files_);
+  }
+
+  env::SimFileSystem files_{1};
+  FlagValues flags_;
+  std::map<std::string, std::string> variables_;
+};
+
+TEST_F(SettingsTest, WithoutSettingsTheDefaultsApply) {
+  const StatusOr<Settings> settings = Load();
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  EXPECT_THAT(Differences(settings->options, admin::ServerOptions()), ElementsAre());
+}
+
+TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
+  variables_ = {{"HTTPS_PROXY", "proxy.example:3128"}, {"no_proxy", "10.*"}};
+  EXPECT_FALSE(Load()->delivery.proxies.for_https.has_value());
+  flags_["dispatch.proxy_from_environment"] = "true";
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("variable no_proxy: \"10.*\""));
+  flags_["dispatch.no_proxy"] = "10.0.0.0/8, ::1";
+  const dispatch::ProxyTable proxies = Load()->delivery.proxies;
+  EXPECT_EQ(proxies.for_https->address, "proxy.example:3128");
+  EXPECT_EQ(proxies.exceptions.size(), 2u);
+}
+
+TEST_F(SettingsTest, DeliverySettingsThatCannotWorkAreRefusedAtTheStart) {
+  const std::vector<std::pair<FlagValues, std::string>> cases = {
+      {{{"dispatch.no_proxy", "localhost"}}, "needs dispatch.proxy"},
+      {{{"dispatch.proxy", "p:1"}, {"dispatch.proxy_from_environment", "true"}}, "set either"},
+      {{{"dispatch.proxy", "socks5://p:1"}}, "only http://"},
+      {{{"dispatch.deny", "10.0.0.0/33"}}, "prefix length"},
+      {{{"dispatch.ca", "/missing.pem"}}, "/missing.pem cannot be read"},
+      {{{"dispatch.ca", "ca.pem"}, {"dispatch.skip_tls_verification", "true"}}, "no effect"},
+      {{{"dispatch.client_key", "key.pem"}}, "set both"},
+  };
+  for (const auto& [flags, message] : cases) {
+    flags_ = flags;
+    EXPECT_THAT(std::string(Message(Load().status())), HasSubstr(message));
+  }
+}
+
+TEST_F(SettingsTest, FlagsOverrideTheEnvironmentWhichOverridesTheFile) {
+  WriteConfig("data_dir: file\nshutdown_grace: 1s\nlog: {level: warn}\n");
+  flags_ = {{"config", "c.yaml"}, {"data_dir", "flag"}};
+  variables_ = {{"SLUICE_DATA_DIR", "variable"}, {"SLUICE_SHUTDOWN_GRACE", "2s"}};
+  const StatusOr<Settings> settings = Load();
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  EXPECT_EQ(settings->options.data_dir, "flag");
+  EXPECT_EQ(settings->options.shutdown_grace, absl::Seconds(2));
+  EXPECT_EQ(settings->options.log_level, admin::LogLevel::kWarn);
+}
+
+TEST_F(SettingsTest, TheDataDirectoryFlagOverridesInMemoryOfTheFile) {
+  WriteConfig("in_memory: true\n");
+  flags_ = {{"config", "c.yaml"}};
+  EXPECT_TRUE(Load()->options.in_memory);
+  flags_["data_dir"] = "flag";
+  EXPECT_FALSE(Load()->options.in_memory);
+}
+
+TEST_F(SettingsTest, TheFileMayBeNamedByTheEnvironment) {
+  WriteConfig("queues:\n  - name: projects/p/locations/l/queues/q\n");
+  variables_ = {{"SLUICE_CONFIG", "c.yaml"}};
+  EXPECT_EQ(Load()->config.queues.size(), 1u);
+}
+
+TEST_F(SettingsTest, ErrorsNameTheFlagTheVariableOrThePositionInTheFile) {
+  flags_ = {{"durability", "maybe"}};
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("--durability: \"maybe\""));
+  flags_ = {{"config", "missing.yaml"}};
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("configuration file missing.yaml"));
+  WriteConfig("durability: maybe\n");
+  flags_ = {{"config", "c.yaml"}};
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("c.yaml:1:13: durability"));
+}
+
+TEST_F(SettingsTest, QueuesAreCheckedAgainstLimitsThatFlagsSet) {
+  WriteConfig(
+      "queues:\n  - name: projects/p/locations/l/queues/q\n"
+      "    rate_limits: {max_dispatches_per_second: 1000}\n");
+  flags_ = {{"config", "c.yaml"}};
+  EXPECT_TRUE(absl::IsInvalidArgument(Load().status()));
+  flags_["limits.dispatches_per_second_max"] = "1000";
+  EXPECT_TRUE(Load().ok());
+}
+
+TEST_F(SettingsTest, FlagsAndVariablesDeclareResourcesInAdditionToTheFile) {
+  WriteConfig("queues:\n  - name: projects/p/locations/l/queues/q\n");
+  flags_ = {{"config", "c.yaml"}, {"queues", "mail:10/s"}};
+  variables_ = {{"SLUICE_PROJECT", "projects/shop"},
+                {"SLUICE_TOPICS", "orders:worker"},
+                {"SLUICE_QUEUES", "hidden-by-the-flag"},
+                {"PUBSUB_PROJECT1", "demo,chats"}};
+  const StatusOr<Settings> settings = Load();
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  const admin::Config& config = settings->config;
+  ASSERT_EQ(config.queues.size(), 2u);
+  EXPECT_EQ(config.queues[1].name.ToString(), "projects/shop/locations/local/queues/mail");
+  ASSERT_EQ(config.messaging.topics.size(), 2u);
+  EXPECT_EQ(config.messaging.topics[0].name.ToString(), "projects/shop/topics/orders");
+  EXPECT_EQ(config.messaging.topics[1].name.ToString(), "projects/demo/topics/chats");
+  EXPECT_EQ(config.messaging.subscriptions.size(), 1u);
+  variables_["SLUICE_TOPICS"] = "a";
+  EXPECT_THAT(std::string(Message(Load().status())),
+              HasSubstr("environment variable SLUICE_TOPICS: \"a\""));
+}
+
+TEST_F(SettingsTest, DifferencesNameTheKeys) {
+  admin::ServerOptions running;
+  admin::ServerOptions wanted;
+  wanted.in_memory = true;
+  wanted.limits.queues_max = 7;
+  EXPECT_THAT(Differences(running, wanted), ElementsAre("in_memory", "limits.queues_max"));
+}
+
+}  // namespace
+}  // namespace sluice::server

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/shared_issuer.h"
+
+#include <string_view>
+#include <utility>
+
+#include "dispatch/tokens/key_ring.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::string_view kSharedKeysName = "signing-keys";
+constexpr std::string_view kSharedIssuerName = "issuer";
+
+}  // namespace
+
+Status SyncSigningKeys(engine::ClusterNode& node, env::FileSystem& files, const std::string& path) {
+  const StatusOr<std::string> shared = node.ReadShared(kSharedKeysName);
+  const StatusOr<std::string> own = env::ReadFile(files, path, dispatch::kKeyFileBytesMax);
+  if (shared.ok()) return own == shared ? Status() : env::WriteFileAtomically(files, path, *shared);
+  if (!absl::IsNotFound(shared.status())) return shared.status();
+  if (own.ok()) return ShareSigningKeys(node, *own);
+  return absl::IsNotFound(own.status()) ? Status() : own.status();
+}
+
+Status ShareSigningKeys(engine::ClusterNode& node, std::string keys) {
+  return node.WriteShared(kSharedKeysName, std::move(keys));
+}
+
+StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
+                                      const admin::ServerOptions& options) {
+  if (!options.tokens_issuer.empty()) return options.tokens_issuer;
+  StatusOr<std::string> url = node.ReadShared(kSharedIssuerName);
+  if (absl::IsNotFound(url.status())) {
+    url = admin::IssuerUrl(options, options.listen.front().port);
+    SLUICE_RETURN_IF_ERROR(node.WriteShared(kSharedIssuerName, *url));
+  }
+  if (url.ok()) SLUICE_RETURN_IF_ERROR(admin::CheckOwnIssuer(options.access, *url));
+  return url;
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What all owners of a cluster have in common, so that tokens stay valid after a takeover: the
+// signing keys and the name of the issuer.
+//
+// Threading: any thread, on a node that has taken over; blocks.
+// Failure: as ClusterNode::WriteShared.
+
+#include <string>
+
+#include "admin/server_options.h"
+#include "engine/cluster_node.h"
+#include "env/file_system.h"
+#include "sluice/status.h"
+
+namespace sluice::server {
+
+/// Writes the cluster's keys to the file at `path`. A cluster without keys takes those of the file,
+/// which exists if its data were adopted.
+Status SyncSigningKeys(engine::ClusterNode& node, env::FileSystem& files, const std::string& path);
+
+/// For dispatch::KeyRing::Options::share.
+Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
+
+/// `tokens.issuer` if it is set, otherwise the URL of the first owner that did not set it.
+/// Errors: also INVALID_ARGUMENT if access control trusts that issuer.
+StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
+                                      const admin::ServerOptions& options);
+
+}  // namespace sluice::server
