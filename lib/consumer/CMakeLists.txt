@@ -7,7 +7,7 @@ set(broker_sources src/names.cc src/pubsub.cc src/pubsub_place.cc src/system_tim
 # Codecs, publisher, middleware.
 set(codec_sources
   src/codec.cc src/deduplicate.cc src/json.cc src/json_errors.cc src/log_outcomes.cc src/publish_limits.cc
-  src/publish_queue.cc src/publisher.cc src/schema_reader.cc src/throttle.cc src/trace.cc)
+  src/publisher.cc src/schema_reader.cc src/throttle.cc src/trace.cc)
 
 # Handlers and their messages.
 set(consumer_sources

@@ -9,13 +9,14 @@
 #include "base/text.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "sluice/consumer/message.h"
+#include "sluice/gcp/batch_publisher.h"
 
 namespace sluice::consumer {
 namespace {
 
 Status CheckAttribute(std::string_view name, std::string_view value) {
   if (name.empty() || name.size() > kAttributeNameMax) {
-    return InvalidArgument("a header's name has {} bytes; allowed are 1 to {}", name.size(),
+    return InvalidArgument("a header's name has {} bytes; the range is 1 to {}", name.size(),
                            kAttributeNameMax);
   }
   if (!IsUtf8(name)) return InvalidArgument("a header's name is not UTF-8");
@@ -69,11 +70,11 @@ std::size_t FieldWireBytes(std::size_t bytes) {
 
 Status CheckOptions(const PublisherOptions& options) {
   if (options.messages_max == 0 || options.messages_max > kRequestMessagesMax) {
-    return InvalidArgument("messages_max of the publisher is {}; allowed are 1 to {}",
+    return InvalidArgument("messages_max of the publisher is {}; the range is 1 to {}",
                            options.messages_max, kRequestMessagesMax);
   }
   if (options.bytes_max == 0 || options.bytes_max > kRequestBytesMax) {
-    return InvalidArgument("bytes_max of the publisher is {}; allowed are 1 to {}",
+    return InvalidArgument("bytes_max of the publisher is {}; the range is 1 to {}",
                            options.bytes_max, kRequestBytesMax);
   }
   if (options.wait < absl::ZeroDuration() || options.timeout <= absl::ZeroDuration()) {
@@ -107,12 +108,12 @@ Status CheckGoogleLimits(const Broker& broker, std::string_view topic,
                            name);
   }
   const std::size_t message_bytes = FieldWireBytes(message.ByteSizeLong());
-  if (message_bytes < kGoogleRequestBytesMax / 2) return absl::OkStatus();  // with any topic
+  if (message_bytes < gcp::kGooglePublishBytesMax / 2) return absl::OkStatus();  // with any topic
   SLUICE_ASSIGN_OR_RETURN(const std::string name, FullTopicName(broker, topic));
   const std::size_t bytes = FieldWireBytes(name.size()) + message_bytes;
-  if (bytes <= kGoogleRequestBytesMax) return absl::OkStatus();
+  if (bytes <= gcp::kGooglePublishBytesMax) return absl::OkStatus();
   return InvalidArgument("a request with this message has {} bytes; Google's limit is {}", bytes,
-                         kGoogleRequestBytesMax);
+                         gcp::kGooglePublishBytesMax);
 }
 
 }  // namespace sluice::consumer

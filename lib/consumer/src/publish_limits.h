@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Makes a message ready to be published, and checks it against the limits of the service, so that
-// no message causes the refusal of the others in its request.
+// Prepares a message for publishing and checks it against the service's limits, so that it cannot
+// cause the rejection of the other messages in its request.
 //
 // Threading: pure functions. Failure: INVALID_ARGUMENT names the limit and the value.
 
@@ -18,8 +18,6 @@ namespace sluice::consumer {
 // Of one request.
 inline constexpr std::size_t kRequestMessagesMax = 1000;
 inline constexpr std::size_t kRequestBytesMax = std::size_t{10} << 20;
-// Google counts the serialized request, with its topic, in decimal megabytes.
-inline constexpr std::size_t kGoogleRequestBytesMax = 10'000'000;
 // Of one message.
 inline constexpr std::size_t kAttributesMax = 100;
 inline constexpr std::size_t kAttributeNameMax = 256;
@@ -28,7 +26,7 @@ inline constexpr std::size_t kOrderingKeyMax = 1024;
 
 Status CheckOptions(const PublisherOptions& options);
 
-/// Adds what `options` say. What the service or a consumer has set is removed.
+/// Applies `options`, and removes the fields that the service or a consumer has set.
 Status PrepareMessage(PublishOptions options, pubsub::PubsubMessage* message);
 
 /// Checks what Google rejects and Sluice accepts, if `broker` is Google's.

@@ -2,32 +2,87 @@
 #include "client/dead_letter_publisher.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/message_names.h"
 #include "client/client_address.h"
-#include "sluice/gcp/transient.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/failure.h"
+#include "sluice/sink/mailbox.h"
 #include "sluice/time.h"
 
 namespace sluice::sink {
 namespace {
 
-constexpr Duration kPublishTimeout = absl::Seconds(60);  // of one attempt
-constexpr int kAttempts = 8;
-constexpr std::chrono::milliseconds kFirstBackoff{100};
-constexpr std::chrono::milliseconds kLongestBackoff{10'000};
+constexpr gcp::BatchPublisherOptions kDeadLetterPublishing{.messages_max = 1,
+                                                           .attempts_max = 8,
+                                                           .attempt_timeout = absl::Seconds(60),
+                                                           .attempt_timeout_max = absl::Seconds(60),
+                                                           .backoff_multiplier = 2,
+                                                           .backoff_jitter = 0.25};
 
 }  // namespace
 
+/// The messages between two waits. Their responses and retries are handled only in Wait, on the
+/// caller's thread, so that an outage between two checkpoints does not exhaust the retries.
+class DeadLetterPublisher::Round final : public gcp::PublishTransport {
+ public:
+  explicit Round(gcp::UnaryClient* client) : client_(*client) {}
+
+  void Send(const google::pubsub::v1::PublishRequest& request, Duration timeout,
+            Done done) override {
+    client_.Send(
+        gcp::kPublish, request.topic(), request, timeout,
+        [this, mailbox = responses_, callback = std::move(done)](Status status) mutable {
+          mailbox->Post([this, result = std::move(status), run = std::move(callback)]() mutable {
+            run(ResponseOf(result));
+          });
+        });
+  }
+  [[nodiscard]] env::MonotonicTime Now() const override { return env::SteadyClock().Now(); }
+  void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) override {
+    retries_.emplace(when, std::move(function));
+  }
+
+  /// Responses that have already arrived count even after the deadline.
+  void Wait(env::MonotonicTime deadline) {
+    while (resolved < offered) {
+      const env::MonotonicTime wake =
+          retries_.empty() ? deadline : std::min(deadline, retries_.begin()->first);
+      if (responses_->RunOneUntil(wake)) continue;
+      if (Now() >= deadline) return;
+      if (!retries_.empty()) retries_.extract(retries_.begin()).mapped()();
+    }
+  }
+
+  std::size_t offered = 0;
+  std::size_t resolved = 0;
+  Status failure;     // of the first message that could not be published
+  Status last_error;  // of any attempt
+
+ private:
+  StatusOr<google::pubsub::v1::PublishResponse> ResponseOf(const Status& status) {
+    if (!status.ok()) return last_error = status;
+    google::pubsub::v1::PublishResponse response;
+    response.add_message_ids();  // the id is not needed, so the real response is not parsed
+    return response;
+  }
+
+  gcp::UnaryClient& client_;
+  // Shared with the client's callbacks, which may outlive this object.
+  const std::shared_ptr<ThreadMailbox> responses_ = std::make_shared<ThreadMailbox>();
+  std::multimap<env::MonotonicTime, absl::AnyInvocable<void()>> retries_;
+};
+
 DeadLetterPublisher::DeadLetterPublisher(PubSubDeadLetterSettings settings)
-    : settings_(std::move(settings)), schedule_(kFirstBackoff, kLongestBackoff, kAttempts) {}
+    : settings_(std::move(settings)) {}
 
 Status DeadLetterPublisher::Open(const HandlerContext& context) {
-  const gcp::ServiceOptions place = ServiceOptionsOf(
+  const gcp::ServiceOptions service = ServiceOptionsOf(
       settings_.emulator_endpoint(), settings_.endpoint(), settings_.service_account_key_file());
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::ChannelPool> pool,
-                          gcp::ChannelPool::Make(gcp::AddressOf(place, gcp::kPubSubTarget), 1));
+                          gcp::ChannelPool::Make(gcp::AddressOf(service, gcp::kPubSubTarget), 1));
   SLUICE_RETURN_IF_ERROR(TopicName::Parse(settings_.topic()).status());
   client_ = std::make_unique<gcp::UnaryClient>(std::move(pool));
   subtask_ = std::to_string(context.subtask_index);
@@ -49,16 +104,21 @@ Status DeadLetterPublisher::Offer(const DeadLetterOrigin& origin,
   attributes["dlq-destination"] = std::string(origin.destination);
   attributes["dlq-error"] = DeadLetterError(origin.error);
   attributes["dlq-timestamp"] =
-      absl::FormatTime(absl::RFC3339_full, wall_clock_.Now(), absl::UTCTimeZone());
+      absl::FormatTime(absl::RFC3339_full, env::SystemClock().Now(), absl::UTCTimeZone());
   attributes["dlq-subtask"] = subtask_;
-  auto publish = std::make_shared<Publish>();
-  publish->request.set_topic(settings_.topic());
-  *publish->request.add_messages() = std::move(message);
-  held_.push_back(publish);
-  gauges_->in_flight = static_cast<std::int64_t>(held_.size());
-  Send(publish);
+  if (round_ == nullptr) {
+    round_ = std::make_shared<Round>(client_.get());
+    publisher_ = std::make_unique<gcp::BatchPublisher>(round_, kDeadLetterPublishing);
+  }
+  gauges_->in_flight = static_cast<std::int64_t>(++round_->offered);
+  publisher_->Publish(settings_.topic(), std::move(message),
+                      [round = round_.get(), count = published_](const StatusOr<std::string>& id) {
+                        ++round->resolved;
+                        round->failure.Update(id.status());
+                        if (id.ok()) count->Add();
+                      });
   const int bound = settings_.max_in_flight_messages();
-  if (bound < 0 || held_.size() < static_cast<std::size_t>(bound)) return {};
+  if (bound < 0 || round_->offered < static_cast<std::size_t>(bound)) return {};
   return WaitForAll();
 }
 
@@ -70,6 +130,8 @@ Status DeadLetterPublisher::Flush() {
 void DeadLetterPublisher::Close() {
   if (client_ == nullptr) return;
   if (client_->Close(absl::FromChrono(settings_.shutdown_timeout())) > 0) abandoned_->Add();
+  publisher_.reset();
+  round_.reset();
   client_.reset();
 }
 
@@ -78,93 +140,29 @@ Status DeadLetterPublisher::CheckOpen() const {
   return FailedPrecondition("the dead-letter queue of {} is not open", settings_.topic());
 }
 
-void DeadLetterPublisher::Send(const std::shared_ptr<Publish>& publish) {
-  client_->Send(gcp::kPublish, settings_.topic(), publish->request, kPublishTimeout,
-                [publish, shared = shared_](Status status) {
-                  const std::lock_guard lock(shared->mutex);
-                  publish->status = std::move(status);
-                  publish->phase = Publish::Phase::kAnswered;
-                  ++shared->answers;
-                  shared->changed.notify_one();
-                });
-}
-
-/// Settles a publish or schedules its retry. Requires the mutex.
-void DeadLetterPublisher::HandleResult(Publish& publish, env::MonotonicTime now) {
-  publish.phase = Publish::Phase::kSettled;
-  if (publish.status.ok()) {
-    published_->Add();
-  } else if (gcp::IsTransient(publish.status.code()) &&
-             schedule_.MayRetryAfter(++publish.failures)) {
-    publish.phase = Publish::Phase::kBackingOff;
-    publish.due = now + schedule_.Jittered(publish.failures, random_);
-  }
-}
-
-DeadLetterPublisher::Step DeadLetterPublisher::NextStep(env::MonotonicTime now,
-                                                        env::MonotonicTime deadline) {
-  Step step{.is_over = true, .wake = deadline, .to_send = {}};
-  const std::lock_guard lock(shared_->mutex);
-  shared_->answers = 0;
-  for (const auto& publish : held_) {
-    if (publish->phase == Publish::Phase::kAnswered) HandleResult(*publish, now);
-    if (publish->phase == Publish::Phase::kBackingOff) {
-      if (publish->due <= now && now < deadline) {
-        publish->phase = Publish::Phase::kInFlight;
-        step.to_send.push_back(publish);
-      } else {
-        step.wake = std::min(step.wake, publish->due);
-      }
-    }
-    step.is_over = step.is_over && publish->phase == Publish::Phase::kSettled;
-  }
-  return step;
-}
-
 Status DeadLetterPublisher::WaitForAll() {
-  if (held_.empty()) return {};
-  const env::MonotonicTime begin = clock_.Now();
-  const env::MonotonicTime deadline =
-      env::After(begin, absl::FromChrono(settings_.flush_timeout()));
-  for (;;) {
-    const env::MonotonicTime now = clock_.Now();
-    const Step step = NextStep(now, deadline);
-    if (step.is_over || now >= deadline) break;
-    for (const auto& publish : step.to_send) Send(publish);
-    std::unique_lock lock(shared_->mutex);
-    shared_->changed.wait_until(lock, step.wake, [this] { return shared_->answers > 0; });
-  }
-  const auto took =
-      std::chrono::duration_cast<std::chrono::milliseconds>(clock_.Now() - begin).count();
-  gauges_->last_wait_millis = took;
-  gauges_->longest_wait_millis = std::max(gauges_->longest_wait_millis.load(), took);
-  return TakeResult();
-}
-
-/// Returns the result of the wait and clears `held_` in any case.
-Status DeadLetterPublisher::TakeResult() {
-  const std::vector<std::shared_ptr<Publish>> held = std::exchange(held_, {});
+  if (round_ == nullptr) return {};
+  // However the wait ends, the round ends with it, and its unresolved messages are abandoned.
+  const std::shared_ptr<Round> round = std::move(round_);
+  const std::unique_ptr<gcp::BatchPublisher> publisher = std::move(publisher_);
+  const Duration timeout = absl::FromChrono(settings_.flush_timeout());
+  const env::MonotonicTime begin = round->Now();
+  round->Wait(env::After(begin, timeout));
+  const std::int64_t millis = absl::ToInt64Milliseconds(absl::FromChrono(round->Now() - begin));
+  gauges_->last_wait_millis = millis;
+  gauges_->longest_wait_millis = std::max(gauges_->longest_wait_millis.load(), millis);
   gauges_->in_flight = 0;
-  const std::lock_guard lock(shared_->mutex);
-  std::size_t unresolved = 0;
-  std::string last_answer;
-  for (const auto& publish : held) {
-    if (publish->phase != Publish::Phase::kSettled) {
-      ++unresolved;
-      if (!publish->status.ok()) last_answer = Failure(publish->status).ToString();
-    } else if (!publish->status.ok()) {
-      return Status(publish->status.code(),
-                    fmt::format("Publishing a dead letter to {} failed: {}", settings_.topic(),
-                                Failure(publish->status).ToString()));
-    }
+  if (!round->failure.ok()) {
+    return Status(round->failure.code(),
+                  fmt::format("Publishing a dead letter to {} failed: {}", settings_.topic(),
+                              Failure(round->failure).ToString()));
   }
-  if (unresolved == 0) return {};
+  if (round->resolved == round->offered) return {};
   return DeadlineExceeded(
-      "dead letters to {}: {} of {} publishes unresolved after the "
-      "flush_timeout of {}{}{}",
-      settings_.topic(), unresolved, held.size(),
-      absl::FormatDuration(absl::FromChrono(settings_.flush_timeout())),
-      last_answer.empty() ? "" : "; the last answer: ", last_answer);
+      "dead letters to {}: {} of {} publishes unresolved after the flush_timeout of {}{}",
+      settings_.topic(), round->offered - round->resolved, round->offered,
+      absl::FormatDuration(timeout),
+      round->last_error.ok() ? "" : "; last error: " + Failure(round->last_error).ToString());
 }
 
 }  // namespace sluice::sink

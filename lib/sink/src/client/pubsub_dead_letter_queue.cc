@@ -67,7 +67,7 @@ std::unique_ptr<DeadLetterQueue> MakePubSubDeadLetterQueue(PubSubDeadLetterSetti
 
 std::string DeadLetterError(std::string_view message) {
   std::string text;
-  std::size_t cut = 0;  // where the ellipsis would go
+  std::size_t cut = 0;  // where the text ends if it is truncated
   for (std::string_view rest = message; !rest.empty();) {
     const std::size_t length = Utf8Length(rest);
     text += length == 0 ? std::string_view("?") : rest.substr(0, length);

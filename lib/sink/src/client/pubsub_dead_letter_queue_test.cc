@@ -38,7 +38,7 @@ class Publisher : public pubsub::Publisher::CallbackService {
     if (is_holding) {
       held.push_back(reactor);
     } else {
-      Answer(reactor);
+      Respond(reactor);
     }
     changed.notify_all();
     return reactor;
@@ -51,14 +51,14 @@ class Publisher : public pubsub::Publisher::CallbackService {
   void Release() {
     const std::lock_guard lock(mutex);
     is_holding = false;
-    for (grpc::ServerUnaryReactor* reactor : held) Answer(reactor);
+    for (grpc::ServerUnaryReactor* reactor : held) Respond(reactor);
     held.clear();
   }
   /// Responds to one of the held requests after a delay.
-  void AnswerOne(std::chrono::milliseconds after) {
+  void RespondToOne(std::chrono::milliseconds after) {
     std::unique_lock lock(mutex);
     changed.wait_for(lock, after, [] { return false; });
-    Answer(held.back());
+    Respond(held.back());
     held.pop_back();
   }
   std::size_t count() {
@@ -69,16 +69,16 @@ class Publisher : public pubsub::Publisher::CallbackService {
   std::mutex mutex;
   std::condition_variable changed;
   bool is_holding = false;
-  std::deque<grpc::Status> answers;  // OK when empty
+  std::deque<grpc::Status> responses;  // OK when empty
   std::vector<pubsub::PublishRequest> requests;
   std::vector<grpc::ServerUnaryReactor*> held;
 
  private:
-  void Answer(grpc::ServerUnaryReactor* reactor) {
+  void Respond(grpc::ServerUnaryReactor* reactor) {
     grpc::Status status;
-    if (!answers.empty()) {
-      status = answers.front();
-      answers.pop_front();
+    if (!responses.empty()) {
+      status = responses.front();
+      responses.pop_front();
     }
     reactor->Finish(status);
   }
@@ -153,14 +153,14 @@ TEST_F(PubSubDeadLetterQueueTest, AMessageIsTheTaskAndFiveAttributes) {
 
 TEST_F(PubSubDeadLetterQueueTest, ARecordWithoutATaskIsPublishedUnchanged) {
   letters = MakePubSubDeadLetterQueue(*builder.Build(), [](pubsub::PubsubMessage* message) {
-    message->set_data("no json");
+    message->set_data("not json");
     (*message->mutable_attributes())["region"] = "eu";
   });
   ASSERT_TRUE(letters->Open({.subtask_index = 3, .metrics = &metrics}).ok());
   ASSERT_TRUE(Offer(false).ok() && letters->Flush().ok());
   ASSERT_EQ(publisher.requests.size(), 1U);
   const pubsub::PubsubMessage& message = publisher.requests[0].messages(0);
-  EXPECT_EQ(message.data(), "no json");
+  EXPECT_EQ(message.data(), "not json");
   EXPECT_EQ(message.attributes_size(), 7);
   EXPECT_EQ(message.attributes().at("region"), "eu");
   EXPECT_EQ(message.attributes().at("dlq-payload"), "record");
@@ -168,7 +168,7 @@ TEST_F(PubSubDeadLetterQueueTest, ARecordWithoutATaskIsPublishedUnchanged) {
 
 TEST_F(PubSubDeadLetterQueueTest, AMessageWithTooManyAttributesIsSerialized) {
   pubsub::PubsubMessage whole;
-  whole.set_data("no json");
+  whole.set_data("not json");
   for (int i = 0; i < 95; ++i) (*whole.mutable_attributes())[std::to_string(i)] = "v";
   letters = MakePubSubDeadLetterQueue(
       *builder.Build(), [&whole](pubsub::PubsubMessage* message) { *message = whole; });
@@ -270,8 +270,8 @@ TEST_F(PubSubDeadLetterQueueTest, ResponsesDoNotExtendTheTimeout) {
   ASSERT_TRUE(Offer().ok() && Offer().ok() && Offer().ok());
   publisher.AwaitRequests(3);
   const std::jthread slow_service([this] {
-    publisher.AnswerOne(600ms);
-    publisher.AnswerOne(
+    publisher.RespondToOne(600ms);
+    publisher.RespondToOne(
         800ms);  // after the timeout, but less than the timeout after the first response
   });
   EXPECT_TRUE(FailsWith(letters->Flush(), "2 of 3 publishes unresolved"));
@@ -306,7 +306,7 @@ TEST_F(PubSubDeadLetterQueueTest, TheLongestTimeoutIsNotSpentAtOnce) {
 }
 
 TEST_F(PubSubDeadLetterQueueTest, AFailedPublishIsReportedAndTheOthersCount) {
-  publisher.answers = {grpc::Status(), {grpc::StatusCode::NOT_FOUND, "no such topic"}};
+  publisher.responses = {grpc::Status(), {grpc::StatusCode::NOT_FOUND, "no such topic"}};
   Open();
   ASSERT_TRUE(Offer().ok() && Offer().ok() && Offer().ok());
   const Status status = letters->Flush();
@@ -317,8 +317,8 @@ TEST_F(PubSubDeadLetterQueueTest, AFailedPublishIsReportedAndTheOthersCount) {
 }
 
 TEST_F(PubSubDeadLetterQueueTest, RetriesTransientPublishFailures) {
-  publisher.answers = {{grpc::StatusCode::UNAVAILABLE, "soon"},
-                       {grpc::StatusCode::UNAVAILABLE, ""}};
+  publisher.responses = {{grpc::StatusCode::UNAVAILABLE, "soon"},
+                         {grpc::StatusCode::UNAVAILABLE, ""}};
   Open();
   ASSERT_TRUE(Offer().ok());
   EXPECT_EQ(letters->Flush(), Status());
@@ -329,22 +329,22 @@ TEST_F(PubSubDeadLetterQueueTest, RetriesTransientPublishFailures) {
 }
 
 TEST_F(PubSubDeadLetterQueueTest, RetriesTheSameStatusesAsGooglesClients) {
-  publisher.answers = {{grpc::StatusCode::ABORTED, ""},
-                       {grpc::StatusCode::INTERNAL, ""},
-                       {grpc::StatusCode::UNKNOWN, ""},
-                       {grpc::StatusCode::CANCELLED, ""}};
+  publisher.responses = {{grpc::StatusCode::ABORTED, ""},
+                         {grpc::StatusCode::INTERNAL, ""},
+                         {grpc::StatusCode::UNKNOWN, ""},
+                         {grpc::StatusCode::CANCELLED, ""}};
   Open();
   ASSERT_TRUE(Offer().ok());
   EXPECT_EQ(letters->Flush(), Status());
   EXPECT_EQ(publisher.count(), 5U);
-  publisher.answers = {{grpc::StatusCode::FAILED_PRECONDITION, "not this one"}};
+  publisher.responses = {{grpc::StatusCode::FAILED_PRECONDITION, "not this one"}};
   ASSERT_TRUE(Offer().ok());
   EXPECT_TRUE(FailsWith(letters->Flush(), "not this one"));
   EXPECT_EQ(publisher.count(), 6U);
 }
 
-TEST_F(PubSubDeadLetterQueueTest, AnExpiredWaitNamesTheLastAnswer) {
-  publisher.answers.assign(20, {grpc::StatusCode::UNAVAILABLE, "down for now"});
+TEST_F(PubSubDeadLetterQueueTest, AnExpiredWaitNamesTheLastError) {
+  publisher.responses.assign(20, {grpc::StatusCode::UNAVAILABLE, "down for now"});
   builder.flush_timeout(250ms);
   Open();
   ASSERT_TRUE(Offer().ok());
@@ -353,11 +353,30 @@ TEST_F(PubSubDeadLetterQueueTest, AnExpiredWaitNamesTheLastAnswer) {
   EXPECT_TRUE(FailsWith(status, "down for now"));
 }
 
+TEST_F(PubSubDeadLetterQueueTest, AFailedWaitEndsTheRetriesOfItsMessages) {
+  publisher.responses = {{grpc::StatusCode::UNAVAILABLE, ""}};
+  builder.flush_timeout(50ms);  // less than the first backoff
+  Open();
+  ASSERT_TRUE(Offer().ok());
+  publisher.AwaitRequests(1);
+  ASSERT_TRUE(absl::IsDeadlineExceeded(letters->Flush()));
+  {
+    const std::lock_guard lock(publisher.mutex);
+    publisher.is_holding = true;
+  }
+  for (std::size_t count = 2; count <= 5; ++count) {  // waits for longer than the backoff
+    ASSERT_TRUE(Offer().ok());
+    publisher.AwaitRequests(count);
+    EXPECT_TRUE(FailsWith(letters->Flush(), "1 of 1 publishes unresolved"));
+  }
+  EXPECT_EQ(publisher.count(), 5U);
+}
+
 TEST_F(PubSubDeadLetterQueueTest, GaugesOfWaits) {
   Open();
   EXPECT_EQ(Metric("deadLetterFlushMillis"), 0);
   EXPECT_EQ(Metric("longestDeadLetterFlushMillis"), 0);
-  publisher.answers = {{grpc::StatusCode::UNAVAILABLE, ""}};  // at least 75 ms of backoff
+  publisher.responses = {{grpc::StatusCode::UNAVAILABLE, ""}};  // at least 75 ms of backoff
   ASSERT_TRUE(Offer().ok());
   EXPECT_EQ(Metric("inFlightDeadLetters"), 1);
   ASSERT_TRUE(letters->Flush().ok());
@@ -366,7 +385,7 @@ TEST_F(PubSubDeadLetterQueueTest, GaugesOfWaits) {
   EXPECT_EQ(Metric("deadLetterFlushMillis"), longest);
   ASSERT_TRUE(letters->Flush().ok());
   EXPECT_EQ(Metric("deadLetterFlushMillis"), longest) << "an empty wait changes nothing";
-  publisher.answers.clear();
+  publisher.responses.clear();
   ASSERT_TRUE(Offer().ok() && letters->Flush().ok());
   // On a busy machine a wait may take much longer; only the reported value is checked.
   for (int i = 0; i < 100 && Metric("deadLetterFlushMillis") == longest; ++i) {

@@ -1,39 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A result that arrives later. It can be waited for by a thread, by a coroutine (`co_await`), or by
-// a function.
+// A result that arrives later. A thread, a coroutine (`co_await`) or a callback can wait for it.
 //
-// A coroutine of a handler goes on on a thread of the consumer; others on the thread that sets the
-// value.
+// A handler's coroutine resumes on a thread of the consumer; any other coroutine resumes on the
+// thread that sets the value.
 //
 // Threading: the value may be set by any thread, once. The future has one reader.
 // Failure: a promise that is destroyed without a value ends the process, since its reader would
 // wait forever.
 
-#include <condition_variable>
 #include <coroutine>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::consumer {
 
 namespace internal {
 
-/// Resumes the coroutine on the consumer's thread pool that runs this thread; elsewhere at once.
+/// Returns a function that resumes the coroutine on the caller's handler pool, or else inline.
 [[nodiscard]] absl::AnyInvocable<void()> ResumeLater(std::coroutine_handle<> coroutine);
 
 template <typename T>
 struct FutureState {
-  std::mutex mutex;
-  std::condition_variable ready;
-  std::optional<T> value;
-  absl::AnyInvocable<void()> on_ready;
+  env::Mutex mutex;
+  env::CondVar ready;
+  std::optional<T> value ABSL_GUARDED_BY(mutex);
+  absl::AnyInvocable<void()> on_ready ABSL_GUARDED_BY(mutex);
+  // Used only by the promise. It is here so that a callback can hold a promise without allocating.
+  bool is_set = false;
+
+  /// Needs no lock: the reader has seen the value under the lock, and it is set only once.
+  T Take() ABSL_NO_THREAD_SAFETY_ANALYSIS { return *std::move(value); }
 };
 
 }  // namespace internal
@@ -43,22 +46,21 @@ class Future {
  public:
   explicit Future(std::shared_ptr<internal::FutureState<T>> state) : state_(std::move(state)) {}
 
-  /// Waits. Not in a coroutine, whose thread others need.
+  /// Blocks. In a coroutine, use `co_await` instead.
   T Get() && {
-    std::unique_lock lock(state_->mutex);
-    state_->ready.wait(lock, [this] { return state_->value.has_value(); });
-    return *std::move(state_->value);
+    const env::MutexLock lock(state_->mutex);
+    while (!state_->value) state_->ready.Wait(state_->mutex);
+    return state_->Take();
   }
   /// Runs `function` with the value, on the thread that sets it, or now.
   void Then(absl::AnyInvocable<void(T)> function) && {
     auto state = state_;
-    OnReady(
-        [state, function = std::move(function)]() mutable { function(*std::move(state->value)); });
+    OnReady([state, function = std::move(function)]() mutable { function(state->Take()); });
   }
 
   // For `co_await`.
   [[nodiscard]] bool await_ready() const {
-    const std::lock_guard lock(state_->mutex);
+    const env::MutexLock lock(state_->mutex);
     return state_->value.has_value();
   }
   void await_suspend(std::coroutine_handle<> coroutine) {
@@ -66,12 +68,12 @@ class Future {
     const auto state = state_;
     OnReady(internal::ResumeLater(coroutine));
   }
-  T await_resume() { return *std::move(state_->value); }
+  T await_resume() { return state_->Take(); }
 
  private:
   void OnReady(absl::AnyInvocable<void()> function) {
     {
-      const std::lock_guard lock(state_->mutex);
+      const env::MutexLock lock(state_->mutex);
       if (!state_->value) {
         state_->on_ready = std::move(function);
         return;
@@ -89,25 +91,24 @@ class Promise {
   Promise() : state_(std::make_shared<internal::FutureState<T>>()) {}
   Promise(Promise&&) noexcept = default;
   Promise& operator=(Promise&&) = delete;
-  ~Promise() { SLUICE_CHECK(state_ == nullptr || is_set_, "a promise was not kept"); }
+  ~Promise() { SLUICE_CHECK(state_ == nullptr || state_->is_set, "a promise has no value"); }
 
   /// Called once.
   [[nodiscard]] Future<T> future() const { return Future<T>(state_); }
   void Set(T value) {
-    is_set_ = true;
+    state_->is_set = true;
     absl::AnyInvocable<void()> on_ready;
     {
-      const std::lock_guard lock(state_->mutex);
+      const env::MutexLock lock(state_->mutex);
       state_->value = std::move(value);
       on_ready = std::move(state_->on_ready);
-      state_->ready.notify_all();
+      state_->ready.NotifyAll();
     }
     if (on_ready) on_ready();
   }
 
  private:
   std::shared_ptr<internal::FutureState<T>> state_;
-  bool is_set_ = false;
 };
 
 }  // namespace sluice::consumer

@@ -6,16 +6,15 @@
 //   Publisher publisher(broker);
 //   publisher.Publish("orders", order, {.key = order.customer}).Get();   // or co_await
 //
-// Messages of one ordering key are sent in their order: the next request with the key leaves when
-// the previous one was answered. Transient failures are retried. When a message fails for good, the
-// messages of its key that already wait behind it fail as well, since they would overtake it; later
-// ones are sent.
+// The messages of an ordering key are sent in order, one request at a time. Transient failures are
+// retried. When a message fails permanently, those queued behind it with the same key fail too,
+// since they would overtake it; messages that are published later are sent.
 //
-// Threading: any thread. Publish may wait for room (pending_bytes_max), so functions that the
-// broker calls, such as those of Future::Then, must not publish.
+// Threading: any thread. Publish may block (pending_bytes_max), so callbacks of the broker, such as
+// those of Future::Then, must not publish.
 // Ownership: shares the broker. The destructor closes without waiting.
-// Failure: INVALID_ARGUMENT at once for what the service would refuse: too long, not UTF-8, empty.
-// FAILED_PRECONDITION after Close. Others are the service's.
+// Failure: INVALID_ARGUMENT at once for a message that is too long, empty or not UTF-8.
+// FAILED_PRECONDITION after Close. Other errors come from the service.
 
 #include <memory>
 #include <string>
@@ -26,6 +25,7 @@
 #include "sluice/consumer/codec.h"
 #include "sluice/consumer/future.h"
 #include "sluice/consumer/publisher_options.h"
+#include "sluice/gcp/batch_publisher.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -38,7 +38,6 @@ class Publisher {
   explicit Publisher(std::shared_ptr<Broker> broker, PublisherOptions options = {});
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
-  ~Publisher();
 
   /// Publishes a value of any type that has a codec.
   template <typename T>
@@ -58,18 +57,18 @@ class Publisher {
   Future<StatusOr<MessageId>> Send(std::string_view topic, pubsub::PubsubMessage message,
                                    PublishOptions options = {});
 
-  /// Sends what waits, and returns when all is answered, or after `limit` with DEADLINE_EXCEEDED.
-  Status Flush(Duration limit);
-  /// Refuses new messages, then flushes. What is left after `limit` fails with UNAVAILABLE.
-  Status Close(Duration limit = absl::Seconds(30));
+  /// Sends incomplete batches and waits for all results. Errors: DEADLINE_EXCEEDED after `limit`.
+  Status Flush(Duration limit) { return batches_.Flush(limit); }
+  /// Rejects new messages, then flushes. Messages left after `limit` fail with UNAVAILABLE.
+  Status Close(Duration limit = absl::Seconds(30)) { return batches_.Close(limit); }
 
  private:
-  class Impl;
   static Future<StatusOr<MessageId>> Refused(const Status& status);
 
   const Format format_;
+  const Status options_status_;
   const std::shared_ptr<Broker> broker_;
-  const std::shared_ptr<Impl> impl_;  // callbacks share it for a moment
+  gcp::BatchPublisher batches_;
 };
 
 }  // namespace sluice::consumer
