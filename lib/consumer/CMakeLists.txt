@@ -1,8 +1,8 @@
-# The consumer framework. Each part has its list of files.
+# The consumer library; see README.md.
 find_package(nlohmann_json REQUIRED)
 
 # The connection to a service, and its resources.
-set(broker_sources src/names.cc src/pubsub.cc src/pubsub_place.cc src/system_timers.cc src/topology.cc)
+set(broker_sources src/names.cc src/pubsub.cc src/pubsub_place.cc src/topology.cc)
 
 # Codecs, publisher, middleware.
 set(codec_sources
@@ -11,9 +11,9 @@ set(codec_sources
 
 # Handlers and their messages.
 set(consumer_sources
-  src/consumer.cc src/dead_letter.cc src/lanes.cc src/message.cc src/middleware_chain.cc src/prefetch.cc
-  src/retry_backoff.cc src/runner.cc src/runner_calls.cc src/settings.cc src/settler.cc src/stats.cc
-  src/stop_signals.cc src/thread_pool.cc)
+  src/consumer.cc src/dead_letter.cc src/handler_pool.cc src/key_queues.cc src/message.cc
+  src/middleware_chain.cc src/prefetch.cc src/retry_backoff.cc src/runner.cc src/runner_calls.cc src/settings.cc
+  src/settler.cc src/stats.cc src/stop_signals.cc)
 
 sluice_library(sluice_consumer
   SOURCES ${broker_sources} ${codec_sources} ${consumer_sources}
@@ -38,7 +38,7 @@ sluice_package_libraries(sluice_consumer_testing sluice_core sluice_front_fields
 sluice_test(consumer_test
   SOURCES
     ../../docs/examples/testing_a_consumer.cc ../gcp/tests/strict_service.cc src/conformance/conformance_test.cc
-    src/local/local_broker_test.cc tests/codec_test.cc tests/lanes_test.cc tests/lifecycle_test.cc
+    src/local/local_broker_test.cc tests/codec_test.cc tests/key_queues_test.cc tests/lifecycle_test.cc
     tests/middlewares_test.cc tests/outcomes_test.cc tests/prefetch_test.cc tests/publisher_test.cc
     tests/pubsub_place_test.cc tests/pubsub_test.cc tests/scheduling_test.cc tests/schema_reader_test.cc
     tests/settings_test.cc tests/system_timers_test.cc tests/topology_test.cc tests/typed_messages_test.cc

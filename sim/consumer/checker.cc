@@ -91,9 +91,9 @@ void Checker::CheckOrder(std::size_t message, std::span<const consumer::Message>
 
 void Checker::OnSuccess(std::size_t message) {
   // In a batch, a message may succeed beside an earlier one of its key that fails.
-  const bool may_repeat =
+  const bool may_duplicate =
       fault_attempts_ > 0 || (scenario_.is_ordered && scenario_.settings.batch > 0);
-  if (++records_[message].successes > 1 && !may_repeat) {
+  if (++records_[message].successes > 1 && !may_duplicate) {
     Fail(fmt::format("m{} is handled twice", message));
   }
 }

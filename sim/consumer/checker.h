@@ -32,7 +32,7 @@ class Checker {
               std::span<const consumer::Message> batch);
   void OnSuccess(std::size_t message);
   void OnConfirmed(std::size_t message);
-  /// A fault may cost every message so many attempts.
+  /// A fault may cost every message this many attempts.
   void OnFault(int attempts) { fault_attempts_ += attempts; }
   /// The drain time of a consumer has run out.
   void OnDrainOver();

@@ -28,7 +28,7 @@ class Connection {
 
   /// A receiver that refers to this connection.
   [[nodiscard]] std::unique_ptr<consumer::Receiver> MakeReceiver();
-  /// The stream ends, and what is on its way is lost.
+  /// The stream ends, and what is in flight is lost.
   void Break();
   [[nodiscard]] bool is_closed() const { return is_closed_; }
 

@@ -34,7 +34,7 @@ class Host final : public consumer::Timers, public env::Random {
     suspended_until_ = std::max(suspended_until_, world_.now() + span);
   }
   void CutOff(Duration span) { offline_until_ = std::max(offline_until_, world_.now() + span); }
-  /// A dead process goes on until its objects can be destroyed, but nobody sees what it does.
+  /// A dead process keeps running until its objects can be destroyed, but nobody sees what it does.
   void Kill() { offline_until_ = absl::InfiniteFuture(); }
   [[nodiscard]] bool is_online() const { return world_.now() >= offline_until_; }
   [[nodiscard]] bool is_dead() const { return offline_until_ == absl::InfiniteFuture(); }

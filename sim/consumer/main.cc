@@ -47,7 +47,7 @@ class Operator {
     for (int i = 0; i < scenario_.faults; ++i) world_.At(SomeTime(), [this] { Disturb(); });
     RunFor(std::max(scenario_.period, scenario_.messages.back().published_after) + kStep);
     while (service_.Stats().backlog > 0 && world_.now() < World::kStart + kRunMax) RunFor(kStep);
-    if (service_.Stats().backlog > 0) checker_.Fail("the backlog is not worked off");
+    if (service_.Stats().backlog > 0) checker_.Fail("the backlog was not drained");
     End();
     checker_.CheckEnd();
     return {checker_.failures(),     world_.trace_hash, scenario_.messages.size(), checker_.runs(),
@@ -145,8 +145,8 @@ class Operator {
         checker_.OnFault(2);
         return process->CutOff(span);
       default:
-        // The stream stays open, so the service goes on delivering to it.
-        world_.Trace("operator: a pause of {}", absl::FormatDuration(span));
+        // The stream stays open, so the service keeps delivering to it.
+        world_.Trace("operator: a suspension of {}", absl::FormatDuration(span));
         checker_.OnFault(2 + static_cast<int>(span / scenario_.settings.lease));
         return process->Suspend(span);
     }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/executor.h"
 #include "sim/consumer/connection.h"
 #include "topology.h"
 
@@ -22,10 +23,10 @@ constexpr Duration kPollInterval = absl::Milliseconds(50);
 // How long a handler takes to react when it is asked to stop.
 constexpr Duration kReactionMax = absl::Milliseconds(300);
 
-class HostExecutor final : public consumer::Executor {
+class HostExecutor final : public env::Executor {
  public:
   explicit HostExecutor(Host* host) : host_(*host) {}
-  void Post(Function function) override { host_.Run(host_.world().now(), std::move(function)); }
+  void Post(Job job) override { host_.Run(host_.world().now(), std::move(job)); }
 
  private:
   Host& host_;
@@ -203,7 +204,7 @@ Process::Process(World* world, Service* service, Checker* checker, int id)
 Process::~Process() = default;
 
 bool Process::HasEnded() {
-  return context_.open_ends.empty() &&
+  return context_.unfinished.empty() &&
          std::ranges::all_of(broker_->connections, &Connection::is_closed);
 }
 
@@ -213,21 +214,27 @@ void Process::Await(Time limit, std::function<void()> then) {
             [this, limit, then = std::move(then)] { Await(limit, then); });
 }
 
-// The steps of Consumer::Stop.
 void Process::Stop(std::function<void()> exited) {
   is_stopping_ = true;
   host_.Run(world_.now(), [this, exited = std::move(exited)] {
     world_.Trace("p{}: stops", host_.id());
-    world_.sabotage == Sabotage::kSkipDrain ? runner_->Stop() : runner_->Drain();
-    Await(world_.now() + world_.scenario.drain, [this, exited] {
-      if (!HasEnded() && world_.sabotage != Sabotage::kSkipDrain) checker_.OnDrainOver();
-      runner_->Stop();
-      Await(world_.now() + world_.scenario.overtime, [this, exited] {
-        runner_->Abandon();
-        Await(absl::InfiniteFuture(), exited);
-      });
-    });
+    RunShutdownStep(0, exited);
   });
+}
+
+void Process::RunShutdownStep(std::size_t index, const std::function<void()>& exited) {
+  using consumer::Runner;
+  const auto steps = consumer::ShutdownSteps(world_.scenario.drain, world_.scenario.overtime);
+  if (index == steps.size()) return Await(absl::InfiniteFuture(), exited);
+  auto action = steps[index].action;
+  if (world_.sabotage == Sabotage::kSkipDrain) {
+    if (action == &Runner::Drain) action = &Runner::Stop;
+  } else if (action == &Runner::Stop) {
+    checker_.OnDrainOver();
+  }
+  ((*runner_).*action)();
+  Await(world_.now() + steps[index].timeout,
+        [this, index, exited] { HasEnded() ? exited() : RunShutdownStep(index + 1, exited); });
 }
 
 void Process::CutOff(Duration span) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One life of a consumer process: the library's resources, runner, settler and publisher, with a
+// One run of a consumer process: the library's resources, runner, settler and publisher, with a
 // scripted handler. Events of the host take the place of threads.
 //
 // Ownership: world, service and checker outlive it, and it outlives the events of the run.
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 
@@ -39,6 +40,7 @@ class Process {
   [[nodiscard]] bool HasEnded();
   /// Calls `then` as soon as the process has ended, at the latest at `limit`.
   void Await(Time limit, std::function<void()> then);
+  void RunShutdownStep(std::size_t index, const std::function<void()>& exited);
 
   World& world_;
   Checker& checker_;

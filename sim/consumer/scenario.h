@@ -28,15 +28,15 @@ enum class Sabotage : std::uint8_t {
   kSkipDrain,                 // returns the waiting messages at a stop
   kNoDeadLetterSubscription,  // creates the dead letter topic alone
   kIgnoreKey,                 // does not suspend the key of a retried message
-  kIgnoreExpiry,              // takes every delivery for valid
-  kAssumeNoPolicy,            // takes a policy that it may not read for none
+  kIgnoreExpiry,              // assumes that every delivery is valid
+  kAssumeNoPolicy,            // assumes no policy if it may not read it
 };
 
-/// What the handler makes of a message.
+/// How the handler treats a message.
 struct Script {
   enum class Kind : std::uint8_t { kRetry, kDelay, kHang, kDeadLetter, kUndecodable };
   Kind kind = Kind::kRetry;
-  int failures = 0;  // so many runs end as `kind` says; later ones succeed
+  int failures = 0;  // this many runs end as `kind` says; later ones succeed
   Duration delay;    // of kDelay
   Duration duration;
   std::string key;
@@ -61,7 +61,7 @@ struct Scenario {
   Duration duration_max;  // of a handler
 
   int restarts = 0;
-  int faults = 0;   // crashes, pauses and network outages
+  int faults = 0;   // crashes, suspensions and network outages
   Duration period;  // in which restarts and faults happen
   std::vector<Script> messages;
 

@@ -203,7 +203,7 @@ class ConsumeTest(unittest.TestCase):
         self.consume('data=$(cat); echo "$data"; [ $data != a0 ] || exit 75', "--later", "10m")
         self.assertEqual(self.wait_for_lines(3), ["a0", "b0", "b1"])
 
-    def test_after_a_pause_beyond_the_lease_nothing_expired_runs(self):
+    def test_after_a_suspension_beyond_the_lease_nothing_expired_runs(self):
         self.subscribe("--enable-exactly-once-delivery", "--enable-message-ordering")
         self.sluice("publish", self.name, "--ordering-key", "k", "m1", "m2")
         first = self.consume('trap "echo stopped; exit 0" TERM; echo "first $(cat)"; sleep 60 & wait',

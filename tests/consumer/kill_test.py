@@ -77,25 +77,25 @@ class Consumers:
         return {data for event, data in self.events(subscription) if event == "handled"}
 
 
-def again(events: typing.List[typing.List[str]]) -> typing.List[str]:
+def duplicates(events: typing.List[typing.List[str]]) -> typing.List[str]:
     """The messages that were handled after their confirmation."""
     confirmed: typing.Set[str] = set()
-    repeated = []
+    found = []
     for event, data in events:
         if event == "confirmed":
             confirmed.add(data)
         elif data in confirmed:
-            repeated.append(data)
+            found.append(data)
     assert confirmed, "nothing was confirmed"
-    return repeated
+    return found
 
 
 def run_rounds(consumers: Consumers, rounds: int, dice: random.Random) -> None:
-    pause = threading.Event()
+    timer = threading.Event()
     for _ in range(rounds):
         before = len(consumers.events("once"))
         wait_until(lambda: len(consumers.events("once")) > before, END_SECONDS, lambda: "no message is handled")
-        pause.wait(dice.uniform(*LIFE_SECONDS))  # the life of the victim
+        timer.wait(dice.uniform(*LIFE_SECONDS))  # the life of the victim
         consumers.kill(dice.randrange(CONSUMERS))
 
 
@@ -130,8 +130,8 @@ def main() -> None:
                        lambda: f"{name}: lost {sorted(published - consumers.handled(name))[:10]}")
         consumers.stop()
         server.stop()
-        repeated = again(consumers.events("once"))
-        assert not repeated, f"{len(repeated)} messages were handled after their confirmation: {repeated[:10]}"
+        found = duplicates(consumers.events("once"))
+        assert not found, f"{len(found)} messages were handled after their confirmation: {found[:10]}"
         handled = {name: sum(event == "handled" for event, _ in consumers.events(name)) for name in SUBSCRIPTIONS}
         assert min(handled.values()) > len(published), f"no kill interrupted a handler: {handled}"
     print(f"{options.rounds} kills, {len(published)} messages published, none lost, none handled after its "

@@ -2,7 +2,7 @@
 //
 // A consumer for tests. It appends lines to the file FOLDER/SUBSCRIPTION: "handled DATA" for each
 // message, and "confirmed DATA" when the service has confirmed its acknowledgement. Numbers that
-// end with 7 are delayed for a second when they come first to this process, with the line "delayed
+// end with 7 are delayed for a second when this process first sees them, with the line "delayed
 // DATA".
 //
 // Usage: recording_consumer HOST:PORT PROJECT FOLDER SUBSCRIPTION...
@@ -10,18 +10,16 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <chrono>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <set>
-#include <stop_token>
 #include <string>
 #include <utility>
 
+#include "env/sleep.h"
 #include "net/unique_fd.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
+#include "sluice/env/mutex.h"
 
 namespace {
 
@@ -35,13 +33,6 @@ void Append(const std::string& file, const std::string& line) {
   SLUICE_CHECK(written == static_cast<ssize_t>(line.size()), "the test has room on the disk");
 }
 
-void Work(const std::stop_token& stop) {
-  std::mutex mutex;
-  std::condition_variable_any stopped;
-  std::unique_lock lock(mutex);
-  stopped.wait_for(lock, stop, std::chrono::milliseconds(5), [] { return false; });
-}
-
 class Recorder {
  public:
   explicit Recorder(std::string file) : file_(std::move(file)) {}
@@ -52,19 +43,19 @@ class Recorder {
       return RetryAfter(absl::Seconds(1));
     }
     Append(file_, "handled " + data + "\n");
-    Work(message.stop());
+    sluice::env::SleepFor(absl::Milliseconds(5), message.stop());
     return Ack().Then([file = file_, data] { Append(file, "confirmed " + data + "\n"); });
   }
 
  private:
   bool IsNew(const std::string& data) {
-    const std::lock_guard lock(mutex_);
+    const sluice::env::MutexLock lock(mutex_);
     return delayed_.insert(data).second;
   }
 
   const std::string file_;
-  std::mutex mutex_;
-  std::set<std::string> delayed_;  // guarded by mutex_
+  sluice::env::Mutex mutex_;
+  std::set<std::string> delayed_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace

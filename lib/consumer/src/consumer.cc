@@ -2,22 +2,20 @@
 #include "sluice/consumer/consumer.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
-#include <mutex>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "context.h"
+#include "handler_pool.h"
 #include "log_limit.h"
 #include "runner.h"
 #include "schema_reader.h"
-#include "sluice/env/system.h"
+#include "sluice/env/mutex.h"
 #include "stats.h"
 #include "stop_signals.h"
-#include "thread_pool.h"
 #include "topology.h"
 
 namespace sluice::consumer {
@@ -25,7 +23,7 @@ namespace {
 
 void LogToStandardError(std::string_view line) { fmt::print(stderr, "{}\n", line); }
 
-/// The threads that handlers may occupy, and one for each receiver that is closed.
+/// The threads that handlers may occupy, plus one per subscription for closing its receiver.
 std::size_t ThreadsFor(const std::vector<Registration>& registrations) {
   const std::size_t cores = std::max(std::thread::hardware_concurrency(), 1U);
   std::size_t threads = 0;
@@ -52,14 +50,14 @@ class Consumer::Impl {
   ~Impl() {
     Stop();
     if (thread_.joinable()) thread_.join();
-    context_.open_ends.Wait(env::MonotonicTime::max());
+    context_.unfinished.WaitFor(absl::InfiniteDuration());
     context_.publisher.reset();  // its callbacks use the pool
     context_.pool.reset();
   }
 
   void Add(std::string_view subscription, std::unique_ptr<internal::AnyHandler> handler,
            HandlerSettings settings) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     SLUICE_CHECK(state_ == State::kNew, "Handle was called after the start");
     settings.middleware.insert(settings.middleware.begin(), options_.middleware.begin(),
                                options_.middleware.end());
@@ -72,7 +70,7 @@ class Consumer::Impl {
 
   Status Start() {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (state_ != State::kNew) return FailedPrecondition("the consumer was already started");
       state_ = State::kStarting;
     }
@@ -80,21 +78,21 @@ class Consumer::Impl {
     if (status.ok() && options_.after_start) status = options_.after_start();
     if (!status.ok()) Fail(status);
     thread_ = std::thread([this] { RunUntilStopped(); });
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (status.ok() && state_ == State::kStarting) state_ = State::kRunning;
     return status;
   }
 
   void Stop() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_stopping_ = true;
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 
   Status Wait() {
-    std::unique_lock lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (state_ == State::kNew) return FailedPrecondition("the consumer was not started");
-    changed_.wait(lock, [this] { return state_ == State::kStopped || state_ == State::kFailed; });
+    while (state_ != State::kStopped && state_ != State::kFailed) changed_.Wait(mutex_);
     return result_;
   }
 
@@ -102,8 +100,8 @@ class Consumer::Impl {
     SLUICE_ASSIGN_OR_RETURN(const std::string name,
                             FullSubscriptionName(*context_.broker, subscription));
     bool is_found = false;
-    const std::lock_guard lock(mutex_);
-    if (is_stopping_) return FailedPrecondition("the consumer stops");
+    const env::MutexLock lock(mutex_);
+    if (is_stopping_) return FailedPrecondition("the consumer is stopping");
     for (const std::shared_ptr<Runner>& runner : runners_) {
       if (runner->subscription() != name) continue;
       is_found = true;
@@ -113,12 +111,12 @@ class Consumer::Impl {
   }
 
   State state() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return state_;
   }
 
   std::string Metrics() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::vector<NamedStats> stats;
     stats.reserve(runners_.size());
     for (const std::shared_ptr<Runner>& runner : runners_) {
@@ -128,7 +126,7 @@ class Consumer::Impl {
   }
 
  private:
-  /// All that may be refused is refused before the first call.
+  /// Validates all settings before the first call to the service.
   Status Open() {
     std::vector<SubscriptionPlan> plans;
     for (Registration& each : registrations_) {
@@ -143,9 +141,9 @@ class Consumer::Impl {
 
     context_.schemas = std::make_unique<AvroReader>(*context_.broker, context_.log);
     context_.pool =
-        std::make_unique<ThreadPool>(ThreadsFor(registrations_), &context_.broker->timers());
+        std::make_unique<HandlerPool>(ThreadsFor(registrations_), &context_.broker->timers());
     context_.publisher = std::make_unique<Publisher>(context_.broker);
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     for (std::size_t i = 0; i < plans.size(); ++i) {
       runners_.push_back(
           std::make_shared<Runner>(&context_, std::move(registrations_[i]), policies[i]));
@@ -154,7 +152,7 @@ class Consumer::Impl {
     return absl::OkStatus();
   }
 
-  /// Completes the names of the registration.
+  /// Also replaces the registration's names with full ones.
   StatusOr<SubscriptionPlan> PlanOf(Registration& registration) const {
     const Broker& broker = *context_.broker;
     const HandlerSettings& settings = registration.settings;
@@ -177,46 +175,37 @@ class Consumer::Impl {
   }
 
   void Fail(const Status& status) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (result_.ok()) result_ = status;
     is_stopping_ = true;
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 
   void RunUntilStopped() {
-    {
-      std::unique_lock lock(mutex_);
-      changed_.wait(lock, [this] { return is_stopping_; });
-      state_ = State::kStopping;
-    }
+    env::MutexLock lock(mutex_);
+    while (!is_stopping_) changed_.Wait(mutex_);
+    state_ = State::kStopping;
+    const std::vector<std::shared_ptr<Runner>> runners = runners_;
+    lock.Unlock();
     RunHook(options_.before_stop);
-    const Status drained = Drain();
+    const Status drained = Shutdown(runners);
     if (context_.publisher != nullptr) LogError(context_.publisher->Close(options_.drain));
     RunHook(options_.after_stop);
-    const std::lock_guard lock(mutex_);
+    lock.Lock();
     if (result_.ok()) result_ = drained;
     state_ = result_.ok() ? State::kStopped : State::kFailed;
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 
-  // `runners_` does not change any more.
-  Status Drain() {
-    if (StopWithin(options_.drain, &Runner::Drain)) return absl::OkStatus();
-    for (const std::shared_ptr<Runner>& runner : runners_) runner->Stop();
-    RunHook(options_.after_drain);
-    if (HasStoppedWithin(options_.overtime)) return absl::OkStatus();
-    if (StopWithin(kAbandonLimit, &Runner::Abandon)) return absl::OkStatus();
+  Status Shutdown(const std::vector<std::shared_ptr<Runner>>& runners) {
+    for (const ShutdownStep& step : ShutdownSteps(options_.drain, options_.overtime)) {
+      for (const std::shared_ptr<Runner>& runner : runners) ((*runner).*step.action)();
+      if (step.action == &Runner::Stop) RunHook(options_.after_drain);
+      if (context_.unfinished.WaitFor(step.timeout)) return absl::OkStatus();
+    }
     return DeadlineExceeded(
-        "handlers are still running after {}; their messages are delivered again",
+        "handlers are still running after {}; their messages will be redelivered",
         absl::FormatDuration(options_.drain + options_.overtime));
-  }
-
-  bool StopWithin(Duration limit, void (Runner::*step)()) {
-    for (const std::shared_ptr<Runner>& runner : runners_) ((*runner).*step)();
-    return HasStoppedWithin(limit);
-  }
-  bool HasStoppedWithin(Duration limit) {
-    return context_.open_ends.Wait(env::After(env::SteadyClock().Now(), limit));
   }
 
   void RunHook(const std::function<Status()>& hook) {
@@ -226,20 +215,17 @@ class Consumer::Impl {
     if (!status.ok()) context_.log(sluice::Message(status));
   }
 
-  /// For handlers that end when they are asked to.
-  static constexpr Duration kAbandonLimit = absl::Seconds(1);
-
   const ConsumerOptions options_;
   Context context_;
   std::vector<Registration> registrations_;  // until the start
   std::thread thread_;
 
-  mutable std::mutex mutex_;  // guards the rest
-  std::condition_variable changed_;
-  std::vector<std::shared_ptr<Runner>> runners_;
-  State state_ = State::kNew;
-  bool is_stopping_ = false;
-  Status result_;
+  mutable env::Mutex mutex_;
+  env::CondVar changed_;
+  std::vector<std::shared_ptr<Runner>> runners_ ABSL_GUARDED_BY(mutex_);
+  State state_ ABSL_GUARDED_BY(mutex_) = State::kNew;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  Status result_ ABSL_GUARDED_BY(mutex_);
 };
 
 Consumer::Consumer(std::shared_ptr<Broker> broker, ConsumerOptions options)

@@ -2,13 +2,13 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "sluice/consumer/middlewares.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::consumer {
 namespace {
@@ -16,8 +16,8 @@ namespace {
 using SeenAt = env::MonotonicTime;
 
 // `After` recognises by its reason that an outcome is its own, and not a handler's.
-constexpr std::string_view kDone = "an equal message was acknowledged";
-constexpr std::string_view kBusy = "an equal message is being handled";
+constexpr std::string_view kDone = "a duplicate of an acknowledged message";
+constexpr std::string_view kBusy = "a duplicate of a message that is being handled";
 
 class Deduplicator final : public Middleware, public std::enable_shared_from_this<Deduplicator> {
  public:
@@ -27,7 +27,7 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
   Decision Before(Message& message) override {
     const std::optional<std::string> key = KeyOf(message);
     if (!key) return {};
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     Forget(timers_.Now());
     const auto [found, is_new] = states_.try_emplace(*key);
     if (is_new) return {};
@@ -40,15 +40,15 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
     if (outcome.reason == kDone || outcome.reason == kBusy) return;
     const std::optional<std::string> key = KeyOf(message);
     if (!key) return;
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     states_.erase(*key);
     if (outcome.kind != Outcome::Kind::kAck) return;
     // The message is done when the service has the acknowledgement, which may follow a reply that
-    // fails. If it never has it, the message comes back.
+    // fails. Without the acknowledgement, the message is redelivered.
     Set(*key, false, options_.busy_delay);
     outcome.then = [weak = weak_from_this(), key = *key, then = std::move(outcome.then)] {
       if (const std::shared_ptr<Deduplicator> self = weak.lock()) {
-        const std::lock_guard done_lock(self->mutex_);
+        const env::MutexLock done_lock(self->mutex_);
         self->Set(key, true, self->options_.time_max);
       }
       if (then) then();
@@ -70,14 +70,15 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
     return fmt::format("{}\n{}", message.subscription(), *value);
   }
 
-  void Set(const std::string& key, bool is_done, Duration span) {
+  void Set(const std::string& key, bool is_done, Duration span)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const SeenAt until = env::After(timers_.Now(), span);
     states_[key] = {.is_done = is_done, .until = until};
     ends_.emplace(until, key);
     Forget(timers_.Now());
   }
 
-  void Forget(SeenAt now) {
+  void Forget(SeenAt now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     while (!ends_.empty() && (ends_.begin()->first <= now || ends_.size() > options_.count_max)) {
       const auto state = states_.find(ends_.begin()->second);
       if (state != states_.end() && state->second.until == ends_.begin()->first) {
@@ -89,9 +90,9 @@ class Deduplicator final : public Middleware, public std::enable_shared_from_thi
 
   const DeduplicateOptions options_;
   Timers& timers_;
-  std::mutex mutex_;  // guards the rest
-  absl::flat_hash_map<std::string, State> states_;
-  std::multimap<SeenAt, std::string> ends_;  // of states that end by themselves
+  env::Mutex mutex_;
+  absl::flat_hash_map<std::string, State> states_ ABSL_GUARDED_BY(mutex_);
+  std::multimap<SeenAt, std::string> ends_ ABSL_GUARDED_BY(mutex_);  // when states expire
 };
 
 }  // namespace

@@ -44,7 +44,7 @@ std::string_view WithoutId(std::string_view what) {
 }
 
 /// Builds a value, and stops at the first error. The library's own builder accepts any depth,
-/// repeated keys and, in binary formats, any text.
+/// duplicate keys and, in binary formats, any text.
 class Builder final : public nlohmann::json_sax<Json> {
  public:
   [[nodiscard]] Json& value() { return value_; }
@@ -70,7 +70,7 @@ class Builder final : public nlohmann::json_sax<Json> {
     if (!IsUtf8(key)) return Fail("a key is not UTF-8");
     const auto [member, is_new] = open_.back()->emplace(std::move(key), nullptr);
     member_ = &*member;
-    return is_new || Fail(fmt::format("the key \"{}\" is there twice", member.key()));
+    return is_new || Fail(fmt::format("duplicate key \"{}\"", member.key()));
   }
   bool parse_error(std::size_t /*position*/, const std::string& /*last*/,
                    const nlohmann::detail::exception& error) override {
@@ -104,7 +104,7 @@ class Builder final : public nlohmann::json_sax<Json> {
   }
 
   Json value_;
-  std::vector<Json*> open_;  // objects and arrays whose end has not come
+  std::vector<Json*> open_;  // objects and arrays that are not yet closed
   Json* member_ = nullptr;   // of the last key
   std::string error_;
 };

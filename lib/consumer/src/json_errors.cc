@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds what is wrong with a value that a type's from_json refuses or cuts off.
+// Finds what is wrong with a value that a type's from_json rejects or truncates.
 
 #include <algorithm>
 #include <cmath>
@@ -15,13 +15,13 @@ namespace {
 using Json = nlohmann::json;
 using Pointer = Json::json_pointer;
 
-// The search converts parts of the value again and again.
+// The search converts the value many times.
 constexpr std::size_t kSearchBytesMax = 16 << 10;
 constexpr int kSearchTriesMax = 300;
 
-/// The library's exceptions do not say which field has the wrong type. So the search takes all
-/// fields away, and gives them back one by one as the conversion asks for them, until it fails in
-/// another way.
+/// The library's exceptions do not say which field has the wrong type. So the search removes all
+/// fields, and restores them one by one as the conversion asks for them, until it fails in another
+/// way.
 class FieldSearch {
  public:
   FieldSearch(const Json& whole, const Conversion& convert) : whole_(whole), convert_(convert) {}
@@ -40,7 +40,7 @@ class FieldSearch {
     [[nodiscard]] bool has_wrong_value() const { return !is_ok && missing_key.empty(); }
   };
 
-  /// Converts the value with `part` in the place `at`.
+  /// Converts the value with `part` at the position `at`.
   Attempt Try(const Pointer& at, const Json& part) {
     if (++tries_ > kSearchTriesMax) return {.is_ok = true};
     Json changed = whole_;
@@ -80,7 +80,7 @@ class FieldSearch {
       last = attempt.missing_key;
       part[last] = *wanted;
     }
-    for (const auto& [key, value] : full.items()) {  // those that may be missing
+    for (const auto& [key, value] : full.items()) {  // optional fields
       if (part.contains(key)) continue;
       Json more = part;
       more[key] = value;
@@ -103,7 +103,7 @@ class FieldSearch {
 };
 
 /// Whether `small` is what remains of `number` in an integer type of fewer bits.
-bool IsCutOff(std::uint64_t number, std::uint64_t small) {
+bool IsTruncated(std::uint64_t number, std::uint64_t small) {
   for (const int bits : {8, 16, 32}) {
     const std::uint64_t low = number & ((std::uint64_t{1} << bits) - 1);
     const std::uint64_t sign = std::uint64_t{1} << (bits - 1);
@@ -126,7 +126,7 @@ bool IsSameNumber(const Json& json, const Json& converted) {
   if (converted.is_number_float()) return true;
   const auto number = json.get<std::uint64_t>();
   const auto small = converted.get<std::uint64_t>();
-  return number == small ? IsNegative(json) == IsNegative(converted) : !IsCutOff(number, small);
+  return number == small ? IsNegative(json) == IsNegative(converted) : !IsTruncated(number, small);
 }
 
 Status CheckNumbersAt(const Json& json, const Json& converted, const Pointer& at) {

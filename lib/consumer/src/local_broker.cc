@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/consumer/local_broker.h"
 
-#include <mutex>
 #include <utility>
 
 #include "local/local_receiver.h"
 #include "local/local_timers.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 
 namespace sluice::consumer {
@@ -14,11 +14,11 @@ struct LocalBroker::Impl {
   explicit Impl(LocalBrokerOptions options)
       : project(std::move(options.project)),
         context(env::SystemClock().Now()),
-        timers(context.mutex, context.service, context.callbacks, options.short_wait) {}
+        timers(context, options.short_wait) {}
 
-  template <typename Call>
-  auto Ask(Call call) {
-    const std::lock_guard lock(context.mutex);
+  template <typename F>
+  auto WithService(F call) {
+    const env::MutexLock lock(context.mutex);
     return call(context.service);
   }
 
@@ -39,39 +39,39 @@ Timers& LocalBroker::timers() { return impl_->timers; }
 Status LocalBroker::Connect() { return absl::OkStatus(); }
 
 StatusOr<pubsub::Topic> LocalBroker::GetTopic(const std::string& name) {
-  return impl_->Ask([&](LocalService& service) { return service.GetTopic(name); });
+  return impl_->WithService([&](LocalService& service) { return service.GetTopic(name); });
 }
 
 StatusOr<pubsub::Topic> LocalBroker::CreateTopic(const pubsub::Topic& topic) {
-  return impl_->Ask([&](LocalService& service) { return service.CreateTopic(topic); });
+  return impl_->WithService([&](LocalService& service) { return service.CreateTopic(topic); });
 }
 
 StatusOr<pubsub::Subscription> LocalBroker::GetSubscription(const std::string& name) {
-  return impl_->Ask([&](LocalService& service) { return service.GetSubscription(name); });
+  return impl_->WithService([&](LocalService& service) { return service.GetSubscription(name); });
 }
 
 StatusOr<pubsub::Subscription> LocalBroker::CreateSubscription(
     const pubsub::Subscription& subscription) {
-  return impl_->Ask(
+  return impl_->WithService(
       [&](LocalService& service) { return service.CreateSubscription(subscription); });
 }
 
 StatusOr<pubsub::Subscription> LocalBroker::UpdateSubscription(
     const pubsub::UpdateSubscriptionRequest& request) {
-  return impl_->Ask([&](LocalService& service) {
-    auto updated = service.UpdateSubscription(request);
-    for (LocalReceiver* receiver : impl_->context.receivers) receiver->Notify();
-    return updated;
-  });
+  const env::MutexLock lock(impl_->context.mutex);
+  auto updated = impl_->context.service.UpdateSubscription(request);
+  for (LocalReceiver* receiver : impl_->context.receivers) receiver->Notify();
+  return updated;
 }
 
 StatusOr<pubsub::Schema> LocalBroker::GetSchema(const std::string& name) {
-  return impl_->Ask([&](LocalService& service) { return service.GetSchema(name); });
+  return impl_->WithService([&](LocalService& service) { return service.GetSchema(name); });
 }
 
 void LocalBroker::Publish(const pubsub::PublishRequest& request, Duration /*timeout*/,
                           Published published) {
-  auto response = impl_->Ask([&](LocalService& service) { return service.Publish(request); });
+  auto response =
+      impl_->WithService([&](LocalService& service) { return service.Publish(request); });
   impl_->context.callbacks.Post(
       [published = std::move(published), response = std::move(response)]() mutable {
         published(std::move(response));
@@ -88,7 +88,7 @@ Status LocalBroker::Subscribe(std::string_view subscription, std::string_view to
   pubsub::Subscription wanted;
   SLUICE_ASSIGN_OR_RETURN(*wanted.mutable_name(), FullSubscriptionName(*this, subscription));
   SLUICE_ASSIGN_OR_RETURN(*wanted.mutable_topic(), FullTopicName(*this, topic));
-  const std::lock_guard lock(impl_->context.mutex);
+  const env::MutexLock lock(impl_->context.mutex);
   LocalService& service = impl_->context.service;
   if (!service.GetTopic(wanted.topic()).ok()) {
     pubsub::Topic missing;
@@ -100,17 +100,18 @@ Status LocalBroker::Subscribe(std::string_view subscription, std::string_view to
 
 Status LocalBroker::DeleteSubscription(std::string_view subscription) {
   SLUICE_ASSIGN_OR_RETURN(const std::string name, FullSubscriptionName(*this, subscription));
-  return impl_->Ask([&](LocalService& service) { return service.DeleteSubscription(name); });
+  return impl_->WithService(
+      [&](LocalService& service) { return service.DeleteSubscription(name); });
 }
 
 StatusOr<pubsub::Schema> LocalBroker::CreateSchema(const pubsub::Schema& schema) {
-  return impl_->Ask([&](LocalService& service) { return service.CreateSchema(schema); });
+  return impl_->WithService([&](LocalService& service) { return service.CreateSchema(schema); });
 }
 
 void LocalBroker::Advance(Duration span) {
   impl_->timers.Advance(span);
   {
-    const std::lock_guard lock(impl_->context.mutex);
+    const env::MutexLock lock(impl_->context.mutex);
     for (LocalReceiver* receiver : impl_->context.receivers) receiver->FindExpired();
   }
   impl_->context.callbacks.Drain();
@@ -123,14 +124,14 @@ Status LocalBroker::WaitUntilIdle(Duration limit) {
 std::vector<pubsub::PubsubMessage> LocalBroker::Messages(std::string_view topic) const {
   const StatusOr<std::string> name = FullTopicName(*this, topic);
   if (!name.ok()) return {};
-  const std::lock_guard lock(impl_->context.mutex);
+  const env::MutexLock lock(impl_->context.mutex);
   return impl_->context.service.Published(*name).value_or(std::vector<pubsub::PubsubMessage>());
 }
 
 std::vector<LocalDelivery> LocalBroker::Deliveries(std::string_view subscription) const {
   const StatusOr<std::string> text = FullSubscriptionName(*this, subscription);
   if (!text.ok()) return {};
-  const std::lock_guard lock(impl_->context.mutex);
+  const env::MutexLock lock(impl_->context.mutex);
   const auto found = impl_->context.deliveries.find(*SubscriptionName::Parse(*text));
   return found == impl_->context.deliveries.end() ? std::vector<LocalDelivery>() : found->second;
 }

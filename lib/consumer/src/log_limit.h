@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Passes on a limited number of lines a second, since a fault may concern every message.
+// Limits the rate of log lines, since one fault may affect every message.
 //
 // Threading: any thread.
 
@@ -10,9 +10,10 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <mutex>
 #include <string_view>
+#include <utility>
 
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 
 namespace sluice::consumer {
@@ -22,18 +23,18 @@ class LogLimit {
   explicit LogLimit(std::function<void(std::string_view)> log) : log_(std::move(log)) {}
 
   void operator()(std::string_view line) {
-    std::size_t left_out = 0;
+    std::size_t suppressed = 0;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       const env::MonotonicTime now = clock_.Now();
       if (now - since_ >= std::chrono::seconds(1)) {
-        left_out = lines_ > kLinesPerSecond ? lines_ - kLinesPerSecond : 0;
+        suppressed = lines_ > kLinesPerSecond ? lines_ - kLinesPerSecond : 0;
         since_ = now;
         lines_ = 0;
       }
       if (++lines_ > kLinesPerSecond) return;
     }
-    if (left_out > 0) log_(fmt::format("{} more lines were left out", left_out));
+    if (suppressed > 0) log_(fmt::format("{} log lines were suppressed", suppressed));
     log_(line);
   }
 
@@ -42,9 +43,9 @@ class LogLimit {
 
   const std::function<void(std::string_view)> log_;
   const env::SteadyClock clock_;
-  std::mutex mutex_;  // guards the rest
-  env::MonotonicTime since_;
-  std::size_t lines_ = 0;
+  env::Mutex mutex_;
+  env::MonotonicTime since_ ABSL_GUARDED_BY(mutex_);
+  std::size_t lines_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace sluice::consumer

@@ -3,7 +3,7 @@
 
 // Calls the middleware of a handler for the messages of a job.
 //
-// Threading: any thread; one for each job.
+// Threading: any thread, but one at a time for each job.
 
 #include <cstddef>
 #include <functional>

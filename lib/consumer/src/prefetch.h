@@ -3,13 +3,13 @@
 
 // Decides how many messages a handler holds, from the time that its calls take.
 //
-// A held message is out of the reach of other consumers, and loses an attempt if it has to be
+// A held message is unavailable to other consumers, and loses an attempt if it has to be
 // returned. So the limit starts at one call for each worker. Prefetching only hides the round trip
 // to the service, and is limited to half a second of work. Each change replaces the stream, so the
 // limit moves in large steps: it grows when it can at least double, shrinks when it holds four
 // times the intended work, and does not grow for a while after that.
 //
-// Threading: the lock of the caller. Times are arguments and must not decrease.
+// Threading: requires the caller's lock. Times are arguments and must not decrease.
 
 #include <chrono>
 #include <cstddef>

@@ -3,7 +3,6 @@
 
 #include <cstdlib>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -15,6 +14,7 @@
 #include "env/sleep.h"
 #include "net/event_loop.h"
 #include "pubsub_place.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/gcp/subscriber.h"
@@ -37,7 +37,7 @@ constexpr Method kUpdateSubscription{"/google.pubsub.v1.Subscriber/UpdateSubscri
 constexpr Method kGetSchema{"/google.pubsub.v1.SchemaService/GetSchema", "name"};
 constexpr Duration kCallTimeout = absl::Seconds(20);
 
-std::string VariableOfProcess(const char* name) {
+std::string EnvironmentVariable(const char* name) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the variables
   const char* const value = std::getenv(name);  // tidy: allow(banned-call) names the service
   return value == nullptr ? "" : value;
@@ -114,12 +114,12 @@ struct Connection {
 class PubSubBroker final : public Broker {
  public:
   explicit PubSubBroker(const PubSubOptions& options)
-      : place_(FindPubSub(options.project, options.service, VariableOfProcess)),
+      : place_(FindPubSub(options.project, options.service, EnvironmentVariable)),
         channels_(options.channels),
         retry_max_(options.retry_max) {}
 
   ~PubSubBroker() override {
-    // The loop's thread cannot wait for its own end.
+    // The loop's thread cannot join itself.
     if (connection_ == nullptr || !connection_->pool->loop().IsOwnThread()) return;
     std::thread([connection = std::move(connection_)]() mutable { connection.reset(); }).detach();
   }
@@ -131,7 +131,7 @@ class PubSubBroker final : public Broker {
   }
 
   Status Connect() override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (connection_ != nullptr) return absl::OkStatus();
     SLUICE_ASSIGN_OR_RETURN(std::shared_ptr<gcp::ChannelPool> pool,
                             gcp::ChannelPool::Make(place_.address, channels_));
@@ -142,28 +142,28 @@ class PubSubBroker final : public Broker {
   StatusOr<pubsub::Topic> GetTopic(const std::string& name) override {
     pubsub::GetTopicRequest request;
     request.set_topic(name);
-    return Ask<pubsub::Topic>(kGetTopic, name, request);
+    return Call<pubsub::Topic>(kGetTopic, name, request);
   }
   StatusOr<pubsub::Topic> CreateTopic(const pubsub::Topic& topic) override {
-    return Ask<pubsub::Topic>(kCreateTopic, topic.name(), topic);
+    return Call<pubsub::Topic>(kCreateTopic, topic.name(), topic);
   }
   StatusOr<pubsub::Subscription> GetSubscription(const std::string& name) override {
     pubsub::GetSubscriptionRequest request;
     request.set_subscription(name);
-    return Ask<pubsub::Subscription>(kGetSubscription, name, request);
+    return Call<pubsub::Subscription>(kGetSubscription, name, request);
   }
   StatusOr<pubsub::Subscription> CreateSubscription(
       const pubsub::Subscription& subscription) override {
-    return Ask<pubsub::Subscription>(kCreateSubscription, subscription.name(), subscription);
+    return Call<pubsub::Subscription>(kCreateSubscription, subscription.name(), subscription);
   }
   StatusOr<pubsub::Subscription> UpdateSubscription(
       const pubsub::UpdateSubscriptionRequest& request) override {
-    return Ask<pubsub::Subscription>(kUpdateSubscription, request.subscription().name(), request);
+    return Call<pubsub::Subscription>(kUpdateSubscription, request.subscription().name(), request);
   }
   StatusOr<pubsub::Schema> GetSchema(const std::string& name) override {
     pubsub::GetSchemaRequest request;
     request.set_name(name);
-    return Ask<pubsub::Schema>(kGetSchema, name, request);
+    return Call<pubsub::Schema>(kGetSchema, name, request);
   }
 
   void Publish(const pubsub::PublishRequest& request, Duration timeout,
@@ -185,13 +185,13 @@ class PubSubBroker final : public Broker {
  private:
   /// Null before Connect.
   [[nodiscard]] Connection* connection() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return connection_.get();
   }
 
   template <typename Response>
-  StatusOr<Response> Ask(const Method& method, const std::string& resource,
-                         const MessageLite& request) {
+  StatusOr<Response> Call(const Method& method, const std::string& resource,
+                          const MessageLite& request) {
     Connection* const connection = this->connection();
     if (connection == nullptr) return NotConnected();
     env::SystemRandom random;
@@ -200,10 +200,10 @@ class PubSubBroker final : public Broker {
     for (;;) {
       StatusOr<Response> response =
           connection->client.Ask<Response>(method, resource, request, kCallTimeout);
-      const Duration wait = backoff.Next(random);
+      const Duration delay = backoff.Next(random);
       const bool is_final = response.ok() || !gcp::IsTransient(response.status().code());
-      if (is_final || env::After(timers_.Now(), wait) >= end) return response;
-      env::SleepFor(wait);
+      if (is_final || env::After(timers_.Now(), delay) >= end) return response;
+      env::SleepFor(delay);
     }
   }
 
@@ -211,8 +211,8 @@ class PubSubBroker final : public Broker {
   const int channels_;
   const Duration retry_max_;
   SystemTimers timers_;
-  mutable std::mutex mutex_;                // guards the pointer
-  std::unique_ptr<Connection> connection_;  // stays once it is made
+  mutable env::Mutex mutex_;
+  std::unique_ptr<Connection> connection_ ABSL_GUARDED_BY(mutex_);  // never replaced
 };
 
 }  // namespace

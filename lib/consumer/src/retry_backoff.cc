@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "env/backoff.h"
+
 namespace sluice::consumer {
 namespace {
 
@@ -19,13 +21,11 @@ RetryBackoff::RetryBackoff(Duration delay_max) : delay_max_(std::min(delay_max, 
 Duration RetryBackoff::AfterFailure(const Message& message, Duration first) {
   if (first == absl::ZeroDuration()) return first;
   const int failures = message.attempt() ? *message.attempt() : CountFailure(message.id());
-  Duration delay = first;
-  for (int i = 1; i < failures && delay < delay_max_; ++i) delay *= 2;
-  return std::min(delay, delay_max_);
+  return env::BackoffPolicy{.initial = first, .max = delay_max_, .multiplier = 2}.Delay(failures);
 }
 
 int RetryBackoff::CountFailure(const std::string& message_id) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (recent_.size() >= kRecentFailuresMax) older_ = std::exchange(recent_, {});
   int& failures = recent_[message_id];
   if (const auto earlier = older_.extract(message_id)) failures = earlier.mapped();

@@ -7,13 +7,13 @@
 #include <limits>
 #include <utility>
 
+#include "shared_receiver.h"
+
 namespace sluice::consumer {
 namespace {
 
-/// How long a receiver waits for the service to confirm the last settlements.
-constexpr Duration kCloseLimit = absl::Seconds(10);
-/// The same when the drain time is over.
-constexpr Duration kAbandonCloseLimit = absl::Seconds(1);
+/// For abandoned handlers to stop, and for the service to confirm the return of their messages.
+constexpr Duration kAbandonTimeout = absl::Seconds(1);
 
 }  // namespace
 
@@ -23,149 +23,135 @@ Runner::Runner(Context* context, Registration registration, DeadLetterPolicy pol
       middleware_(&settings_.middleware, &context->log),
       settler_(context, &settings_, registration_.reply_topic, std::move(policy), &stats_, this),
       prefetch_(settings_.messages_max, std::max<std::size_t>(settings_.batch, 1), context->drain) {
-  // Batches may turn out to have a single worker.
-  if (settings_.batch == 0 || settings_.is_ordered == false)
+  // A batch handler has a single worker if the subscription turns out to be ordered.
+  if (settings_.batch == 0 || settings_.is_ordered == false) {
     prefetch_.SetWorkers(settings_.workers);
+  }
 }
 
 // --- Receiving ---
 
-std::shared_ptr<Receiver> Runner::MakeReceiver(const FlowLimit& flow) {
-  context_.open_ends.Add();
-  std::unique_ptr<Receiver> receiver =
-      context_.broker->Receive({.subscription = registration_.subscription,
-                                .lease = settings_.lease,
-                                .held_max = settings_.lease_max,
-                                .messages_max = settings_.messages_max,
-                                .bytes_max = settings_.bytes_max,
-                                .on_change = [this] { OnChange(); },
-                                .warn = context_.log,
-                                .flow = flow,
-                                .on_expiry = [this] { OnExpiry(); }});
-  // The last job that holds it may end on a thread that must not block.
-  return {receiver.release(), [&context = context_](Receiver* unused) {
-            context.pool->Post([&context, owned = std::unique_ptr<Receiver>(unused)]() mutable {
-              owned->Close(kCloseLimit);
-              owned.reset();
-              context.open_ends.Remove();
-            });
-          }};
-}
-
 void Runner::Open() {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   if (receiver_ != nullptr) return;
   const FlowLimit flow = flow_ = WantedFlow();
-  lock.unlock();
-  std::shared_ptr<Receiver> receiver = MakeReceiver(flow);  // may call OnChange
-  lock.lock();
+  lock.Unlock();  // the receiver may call OnChange
+  std::shared_ptr<Receiver> receiver =
+      SharedReceiver::Open(&context_, {.subscription = registration_.subscription,
+                                       .lease = settings_.lease,
+                                       .held_max = settings_.lease_max,
+                                       .messages_max = settings_.messages_max,
+                                       .bytes_max = settings_.bytes_max,
+                                       .on_change = [this] { OnChange(); },
+                                       .warn = context_.log,
+                                       .flow = flow,
+                                       .on_expiry = [this] { OnExpiry(); }});
+  lock.Lock();
   receiver_ = std::move(receiver);
   std::erase_if(opened_, [](const std::weak_ptr<Receiver>& each) { return each.expired(); });
   opened_.push_back(receiver_);
-  // The consumer calls this with its own lock, which a failure needs.
+  // Reporting the error needs the consumer's lock, which the caller holds.
   if (!Refill().ok()) context_.pool->Post([this] { OnChange(); });
-  Proceed();
+  Schedule();
 }
 
 void Runner::OnChange() {
-  Status status;
-  {
-    const std::lock_guard lock(mutex_);
-    status = Refill();
-    Proceed();
-  }
+  env::MutexLock lock(mutex_);
+  Status status = Refill();
+  Schedule();
+  lock.Unlock();
   if (!status.ok()) Fail(std::move(status));
 }
 
 Status Runner::Refill() {
   if (receiver_ == nullptr) return absl::OkStatus();
   std::vector<Delivery> arrived = receiver_->Take(std::numeric_limits<std::size_t>::max());
-  // After Take, since they arrive with the first messages.
+  // After Take, because the properties arrive with the first messages.
   if (const std::optional<SubscriptionProperties> properties = receiver_->properties()) {
     order_ = !settings_.is_ordered.value_or(properties->is_ordered) ? KeyOrder::kNone
              : properties->is_ordered                               ? KeyOrder::kService
                                                                     : KeyOrder::kConsumer;
     is_exactly_once_ = properties->is_exactly_once;
-    lanes_.SetOrdered(order_ != KeyOrder::kNone && settings_.batch == 0);
+    waiting_.SetOrdered(order_ != KeyOrder::kNone && settings_.batch == 0);
     prefetch_.SetWorkers(workers());
   }
-  for (Delivery& each : arrived) lanes_.Add(std::move(each));
-  WatchBatch();
+  for (Delivery& each : arrived) waiting_.Add(std::move(each));
+  StartBatchTimer();
   return receiver_->status();
 }
 
-void Runner::Proceed() {
+void Runner::Schedule() {
   stats_.running.store(static_cast<std::int64_t>(jobs_.size()), std::memory_order_relaxed);
-  stats_.waiting.store(static_cast<std::int64_t>(lanes_.size()), std::memory_order_relaxed);
+  stats_.waiting.store(static_cast<std::int64_t>(waiting_.size()), std::memory_order_relaxed);
   if (receiver_ == nullptr) return;
   StartLoops();
   if (const FlowLimit flow = WantedFlow(); flow != flow_) receiver_->SetFlow(flow_ = flow);
-  if (drain_until_ && jobs_.empty() && lanes_.size() == 0 && receiver_->is_drained()) {
+  if (drain_until_ && jobs_.empty() && waiting_.size() == 0 && receiver_->is_drained()) {
     receiver_.reset();
   }
 }
 
 FlowLimit Runner::WantedFlow() const {
-  // A run of messages with one key must not keep the other workers idle. Lanes are handled side by
-  // side, so what counts for the drain time is how deep they are.
-  const auto behind = static_cast<std::int64_t>(lanes_.behind());
-  const bool has_idle_workers = jobs_.size() + lanes_.ready() < workers();
-  const bool are_lanes_short =
-      behind <= static_cast<std::int64_t>(lanes_.keys()) * prefetch_.limit();
+  // A run of messages with one key must not keep the other workers idle. Keys are handled in
+  // parallel, so the drain time depends on the length of their queues.
+  const auto behind = static_cast<std::int64_t>(waiting_.behind());
+  const bool has_idle_workers = jobs_.size() + waiting_.ready() < workers();
+  const bool are_queues_short =
+      behind <= static_cast<std::int64_t>(waiting_.keys()) * prefetch_.limit();
   return {.messages = prefetch_.limit(),
           .messages_min = prefetch_.limit_min(),
-          .blocked = has_idle_workers && are_lanes_short ? behind : 0,
+          .blocked = has_idle_workers && are_queues_short ? behind : 0,
           .is_strict = prefetch_.is_strict()};
 }
 
 // --- Stopping ---
 
+std::array<ShutdownStep, 3> ShutdownSteps(Duration drain, Duration overtime) {
+  return {
+      {{&Runner::Drain, drain}, {&Runner::Stop, overtime}, {&Runner::Abandon, kAbandonTimeout}}};
+}
+
 void Runner::Drain() {
-  std::shared_ptr<Receiver> to_stop;
-  std::vector<std::shared_ptr<Job>> too_late;
-  {
-    const std::lock_guard lock(mutex_);
-    drain_until_ = env::After(Now(), context_.drain);
-    if (receiver_ != nullptr && !receiver_->Drain()) to_stop = receiver_;
-    too_late = TakePaused(*drain_until_);
-  }
+  env::MutexLock lock(mutex_);
+  drain_until_ = env::After(Now(), context_.drain);
+  const std::shared_ptr<Receiver> to_stop =
+      receiver_ != nullptr && !receiver_->Drain() ? receiver_ : nullptr;
+  const std::vector<Job*> too_late = TakeDeferred(*drain_until_);
+  lock.Unlock();
   if (to_stop != nullptr) to_stop->Stop();
-  for (std::shared_ptr<Job>& job : too_late) Cancel(std::move(job));
+  for (Job* job : too_late) Cancel(*job);
   OnChange();
 }
 
-std::vector<std::shared_ptr<Job>> Runner::TakePaused(When from) {
-  std::vector<std::shared_ptr<Job>> taken;
+std::vector<Job*> Runner::TakeDeferred(When from) {
+  std::vector<Job*> taken;
   for (const std::shared_ptr<Job>& job : jobs_) {
-    if (job->resume_at >= from && paused_.erase(job) > 0) taken.push_back(job);
+    if (job->resume_at >= from && deferred_.erase(job.get()) > 0) taken.push_back(job.get());
   }
   return taken;
 }
 
 void Runner::Stop() {
-  Returns waiting;
-  std::vector<std::shared_ptr<Job>> paused;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const std::shared_ptr<Job>& job : jobs_) job->is_interrupted = drain_until_.has_value();
-    if (receiver_ == nullptr) return;
-    paused = TakePaused(When::min());
-    // Messages that wait for their key stay leased until the receiver is closed: if the one before
-    // them is returned, the service takes them back without counting an attempt.
-    waiting = {.receiver = std::move(receiver_), .deliveries = lanes_.RemoveAll()};
-    if (order_ == KeyOrder::kService) {
-      if (settings_.batch > 0) waiting.deliveries.clear();
-      for (const Delivery& each : waiting.deliveries) {
-        static_cast<void>(
-            waiting.receiver->SuspendKey(each.lease, settler_.LaterMessagesFor(each.attempt)));
-      }
+  env::MutexLock lock(mutex_);
+  for (const std::shared_ptr<Job>& job : jobs_) job->is_interrupted = drain_until_.has_value();
+  if (receiver_ == nullptr) return;
+  const std::vector<Job*> deferred = TakeDeferred(When::min());
+  // Messages that wait for their key stay leased until the receiver is closed: when the one before
+  // them is returned, the service takes them back without counting an attempt.
+  Returns returns{.receiver = std::move(receiver_), .deliveries = waiting_.RemoveAll()};
+  if (order_ == KeyOrder::kService) {
+    if (settings_.batch > 0) returns.deliveries.clear();
+    for (const Delivery& each : returns.deliveries) {
+      static_cast<void>(
+          returns.receiver->SuspendKey(each.lease, settler_.LaterMessagesFor(each.attempt)));
     }
-    batch_due_.reset();
-    Proceed();
   }
-  waiting.receiver->Stop();
-  waiting.Send();
-  for (std::shared_ptr<Job>& job : paused) Cancel(std::move(job));
+  batch_due_.reset();
+  Schedule();
+  lock.Unlock();
+  returns.receiver->Stop();
+  returns.Send();
+  for (Job* job : deferred) Cancel(*job);
 }
 
 void Runner::Fail(Status error) {
@@ -174,26 +160,24 @@ void Runner::Fail(Status error) {
 }
 
 void Runner::Abandon() {
-  for (std::shared_ptr<Job>& job : Jobs()) {
+  for (const std::shared_ptr<Job>& job : Jobs()) {
     const bool settles = job->is_called && !job->is_settled.exchange(true);
     for (std::size_t i = 0; settles && i < job->messages.size(); ++i) {
       settler_.Return(*job, i, absl::ZeroDuration());
     }
     job->stop.request_stop();
-    if (settles) settler_.Done(std::move(job));
+    if (settles && job->DropHolds()) Release(*job);
   }
-  std::vector<std::weak_ptr<Receiver>> opened;
-  {
-    const std::lock_guard lock(mutex_);
-    opened = opened_;
-  }
+  env::MutexLock lock(mutex_);
+  const std::vector<std::weak_ptr<Receiver>> opened = opened_;
+  lock.Unlock();
   for (const std::weak_ptr<Receiver>& each : opened) {
-    if (const std::shared_ptr<Receiver> receiver = each.lock()) receiver->Close(kAbandonCloseLimit);
+    if (const std::shared_ptr<Receiver> receiver = each.lock()) receiver->Close(kAbandonTimeout);
   }
 }
 
 std::vector<std::shared_ptr<Job>> Runner::Jobs() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return jobs_;
 }
 

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Gives the messages of one subscription to its handler, with a limited number of calls at the same
-// time. A loop on a thread of the pool takes one call after the other. Loops are started while
-// messages wait and a worker is free.
+// Passes the messages of one subscription to its handler, with a limited number of concurrent
+// calls. Messages wait in KeyQueues. While some are ready and a worker is free, a loop on the pool
+// turns them into jobs and runs these one after another. The receiver extends the leases.
 //
-// A consumer stops in up to three steps: Drain, Stop, Abandon. It has stopped when
-// Context::open_ends is empty.
+// A job passes through MakeJob, Start (middleware), Call (the handler), Complete (the settler) and
+// FreeWorker; these are in runner_calls.cc.
 //
-// Threading: any thread. Ownership: shared with timers, which may run late. It must live until its
-// receivers are closed (Context::open_ends) and the pool is gone.
+// Threading: any thread. Ownership: shared with timers, which may fire late. It must outlive its
+// receivers (Context::unfinished) and the pool.
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,11 +23,12 @@
 #include "absl/container/flat_hash_set.h"
 #include "context.h"
 #include "job.h"
-#include "lanes.h"
+#include "key_queues.h"
 #include "middleware_chain.h"
 #include "prefetch.h"
 #include "settler.h"
 #include "sluice/consumer/settings.h"
+#include "sluice/env/mutex.h"
 #include "stats.h"
 #include "topology.h"
 
@@ -38,21 +39,20 @@ struct Registration {
   std::string subscription;  // full name
   std::string reply_topic;   // full name, or empty
   std::unique_ptr<internal::AnyHandler> handler;
-  HandlerSettings settings;  // with the middleware of the consumer before its own
+  HandlerSettings settings;  // the consumer's middleware comes before the handler's
 };
 
 class Runner final : public std::enable_shared_from_this<Runner>, private Settler::Owner {
  public:
   Runner(Context* context, Registration registration, DeadLetterPolicy policy);
 
-  /// Begins to receive. No effect if it does already.
+  /// Starts receiving. No effect if it is receiving.
   void Open();
-  /// Asks for no more messages, and handles those that are held.
+  /// Requests no more messages, and handles those that are held.
   void Drain();
-  /// Begins no new calls, and returns the messages that wait. Calls that run can still settle
-  /// theirs.
+  /// Starts no more calls and returns the waiting messages. Running calls can still settle theirs.
   void Stop();
-  /// Returns the messages of the handlers that still run, and asks these to stop.
+  /// Returns the messages of running handlers, and asks the handlers to stop.
   void Abandon();
 
   [[nodiscard]] const std::string& subscription() const { return registration_.subscription; }
@@ -61,7 +61,7 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
  private:
   friend struct Job;
   using When = env::MonotonicTime;
-  /// Messages to return once the lock is released.
+  /// Messages to return after the lock is released.
   struct Returns {
     std::shared_ptr<Receiver> receiver = {};
     std::vector<Delivery> deliveries = {};
@@ -69,43 +69,47 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   };
 
   // Settler::Owner.
-  void Release(std::shared_ptr<Job> job) override;
+  void Release(Job& job) override;
   void Fail(Status error) override;
 
-  std::shared_ptr<Receiver> MakeReceiver(const FlowLimit& flow);
+  // Receiving and stopping.
   void OnChange();
-  void OnExpiry();
-  [[nodiscard]] When Now() const { return context_.broker->timers().Now(); }
+  [[nodiscard]] Status Refill() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Follows each change of the waiting messages or the workers.
+  void Schedule() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] FlowLimit WantedFlow() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Removes the deferred jobs that would resume at `from` or later.
+  std::vector<Job*> TakeDeferred(When from) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] std::vector<std::shared_ptr<Job>> Jobs();
+  [[nodiscard]] When Now() const { return context_.broker->timers().Now(); }
 
-  // These require the lock.
-  [[nodiscard]] Status Refill();
-  /// Acts on a change of the waiting messages or the workers.
-  void Proceed();
-  void StartLoops();
-  void WatchBatch();
-  [[nodiscard]] std::size_t workers() const;
-  [[nodiscard]] std::size_t ReadyCalls() const;
-  [[nodiscard]] FlowLimit WantedFlow() const;
-  /// Null if no waiting message is held any more.
-  std::shared_ptr<Job> MakeJob(When now);
-  /// Whether a message that is next in its lane can be handled. If not, it is given back.
-  bool MayStart(const Delivery& delivery);
-  Returns FreeWorker(Job& job, When now);
-  /// Removes the paused jobs that would resume at this time or later.
-  std::vector<std::shared_ptr<Job>> TakePaused(When from);
-
+  // Workers.
+  [[nodiscard]] std::size_t workers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] std::size_t ReadyCalls() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void StartLoops() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void StartBatchTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Loop();
-  std::shared_ptr<Job> NextJob(bool is_first);
-  void Begin(std::shared_ptr<Job> job);
-  void Pause(std::shared_ptr<Job> job, Duration wait);
-  void Resume(const std::shared_ptr<Job>& job);
+  /// Frees the worker of `finished`, unless that is null. Returns null if the loop should end.
+  Job* NextJob(Job* finished, bool is_first);
+  /// Returns null if the leases of all ready messages have expired.
+  Job* MakeJob(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Whether the message is still held. If not, it is returned to the service.
+  bool MayStart(const Delivery& delivery) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Returns the job, to be destroyed after the lock is released.
+  std::shared_ptr<Job> FreeWorker(Job& job, When now, Returns* behind)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // One job.
+  void Start(Job& job);
+  void Defer(Job& job, Duration delay);
+  void Resume(Job* job);
   /// Returns the messages of a job whose handler has not been called.
-  void Cancel(std::shared_ptr<Job> job);
-  void Call(const std::shared_ptr<Job>& job);
-  void Complete(std::shared_ptr<Job> job);
-  void TimeOut(std::shared_ptr<Job> job);
-  /// Asks the handler to stop if it no longer holds all of its messages.
+  void Cancel(Job& job);
+  void Call(Job& job);
+  void Complete(Job& job);
+  void TimeOut(Job& job);
+  void OnExpiry();
+  /// Asks the handler to stop if one of its leases has expired.
   void CheckLeases(Job& job);
 
   Context& context_;
@@ -116,19 +120,28 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   Settler settler_;
   std::atomic<std::uint64_t> expiries_ = 0;  // calls of OnExpiry
 
-  std::mutex mutex_;                             // guards the rest
-  std::shared_ptr<Receiver> receiver_;           // null while stopped
-  std::vector<std::weak_ptr<Receiver>> opened_;  // with earlier ones whose messages are handled
-  Lanes lanes_;
-  std::optional<KeyOrder> order_;  // unset before the first response
-  bool is_exactly_once_ = false;
-  Prefetch prefetch_;
-  FlowLimit flow_;                          // that the receiver has
-  std::vector<std::shared_ptr<Job>> jobs_;  // that have a worker
-  std::size_t searching_ = 0;               // loops that were started and have not asked for a job
-  std::optional<When> batch_due_;           // when an incomplete batch is handled
-  absl::flat_hash_set<std::shared_ptr<Job>> paused_;  // by middleware
-  std::optional<When> drain_until_;                   // set by Drain
+  env::Mutex mutex_;
+  std::shared_ptr<Receiver> receiver_ ABSL_GUARDED_BY(mutex_);  // null while stopped
+  /// Includes earlier receivers whose messages are still being handled.
+  std::vector<std::weak_ptr<Receiver>> opened_ ABSL_GUARDED_BY(mutex_);
+  KeyQueues waiting_ ABSL_GUARDED_BY(mutex_);
+  KeyOrder order_ ABSL_GUARDED_BY(mutex_) = KeyOrder::kNone;  // known after the first response
+  bool is_exactly_once_ ABSL_GUARDED_BY(mutex_) = false;
+  Prefetch prefetch_ ABSL_GUARDED_BY(mutex_);
+  FlowLimit flow_ ABSL_GUARDED_BY(mutex_);                          // the receiver's current limit
+  std::vector<std::shared_ptr<Job>> jobs_ ABSL_GUARDED_BY(mutex_);  // one for each busy worker
+  absl::flat_hash_set<Job*> deferred_ ABSL_GUARDED_BY(mutex_);      // by middleware
+  std::size_t starting_loops_ ABSL_GUARDED_BY(mutex_) = 0;          // posted, but not yet running
+  std::optional<When> batch_due_ ABSL_GUARDED_BY(mutex_);           // for an incomplete batch
+  std::optional<When> drain_until_ ABSL_GUARDED_BY(mutex_);         // set by Drain
 };
+
+/// A consumer applies a step to all runners, and proceeds to the next one if it has not stopped
+/// (Context::unfinished) within the timeout.
+struct ShutdownStep {
+  void (Runner::*action)();
+  Duration timeout;
+};
+[[nodiscard]] std::array<ShutdownStep, 3> ShutdownSteps(Duration drain, Duration overtime);
 
 }  // namespace sluice::consumer

@@ -1,125 +1,108 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runner's calls of the handler: which messages get a worker, and how a call ends.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "runner.h"
 
 namespace sluice::consumer {
-namespace {
-
-/// The loop on this thread, and the job that it has finished. The loop releases that when it asks
-/// for the next one, so that both need the lock once.
-struct LoopState {
-  const Runner* runner = nullptr;
-  std::shared_ptr<Job> finished = {};
-};
-thread_local LoopState loop;
-
-bool IsOpen(const internal::Result& result) {
-  return result.kind == internal::Result::Kind::kMissing;
-}
-
-}  // namespace
-
-void Job::Finish() {
-  if (arrivals.fetch_add(1) == 1) runner->Complete(std::move(self));
-}
 
 // --- Workers ---
 
-// Batches of an ordered subscription are handled one after the other.
+// The batches of an ordered subscription are handled one at a time.
 std::size_t Runner::workers() const {
-  const bool is_ordered = order_.value_or(KeyOrder::kNone) != KeyOrder::kNone;
-  return is_ordered && settings_.batch > 0 ? 1 : settings_.workers;
+  return order_ != KeyOrder::kNone && settings_.batch > 0 ? 1 : settings_.workers;
 }
 
 std::size_t Runner::ReadyCalls() const {
   if (receiver_ == nullptr) return 0;
-  if (settings_.batch == 0) return lanes_.ready();
+  if (settings_.batch == 0) return waiting_.ready();
   const bool is_due = drain_until_ || (batch_due_ && Now() >= *batch_due_);
-  return lanes_.size() / settings_.batch + (is_due && lanes_.size() % settings_.batch > 0 ? 1 : 0);
+  const bool has_rest = waiting_.size() % settings_.batch > 0;
+  return waiting_.size() / settings_.batch + (is_due && has_rest ? 1 : 0);
 }
 
 void Runner::StartLoops() {
   const std::size_t ready = ReadyCalls();
-  while (searching_ < ready && jobs_.size() + searching_ < workers()) {
-    ++searching_;
+  while (starting_loops_ < ready && jobs_.size() + starting_loops_ < workers()) {
+    ++starting_loops_;
     context_.pool->Post([this] { Loop(); });
   }
 }
 
-void Runner::WatchBatch() {
-  if (settings_.batch == 0 || batch_due_ || lanes_.size() == 0) return;
+void Runner::StartBatchTimer() {
+  if (settings_.batch == 0 || batch_due_ || waiting_.size() == 0) return;
   batch_due_ = env::After(Now(), settings_.batch_wait);
   context_.broker->timers().At(*batch_due_, [weak = weak_from_this()] {
     const std::shared_ptr<Runner> runner = weak.lock();
     if (runner == nullptr) return;
-    const std::lock_guard lock(runner->mutex_);
+    const env::MutexLock lock(runner->mutex_);
     runner->StartLoops();
   });
 }
 
+// Usually a job is finished when Start returns. The loop then has the last hold, and frees the
+// worker and takes the next job with one acquisition of the lock. Otherwise Release follows later.
 void Runner::Loop() {
-  loop.runner = this;
-  bool is_first = true;
-  while (std::shared_ptr<Job> job = NextJob(std::exchange(is_first, false))) Begin(std::move(job));
-  loop.runner = nullptr;
+  Job* job = NextJob(nullptr, /*is_first=*/true);
+  while (job != nullptr) {
+    Start(*job);
+    job = NextJob(job->DropHolds() ? job : nullptr, /*is_first=*/false);
+  }
 }
 
-std::shared_ptr<Job> Runner::NextJob(bool is_first) {
-  const std::shared_ptr<Job> finished = std::exchange(loop.finished, nullptr);
-  std::shared_ptr<Job> next;
+Job* Runner::NextJob(Job* finished, bool is_first) {
   Returns behind;
-  {
-    const std::lock_guard lock(mutex_);
-    const When now = Now();
-    if (is_first) --searching_;
-    if (finished != nullptr) behind = FreeWorker(*finished, now);
-    if (jobs_.size() < workers() && ReadyCalls() > 0) next = MakeJob(now);
-    Proceed();
-  }
+  env::MutexLock lock(mutex_);
+  const When now = Now();
+  if (is_first) --starting_loops_;
+  const std::shared_ptr<Job> freed =
+      finished == nullptr ? nullptr : FreeWorker(*finished, now, &behind);
+  Job* const next = jobs_.size() < workers() && ReadyCalls() > 0 ? MakeJob(now) : nullptr;
+  Schedule();
+  lock.Unlock();
   behind.Send();
   return next;
 }
 
-std::shared_ptr<Job> Runner::MakeJob(When now) {
+Job* Runner::MakeJob(When now) {
   auto job = std::make_shared<Job>();
-  job->order = order_.value_or(KeyOrder::kNone);
+  job->order = order_;
   job->expiries = expiries_;
+  const bool blocks_key = order_ != KeyOrder::kNone && settings_.batch == 0;
   while (job->messages.size() < std::max<std::size_t>(settings_.batch, 1)) {
-    Delivery* const delivery = lanes_.Next();
+    Delivery* const delivery = waiting_.Next();
     if (delivery == nullptr) break;
-    const bool has_lane = job->order != KeyOrder::kNone && settings_.batch == 0;
     if (!MayStart(*delivery)) {
       const std::string key = delivery->message.ordering_key();
-      lanes_.Pop();
-      if (has_lane) lanes_.Free(key);
+      waiting_.Pop();
+      if (blocks_key) waiting_.Unblock(key);
       continue;
     }
-    if (has_lane) job->lane = delivery->message.ordering_key();
+    if (blocks_key) job->key = delivery->message.ordering_key();
     job->leases.push_back(delivery->lease);
     job->messages.emplace_back(registration_.subscription, std::move(delivery->message),
                                delivery->attempt, job->stop.get_token());
-    lanes_.Pop();
+    waiting_.Pop();
   }
   batch_due_.reset();
-  WatchBatch();
+  StartBatchTimer();
   if (job->messages.empty()) return nullptr;
   job->runner = this;
   job->receiver = receiver_;
   job->decoding = {.format = settings_.format, .schemas = context_.schemas.get()};
   job->created = now;
-  job->place = jobs_.size();
-  jobs_.push_back(job);
+  job->index = jobs_.size();
   prefetch_.OnBegin(now);
-  return job;
+  return jobs_.emplace_back(std::move(job)).get();
 }
 
 bool Runner::MayStart(const Delivery& delivery) {
-  // Asking takes the receiver's lock. Where a duplicate is harmless, OnExpiry comes soon enough.
-  const bool is_in_doubt = is_exactly_once_ || order_ != KeyOrder::kNone || expiries_ > 0;
-  if (!is_in_doubt || receiver_->Holds(delivery.lease)) return true;
+  // Holds takes the receiver's lock. Where a duplicate is harmless, OnExpiry comes soon enough.
+  const bool must_check = is_exactly_once_ || order_ != KeyOrder::kNone || expiries_ > 0;
+  if (!must_check || receiver_->Holds(delivery.lease)) return true;
   // Neither call has an effect on a message that is behind a suspended one.
   if (order_ == KeyOrder::kService) {
     static_cast<void>(receiver_->SuspendKey(delivery.lease, LaterMessages::kReturned));
@@ -128,117 +111,115 @@ bool Runner::MayStart(const Delivery& delivery) {
   return false;
 }
 
-void Runner::Release(std::shared_ptr<Job> job) {
-  if (loop.runner == this && loop.finished == nullptr) {
-    loop.finished = std::move(job);
-    return;
-  }
+void Runner::Release(Job& job) {
   Returns behind;
-  {
-    const std::lock_guard lock(mutex_);
-    behind = FreeWorker(*job, Now());
-    Proceed();
-  }
+  env::MutexLock lock(mutex_);
+  const std::shared_ptr<Job> freed = FreeWorker(job, Now(), &behind);
+  Schedule();
+  lock.Unlock();
   behind.Send();
 }
 
-Runner::Returns Runner::FreeWorker(Job& job, When now) {
-  jobs_.back()->place = job.place;
-  std::swap(jobs_[job.place], jobs_.back());
+std::shared_ptr<Job> Runner::FreeWorker(Job& job, When now, Returns* behind) {
+  jobs_.back()->index = job.index;
+  std::swap(jobs_[job.index], jobs_.back());
+  std::shared_ptr<Job> freed = std::move(jobs_.back());
   jobs_.pop_back();
   prefetch_.OnEnd(now, job.created, job.messages.size());
-  Returns behind;
-  if (job.lane.empty()) return behind;
-  // Those that came with an earlier receiver were removed by Stop.
-  if (job.returns_lane) behind = {.receiver = receiver_, .deliveries = lanes_.RemoveLane(job.lane)};
-  lanes_.Free(job.lane);
-  return behind;
+  if (job.key.empty()) return freed;
+  // Stop has removed the messages that came from an earlier receiver.
+  if (job.returns_key) *behind = {.receiver = receiver_, .deliveries = waiting_.RemoveKey(job.key)};
+  waiting_.Unblock(job.key);
+  return freed;
 }
 
-// --- A call ---
+// --- One job ---
 
-void Runner::Begin(std::shared_ptr<Job> job) {
+void Runner::Start(Job& job) {
   if (middleware_.empty()) return Call(job);
-  const Duration wait = middleware_.Before(*job);
-  if (wait > absl::ZeroDuration()) return Pause(std::move(job), wait);
-  for (std::size_t i = 0; i < job->messages.size(); ++i) {  // middleware may take long
-    if (job->receiver->Holds(job->leases[i])) continue;
-    job->is_expired = true;
-    return Cancel(std::move(job));
+  const Duration delay = middleware_.Before(job);
+  if (delay > absl::ZeroDuration()) return Defer(job, delay);
+  for (const std::uint64_t lease : job.leases) {  // middleware may have been slow
+    if (job.receiver->Holds(lease)) continue;
+    job.is_expired = true;
+    return Cancel(job);
   }
-  MoveDecidedToEnd(*job);
+  MoveDecidedToEnd(job);
   Call(job);
 }
 
-void Runner::Pause(std::shared_ptr<Job> job, Duration wait) {
-  {
-    const std::lock_guard lock(mutex_);
-    job->resume_at = env::After(Now(), wait);
-    if (receiver_ != nullptr && job->resume_at < drain_until_.value_or(When::max())) {
-      context_.broker->timers().At(job->resume_at,
-                                   [weak = weak_from_this(), paused = std::weak_ptr<Job>(job)] {
-                                     const std::shared_ptr<Runner> runner = weak.lock();
-                                     if (runner != nullptr) runner->Resume(paused.lock());
-                                   });
-      paused_.insert(std::move(job));
-      return;
-    }
+void Runner::Defer(Job& job, Duration delay) {
+  env::MutexLock lock(mutex_);
+  job.resume_at = env::After(Now(), delay);
+  if (receiver_ == nullptr || job.resume_at >= drain_until_.value_or(When::max())) {
+    lock.Unlock();
+    return Cancel(job);
   }
-  Cancel(std::move(job));
+  deferred_.insert(&job);
+  context_.broker->timers().At(job.resume_at,
+                               [weak = weak_from_this(), weak_job = job.weak_from_this()] {
+                                 if (const std::shared_ptr<Runner> runner = weak.lock())
+                                   runner->Resume(weak_job.lock().get());
+                               });
 }
 
-void Runner::Resume(const std::shared_ptr<Job>& job) {
-  const std::lock_guard lock(mutex_);
-  if (job == nullptr || paused_.erase(job) == 0) return;  // the runner has stopped
-  context_.pool->Post([this, job] { Begin(job); });
+void Runner::Resume(Job* job) {
+  const env::MutexLock lock(mutex_);
+  if (deferred_.erase(job) == 0) return;  // Drain or Stop has cancelled it
+  ++job->holds;                           // for the thread that starts it
+  context_.pool->Post([this, job] {
+    Start(*job);
+    if (job->DropHolds()) Release(*job);
+  });
 }
 
-void Runner::Cancel(std::shared_ptr<Job> job) {
-  const char* const reason = job->is_expired ? "the lease has expired" : "the consumer is stopping";
-  for (internal::Result& result : job->results) {
-    if (IsOpen(result)) result = internal::OutcomeResult(Retry(reason));
+void Runner::Cancel(Job& job) {
+  const char* const reason = job.is_expired ? "the lease has expired" : "the consumer is stopping";
+  for (internal::Result& result : job.results) {
+    if (result.kind != internal::Result::Kind::kMissing) continue;  // middleware has decided
+    result = internal::OutcomeResult(Retry(reason));
   }
-  Complete(std::move(job));
+  Complete(job);
 }
 
-void Runner::Call(const std::shared_ptr<Job>& job) {
-  job->started = middleware_.empty() ? job->created : Now();
+void Runner::Call(Job& job) {
+  job.started = middleware_.empty() ? job.created : Now();
   if (settings_.timeout != absl::InfiniteDuration()) {
-    context_.broker->timers().At(env::After(job->started, settings_.timeout),
-                                 [weak = std::weak_ptr<Job>(job)] {
+    context_.broker->timers().At(env::After(job.started, settings_.timeout),
+                                 [weak = job.weak_from_this()] {
                                    if (const std::shared_ptr<Job> late = weak.lock())
-                                     late->runner->TimeOut(late);
+                                     late->runner->TimeOut(*late);
                                  });
   }
-  job->self = job;
-  job->is_called = true;
-  if (job->expiries != expiries_) CheckLeases(*job);  // OnExpiry has skipped it
-  registration_.handler->Run(*job);
-  job->Finish();  // the second of two calls completes the job
+  job.is_called = true;
+  if (job.expiries != expiries_) CheckLeases(job);  // OnExpiry has skipped it
+  registration_.handler->Run(job);
 }
 
-void Runner::Complete(std::shared_ptr<Job> job) {
+void Job::Finish() { runner->Complete(*this); }
+
+void Runner::Complete(Job& job) {
   Duration elapsed;
-  if (job->is_called) {
-    elapsed = absl::FromChrono(Now() - job->started);
+  if (job.is_called) {
+    elapsed = absl::FromChrono(Now() - job.started);
     stats_.duration.Add(elapsed);
   }
-  const bool is_late = job->is_settled.exchange(true);
-  for (std::size_t i = 0; i < job->messages.size(); ++i) {
-    Outcome outcome = is_late ? Retry("the handler took too long")
-                              : settler_.OutcomeOf(job->results[i], job->messages[i]);
-    middleware_.After(*job, i, elapsed, outcome);
-    if (!is_late) settler_.Settle(job, i, std::move(outcome));
+  const bool settles = !job.is_settled.exchange(true);
+  for (std::size_t i = 0; i < job.messages.size(); ++i) {
+    Outcome outcome = settles ? settler_.OutcomeOf(job.results[i], job.messages[i])
+                              : Retry("the handler took too long");
+    middleware_.After(job, i, elapsed, outcome);
+    if (settles) settler_.Settle(job, i, std::move(outcome));
   }
-  settler_.Done(std::move(job), is_late ? 1 : 2);
+  if (job.DropHolds(settles ? 2 : 1)) Release(job);  // the handler's, and that for settling
 }
 
-void Runner::TimeOut(std::shared_ptr<Job> job) {
-  if (job->is_settled.exchange(true)) return;
+void Runner::TimeOut(Job& job) {
+  if (job.is_settled.exchange(true)) return;
   stats_.Count(HandlerStats::kTimeout);
-  for (std::size_t i = 0; i < job->messages.size(); ++i) settler_.TimeOut(job, i);
-  job->stop.request_stop();
-  settler_.Done(std::move(job));
+  for (std::size_t i = 0; i < job.messages.size(); ++i) settler_.TimeOut(job, i);
+  job.stop.request_stop();
+  if (job.DropHolds()) Release(job);
 }
 
 void Runner::OnExpiry() {

@@ -31,26 +31,26 @@ StatusOr<nlohmann::json> AvroReader::ReadBinary(const Message& message) {
 }
 
 StatusOr<AvroReader::Types> AvroReader::TypesOf(const std::string& name) {
-  std::unique_lock lock(mutex_);
+  env::MutexLock lock(mutex_);
   if (revisions_.size() >= kRevisionsMax && !revisions_.contains(name)) revisions_.clear();
   std::shared_ptr<Revision>& entry = revisions_[name];
   if (entry == nullptr) entry = std::make_shared<Revision>();
-  const std::shared_ptr<Revision> revision = entry;  // also when the map is cleared
+  const std::shared_ptr<Revision> revision = entry;  // survives a clearing of the map
   if (revision->is_requested) {
-    answered_.wait(lock, [&] { return !revision->is_requested; });
+    while (revision->is_requested) loaded_.Wait(mutex_);
     return revision->types;
   }
   const bool is_known = revision->types.ok() ? *revision->types != nullptr
                                              : broker_.timers().Now() < revision->retry_at;
   if (is_known) return revision->types;
   revision->is_requested = true;
-  lock.unlock();
+  lock.Unlock();
   StatusOr<Types> types = Request(name);
-  lock.lock();
+  lock.Lock();
   revision->is_requested = false;
   revision->types = std::move(types);
   revision->retry_at = env::After(broker_.timers().Now(), kRetryDelay);
-  answered_.notify_all();
+  loaded_.NotifyAll();
   return revision->types;
 }
 
@@ -60,7 +60,7 @@ StatusOr<AvroReader::Types> AvroReader::Request(const std::string& name) {
     return InvalidArgument("the schema of the message does not exist: {}", name);
   }
   if (!schema.ok()) {
-    warn_(fmt::format("messages of {} are delivered again, since it cannot be read: {}", name,
+    warn_(fmt::format("cannot read the schema {}, so its messages will be redelivered: {}", name,
                       sluice::Message(schema.status())));
     return schema.status();
   }

@@ -13,10 +13,10 @@ namespace {
 
 // No dead letter policy allows fewer attempts.
 constexpr int kPolicyAttemptsMin = 5;
-// For a message that can never be handled, and that no service is going to remove.
+// For a message that can never be handled, and that the service will never dead-letter.
 constexpr Duration kUndecodableBackoff = absl::Seconds(1);
 
-/// A reply is a part of the message's trace.
+/// A reply is part of the message's trace.
 void ContinueTrace(const Message& message, pubsub::PubsubMessage* reply) {
   for (const std::string_view name : {kTraceHeader, kTraceStateHeader}) {
     if (const auto value = message.Header(name)) {
@@ -51,7 +51,7 @@ bool Settler::HasNoPolicy(const Message& message) const {
   return policy_.is_known && policy_.topic.empty() && !message.attempt();
 }
 
-// A service that delivers beyond the limit does not apply it, as when it may not publish there.
+// A delivery beyond the limit means that the service cannot dead-letter, e.g. for lack of a role.
 bool Settler::IsLastAttempt(const Message& message) const {
   return policy_.is_known && message.attempt() == policy_.max_attempts;
 }
@@ -96,17 +96,17 @@ Outcome Settler::OutcomeOf(const internal::Result& result, const Message& messag
   return consumer::Retry("the handler returned fewer outcomes than messages");
 }
 
-void Settler::Settle(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome) {
+void Settler::Settle(Job& job, std::size_t index, Outcome outcome) {
   switch (outcome.kind) {
     case Outcome::Kind::kAck:
-      if (job->results[index].kind == internal::Result::Kind::kReply) {
+      if (job.results[index].kind == internal::Result::Kind::kReply) {
         return Reply(job, index, std::move(outcome.then));
       }
-      return Acknowledge(*job, index, HandlerStats::kAcknowledged, std::move(outcome.then));
+      return Acknowledge(job, index, HandlerStats::kAcknowledged, std::move(outcome.then));
     case Outcome::Kind::kRetry: {
-      // A handler that names a delay is waiting for something, and has not failed.
+      // A handler that asks for a delay is waiting for something, and has not failed.
       const bool is_failure =
-          outcome.delay == absl::ZeroDuration() || IsLastAttempt(job->messages[index]);
+          outcome.delay == absl::ZeroDuration() || IsLastAttempt(job.messages[index]);
       return Retry(job, index, {std::move(outcome), is_failure && settings_.log_failures});
     }
     case Outcome::Kind::kDrop:
@@ -116,28 +116,28 @@ void Settler::Settle(const std::shared_ptr<Job>& job, std::size_t index, Outcome
   }
 }
 
-void Settler::TimeOut(const std::shared_ptr<Job>& job, std::size_t index) {
+void Settler::TimeOut(Job& job, std::size_t index) {
   const std::string reason = "timed out after " + absl::FormatDuration(settings_.timeout);
   Retry(job, index, {.outcome = consumer::Retry(reason), .is_logged = true});
 }
 
-void Settler::Retry(const std::shared_ptr<Job>& job, std::size_t index, Failure failure) {
-  const Message& message = job->messages[index];
+void Settler::Retry(Job& job, std::size_t index, Failure failure) {
+  const Message& message = job.messages[index];
   Outcome& outcome = failure.outcome;
-  // The service has the message back already, or the handler did not get to it.
-  if (job->is_expired || !job->is_called) {
-    return Return(*job, index, outcome.delay, std::move(outcome.then));
+  // The lease has expired, or the handler was never called.
+  if (job.is_expired || !job.is_called) {
+    return Return(job, index, outcome.delay, std::move(outcome.then));
   }
   // After an acknowledgement, the later messages of the key keep their leases and their attempts.
   const bool is_exhausted = policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts;
-  if (is_exhausted && failure.may_forward && KeepsOrder(*job, message)) {
+  if (is_exhausted && failure.may_forward && KeepsOrder(job, message)) {
     if (outcome.reason.empty()) outcome.reason = "the last attempt has failed";
     return DeadLetter(job, index, std::move(outcome), failure.is_logged);
   }
   Duration delay = outcome.delay;
   if (IsLastAttempt(message)) {
     delay = absl::ZeroDuration();
-  } else if (delay == absl::ZeroDuration() && !job->is_interrupted) {
+  } else if (delay == absl::ZeroDuration() && !job.is_interrupted) {
     delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
   }
   if (failure.is_logged) {
@@ -146,82 +146,80 @@ void Settler::Retry(const std::shared_ptr<Job>& job, std::size_t index, Failure 
         : delay == absl::ZeroDuration() ? "retrying"
                                         : "retrying in " + absl::FormatDuration(delay));
   }
-  Return(*job, index, delay, std::move(outcome.then));
+  Return(job, index, delay, std::move(outcome.then));
 }
 
 // After its last attempt, the message becomes a dead letter like any other that has failed.
-void Settler::Drop(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome) {
-  const Message& message = job->messages[index];
+void Settler::Drop(Job& job, std::size_t index, Outcome outcome) {
+  const Message& message = job.messages[index];
   if (outcome.reason.empty()) outcome.reason = "no reason given";
   if (policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts) {
     return Retry(job, index, {.outcome = std::move(outcome), .is_logged = true});
   }
   context_.log(fmt::format("message {} of {} is dropped: {}", message.id(), message.subscription(),
                            outcome.reason));
-  Acknowledge(*job, index, HandlerStats::kDropped, std::move(outcome.then));
+  Acknowledge(job, index, HandlerStats::kDropped, std::move(outcome.then));
 }
 
 template <typename F>
-void Settler::Publish(const std::shared_ptr<Job>& job, const std::string& topic,
-                      pubsub::PubsubMessage message, F published) {
-  job->pending.fetch_add(1);
+void Settler::Publish(Job& job, const std::string& topic, pubsub::PubsubMessage message,
+                      F published) {
+  ++job.holds;
   context_.publisher->Send(topic, std::move(message))
-      .Then([this, job = job,
+      .Then([this, &job,
              published = std::move(published)](const StatusOr<Publisher::MessageId>& sent) mutable {
-        published(job, sent.status());
-        Done(std::move(job));
+        published(sent.status());
+        if (job.DropHolds()) owner_.Release(job);
       });
 }
 
-void Settler::DeadLetter(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome,
-                         bool is_logged) {
-  const Message& message = job->messages[index];
-  const auto keep = [this, index](const std::shared_ptr<Job>& of, const Outcome& wanted,
-                                  std::string_view obstacle, Duration backoff_min) {
+void Settler::DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_logged) {
+  const Message& message = job.messages[index];
+  const auto keep = [this, &job, index](const Outcome& wanted, std::string_view obstacle,
+                                        Duration backoff_min) {
     stats_.Count(HandlerStats::kDeadLetterFailed);
-    Retry(of, index,
+    Retry(job, index,
           {.outcome = RetryAfter(wanted.delay, fmt::format("{}, but {}", wanted.reason, obstacle)),
            .is_logged = true,
            .may_forward = false,
            .backoff_min = backoff_min});
   };
   if (policy_.topic.empty()) {
-    const bool is_hopeless =
-        !message.attempt() && job->results[index].kind == internal::Result::Kind::kUndecodable;
-    return keep(job, outcome,
+    const bool never_succeeds =
+        !message.attempt() && job.results[index].kind == internal::Result::Kind::kUndecodable;
+    return keep(outcome,
                 HasNoPolicy(message) ? "the subscription has no dead letter topic"
                                      : "the dead letter topic is unknown",
-                is_hopeless ? kUndecodableBackoff : absl::ZeroDuration());
+                never_succeeds ? kUndecodableBackoff : absl::ZeroDuration());
   }
   pubsub::PubsubMessage copy = DeadLetterCopy(message, outcome.reason);
   Publish(job, policy_.topic, std::move(copy),
-          [this, index, keep, is_logged, outcome = std::move(outcome)](
-              const std::shared_ptr<Job>& of, const Status& status) mutable {
+          [this, &job, index, keep, is_logged,
+           outcome = std::move(outcome)](const Status& status) mutable {
             if (!status.ok()) {
-              return keep(of, outcome,
+              return keep(outcome,
                           fmt::format("publishing to {} failed: {}", policy_.topic,
                                       sluice::Message(status)),
                           absl::ZeroDuration());
             }
-            if (is_logged) Log(of->messages[index], outcome.reason, "moved to " + policy_.topic);
-            Acknowledge(*of, index, HandlerStats::kDeadLettered, std::move(outcome.then));
+            if (is_logged) Log(job.messages[index], outcome.reason, "moved to " + policy_.topic);
+            Acknowledge(job, index, HandlerStats::kDeadLettered, std::move(outcome.then));
           });
 }
 
-void Settler::Reply(const std::shared_ptr<Job>& job, std::size_t index, Then then) {
+void Settler::Reply(Job& job, std::size_t index, Then then) {
   pubsub::PubsubMessage reply;
-  reply.set_data(std::move(job->results[index].text));
-  ContinueTrace(job->messages[index], &reply);
+  reply.set_data(std::move(job.results[index].text));
+  ContinueTrace(job.messages[index], &reply);
   Publish(job, reply_topic_, std::move(reply),
-          [this, index, then = std::move(then)](const std::shared_ptr<Job>& of,
-                                                const Status& status) mutable {
+          [this, &job, index, then = std::move(then)](const Status& status) mutable {
             if (status.ok()) {
-              return Acknowledge(*of, index, HandlerStats::kAcknowledged, std::move(then));
+              return Acknowledge(job, index, HandlerStats::kAcknowledged, std::move(then));
             }
             stats_.Count(HandlerStats::kReplyFailed);
             const std::string reason = fmt::format("publishing the reply to {} failed: {}",
                                                    reply_topic_, sluice::Message(status));
-            Retry(of, index,
+            Retry(job, index,
                   {.outcome = consumer::Retry(reason), .is_logged = true, .may_forward = false});
           });
 }
@@ -233,7 +231,7 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
   if (delay > settings_.lease_max) {
     stats_.Count(HandlerStats::kDelayRefused);
     context_.log(fmt::format(
-        "message {} of {} is delivered again at once: its delay of {} is above lease_max, {}",
+        "message {} of {} is redelivered immediately: its delay of {} is above lease_max, {}",
         message.id(), message.subscription(), absl::FormatDuration(delay),
         absl::FormatDuration(settings_.lease_max)));
     delay = absl::ZeroDuration();
@@ -274,21 +272,17 @@ Receiver::Settled Settler::WhenSettled(Then then) {
 }
 
 void Settler::RunLater(Then then) {
-  context_.open_ends.Add();
+  context_.unfinished.Add();
   context_.pool->Post([this, then = std::move(then)] {
     try {
       then();
     } catch (const std::exception& exception) {
-      context_.log(fmt::format("what follows an outcome threw: {}", exception.what()));
+      context_.log(fmt::format("the function passed to Outcome::Then threw: {}", exception.what()));
     } catch (...) {
-      context_.log("what follows an outcome threw");
+      context_.log("the function passed to Outcome::Then threw");
     }
-    context_.open_ends.Remove();
+    context_.unfinished.Done();
   });
-}
-
-void Settler::Done(std::shared_ptr<Job> job, std::size_t count) {
-  if (job->pending.fetch_sub(count) == count) owner_.Release(std::move(job));
 }
 
 void Settler::Log(const Message& message, std::string_view reason,

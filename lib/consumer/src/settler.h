@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Turns the results of a handler into outcomes, and tells the service.
+// Turns a handler's results into outcomes and settles the messages accordingly.
 //
-// Threading: any thread. Ownership: outlives the receivers of its jobs.
+// Threading: any thread; the caller has a hold on the job.
+// Ownership: outlives the receivers of its jobs.
 
 #include <cstddef>
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 
@@ -27,8 +27,8 @@ class Settler {
 
   class Owner {
    public:
-    /// Nothing of the job is pending any more.
-    virtual void Release(std::shared_ptr<Job> job) = 0;
+    /// The last hold on the job was dropped.
+    virtual void Release(Job& job) = 0;
     /// No further handler may start, and the consumer stops with this error.
     virtual void Fail(Status error) = 0;
 
@@ -39,23 +39,21 @@ class Settler {
   Settler(Context* context, const HandlerSettings* settings, std::string reply_topic,
           DeadLetterPolicy policy, HandlerStats* stats, Owner* owner);
 
-  /// The outcome that the settings give to a result. Stops the consumer after an exception for
-  /// which there is none.
+  /// Maps a result to an outcome, by the settings. An exception stops the consumer unless
+  /// `on_exception` is set.
   [[nodiscard]] Outcome OutcomeOf(const internal::Result& result, const Message& message);
   /// Settles one message. Its reply is published first.
-  void Settle(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome);
+  void Settle(Job& job, std::size_t index, Outcome outcome);
   /// Settles a message whose handler has exceeded its timeout, and may still be running.
-  void TimeOut(const std::shared_ptr<Job>& job, std::size_t index);
-  /// Returns a message without regard to backoff.
+  void TimeOut(Job& job, std::size_t index);
+  /// Returns a message without applying the backoff.
   void Return(Job& job, std::size_t index, Duration delay, Then then = {});
-  /// So many of the things in Job::pending have ended.
-  void Done(std::shared_ptr<Job> job, std::size_t count = 1);
 
-  /// What to ask of Receiver::SuspendKey before a message with this attempt is returned.
+  /// The argument for Receiver::SuspendKey before a message with this attempt is returned.
   [[nodiscard]] LaterMessages LaterMessagesFor(int attempt) const;
 
  private:
-  /// An attempt that did not succeed.
+  /// A failed attempt.
   struct Failure {
     Outcome outcome;  // without a delay, the backoff applies
     bool is_logged = false;
@@ -63,16 +61,14 @@ class Settler {
     Duration backoff_min = absl::ZeroDuration();
   };
 
-  void Retry(const std::shared_ptr<Job>& job, std::size_t index, Failure failure);
-  void Drop(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome);
-  void DeadLetter(const std::shared_ptr<Job>& job, std::size_t index, Outcome outcome,
-                  bool is_logged);
-  void Reply(const std::shared_ptr<Job>& job, std::size_t index, Then then);
+  void Retry(Job& job, std::size_t index, Failure failure);
+  void Drop(Job& job, std::size_t index, Outcome outcome);
+  void DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_logged);
+  void Reply(Job& job, std::size_t index, Then then);
   void Acknowledge(Job& job, std::size_t index, HandlerStats::Settled kind, Then then);
-  /// Publishes the message, and calls `published` with the result.
+  /// Publishes the message and calls `published` with the result, holding the job until then.
   template <typename F>
-  void Publish(const std::shared_ptr<Job>& job, const std::string& topic,
-               pubsub::PubsubMessage message, F published);
+  void Publish(Job& job, const std::string& topic, pubsub::PubsubMessage message, F published);
 
   /// Whether the subscription is known to have no dead letter policy.
   [[nodiscard]] bool HasNoPolicy(const Message& message) const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the handlers of a consumer count, in Prometheus' text format (docs/reference/consumer.md).
+// A consumer's metrics, in Prometheus' text format (docs/reference/consumer.md).
 //
 // Threading: any thread.
 
@@ -13,30 +13,24 @@
 #include <string_view>
 #include <vector>
 
+#include "base/metrics_text.h"
 #include "sluice/time.h"
 
 namespace sluice::consumer {
 
-/// Counts durations by size.
 class Histogram {
  public:
   static constexpr std::array<double, 12> kBounds = {0.0001, 0.001, 0.005, 0.01, 0.05, 0.1,
                                                      0.5,    1,     5,     10,   60,   600};
   void Add(Duration duration);
-
-  [[nodiscard]] std::uint64_t count(std::size_t bucket) const {
-    return counts_[bucket].load(std::memory_order_relaxed);
-  }
-  [[nodiscard]] double sum() const {
-    return absl::ToDoubleSeconds(absl::Nanoseconds(nanoseconds_.load(std::memory_order_relaxed)));
-  }
+  void AppendTo(std::string* out, std::string_view name, const MetricLabels& labels) const;
 
  private:
   std::array<std::atomic<std::uint64_t>, kBounds.size() + 1> counts_{};
   std::atomic<std::int64_t> nanoseconds_ = 0;
 };
 
-/// Of the handler of one subscription.
+/// For the handler of one subscription.
 struct HandlerStats {
   /// How messages were settled.
   enum Settled : std::uint8_t {
@@ -47,7 +41,7 @@ struct HandlerStats {
     kDeadLettered,
     kSettledKinds
   };
-  /// What went wrong, also if the message was acknowledged in the end.
+  /// Counted even if the message is eventually acknowledged.
   enum Problem : std::uint8_t {
     kException,
     kError,
@@ -74,7 +68,7 @@ struct HandlerStats {
 
 /// A handler's stats and the full name of its subscription.
 struct NamedStats {
-  std::string_view subscription;
+  std::string subscription;
   const HandlerStats* stats = nullptr;
 };
 [[nodiscard]] std::string MetricsText(const std::vector<NamedStats>& handlers);

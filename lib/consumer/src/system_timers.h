@@ -1,31 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Timers of the system's monotonic clock. Their thread starts with the first function.
+// Timers on the system's monotonic clock. Their thread starts with the first timer.
 //
-// Threading: any thread, also for the destructor.
-// Ownership: functions that are left at the end are destroyed by the thread that destroys this.
+// Threading: any thread; a timer function may destroy the object.
 
-#include <memory>
+#include <utility>
 
+#include "env/thread_pool.h"
 #include "sluice/consumer/timers.h"
+#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 
 class SystemTimers final : public Timers {
  public:
-  SystemTimers();
-  ~SystemTimers() override;
-  SystemTimers(const SystemTimers&) = delete;
-  SystemTimers& operator=(const SystemTimers&) = delete;
+  [[nodiscard]] env::MonotonicTime Now() const override { return env::SteadyClock().Now(); }
 
-  [[nodiscard]] env::MonotonicTime Now() const override;
-  void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) override;
+  void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) override {
+    thread_.PostAt(when, [this, run = std::move(function)]() mutable {
+      if (!thread_.is_stopping()) run();  // a stopping pool still runs the jobs that are due
+    });
+  }
 
  private:
-  class Queue;
-
-  const std::shared_ptr<Queue> queue_;  // shared with the thread
+  env::ThreadPool thread_{{.name = "consumer-timer"}};
 };
 
 }  // namespace sluice::consumer

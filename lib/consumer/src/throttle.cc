@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <mutex>
 
 #include "sluice/consumer/middlewares.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::consumer {
@@ -17,7 +17,7 @@ class Throttler final : public Middleware {
         timers_(timers) {}
 
   Decision Before(Message& /*message*/) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const env::MonotonicTime now = timers_.Now();
     full_at_ = std::max(full_at_, now) + interval_;
     return {.wait = std::max(absl::FromChrono(full_at_ - span_ - now), absl::ZeroDuration())};
@@ -27,14 +27,14 @@ class Throttler final : public Middleware {
   const std::chrono::nanoseconds interval_;
   const std::chrono::nanoseconds span_;
   Timers& timers_;
-  std::mutex mutex_;
-  env::MonotonicTime full_at_;  // guarded by mutex_
+  env::Mutex mutex_;
+  env::MonotonicTime full_at_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
 
 std::shared_ptr<Middleware> Throttle(double calls_per_second, std::size_t burst, Timers& timers) {
-  SLUICE_CHECK(calls_per_second > 0 && burst > 0, "a throttle without calls");
+  SLUICE_CHECK(calls_per_second > 0 && burst > 0, "the rate and the burst must be positive");
   return std::make_shared<Throttler>(calls_per_second, burst, timers);
 }
 

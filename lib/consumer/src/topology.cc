@@ -10,7 +10,7 @@
 namespace sluice::consumer {
 namespace {
 
-using Log = std::function<void(std::string_view)>;
+using LogFunction = std::function<void(std::string_view)>;
 
 // Marks the dead letter topics that a consumer has created, so that the next start can finish what
 // an interrupted one has begun.
@@ -60,9 +60,9 @@ struct NeededTopic {
   bool is_ours = false;  // a consumer has created it
 };
 
-class Resources {
+class Reconciler {
  public:
-  Resources(Broker* broker, const Log& log) : broker_(broker), log_(log) {}
+  Reconciler(Broker* broker, const LogFunction& log) : broker_(broker), log_(log) {}
 
   Status Declare(const SubscriptionPlan& plan);
   Status Read();
@@ -86,18 +86,18 @@ class Resources {
   }
 
   Broker* const broker_;
-  const Log& log_;
+  const LogFunction& log_;
   std::map<std::string, Target> targets_;      // by subscription
   std::map<std::string, NeededTopic> topics_;  // by name
 };
 
-Status Resources::Declare(const SubscriptionPlan& plan) {
+Status Reconciler::Declare(const SubscriptionPlan& plan) {
   Target& target = targets_[plan.subscription];
   SubscriptionPlan& known = target.plan;
   known.subscription = plan.subscription;
   const auto conflict = [&](std::string_view what, const std::string& first,
                             const std::string& second) {
-    return InvalidArgument("{} is mounted twice, with different {}: {} and {}", plan.subscription,
+    return InvalidArgument("{} is declared twice, with different {}: {} and {}", plan.subscription,
                            what, first, second);
   };
   if (!plan.topic.empty()) {
@@ -116,14 +116,14 @@ Status Resources::Declare(const SubscriptionPlan& plan) {
   }
   if (target.HasPolicy() && known.dead_letter == known.topic) {
     return InvalidArgument(
-        "{}: its dead letter topic is its own topic {}, so that no message would "
+        "{}: its dead letter topic is its own topic {}; no message would "
         "ever leave it",
         plan.subscription, known.topic);
   }
   return absl::OkStatus();
 }
 
-Status Resources::Read() {
+Status Reconciler::Read() {
   for (auto& [name, target] : targets_) SLUICE_RETURN_IF_ERROR(ReadSubscription(&target));
   for (const auto& [name, target] : targets_) {
     const SubscriptionPlan& plan = target.plan;
@@ -143,7 +143,7 @@ Status Resources::Read() {
   return absl::OkStatus();
 }
 
-Status Resources::ReadSubscription(Target* target) {
+Status Reconciler::ReadSubscription(Target* target) {
   const SubscriptionPlan& plan = target->plan;
   StatusOr<pubsub::Subscription> found = broker_->GetSubscription(plan.subscription);
   if (found.ok()) {
@@ -159,7 +159,7 @@ Status Resources::ReadSubscription(Target* target) {
   return WithPrefix(plan.subscription, found.status());
 }
 
-Status Resources::CheckTopic(const Target& target) {
+Status Reconciler::CheckTopic(const Target& target) {
   const std::string& topic = target.found->topic();
   if (!target.plan.topic.empty() && topic != target.plan.topic) {
     return FailedPrecondition("{} is a subscription of {}, not of {}", target.plan.subscription,
@@ -167,14 +167,14 @@ Status Resources::CheckTopic(const Target& target) {
   }
   if (target.HasPolicy() && topic == target.plan.dead_letter) {
     return FailedPrecondition(
-        "{}: its dead letter topic is its own topic {}, so that no message "
+        "{}: its dead letter topic is its own topic {}; no message "
         "would ever leave it",
         target.plan.subscription, topic);
   }
   return absl::OkStatus();
 }
 
-Status Resources::ReadTopic(const std::string& name, NeededTopic* topic) {
+Status Reconciler::ReadTopic(const std::string& name, NeededTopic* topic) {
   const StatusOr<pubsub::Topic> found = broker_->GetTopic(name);
   if (found.ok()) {
     const auto creator = found->labels().find(kCreatorLabel);
@@ -190,7 +190,7 @@ Status Resources::ReadTopic(const std::string& name, NeededTopic* topic) {
                     status);
 }
 
-Status Resources::Verify() const {
+Status Reconciler::Verify() const {
   std::string differences;
   const auto add = [&](const std::string& line) {
     differences += differences.empty() ? line : "; " + line;
@@ -214,7 +214,7 @@ Status Resources::Verify() const {
   return FailedPrecondition("resources differ from their declarations: {}", differences);
 }
 
-Status Resources::Write() {
+Status Reconciler::Write() {
   SLUICE_RETURN_IF_ERROR(CreateTopics(/*are_dead_letter=*/false));
   SLUICE_RETURN_IF_ERROR(CreateTopics(/*are_dead_letter=*/true));
   // Before any policy refers to the topic: without a subscription, it would keep nothing.
@@ -229,7 +229,7 @@ Status Resources::Write() {
   return absl::OkStatus();
 }
 
-Status Resources::CreateTopics(bool are_dead_letter) {
+Status Reconciler::CreateTopics(bool are_dead_letter) {
   for (auto& [name, topic] : topics_) {
     if (!topic.is_missing || topic.is_dead_letter != are_dead_letter) continue;
     pubsub::Topic created;
@@ -243,13 +243,12 @@ Status Resources::CreateTopics(bool are_dead_letter) {
   return absl::OkStatus();
 }
 
-Status Resources::SubscribeToDeadLetters(const std::string& topic) {
+Status Reconciler::SubscribeToDeadLetters(const std::string& topic) {
   SLUICE_ASSIGN_OR_RETURN(const TopicName name, TopicName::Parse(topic));
   pubsub::Subscription wanted;
   wanted.set_name(fmt::format("projects/{}/subscriptions/{}-sub", name.project, name.id));
   wanted.set_topic(topic);
-  wanted
-      .mutable_expiration_policy();  // never: by default, it would be deleted when nobody reads it
+  wanted.mutable_expiration_policy();  // never expires; by default, an idle subscription is deleted
   const Status status = broker_->CreateSubscription(wanted).status();
   if (status.ok()) Report(fmt::format("created {}, which keeps the dead letters", wanted.name()));
   if (!absl::IsAlreadyExists(status))
@@ -263,7 +262,7 @@ Status Resources::SubscribeToDeadLetters(const std::string& topic) {
       wanted.name(), topic, found->topic());
 }
 
-Status Resources::Create(Target* target) {
+Status Reconciler::Create(Target* target) {
   pubsub::Subscription wanted;
   wanted.set_name(target->plan.subscription);
   wanted.set_topic(target->plan.topic);
@@ -280,14 +279,14 @@ Status Resources::Create(Target* target) {
     return absl::OkStatus();
   }
   if (!absl::IsAlreadyExists(created.status())) return WithPrefix(wanted.name(), created.status());
-  // Another consumer was faster, or the answer to an earlier attempt was lost.
+  // Another consumer was faster, or the response to an earlier attempt was lost.
   StatusOr<pubsub::Subscription> found = broker_->GetSubscription(wanted.name());
   if (!found.ok()) return WithPrefix(wanted.name(), created.status());
   target->found = *std::move(found);
   return CheckTopic(*target);
 }
 
-Status Resources::WritePolicy(Target* target) {
+Status Reconciler::WritePolicy(Target* target) {
   pubsub::UpdateSubscriptionRequest request;
   pubsub::Subscription& subscription = *request.mutable_subscription();
   subscription.set_name(target->plan.subscription);
@@ -303,7 +302,7 @@ Status Resources::WritePolicy(Target* target) {
   return absl::OkStatus();
 }
 
-DeadLetterPolicy Resources::EffectivePolicy(const std::string& subscription) const {
+DeadLetterPolicy Reconciler::EffectivePolicy(const std::string& subscription) const {
   const Target& target = targets_.at(subscription);
   if (target.found) return PolicyOf(*target.found);
   DeadLetterPolicy declared = target.policy();
@@ -311,7 +310,7 @@ DeadLetterPolicy Resources::EffectivePolicy(const std::string& subscription) con
   return declared;
 }
 
-void Resources::ReportDenials() const {
+void Reconciler::ReportDenials() const {
   for (const auto& [name, target] : targets_) {
     if (target.denial.ok()) continue;
     Report(fmt::format(
@@ -326,8 +325,8 @@ void Resources::ReportDenials() const {
 StatusOr<std::vector<DeadLetterPolicy>> PrepareResources(Broker& broker,
                                                          const std::vector<SubscriptionPlan>& plans,
                                                          ConsumerOptions::Resources resources,
-                                                         const Log& log) {
-  Resources all(&broker, log);
+                                                         const LogFunction& log) {
+  Reconciler all(&broker, log);
   for (const SubscriptionPlan& plan : plans) SLUICE_RETURN_IF_ERROR(all.Declare(plan));
   SLUICE_RETURN_IF_ERROR(all.Read());
   SLUICE_RETURN_IF_ERROR(resources == ConsumerOptions::Resources::kVerify ? all.Verify()

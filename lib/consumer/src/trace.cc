@@ -2,13 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "base/trace_parent.h"
 #include "sluice/consumer/middlewares.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 
 namespace sluice::consumer {
@@ -33,7 +33,7 @@ class Tracer final : public Middleware {
               .begin = env::SystemClock().Now()};
     attributes[std::string(kTraceHeader)] =
         fmt::format("00-{}-{}-{}", span.trace_id, span.span_id, span.is_sampled ? "01" : "00");
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const std::string id = span.span_id;
     open_.emplace(id, std::move(span));
     return {};
@@ -44,7 +44,7 @@ class Tracer final : public Middleware {
     if (!own) return;  // other middleware has replaced it
     Span span;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       const auto found = open_.find(std::string(own->span_id));
       if (found == open_.end()) return;
       span = std::move(found->second);
@@ -60,14 +60,14 @@ class Tracer final : public Middleware {
 
  private:
   std::string NewId() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return fmt::format("{:016x}", std::max<std::uint64_t>(random_.Bits(), 1));
   }
 
   const std::function<void(const Span&)> export_;
-  std::mutex mutex_;  // guards the rest
-  env::SystemRandom random_;
-  absl::flat_hash_map<std::string, Span> open_;  // by span_id
+  env::Mutex mutex_;
+  env::SystemRandom random_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<std::string, Span> open_ ABSL_GUARDED_BY(mutex_);  // by span_id
 };
 
 }  // namespace

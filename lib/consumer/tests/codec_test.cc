@@ -105,7 +105,7 @@ TEST(Codec, RefusesWhatIsNotOneValue) {
   EXPECT_THAT(Refusal<Json>(""), HasSubstr("not valid JSON: parse error"));
   EXPECT_THAT(Refusal<Json>("{} {}"), HasSubstr("not valid JSON"));
   EXPECT_THAT(Refusal<Json>("\"\xff\""), HasSubstr("UTF-8"));
-  EXPECT_THAT(Refusal<Json>(R"({"a":1,"b":{"a":1},"a":2})"), HasSubstr("\"a\" is there twice"));
+  EXPECT_THAT(Refusal<Json>(R"({"a":1,"b":{"a":1},"a":2})"), HasSubstr("duplicate key \"a\""));
   EXPECT_THAT(Refusal<Json>("1e999"), HasSubstr("number overflow"));
   EXPECT_TRUE(Decoded<Json>(std::string(100, '[') + std::string(100, ']')).ok());
   EXPECT_THAT(Refusal<Json>(std::string(1'000'000, '[')), HasSubstr("nest deeper than 100"));

@@ -9,7 +9,6 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +16,7 @@
 
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/local_broker.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::consumer::testing {
 
@@ -24,17 +24,17 @@ namespace sluice::consumer::testing {
 class Seen {
  public:
   void Add(std::string text) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     texts_.push_back(std::move(text));
   }
   [[nodiscard]] std::vector<std::string> all() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return texts_;
   }
 
  private:
-  mutable std::mutex mutex_;
-  std::vector<std::string> texts_;
+  mutable env::Mutex mutex_;
+  std::vector<std::string> texts_ ABSL_GUARDED_BY(mutex_);
 };
 
 class ConsumerTest : public ::testing::Test {
@@ -63,7 +63,7 @@ class ConsumerTest : public ::testing::Test {
     const Status status = broker_->WaitUntilIdle();
     EXPECT_TRUE(status.ok()) << status;
   }
-  /// How often the text appears in the metrics with this value.
+  /// Expects the series with this value in the metrics.
   void ExpectMetric(const std::string& series, int value) {
     EXPECT_THAT(consumer_->Metrics(),
                 ::testing::HasSubstr(series + " " + std::to_string(value) + "\n"));

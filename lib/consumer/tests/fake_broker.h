@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A broker whose answers and time a test decides.
+// A broker whose responses and time the test controls.
 //
 // Threading: any thread.
 
 #include <gtest/gtest.h>
 
-#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "sluice/consumer/broker.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::consumer {
 
@@ -24,18 +23,18 @@ namespace sluice::consumer {
 class ManualTimers final : public Timers {
  public:
   [[nodiscard]] env::MonotonicTime Now() const override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return now_;
   }
   void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     functions_.emplace(when, std::move(function));
-    added_.notify_all();
+    added_.NotifyAll();
   }
   void Advance(Duration span) {
     const env::MonotonicTime end = env::After(Now(), span);
     for (;;) {
-      std::unique_lock lock(mutex_);
+      env::MutexLock lock(mutex_);
       if (functions_.empty() || functions_.begin()->first > end) {
         now_ = end;
         return;
@@ -43,21 +42,21 @@ class ManualTimers final : public Timers {
       now_ = std::max(now_, functions_.begin()->first);
       absl::AnyInvocable<void()> function =
           std::move(functions_.extract(functions_.begin()).mapped());
-      lock.unlock();
+      lock.Unlock();
       function();
     }
   }
   /// Waits until `count` functions have not yet run.
   void WaitFor(std::size_t count) {
-    std::unique_lock lock(mutex_);
-    added_.wait(lock, [&] { return functions_.size() >= count; });
+    const env::MutexLock lock(mutex_);
+    while (functions_.size() < count) added_.Wait(mutex_);
   }
 
  private:
-  mutable std::mutex mutex_;
-  std::condition_variable added_;
-  env::MonotonicTime now_{std::chrono::hours(1)};
-  std::multimap<env::MonotonicTime, absl::AnyInvocable<void()>> functions_;
+  mutable env::Mutex mutex_;
+  env::CondVar added_;
+  env::MonotonicTime now_ ABSL_GUARDED_BY(mutex_){std::chrono::hours(1)};
+  std::multimap<env::MonotonicTime, absl::AnyInvocable<void()>> functions_ ABSL_GUARDED_BY(mutex_);
 };
 
 class FakeBroker final : public Broker {
@@ -87,7 +86,7 @@ class FakeBroker final : public Broker {
   StatusOr<pubsub::Schema> GetSchema(const std::string& name) override { return get_schema(name); }
   void Publish(const pubsub::PublishRequest& request, Duration timeout,
                Published published) override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     sent_.push_back({request, timeout, std::move(published)});
   }
   std::unique_ptr<Receiver> Receive(ReceiverOptions /*options*/) override { return nullptr; }
@@ -95,7 +94,7 @@ class FakeBroker final : public Broker {
 
   /// The requests that have come since the last call.
   std::vector<Sent> Take() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return std::exchange(sent_, {});
   }
   /// The only one.
@@ -113,8 +112,8 @@ class FakeBroker final : public Broker {
 
   bool is_google_ = false;
   const std::string project_ = "p";
-  std::mutex mutex_;
-  std::vector<Sent> sent_;
+  env::Mutex mutex_;
+  std::vector<Sent> sent_ ABSL_GUARDED_BY(mutex_);
   ManualTimers timers_;
 };
 

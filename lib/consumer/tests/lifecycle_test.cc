@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Start, stop, and what goes wrong with whole subscriptions.
+// Start, stop, and errors of whole subscriptions.
 
 #include <atomic>
 #include <latch>
@@ -27,7 +27,7 @@ TEST_F(LifecycleTest, NothingIsWrittenUnlessAllSettingsAreValid) {
   EXPECT_TRUE(absl::IsNotFound(broker_->GetTopic("projects/local/topics/made").status()));
 }
 
-TEST_F(LifecycleTest, EmptyAndImpossibleNamesAreRefused) {
+TEST_F(LifecycleTest, EmptyAndInvalidNamesAreRefused) {
   for (const char* name : {"", "a", "1orders", "orders eu", "goog-orders", "projects/p/topics/t"}) {
     Consumer consumer(broker_);
     consumer.Handle(name, [](const std::string& /*data*/) {});

@@ -239,7 +239,7 @@ TEST_F(OutcomesTest, ExceptionHasTheOutcomeOfTheSettings) {
   EXPECT_EQ(consumer_->state(), Consumer::State::kRunning);
 }
 
-TEST_F(OutcomesTest, WhatFollowsRunsOnceAfterTheSettlement) {
+TEST_F(OutcomesTest, ThenRunsOnceAfterTheSettlement) {
   StartWith(Drop().Then([this] { seen_.Add("then"); }));
   Publish("a");
   Settle();
@@ -248,7 +248,7 @@ TEST_F(OutcomesTest, WhatFollowsRunsOnceAfterTheSettlement) {
   EXPECT_THAT(seen_.all(), ElementsAre("a 0", "then"));
 }
 
-TEST_F(OutcomesTest, WhatFollowsARetryRunsWhenTheMessageIsReturned) {
+TEST_F(OutcomesTest, ThenOfARetryRunsWhenTheMessageIsReturned) {
   std::atomic<int> calls = 0;
   consumer_->Handle("worker", [&](const std::string& /*data*/) {
     return calls++ == 0 ? Retry().Then([this] { seen_.Add("then"); }) : Ack();

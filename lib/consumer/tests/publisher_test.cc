@@ -120,7 +120,7 @@ TEST_F(PublisherTest, SendsTheMessagesOfAKeyInOrder) {
 }
 
 // Otherwise, a slow service would get ever more requests with few messages.
-TEST_F(PublisherTest, FillsTheNextRequestOfAKeyWhileOneIsOnItsWay) {
+TEST_F(PublisherTest, FillsTheNextRequestOfAKeyWhileOneIsInFlight) {
   Publisher publisher(broker_);
   Publish(publisher, "1", "k");
   timers_.Advance(absl::Milliseconds(10));
@@ -328,7 +328,7 @@ TEST_F(PublisherTest, WaitsForRoom) {
   EXPECT_THAT(broker_->Take(), SizeIs(1));
 }
 
-TEST_F(PublisherTest, FlushSendsWhatWaitsAndReturnsWhenItIsAnswered) {
+TEST_F(PublisherTest, FlushSendsWhatWaitsAndReturnsAfterTheResponse) {
   Publisher publisher(broker_);
   const auto a = Publish(publisher, "a");
   Status flushed = Internal("not yet");
@@ -364,17 +364,17 @@ TEST_F(PublisherTest, CloseSendsWhatWaitsAndRefusesMore) {
             absl::StatusCode::kFailedPrecondition);
 }
 
-// Publishers from several threads, and a service of which every fifth answer is a failure.
+// Publishers from several threads, and a service of which every fifth response is a failure.
 TEST_F(PublisherTest, MessagesOfAKeyStayInOrderUnderLoad) {
   constexpr int kThreads = 4;
   constexpr int kMessages = 1000;
   std::map<std::string, std::vector<std::string>> arrived;  // by key
   std::atomic<bool> is_over = false;
   std::thread service([&] {
-    for (int answers = 0; !is_over;) {
+    for (int responses = 0; !is_over;) {
       timers_.Advance(absl::Milliseconds(5));
       for (FakeBroker::Sent& each : broker_->Take()) {
-        if (++answers % 5 == 0) {
+        if (++responses % 5 == 0) {
           each.published(Unavailable("busy"));
           continue;
         }
@@ -413,7 +413,7 @@ TEST_F(PublisherTest, MessagesOfAKeyStayInOrderUnderLoad) {
   for (const auto& [key, texts] : arrived) EXPECT_EQ(texts, expected) << key;
 }
 
-TEST_F(PublisherTest, MessagesWithoutAnAnswerFailWhenThePublisherIsDestroyed) {
+TEST_F(PublisherTest, MessagesWithoutAResponseFailWhenThePublisherIsDestroyed) {
   std::vector<std::shared_ptr<std::optional<Id>>> results;
   std::vector<FakeBroker::Sent> sent;
   {

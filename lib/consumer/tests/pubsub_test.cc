@@ -58,7 +58,7 @@ TEST_F(PubSubTest, CallsBeforeConnectFail) {
   EXPECT_EQ(receiver->Close(absl::InfiniteDuration()), 0U);
 }
 
-TEST_F(PubSubTest, TransientFailuresOfBlockingCallsAreRepeated) {
+TEST_F(PubSubTest, TransientFailuresOfBlockingCallsAreRetried) {
   std::atomic<int> calls = 0;
   server.Add("/google.pubsub.v1.Publisher/GetTopic", [&](TestCall& call) {
     pubsub::GetTopicRequest request;

@@ -78,7 +78,7 @@ TEST_F(SchemaReaderTest, HandlersThatNeedARevisionAtTheSameTimeShareOneRequest) 
   std::latch begun(kHandlers);
   broker_.get_schema = [&](const std::string& /*name*/) {
     ++requests;
-    begun.wait();  // the others wait for the answer, or come after it
+    begun.wait();  // the others wait for the response, or come after it
     return Schema(kNote);
   };
   std::vector<std::thread> handlers;

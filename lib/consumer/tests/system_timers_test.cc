@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <future>
+#include <memory>
 #include <vector>
 
 namespace sluice::consumer {
@@ -46,6 +47,19 @@ TEST(SystemTimers, AFunctionCanDestroyThem) {
   });
   destroyed.get_future().wait();
   EXPECT_EQ(timers, nullptr);
+}
+
+TEST(SystemTimers, FunctionsThatAreDueAtDestructionDoNotRun) {
+  auto timers = std::make_unique<SystemTimers>();
+  bool has_run = false;
+  std::promise<void> destroyed;
+  timers->At(timers->Now(), [&] {
+    timers->At(timers->Now(), [&] { has_run = true; });
+    timers.reset();
+    destroyed.set_value();
+  });
+  destroyed.get_future().wait();
+  EXPECT_FALSE(has_run);
 }
 
 }  // namespace

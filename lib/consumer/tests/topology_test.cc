@@ -165,7 +165,7 @@ TEST_F(TopologyTest, AMissingDeadLetterTopicIsAnErrorThatNamesTheSubscription) {
   EXPECT_THAT(Writes(), IsEmpty());
 }
 
-TEST_F(TopologyTest, ASubscriptionCanBeMountedTwiceWithTheSameDeclaration) {
+TEST_F(TopologyTest, ASubscriptionCanBeDeclaredTwiceWithTheSameDeclaration) {
   AddAll();
   const auto policies = Prepare({declared, declared, plain});
   ASSERT_TRUE(policies.ok()) << policies.status();
@@ -181,11 +181,11 @@ TEST_F(TopologyTest, DifferentDeclarationsOfASubscriptionAreRefusedBeforeAnyCall
   ten.subscription = FullSubscriptionName(broker, "worker").value();
   Status status = Prepare({declared, ten}).status();
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
-  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr("mounted twice"));
+  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr("declared twice"));
   SubscriptionPlan elsewhere = complete;
   elsewhere.topic = "projects/p/topics/others";
   status = Prepare({complete, elsewhere}).status();
-  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr("mounted twice"));
+  EXPECT_THAT(std::string(sluice::Message(status)), HasSubstr("declared twice"));
   EXPECT_THAT(broker.calls, IsEmpty());
 }
 
@@ -265,7 +265,7 @@ TEST_F(TopologyTest, VerifyingRefusesAndListsAllDifferences) {
   EXPECT_THAT(Writes(), IsEmpty());
 }
 
-TEST(Names, ImpossibleNamesAreRefused) {
+TEST(Names, InvalidNamesAreRefused) {
   const RecordingBroker broker;
   for (const char* const text : {"", "goog-orders", "1orders", "orders eu", "projects/p/topics/"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(FullTopicName(broker, text).status())) << text;

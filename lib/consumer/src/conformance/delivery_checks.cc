@@ -41,7 +41,8 @@ Status AttributesArriveUnchanged(const ConformanceTarget& target) {
   const std::map<std::string, std::string> received(got.message.attributes().begin(),
                                                     got.message.attributes().end());
   if (received != attributes) {
-    return Unexpected("{} attributes came of {}, or others", received.size(), attributes.size());
+    return Unexpected("received {} attributes, which differ from the {} published", received.size(),
+                      attributes.size());
   }
   return inbox.Acknowledge(got);
 }
@@ -171,9 +172,9 @@ Status HeldBytesAreLimited(const ConformanceTarget& target) {
   Inbox inbox(trial, {.bytes_max = 2 * kBytes + kBytes / 2});
   SLUICE_ASSIGN_OR_RETURN(auto got, inbox.Next(2));
   trial.Pass(kQuiet);
-  // A message more may come, since the limit is checked before it.
+  // One more message may arrive, since the limit is checked before it.
   auto more = inbox.receiver().Take(8);
-  if (more.size() > 1) return Unexpected("{} messages came in spite of the limit", more.size() + 2);
+  if (more.size() > 1) return Unexpected("{} messages arrived despite the limit", more.size() + 2);
   std::move(more.begin(), more.end(), std::back_inserter(got));
   SLUICE_RETURN_IF_ERROR(inbox.AcknowledgeAll(got));
   for (std::size_t left = 8 - got.size(); left > 0; --left) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topics and subscriptions, what is refused, and errors of receivers.
+// Topics and subscriptions, rejected requests, and errors of receivers.
 #include <thread>
 
 #include "conformance/trial.h"
@@ -19,7 +19,8 @@ Status MissingResourcesAreNotFound(const ConformanceTarget& target) {
   SLUICE_RETURN_IF_ERROR(ExpectCode("new subscription", trial.Subscribe(), StatusCode::kNotFound));
   Inbox inbox(trial);
   const auto has_failed = [&] { return !inbox.receiver().status().ok(); };
-  if (!trial.WaitUntil(has_failed)) return Unexpected("a receiver without subscription goes on");
+  if (!trial.WaitUntil(has_failed))
+    return Unexpected("a receiver without a subscription did not fail");
   SLUICE_RETURN_IF_ERROR(ExpectCode("receiver", inbox.receiver().status(), StatusCode::kNotFound));
   return ExpectCode("subscription, which no receiver creates",
                     trial.broker().GetSubscription(trial.SubscriptionName()).status(),

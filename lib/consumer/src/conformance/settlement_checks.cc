@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What acknowledgements and returns do, and when messages come again.
+// What acknowledgements and returns do, and when messages are redelivered.
 #include <utility>
 
 #include "conformance/trial.h"
@@ -59,7 +59,7 @@ Status SettlementNeedsNoOrder(const ConformanceTarget& target) {
   return inbox.ExpectNothing();
 }
 
-Status ReturnedMessagesComeAgain(const ConformanceTarget& target) {
+Status ReturnedMessagesAreRedelivered(const ConformanceTarget& target) {
   Trial trial(target, "return");
   SLUICE_RETURN_IF_ERROR(trial.Begin());
   SLUICE_RETURN_IF_ERROR(trial.PublishData({"one"}));
@@ -117,7 +117,7 @@ Status DelayedMessagesFreeTheirPlace(const ConformanceTarget& target) {
   }
   SLUICE_ASSIGN_OR_RETURN(const Delivery again, inbox.Next(kDelay + absl::Seconds(10)));
   const Duration waited = absl::FromChrono(trial.Now() - returned_at);
-  if (waited < kDelay) return Unexpected("came after {}", absl::FormatDuration(waited));
+  if (waited < kDelay) return Unexpected("redelivered after {}", absl::FormatDuration(waited));
   return inbox.Acknowledge(again);
 }
 
@@ -133,7 +133,7 @@ Status LeasesAreExtended(const ConformanceTarget& target) {
   return other.ExpectNothing();
 }
 
-Status LongHeldMessagesComeAgain(const ConformanceTarget& target) {
+Status LongHeldMessagesAreRedelivered(const ConformanceTarget& target) {
   Trial trial(target, "held-max");
   SLUICE_RETURN_IF_ERROR(trial.Begin());
   SLUICE_RETURN_IF_ERROR(trial.PublishData({"one"}));
@@ -149,7 +149,8 @@ Status LongHeldMessagesComeAgain(const ConformanceTarget& target) {
     }
     return !again.empty();
   };
-  if (!trial.WaitUntil(is_back, 3 * kLeaseMin)) return Unexpected("the message did not come again");
+  if (!trial.WaitUntil(is_back, 3 * kLeaseMin))
+    return Unexpected("the message was not redelivered");
   return absl::OkStatus();
 }
 
@@ -178,7 +179,7 @@ Status FailuresLeadToTheDeadLetterTopic(const ConformanceTarget& target) {
   return inbox.ExpectNothing();
 }
 
-Status AcknowledgedMessagesAreNoDeadLetters(const ConformanceTarget& target) {
+Status AcknowledgedMessagesAreNotDeadLettered(const ConformanceTarget& target) {
   Trial trial(target, "no-dead");
   SLUICE_RETURN_IF_ERROR(BeginWithDeadLetters(trial));
   SLUICE_RETURN_IF_ERROR(trial.PublishData({"one"}));
@@ -231,15 +232,15 @@ Status AcknowledgementsAreConfirmed(const ConformanceTarget& target) {
 constexpr ConformanceCheck kSettlementChecks[] = {
     {.name = "acknowledged messages are gone", .run = AcknowledgedMessagesAreGone},
     {.name = "settlement needs no order", .run = SettlementNeedsNoOrder},
-    {.name = "returned messages come again", .run = ReturnedMessagesComeAgain},
+    {.name = "returned messages come again", .run = ReturnedMessagesAreRedelivered},
     {.name = "closing returns messages", .run = ClosingReturnsMessages},
     {.name = "closing sends acknowledgements", .run = ClosingSendsAcknowledgements},
     {.name = "delayed messages free their place", .run = DelayedMessagesFreeTheirPlace},
     {.name = "leases are extended", .run = LeasesAreExtended},
-    {.name = "long held messages come again", .run = LongHeldMessagesComeAgain},
+    {.name = "long held messages come again", .run = LongHeldMessagesAreRedelivered},
     {.name = "failures lead to the dead letter topic", .run = FailuresLeadToTheDeadLetterTopic},
-    {.name = "acknowledged messages are no dead letters",
-     .run = AcknowledgedMessagesAreNoDeadLetters},
+    {.name = "acknowledged messages are not dead letters",
+     .run = AcknowledgedMessagesAreNotDeadLettered},
     {.name = "backoff delays the next attempt",
      .needs = Needs::kRetryPolicy,
      .run = BackoffDelaysTheNextAttempt},

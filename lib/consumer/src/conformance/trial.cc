@@ -2,25 +2,25 @@
 #include "conformance/trial.h"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <iterator>
-#include <optional>
-
-#include "sluice/env/system.h"
 
 namespace sluice::consumer {
 
-// Where the time stands still, a wait moves it by these steps.
+// A wait advances simulated time in these steps.
 constexpr Duration kStep = absl::Milliseconds(100);
 
 void Signal::Notify() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   ++count_;
-  changed_.notify_all();
+  changed_.NotifyAll();
 }
 
 std::uint64_t Signal::WaitBeyond(std::uint64_t seen, Duration limit) {
-  std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, absl::ToChronoNanoseconds(limit), [&] { return count_ > seen; });
+  const env::MutexLock lock(mutex_);
+  changed_.WaitFor(mutex_, limit,
+                   [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return count_ > seen; });
   return count_;
 }
 
@@ -57,23 +57,26 @@ Status Trial::Begin(pubsub::Subscription settings) {
   return Subscribe(std::move(settings));
 }
 
-StatusOr<pubsub::PublishResponse> Trial::Send(const pubsub::PublishRequest& request) {
-  // Shared with the callback, which may come after the wait has ended.
-  const auto response = std::make_shared<std::optional<StatusOr<pubsub::PublishResponse>>>();
-  const auto mutex = std::make_shared<std::mutex>();
-  broker_->Publish(request, kSoon, [=, signal = signal_](auto result) {
-    {
-      const std::lock_guard lock(*mutex);
-      *response = std::move(result);
-    }
+template <typename T, typename Start>
+T Trial::AwaitResult(std::string_view what, const Start& start) {
+  // Shared with the callback, which may run after the wait has ended.
+  const auto promise = std::make_shared<std::promise<T>>();
+  std::future<T> result = promise->get_future();
+  start([promise, signal = signal_](T value) {
+    promise->set_value(std::move(value));
     signal->Notify();
   });
-  const auto has_response = [&] {
-    const std::lock_guard lock(*mutex);
-    return response->has_value();
+  const auto is_ready = [&] {
+    return result.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   };
-  if (!WaitUntil(has_response)) return Unexpected("a publish request got no result");
-  return **response;
+  if (!WaitUntil(is_ready)) return Unexpected("{} got no result", what);
+  return result.get();
+}
+
+StatusOr<pubsub::PublishResponse> Trial::Send(const pubsub::PublishRequest& request) {
+  return AwaitResult<StatusOr<pubsub::PublishResponse>>(
+      "a publish request",
+      [&](Broker::Published published) { broker_->Publish(request, kSoon, std::move(published)); });
 }
 
 StatusOr<std::vector<std::string>> Trial::Publish(
@@ -117,21 +120,7 @@ void Trial::Pass(Duration span) {
 }
 
 Status Trial::Await(const std::function<void(Receiver::Settled)>& start) {
-  const auto result = std::make_shared<std::optional<Status>>();
-  const auto mutex = std::make_shared<std::mutex>();
-  start([=, signal = signal_](Status status) {
-    {
-      const std::lock_guard lock(*mutex);
-      *result = std::move(status);
-    }
-    signal->Notify();
-  });
-  const auto has_result = [&] {
-    const std::lock_guard lock(*mutex);
-    return result->has_value();
-  };
-  if (!WaitUntil(has_result)) return Unexpected("a settlement got no result");
-  return **result;
+  return AwaitResult<Status>("a settlement", start);
 }
 
 pubsub::PubsubMessage MessageOf(std::string data,
@@ -184,7 +173,7 @@ Status Inbox::ExpectNothing(Duration span) {
     return !messages.empty();
   };
   if (!trial_.WaitUntil(has_some, span)) return receiver_->status();
-  return Unexpected("the message \"{}\" came, attempt {}", messages[0].message.data(),
+  return Unexpected("the message \"{}\" arrived, attempt {}", messages[0].message.data(),
                     messages[0].attempt);
 }
 

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the checks of conformance.h are written with: resources of their own, receivers that collect
-// messages, and waits that also work where the time stands still.
+// Helpers for the checks of conformance.h: separate resources, receivers that collect messages, and
+// waits that also work with simulated time.
 //
 // Threading: one thread for each trial. Ownership: a trial outlives its inboxes.
 // Failure: UNKNOWN, with what was expected and what happened.
 
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +19,7 @@
 
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/conformance.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -38,7 +37,7 @@ template <typename... Args>
   return {absl::StatusCode::kUnknown, fmt::format(format, std::forward<Args>(args)...)};
 }
 
-/// Counts what callbacks report, for waits.
+/// Wakes up a waiting thread after a callback.
 class Signal {
  public:
   void Notify();
@@ -46,9 +45,9 @@ class Signal {
   std::uint64_t WaitBeyond(std::uint64_t seen, Duration limit);
 
  private:
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  std::uint64_t count_ = 0;
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  std::uint64_t count_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 class Trial {
@@ -77,7 +76,7 @@ class Trial {
   /// The result of one publish request.
   StatusOr<pubsub::PublishResponse> Send(const pubsub::PublishRequest& request);
 
-  /// Waits until `condition` is true. It is asked again when a callback comes.
+  /// Waits until `condition` is true. It is evaluated again after each callback.
   bool WaitUntil(const std::function<bool()>& condition, Duration limit = kSoon);
   void Pass(Duration span);
   /// Waits for the result that `start` passes to its argument.
@@ -85,6 +84,10 @@ class Trial {
   const std::shared_ptr<Signal>& signal() const { return signal_; }
 
  private:
+  /// Waits for the value that `start` passes to the callback it receives.
+  template <typename T, typename Start>
+  T AwaitResult(std::string_view what, const Start& start);
+
   const ConformanceTarget& target_;
   const std::string prefix_;
   const std::shared_ptr<Signal> signal_;  // callbacks may come after the trial
@@ -99,13 +102,13 @@ class Inbox {
  public:
   explicit Inbox(Trial& trial, ReceiverOptions options = {}, std::shared_ptr<Broker> broker = {});
 
-  /// The next `count` messages. Errors: fewer came within the limit.
+  /// The next `count` messages. Errors: fewer arrived within the limit.
   StatusOr<std::vector<Delivery>> Next(std::size_t count, Duration limit = kSoon);
   StatusOr<Delivery> Next(Duration limit = kSoon);
-  /// Errors: a message came.
+  /// Errors: a message arrived.
   Status ExpectNothing(Duration span = kQuiet);
 
-  /// Return when the service has answered.
+  /// These wait for the service's response.
   Status Acknowledge(const Delivery& delivery);
   Status Return(const Delivery& delivery, Duration delay = absl::ZeroDuration());
   Status AcknowledgeAll(const std::vector<Delivery>& deliveries);

@@ -13,9 +13,9 @@ namespace sluice::consumer {
 
 /// Outlives the receiver in the callbacks that were posted.
 struct LocalReceiver::Listener {
-  std::mutex mutex;  // guards the functions, also while they run
-  std::function<void()> on_change;
-  std::function<void()> on_expiry;
+  env::Mutex mutex;  // also held while the functions run
+  std::function<void()> on_change ABSL_GUARDED_BY(mutex);
+  std::function<void()> on_expiry ABSL_GUARDED_BY(mutex);
   std::atomic<bool> is_posted = false;
 };
 
@@ -23,7 +23,7 @@ LocalReceiver::LocalReceiver(LocalContext& context, ReceiverOptions options)
     : context_(context), options_(std::move(options)), listener_(std::make_shared<Listener>()) {
   listener_->on_change = options_.on_change;
   listener_->on_expiry = options_.on_expiry;
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   context_.receivers.insert(this);
   StatusOr<SubscriptionName> name = SubscriptionName::Parse(options_.subscription);
   status_ = name.status();
@@ -35,10 +35,10 @@ LocalReceiver::LocalReceiver(LocalContext& context, ReceiverOptions options)
 LocalReceiver::~LocalReceiver() {
   Close(absl::ZeroDuration());
   {
-    const std::lock_guard lock(context_.mutex);
+    const env::MutexLock lock(context_.mutex);
     context_.receivers.erase(this);
   }
-  const std::lock_guard lock(listener_->mutex);
+  const env::MutexLock lock(listener_->mutex);
   listener_->on_change = nullptr;
   listener_->on_expiry = nullptr;
 }
@@ -47,12 +47,13 @@ void LocalReceiver::Notify() {
   if (listener_->is_posted.exchange(true)) return;
   context_.callbacks.Post([listener = listener_] {
     listener->is_posted = false;
-    const std::lock_guard lock(listener->mutex);
+    const env::MutexLock lock(listener->mutex);
     if (listener->on_change) listener->on_change();
   });
 }
 
 void LocalReceiver::FindExpired() {
+  context_.mutex.AssumeHeld();  // the analysis cannot tell that the caller's context is this one
   if (!options_.on_expiry) return;
   const std::int64_t before = expired_;
   for (auto& [id, lease] : leases_) {
@@ -61,7 +62,7 @@ void LocalReceiver::FindExpired() {
   }
   if (expired_ == before) return;
   context_.callbacks.Post([listener = listener_] {
-    const std::lock_guard lock(listener->mutex);
+    const env::MutexLock lock(listener->mutex);
     if (listener->on_expiry) listener->on_expiry();
   });
   Continue();
@@ -96,7 +97,7 @@ void LocalReceiver::CancelPull() {
 }
 
 void LocalReceiver::SetFlow(const FlowLimit& flow) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   flow_ = flow;
   CancelPull();
   Continue();
@@ -153,7 +154,7 @@ void LocalReceiver::Add(core::AckId id, const core::DeliveredMessage& message) {
 }
 
 std::vector<Delivery> LocalReceiver::Take(std::size_t count_max) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   std::vector<Delivery> taken;
   std::vector<LocalDelivery>& records = context_.deliveries[name_];
   while (!arrived_.empty() && taken.size() < count_max) {
@@ -167,12 +168,12 @@ std::vector<Delivery> LocalReceiver::Take(std::size_t count_max) {
 }
 
 Status LocalReceiver::status() const {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   return status_;
 }
 
 std::optional<SubscriptionProperties> LocalReceiver::properties() const {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   const auto found = context_.service.machine().GetSubscription(name_);
   if (!status_.ok() || !found.ok()) return std::nullopt;
   return SubscriptionProperties{.is_exactly_once = found->config.is_exactly_once,
@@ -211,13 +212,13 @@ void LocalReceiver::Forget(Leases::iterator lease) {
 }
 
 bool LocalReceiver::Holds(std::uint64_t lease) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   const auto found = FindHeld(lease);
   return found != leases_.end() && found->second.ends_at > context_.service.now();
 }
 
 bool LocalReceiver::SuspendKey(std::uint64_t lease, LaterMessages /*later*/) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   const auto first = FindHeld(lease);
   if (first == leases_.end() || first->second.key.empty()) return true;
   // What arrived after the first lease had expired is a redelivery.
@@ -235,7 +236,7 @@ bool LocalReceiver::SuspendKey(std::uint64_t lease, LaterMessages /*later*/) {
 }
 
 void LocalReceiver::Acknowledge(std::uint64_t lease, Settled settled) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   const auto found = FindHeld(lease);
   if (found == leases_.end()) {
     return Post(std::move(settled),
@@ -262,7 +263,7 @@ void LocalReceiver::SendAcknowledgements() {
 }
 
 void LocalReceiver::Return(std::uint64_t lease, Duration delay, Settled settled) {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   const auto found = FindHeld(lease);
   if (found == leases_.end()) {
     return Post(std::move(settled),
@@ -281,7 +282,7 @@ void LocalReceiver::SendReturn(Leases::iterator lease, Duration delay, Settled s
   }
   core::MessageMachine& machine = context_.service.machine();
   const Time now = context_.service.now();
-  // A lease that ends is a return, too.
+  // A delayed return is a lease that expires after the delay.
   const auto report = machine.ModifyDeadlines(name_, {&lease->second.id, 1}, {&delay, 1}, now);
   if (const std::vector<core::AckId>& behind = lease->second.behind; !behind.empty()) {
     // An ordered subscription keeps them behind the first message itself.
@@ -314,26 +315,26 @@ void LocalReceiver::StopReceiving() {
 }
 
 bool LocalReceiver::Drain() {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   is_stopped_ = true;
   CancelPull();
   return true;
 }
 
 bool LocalReceiver::is_drained() const {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   return is_stopped_ && arrived_.empty();
 }
 
 void LocalReceiver::Stop() {
-  const std::lock_guard lock(context_.mutex);
+  const env::MutexLock lock(context_.mutex);
   StopReceiving();
 }
 
 std::size_t LocalReceiver::Close(Duration limit) {
-  std::size_t unanswered = 0;
+  std::size_t unconfirmed = 0;
   {
-    const std::lock_guard lock(context_.mutex);
+    const env::MutexLock lock(context_.mutex);
     StopReceiving();
     for (auto at = leases_.begin(); at != leases_.end();) {
       const auto lease = at++;
@@ -342,7 +343,7 @@ std::size_t LocalReceiver::Close(Duration limit) {
     SendAcknowledgements();
     for (const std::uint64_t left : std::exchange(unsent_, {})) {
       Post(std::move(leases_.at(left).settled), Unavailable("the receiver was closed"));
-      ++unanswered;
+      ++unconfirmed;
     }
     leases_.clear();
     by_sequence_.clear();
@@ -351,7 +352,7 @@ std::size_t LocalReceiver::Close(Duration limit) {
     context_.service.Settle();
   }
   if (limit > absl::ZeroDuration()) context_.callbacks.Drain(limit);
-  return unanswered;
+  return unconfirmed;
 }
 
 }  // namespace sluice::consumer

@@ -10,31 +10,18 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "local/callback_thread.h"
+#include "local/local_context.h"
 #include "local/local_service.h"
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/local_broker.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::consumer {
-
-class LocalReceiver;
-
-/// What the receivers of a broker share.
-struct LocalContext {
-  explicit LocalContext(Time now) : service(now) {}
-
-  std::mutex mutex;  // guards all except `callbacks`
-  LocalService service;
-  std::map<SubscriptionName, std::vector<LocalDelivery>> deliveries;
-  std::set<LocalReceiver*> receivers;
-  CallbackThread callbacks;
-};
 
 class LocalReceiver final : public Receiver, private Puller {
  public:
@@ -56,9 +43,9 @@ class LocalReceiver final : public Receiver, private Puller {
   [[nodiscard]] bool Drain() override;
   [[nodiscard]] bool is_drained() const override;
 
-  /// Calls on_change. Requires the lock of the context, as all below.
+  /// Posts on_change.
   void Notify();
-  /// Calls on_expiry if leases have expired since the last call.
+  /// Posts on_expiry if leases have expired since the last call. Requires the context's lock.
   void FindExpired();
 
  private:
@@ -75,42 +62,46 @@ class LocalReceiver final : public Receiver, private Puller {
   using Leases = std::map<std::uint64_t, Lease>;
   struct Listener;
 
-  void OnMessages(const core::PulledMessages& pulled) override;
-  void OnEnd(const Status& status) override;
-  void StartPull();
-  void Add(core::AckId id, const core::DeliveredMessage& message);
-  void SendAcknowledgements();
-  void SendReturn(Leases::iterator lease, Duration delay, Settled settled);
-  /// Takes back what follows a returned message of this key, since it must be delivered again
-  /// behind it.
-  void ReturnArrived(const std::string& key);
-  [[nodiscard]] Leases::iterator FindHeld(std::uint64_t lease);
-  /// Removes the lease, and reports what the service made of its settlement.
+  void OnMessages(const core::PulledMessages& pulled) override
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void OnEnd(const Status& status) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void StartPull() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void Add(core::AckId id, const core::DeliveredMessage& message)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void SendAcknowledgements() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void SendReturn(Leases::iterator lease, Duration delay, Settled settled)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  /// Returns the key's messages that were not taken, since they must follow a returned one.
+  void ReturnArrived(const std::string& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  [[nodiscard]] Leases::iterator FindHeld(std::uint64_t lease)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  /// Removes the lease, and reports the result of its settlement.
   void Finish(Leases::iterator lease, const StatusOr<core::AckReport>& report,
-              LocalDelivery::State state, Settled settled);
-  void Forget(Leases::iterator lease);
+              LocalDelivery::State state, Settled settled)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void Forget(Leases::iterator lease) ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
   void Post(Settled settled, Status status);
-  void CancelPull();
-  void StopReceiving();
+  void CancelPull() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void StopReceiving() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
   /// Receives more if there is room now.
-  void Continue();
+  void Continue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
 
   LocalContext& context_;
   const ReceiverOptions options_;
   const std::shared_ptr<Listener> listener_;
   SubscriptionName name_;
-  Status status_;
-  bool is_stopped_ = false;
-  std::optional<FlowLimit> flow_ = options_.flow;
-  std::optional<core::ReceiverId> pull_;
-  Leases leases_;
-  std::map<core::MessageSequence, std::uint64_t> by_sequence_;
-  /// Acknowledged, but refused by the service until earlier messages of the ordering key are.
-  std::set<std::uint64_t> unsent_;
-  std::deque<Delivery> arrived_;  // not taken yet
-  std::int64_t bytes_ = 0;        // of the messages in leases_
-  std::int64_t expired_ = 0;      // of these
-  std::uint64_t next_lease_ = 1;
+  Status status_ ABSL_GUARDED_BY(context_.mutex);
+  bool is_stopped_ ABSL_GUARDED_BY(context_.mutex) = false;
+  std::optional<FlowLimit> flow_ ABSL_GUARDED_BY(context_.mutex) = options_.flow;
+  std::optional<core::ReceiverId> pull_ ABSL_GUARDED_BY(context_.mutex);
+  Leases leases_ ABSL_GUARDED_BY(context_.mutex);
+  std::map<core::MessageSequence, std::uint64_t> by_sequence_ ABSL_GUARDED_BY(context_.mutex);
+  /// Acknowledged, but rejected by the service until earlier messages of the ordering key are.
+  std::set<std::uint64_t> unsent_ ABSL_GUARDED_BY(context_.mutex);
+  std::deque<Delivery> arrived_ ABSL_GUARDED_BY(context_.mutex);  // not taken yet
+  std::int64_t bytes_ ABSL_GUARDED_BY(context_.mutex) = 0;        // of the messages in leases_
+  std::int64_t expired_ ABSL_GUARDED_BY(context_.mutex) = 0;      // of these
+  std::uint64_t next_lease_ ABSL_GUARDED_BY(context_.mutex) = 1;
 };
 
 }  // namespace sluice::consumer

@@ -70,10 +70,10 @@ void LocalService::MoveTo(Time now) {
 void LocalService::Settle() {
   do {
     machine_.Advance(now_);
-  } while (AnswerEffects());
+  } while (RunEffects());
 }
 
-bool LocalService::AnswerEffects() {
+bool LocalService::RunEffects() {
   const core::MessageEffects effects = std::exchange(effects_, {});
   for (const core::LoadMessages& load : effects.loads) {
     ledger_.Load(load);

@@ -4,7 +4,7 @@
 // The messaging service of a LocalBroker: the server's state machine with its checks and
 // conversions of requests, in memory, at a time that the caller sets.
 //
-// Threading: the lock of the caller. Ownership: a Puller outlives its pulls, or cancels them.
+// Threading: requires the caller's lock. Ownership: a Puller outlives its pulls, or cancels them.
 // Failure: the statuses of the server.
 
 #include <google/pubsub/v1/pubsub.pb.h>
@@ -25,12 +25,12 @@ namespace sluice::consumer {
 
 namespace pubsub = google::pubsub::v1;
 
-/// Receives the answer to a pull. May call the service.
+/// Receives the response to a pull. May call the service.
 class Puller {
  public:
   virtual ~Puller() = default;
   virtual void OnMessages(const core::PulledMessages& pulled) = 0;
-  /// The subscription is gone, or can no longer be pulled from.
+  /// The subscription was deleted, or can no longer be pulled from.
   virtual void OnEnd(const Status& status) = 0;
 };
 
@@ -43,7 +43,7 @@ class LocalService {
   [[nodiscard]] Time next_deadline() const { return machine_.NextDeadline(); }
   /// Requires: not after next_deadline(), nor before now().
   void MoveTo(Time now);
-  /// Does what is due, after each call of the machine.
+  /// Does the work that is due. Call it after each call of the machine.
   void Settle();
 
   StatusOr<pubsub::Topic> GetTopic(const std::string& name);
@@ -72,15 +72,15 @@ class LocalService {
   core::MessageMachine& machine() { return machine_; }
 
  private:
-  /// Keeps all messages, also those that no subscription needs.
+  /// Keeps all messages, even those that no subscription needs.
   class Ledger : public core::MapMessageLedger {
    public:
     void Append(core::Incarnation topic, const core::MessageBatch& batch) override;
     std::map<core::Incarnation, std::vector<core::MessageBatch>> published;
   };
 
-  /// Answers what the machine has asked for. False: nothing.
-  bool AnswerEffects();
+  /// Carries out the machine's effects. Returns false if there were none.
+  bool RunEffects();
   /// `status`, or NOT_FOUND if there is no such topic: the server reports this first.
   [[nodiscard]] Status UnlessMissing(const TopicName& topic, Status status) const;
 

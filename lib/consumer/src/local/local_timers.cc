@@ -19,41 +19,41 @@ Time LocalTimers::ToService(env::MonotonicTime time) const {
 }
 
 env::MonotonicTime LocalTimers::Now() const {
-  const std::lock_guard lock(mutex_);
-  return FromService(service_.now());
+  const env::MutexLock lock(context_.mutex);
+  return FromService(context_.service.now());
 }
 
 void LocalTimers::At(env::MonotonicTime when, absl::AnyInvocable<void()> function) {
   const Time time = ToService(when);
-  const std::lock_guard lock(mutex_);
-  const Duration wait = time - service_.now();
-  if (wait <= absl::ZeroDuration()) return callbacks_.Post(std::move(function));
+  const env::MutexLock lock(context_.mutex);
+  const Duration wait = time - context_.service.now();
+  if (wait <= absl::ZeroDuration()) return context_.callbacks.Post(std::move(function));
   functions_.emplace(time, std::move(function));
   if (wait > short_wait_) return;
-  callbacks_.PostAfter(wait, [this, time] {
+  context_.callbacks.PostAfter(wait, [this, time] {
     while (Step(time)) {
     }
   });
 }
 
 void LocalTimers::Advance(Duration span) {
-  callbacks_.Drain();
+  context_.callbacks.Drain();
   const Time end = [&] {
-    const std::lock_guard lock(mutex_);
-    return service_.now() + span;
+    const env::MutexLock lock(context_.mutex);
+    return context_.service.now() + span;
   }();
-  while (Step(end)) callbacks_.Drain();
-  callbacks_.Drain();
+  while (Step(end)) context_.callbacks.Drain();
+  context_.callbacks.Drain();
 }
 
 bool LocalTimers::Step(Time end) {
-  const std::lock_guard lock(mutex_);
-  if (service_.now() >= end) return false;
-  Time next = std::min(end, service_.next_deadline());
+  const env::MutexLock lock(context_.mutex);
+  if (context_.service.now() >= end) return false;
+  Time next = std::min(end, context_.service.next_deadline());
   if (!functions_.empty()) next = std::min(next, functions_.begin()->first);
-  service_.MoveTo(std::max(next, service_.now()));
-  while (!functions_.empty() && functions_.begin()->first <= service_.now()) {
-    callbacks_.Post(std::move(functions_.begin()->second));
+  context_.service.MoveTo(std::max(next, context_.service.now()));
+  while (!functions_.empty() && functions_.begin()->first <= context_.service.now()) {
+    context_.callbacks.Post(std::move(functions_.begin()->second));
     functions_.erase(functions_.begin());
   }
   return true;

@@ -5,7 +5,7 @@
 // PubSub() in pubsub.h is Google Pub/Sub or Sluice, LocalBroker a service inside the process for
 // tests. Another implementation should pass the checks of conformance.h.
 //
-// Names are full: projects/P/topics/T, projects/P/subscriptions/S.
+// Names are fully qualified: projects/P/topics/T, projects/P/subscriptions/S.
 //
 // Threading: any thread. Calls that return a value block; callbacks run on a thread of the broker,
 // must not block, and may call anything except Close.
@@ -44,7 +44,7 @@ struct ReceiverOptions {
   Duration lease = absl::Seconds(60);
   /// The lease of a message that is held for longer is no longer extended.
   Duration held_max = absl::Hours(1);
-  /// Limits of the messages that are held, without those that are returned with a delay.
+  /// Limits on held messages, excluding those that were returned with a delay.
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
   /// Called when Take may have a message, and when `status` or `properties` changes.
@@ -61,7 +61,7 @@ class Receiver {
  public:
   /// Receives the result of a settlement, once. With exactly-once delivery, OK means that the
   /// service has confirmed it, and FAILED_PRECONDITION that the lease had expired: the message will
-  /// be delivered again.
+  /// be redelivered.
   using Settled = absl::AnyInvocable<void(Status)>;
 
   /// Closes without waiting.
@@ -71,12 +71,12 @@ class Receiver {
   virtual std::vector<Delivery> Take(std::size_t count_max) = 0;
   /// A permanent error, such as a missing subscription. Nothing arrives after it.
   [[nodiscard]] virtual Status status() const = 0;
-  /// Unset before the first answer of the service.
+  /// Unset before the service's first response.
   [[nodiscard]] virtual std::optional<SubscriptionProperties> properties() const = 0;
 
   /// `settled` may be null.
   virtual void Acknowledge(std::uint64_t lease, Settled settled) = 0;
-  /// Returns a message, which is delivered again after `delay`. Until then it does not count
+  /// Returns a message, which is redelivered after `delay`. Until then it does not count
   /// towards the limits.
   virtual void Return(std::uint64_t lease, Duration delay, Settled settled) = 0;
 
@@ -84,7 +84,7 @@ class Receiver {
   /// be settled.
   virtual void Stop() = 0;
   /// Stops, returns all messages that are not settled, and waits up to `limit` for pending
-  /// settlements. Returns the number of those without an answer; they got UNAVAILABLE.
+  /// settlements. Returns the number of those that got no response; they failed with UNAVAILABLE.
   virtual std::size_t Close(Duration limit) = 0;
 
   // A receiver works without the following, but its waiting messages may then lose attempts. A
@@ -100,7 +100,7 @@ class Receiver {
   [[nodiscard]] virtual bool SuspendKey(std::uint64_t /*lease*/, LaterMessages /*later*/) {
     return false;
   }
-  /// Asks for no more messages. Those that are on their way still arrive. False: this is not
+  /// Requests no more messages. Those in flight still arrive. False: this is not
   /// supported, and the caller calls Stop.
   [[nodiscard]] virtual bool Drain() { return false; }
   /// Whether the last message after Drain has been taken. `on_change` announces it.
@@ -141,7 +141,7 @@ class Broker {
 };
 
 /// The full name of a topic: a short id is placed into the broker's project. Errors:
-/// INVALID_ARGUMENT for an empty or impossible name, and for a short one without a project.
+/// INVALID_ARGUMENT for an empty or invalid name, and for a short one without a project.
 StatusOr<std::string> FullTopicName(const Broker& broker, std::string_view text);
 StatusOr<std::string> FullSubscriptionName(const Broker& broker, std::string_view text);
 

@@ -15,7 +15,7 @@
 // The data of a topic with an Avro schema in binary encoding reaches the codecs of JSON as JSON.
 //
 // Threading: any thread. Failure: INVALID_ARGUMENT says what is wrong with the data. After another
-// error, such as that of a service that did not return the schema, the data is worth another try.
+// error, such as that of a service that did not return the schema, a retry may succeed.
 
 #include <google/protobuf/message.h>
 
@@ -40,7 +40,7 @@ inline constexpr std::string_view kSchemaEncodingHeader = "googclient_schemaenco
 inline constexpr std::string_view kSchemaNameHeader = "googclient_schemaname";
 inline constexpr std::string_view kSchemaRevisionHeader = "googclient_schemarevisionid";
 
-/// Reads data that only its schema explains.
+/// Decodes data that cannot be read without its schema.
 class SchemaReader {
  public:
   virtual ~SchemaReader() = default;
@@ -54,7 +54,7 @@ struct DecodeContext {
   SchemaReader* schemas = nullptr;  // null: no topic has a schema
 };
 
-/// The general form is for types without a codec.
+/// The primary template is for types without a codec.
 template <typename T>
 struct Codec {
   static_assert(!std::same_as<T, T>,
@@ -82,7 +82,7 @@ struct Codec<std::vector<std::byte>> {
   static Status Encode(const std::vector<std::byte>& value, Format format, std::string* data);
 };
 
-/// Errors: also for unknown fields in JSON, and for missing required fields.
+/// Unknown fields in JSON and missing required fields are errors.
 Status DecodeProtobuf(const Message& message, google::protobuf::Message* out);
 Status EncodeProtobuf(const google::protobuf::Message& value, std::string* data);
 

@@ -8,10 +8,10 @@
 //     EXPECT_TRUE(check.run(target).ok()) << check.name;
 //   }
 //
-// The checks need no test framework. Each makes topics and subscriptions of its own, and leaves
-// them.
+// The checks need no test framework. Each creates its own topics and subscriptions, and does not
+// delete them.
 //
-// Threading: checks may run at the same time, if the time passes by itself.
+// Threading: checks may run concurrently, unless time is simulated.
 
 #include <cstdint>
 #include <functional>
@@ -31,21 +31,21 @@ struct ConformanceTarget {
   /// Returns a connected broker: a new connection to the same service each time, where there are
   /// connections.
   std::function<std::shared_ptr<Broker>()> connect;
-  /// Moves the time of a service whose time stands still. Unset: it passes by itself.
+  /// Advances the service's simulated time. Unset: the service runs in real time.
   std::function<void(Duration)> advance = {};
-  /// Begins the ids of all resources. Must be new in the project.
+  /// The prefix of all resource ids. Must be unused in the project.
   std::string prefix = "conformance";
 };
 
 struct ConformanceCheck {
-  /// What some services lack. Google's emulator lacks all of it.
+  /// Optional features of a service. Google's emulator has none of them.
   enum class Needs : std::uint8_t {
     kNothing,
     kExactlyOnce,
     kFilters,
     kFlowControl,  // limits of the messages that a stream holds
     kRetryPolicy,
-    kRefusals,  // of requests that Google's service refuses, with the same status
+    kRefusals,  // rejects the same requests as Google's service, with the same status
   };
 
   std::string_view name;
@@ -61,8 +61,8 @@ struct ConformanceFailure {
   Status status;
 };
 
-/// Runs the checks: at the same time where the time passes by itself, so that their waits add up to
-/// the longest one. `lacks`: leaves out those that need it.
+/// Runs the checks, concurrently unless time is simulated. Skips those that need a feature in
+/// `lacks`.
 std::vector<ConformanceFailure> RunConformance(const ConformanceTarget& target,
                                                std::span<const ConformanceCheck::Needs> lacks = {});
 

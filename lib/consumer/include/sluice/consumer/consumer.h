@@ -10,14 +10,14 @@
 //   });
 //   return consumer.Main();
 //
-// handler.h lists the functions that can be handlers, settings.h what can be set for each.
+// handler.h lists the functions that can be handlers, and settings.h their settings.
 //
 // Delivery is at least once: a message is handled again if its process died, its handler failed, or
 // its acknowledgement was lost. With exactly-once delivery, no handler starts for a message whose
 // lease has expired or whose acknowledgement was confirmed.
 //
-// Threading: Handle before the start, by one thread; the rest by any thread, but not by handlers:
-// these may call only Stop, Pause, Resume, state and Metrics.
+// Threading: call Handle before Start, from one thread. Any thread may call the rest, but handlers
+// may call only Stop, Pause, Resume, state and Metrics.
 // Ownership: shares the broker. The destructor stops the consumer, and waits for running handlers
 // without a limit.
 // Failure: errors of settings and resources are returned by Start, before any handler is called.
@@ -52,11 +52,10 @@ class Consumer {
         std::move(settings));
   }
 
-  /// Checks all settings, then all resources, writes those that are missing, and opens the
+  /// Checks all settings, then all resources, creates those that are missing, and opens the
   /// subscriptions. Called once. Errors: INVALID_ARGUMENT for settings; those of the service.
   Status Start();
-  /// Takes no more messages, and handles those that are held within the drain time. Returns at
-  /// once.
+  /// Takes no more messages, and handles those that are held within the drain time. Does not wait.
   void Stop();
   /// Waits until the consumer has stopped. Errors: of a subscription, or of a handler that threw;
   /// DEADLINE_EXCEEDED if handlers were still running at the drain limit.

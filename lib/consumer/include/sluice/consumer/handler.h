@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Which functions are handlers. Nothing here is called by programs; Consumer::Handle uses it.
+// Which functions are handlers. Programs do not use this file directly, but through
+// Consumer::Handle.
 //
 //   R(T)   R(T, const Message&)               one message; T has a codec, or is const Message&
 //   R(std::vector<T>)   R(std::span<const Message>)   a batch
@@ -35,7 +36,7 @@
 
 namespace sluice::consumer::internal {
 
-/// What the handler made of one message.
+/// The handler's result for one message.
 struct Result {
   enum class Kind : std::uint8_t { kOutcome, kReply, kError, kUndecodable, kException, kMissing };
   Kind kind = Kind::kMissing;
@@ -47,7 +48,7 @@ struct Result {
 class Call {
  public:
   virtual ~Call() = default;
-  /// All results are there.
+  /// Called once, when all results are set. The call may be destroyed before it returns.
   virtual void Finish() = 0;
 
   absl::InlinedVector<Message, 1> messages;
@@ -128,7 +129,7 @@ inline Result OutcomeResult(Outcome outcome) {
 inline Result StatusResult(const Status& status) {
   return status.ok() ? OutcomeResult(Ack()) : ErrorResult(Result::Kind::kError, status.ToString());
 }
-/// Data that could not be read for a reason outside of it is delivered again.
+/// If the data itself is not the cause of the error, the message is retried.
 inline Result UndecodableResult(const Status& status) {
   std::string text(sluice::Message(status));
   return absl::IsInvalidArgument(status)
@@ -258,7 +259,7 @@ class TypedHandler final : public AnyHandler {
 
   static decltype(auto) Invoke(const F& function, Call& call, Input& input) {
     if constexpr (kIsBatch && kIsRaw) {
-      // Those that middleware has decided are at the end.
+      // Messages that middleware has settled are at the end.
       return function(std::span<const Message>(call.messages.data(), input.places.size()));
     } else if constexpr (kIsBatch) {
       return function(std::move(input.values));

@@ -11,9 +11,9 @@
 //
 // A type that has only from_json can be received, one that has only to_json can be published.
 //
-// Refused are data that is not one value in the expected format, text that is not UTF-8, objects
-// with the same key twice, and values that nest deeper than kJsonDepthMax. Numbers that do not fit
-// their field are found for types that have both functions: from_json alone would cut them off.
+// Decoding rejects data that is not exactly one value in the expected format, text that is not
+// UTF-8, duplicate keys, and nesting deeper than kJsonDepthMax. Numbers that do not fit their field
+// are detected only for types with both functions; from_json alone truncates them.
 //
 // Threading: any thread. Failure: INVALID_ARGUMENT names the field, also for exceptions of
 // from_json.
@@ -47,7 +47,7 @@ concept FromJson = requires(const nlohmann::json& json) {
 };
 template <typename T>
 concept ToJson = std::constructible_from<nlohmann::json, const T&>;
-/// Those have codecs of their own.
+/// Protocol Buffers have their own codec.
 template <typename T>
 concept IsProtobuf = std::derived_from<T, google::protobuf::Message>;
 

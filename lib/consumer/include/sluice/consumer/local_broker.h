@@ -12,11 +12,11 @@
 //   broker->WaitUntilIdle();
 //   EXPECT_EQ(broker->Deliveries("orders-worker").size(), 1);
 //
-// The time stands still, except that the short waits of clients end by themselves
-// (LocalBrokerOptions::short_wait). Leases, delays, backoffs and time limits end when the test
+// Time is simulated. Only short timers of clients fire on their own
+// (LocalBrokerOptions::short_wait). Leases, delays, backoffs and timeouts expire when the test
 // calls Advance.
 //
-// Different from the server: all messages stay in memory until the broker is destroyed, and push
+// Differences from the server: all messages stay in memory until the broker is destroyed, and push
 // endpoints get no requests.
 //
 // Threading: any thread. Callbacks and timers run on one thread of the broker, never inside a call.
@@ -39,10 +39,10 @@
 namespace sluice::consumer {
 
 struct LocalBrokerOptions {
-  /// Of names that are not full.
+  /// The project of short names.
   std::string project = "local";
   /// Timers of clients that are set this far ahead run after the same real time, and the broker's
-  /// time moves with them: a publisher gathers its messages as it does in production.
+  /// time moves with them: a publisher batches its messages as it does in production.
   Duration short_wait = absl::Milliseconds(100);
 };
 
@@ -51,7 +51,7 @@ struct LocalDelivery {
   enum class State : std::uint8_t {
     kHeld,          // not settled yet
     kAcknowledged,  //
-    kReturned,      // to be delivered again after `delay`
+    kReturned,      // to be redelivered after `delay`
     kExpired,       // settled after its lease had ended
   };
   State state = State::kHeld;
@@ -76,7 +76,7 @@ class LocalBroker final : public Broker {
   StatusOr<pubsub::Subscription> UpdateSubscription(
       const pubsub::UpdateSubscriptionRequest& request) override;
   StatusOr<pubsub::Schema> GetSchema(const std::string& name) override;
-  /// Has published when it returns; `timeout` has no effect.
+  /// Publishes before it returns; `timeout` has no effect.
   void Publish(const pubsub::PublishRequest& request, Duration timeout,
                Published published) override;
   std::unique_ptr<Receiver> Receive(ReceiverOptions options) override;
@@ -90,15 +90,15 @@ class LocalBroker final : public Broker {
   /// `schema` has the full name, the type and the definition.
   StatusOr<pubsub::Schema> CreateSchema(const pubsub::Schema& schema);
 
-  /// Moves the time forward. What is due on the way happens in its order; each time the callbacks
-  /// have run before the time goes on, but handlers may still be running.
+  /// Advances the time. Events happen in order, and their callbacks finish before the time advances
+  /// further; handlers may still be running.
   void Advance(Duration span);
   /// Returns when nothing more can happen without a call, or before the time moves: no handler is
-  /// running, and no message is on its way to one. A coroutine that waits for another service is
+  /// running, and no message is in flight to one. A coroutine that waits for another service is
   /// not running. Errors: DEADLINE_EXCEEDED after `limit` of real time says what is left.
   Status WaitUntilIdle(Duration limit = absl::Seconds(10));
 
-  /// All messages of a topic, also dead letters, in their order. Empty if there is no such topic.
+  /// All messages of a topic, including dead letters, in order. Empty if there is no such topic.
   [[nodiscard]] std::vector<pubsub::PubsubMessage> Messages(std::string_view topic) const;
   /// What consumers have received from a subscription, in this order.
   [[nodiscard]] std::vector<LocalDelivery> Deliveries(std::string_view subscription) const;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What happens around the handlers of messages. Bundled middleware is in middlewares.h.
+// Code that runs before and after a handler. Bundled middleware is in middlewares.h.
 //
 // The consumer calls `Before` in the order in which the middleware was added, those of the consumer
 // first, and `After` in the reverse order. In a batch, both are called for each message.
@@ -16,9 +16,9 @@
 
 namespace sluice::consumer {
 
-/// What `Before` decides. By default the handling goes on.
+/// What `Before` decides. By default, handling continues.
 struct Decision {
-  /// The handling goes on after this wait, in which the message keeps its worker.
+  /// Handling continues after this delay, during which the message keeps its worker.
   Duration wait = absl::ZeroDuration();
   /// The message is settled like this, without the handler and without later middleware.
   std::optional<Outcome> outcome = std::nullopt;
@@ -32,8 +32,8 @@ class Middleware {
     static_cast<void>(message);
     return {};
   }
-  /// Called once for each message for which `Before` was called. May change the outcome, which the
-  /// service does not have yet.
+  /// Called once for each message for which `Before` was called. May change the outcome, which has
+  /// not been sent to the service yet.
   virtual void After(const Message& message, Duration elapsed, Outcome& outcome) {
     static_cast<void>(message);
     static_cast<void>(elapsed);

@@ -3,7 +3,7 @@
 
 // Middleware that many consumers need. Add it to HandlerSettings or ConsumerOptions.
 //
-// Functions without a time of their own take `timers`: Broker::timers(), which outlives them.
+// For `timers`, pass Broker::timers(), which must outlive the middleware.
 //
 // Threading: one object may serve several handlers, from several threads.
 
@@ -20,29 +20,29 @@
 namespace sluice::consumer {
 
 struct LogOptions {
-  /// Also messages that are acknowledged.
+  /// Whether to log acknowledged messages too.
   bool has_all = false;
   /// Receives one line for each message. Unset: it goes to standard error.
   std::function<void(std::string_view)> write = {};
 };
 [[nodiscard]] std::shared_ptr<Middleware> LogOutcomes(LogOptions options = {});
 
-/// Limits the calls of handlers in a second. After a pause, up to `burst` follow each other
-/// immediately. Requires: both are greater than zero.
+/// Limits the rate of handler calls. After an idle period, up to `burst` calls start without delay.
+/// Requires: both are greater than zero.
 [[nodiscard]] std::shared_ptr<Middleware> Throttle(double calls_per_second, std::size_t burst,
                                                    Timers& timers);
 
 struct DeduplicateOptions {
-  /// Messages with the same value of this header are equal. Empty: those with the same id.
+  /// Messages with the same value of this header are duplicates. Empty: those with the same id.
   std::string header = {};
-  /// What is remembered. The oldest go first.
+  /// Limits on the remembered messages. The oldest are evicted first.
   std::size_t count_max = 100'000;
   Duration time_max = absl::Minutes(10);
-  /// When a message is delivered again whose equal is being handled.
+  /// The redelivery delay for a duplicate of a message that is being handled.
   Duration busy_delay = absl::Seconds(30);
 };
-/// Acknowledges a message without calling its handler if an equal one was acknowledged before, by
-/// this process. Those that ended in another way are not remembered.
+/// Acknowledges a message without calling its handler if this process has already acknowledged a
+/// duplicate of it. Other outcomes are not remembered.
 [[nodiscard]] std::shared_ptr<Middleware> Deduplicate(DeduplicateOptions options, Timers& timers);
 
 /// The handling of one message. Identifiers are hexadecimal, as in W3C Trace Context.

@@ -17,10 +17,10 @@ namespace sluice::consumer {
 struct Outcome {
   enum class Kind : std::uint8_t {
     kAck,         // done: the message leaves the subscription
-    kRetry,       // delivered again after `delay`, and after the subscription's own backoff
+    kRetry,       // redelivered after `delay`, and after the subscription's own backoff
     kDrop,        // another attempt would not help: the message is acknowledged and counted
-    kDeadLetter,  // somebody must look at it: the message moves to the dead letter topic. Without
-                  // one, it is delivered again after `delay`
+    kDeadLetter,  // needs inspection: the message moves to the dead letter topic. Without
+                  // one, it is redelivered after `delay`
   };
 
   Kind kind = Kind::kAck;
@@ -39,7 +39,7 @@ struct Outcome {
 [[nodiscard]] inline Outcome Retry(std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .reason = std::move(reason)};
 }
-/// A delayed message occupies neither a worker nor a place among the outstanding messages, but the
+/// A delayed message uses no worker and does not count as outstanding, but the
 /// later messages of its ordering key wait for it.
 [[nodiscard]] inline Outcome RetryAfter(Duration delay, std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .delay = delay, .reason = std::move(reason)};

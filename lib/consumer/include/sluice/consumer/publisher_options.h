@@ -13,13 +13,13 @@
 namespace sluice::consumer {
 
 struct PublisherOptions {
-  /// A request leaves with this many messages or bytes, or after this wait.
+  /// A request is sent when it has this many messages or bytes, or after `wait`.
   std::size_t messages_max = 100;
   std::size_t bytes_max = std::size_t{1} << 20;
   Duration wait = absl::Milliseconds(10);
-  /// Publish blocks while this many bytes are on their way.
+  /// Publish blocks while this many bytes are in flight.
   std::size_t pending_bytes_max = std::size_t{100} << 20;
-  /// How long a message is tried.
+  /// The time limit for all attempts to publish a message.
   Duration timeout = absl::Seconds(60);
   Format format = Format::kJson;
 };

@@ -6,8 +6,8 @@
 //   PubSub({.project = "demo"})                                              // Google's service
 //   PubSub({.project = "demo", .service = {.host_port = "127.0.0.1:8085"}})  // another one
 //
-// Threading and failure: as Broker. Calls that block are repeated after transient failures.
-// Ownership: may be destroyed by any thread, also in a callback.
+// Threading and failure: as Broker. Blocking calls are retried after transient failures.
+// Ownership: may be destroyed by any thread, even in a callback.
 
 #include <memory>
 #include <string>
@@ -27,7 +27,7 @@ struct PubSubOptions {
   /// Connections that publishes are distributed over. Each carries about 100 calls at a time; more
   /// are opened when they are full.
   int channels = 1;
-  /// How long calls that block are repeated while the service is unavailable.
+  /// How long blocking calls are retried while the service is unavailable.
   Duration retry_max = absl::Seconds(30);
 };
 

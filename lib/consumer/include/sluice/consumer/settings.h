@@ -31,7 +31,7 @@ struct HandlerSettings {
   std::optional<bool> is_ordered = std::nullopt;
 
   /// The subscription's dead letter policy: a message that was delivered `max_attempts` times, 5 to
-  /// 100, moves to `dead_letter`, a topic. Both or none. None leaves the policy as it is.
+  /// 100, moves to `dead_letter`, a topic. Set both, or neither to leave the policy unchanged.
   int max_attempts = 0;
   std::string dead_letter = {};
   /// Creates the subscription on this topic, and the topics, if they are missing.
@@ -41,11 +41,11 @@ struct HandlerSettings {
   /// each worker, and prefetches more only for fast handlers.
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
-  /// The messages of a process that died are delivered again after this time: 10 s to 10 min.
+  /// The messages of a process that died are redelivered after this time: 10 s to 10 min.
   Duration lease = absl::Seconds(60);
-  /// A message that is held for longer is delivered again. Also the longest delay of RetryAfter.
+  /// A message that is held for longer is redelivered. Also the longest delay of RetryAfter.
   Duration lease_max = absl::Hours(1);
-  /// Time of a handler for one call. Then the messages have failed, and the handler is asked to
+  /// The time limit for one call. When it expires, the messages fail and the handler is asked to
   /// stop; it keeps its worker until it returns.
   Duration timeout = absl::InfiniteDuration();
 
@@ -73,21 +73,22 @@ struct HandlerSettings {
   /// or a reply or dead letter that cannot be published. It doubles with each further failure, up
   /// to 10 minutes. Zero leaves this to the retry policy of the subscription.
   Duration backoff = absl::ZeroDuration();
-  /// Whether each failure and dead letter is logged, with what becomes of the message.
+  /// Whether each failure and dead letter is logged, with its consequence.
   bool log_failures = false;
 };
 
 struct ConsumerOptions {
-  /// Whether missing topics, subscriptions and other policies are written, or refuse the start.
+  /// Whether missing topics and subscriptions and differing policies are written, or fail the
+  /// start.
   enum class Resources : std::uint8_t { kWrite, kVerify };
   Resources resources = Resources::kWrite;
   /// When the consumer stops, it has this long to handle the messages that it holds.
   Duration drain = absl::Seconds(30);
-  /// Around all handlers.
+  /// Applies to all handlers.
   std::vector<std::shared_ptr<Middleware>> middleware = {};
 
   /// Before the consumer connects, after its subscriptions are open, before it stops, and at its
-  /// end. An error of the first two ends the start; the others are logged.
+  /// end. An error of the first two fails the start; the others are logged.
   std::function<Status()> before_start = {};
   std::function<Status()> after_start = {};
   std::function<Status()> before_stop = {};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A coroutine that handles messages. While it waits, its worker stays taken but no thread does.
+// A coroutine that handles messages. While it waits, it occupies its worker but no thread.
 //
 //   consumer.Handle("worker", [&](const Order& order) -> Task<Outcome> {
 //     const auto sent = co_await publisher.Publish("invoices", InvoiceOf(order));
@@ -27,7 +27,7 @@ class Task;
 
 namespace internal {
 
-/// Goes on with the coroutine that awaited this one.
+/// Resumes the coroutine that awaited this one.
 struct FinalAwaiter {
   [[nodiscard]] bool await_ready() const noexcept { return false; }
   template <typename P>

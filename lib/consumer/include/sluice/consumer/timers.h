@@ -19,7 +19,7 @@ class Timers {
   /// do not run.
   virtual void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) = 0;
   /// Adds to the number of handlers and other functions that run on threads of consumers. Timers
-  /// that tests advance need it to know when nothing is under way.
+  /// that tests advance need it to know when nothing is in progress.
   virtual void AddWork(int /*count*/) {}
 };
 
