@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "sluice/consumer/message.h"
-#include "sluice/gcp/batch_publisher.h"
+#include "sluice/gcp/publish_transport.h"
 
 namespace sluice::consumer {
 namespace {

@@ -17,7 +17,7 @@ namespace {
 using PublishResult = StatusOr<google::pubsub::v1::PublishResponse>;
 
 void FailMessages(PublishQueue::Callbacks callbacks, const Status& status) {
-  for (BatchPublisher::Published& published : callbacks) published(status);
+  for (PublishCallback& published : callbacks) published(status);
 }
 
 void CompleteMessages(PublishQueue::Callbacks callbacks, PublishResult result) {
@@ -41,7 +41,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
       : transport_(std::move(transport)), options_(options) {}
 
   void Publish(const std::string& topic, google::pubsub::v1::PubsubMessage message,
-               Published published) {
+               PublishCallback published) {
     const std::size_t bytes = message.ByteSizeLong();
     env::MutexLock lock(mutex_);
     while (!is_closed_ && queue_.bytes() > 0 &&
@@ -227,7 +227,7 @@ BatchPublisher::BatchPublisher(std::shared_ptr<PublishTransport> transport,
 BatchPublisher::~BatchPublisher() { IgnoreError(Close(absl::ZeroDuration()), "it does not flush"); }
 
 void BatchPublisher::Publish(const std::string& topic, google::pubsub::v1::PubsubMessage message,
-                             Published published) {
+                             PublishCallback published) {
   state_->Publish(topic, std::move(message), std::move(published));
 }
 

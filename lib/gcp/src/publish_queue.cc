@@ -38,7 +38,7 @@ StatusOr<PublishQueue::Sequence*> PublishQueue::SequenceOf(PublishTransport& tra
 std::shared_ptr<PublishQueue::Request> PublishQueue::Add(Sequence* sequence,
                                                          google::pubsub::v1::PubsubMessage message,
                                                          std::size_t bytes,
-                                                         BatchPublisher::Published callback,
+                                                         PublishCallback callback,
                                                          Requests* ready) {
   if (sequence->open != nullptr &&
       (sequence->open->bytes + bytes > options_.bytes_max ||

@@ -22,13 +22,13 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "sluice/env/monotonic_clock.h"
-#include "sluice/gcp/batch_publisher.h"
+#include "sluice/gcp/publish_transport.h"
 
 namespace sluice::gcp {
 
 class PublishQueue {
  public:
-  using Callbacks = std::vector<BatchPublisher::Published>;
+  using Callbacks = std::vector<PublishCallback>;
   struct Request;
   using Requests = std::vector<std::shared_ptr<Request>>;
 
@@ -63,8 +63,7 @@ class PublishQueue {
 
   /// Returns the request if the message is its first. `bytes` is the size of the message.
   std::shared_ptr<Request> Add(Sequence* sequence, google::pubsub::v1::PubsubMessage message,
-                               std::size_t bytes, BatchPublisher::Published callback,
-                               Requests* ready);
+                               std::size_t bytes, PublishCallback callback, Requests* ready);
   /// Ends the batch delay of a request.
   void MakeDue(const std::shared_ptr<Request>& request, Requests* ready);
   void MakeAllDue(Requests* ready);
