@@ -240,7 +240,7 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
     const LaterMessages later = job.order == KeyOrder::kService
                                     ? LaterMessagesFor(message.attempt().value_or(0))
                                     : LaterMessages::kReturned;
-    if (!job.receiver->SuspendKey(job.leases[index], later)) job.returns_lane = true;
+    if (!job.receiver->SuspendKey(job.leases[index], later)) job.returns_key = true;
   }
   stats_.Count(IsLastAttempt(message)         ? HandlerStats::kDeadLettered
                : delay > absl::ZeroDuration() ? HandlerStats::kDelayed

@@ -295,7 +295,7 @@ void LocalReceiver::SendReturn(Leases::iterator lease, Duration delay, Settled s
 
 void LocalReceiver::ReturnArrived(const std::string& key) {
   std::vector<core::AckId> ids;
-  std::erase_if(arrived_, [&](const Delivery& each) {
+  std::erase_if(arrived_, [&](const Delivery& each) ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex) {
     if (each.message.ordering_key() != key) return false;
     const auto lease = leases_.find(each.lease);
     ids.push_back(lease->second.id);
