@@ -1,69 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bridge/dead_letter_session.h"
 
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/codec.h"
 #include "base/message_names.h"
+#include "bridge/options.h"
+#include "sink/src/option_parsing.h"
+#include "sink/src/service_location.h"
 
 namespace sluice::bridge {
 namespace {
 
-struct DeadLetterDraft : ServiceDraft {
-  sink::PubSubDeadLetterSettings::Builder builder;
+struct DeadLetterDraft {
+  sink::ServiceLocation service;
+  std::optional<TopicName> topic;
   int subtask = 0;
+  std::optional<int> max_in_flight_messages;
+  std::optional<Duration> flush_timeout;
+  std::optional<Duration> shutdown_timeout;
 };
 
-const OptionTable<DeadLetterDraft>& DeadLetterTable() {
-  static const auto* const kTable = [] {
-    auto* table = new OptionTable<DeadLetterDraft>{
-        {"topic",
-         [](std::string_view value, DeadLetterDraft* draft) -> Status {
-           SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(value));
-           draft->builder.topic(topic.project, topic.id);
-           return {};
-         }},
-        {"subtask",
-         [](std::string_view value, DeadLetterDraft* draft) -> Status {
-           SLUICE_ASSIGN_OR_RETURN(draft->subtask, ParseNumber<int>(value));
-           return {};
-         }},
-        {"max-in-flight-messages",
-         [](std::string_view value, DeadLetterDraft* draft) -> Status {
-           SLUICE_ASSIGN_OR_RETURN(const int count, ParseNumber<int>(value));
-           draft->builder.max_in_flight_messages(count);
-           return {};
-         }},
-        {"flush-timeout",
-         [](std::string_view value, DeadLetterDraft* draft) -> Status {
-           SLUICE_ASSIGN_OR_RETURN(const auto time, ParseNanoseconds(value));
-           draft->builder.flush_timeout(time);
-           return {};
-         }},
-        {"shutdown-timeout",
-         [](std::string_view value, DeadLetterDraft* draft) -> Status {
-           SLUICE_ASSIGN_OR_RETURN(const auto time, ParseNanoseconds(value));
-           draft->builder.shutdown_timeout(time);
-           return {};
-         }},
-    };
-    AddServiceOptions(table);
-    return table;
-  }();
-  return *kTable;
+std::vector<OptionRow<DeadLetterDraft>> DeadLetterTable() {
+  using D = DeadLetterDraft;
+  std::vector<OptionRow<D>> table = {
+      Row("topic", StoreIn(TopicName::Parse, &D::topic)),
+      Row("subtask", StoreIn(sink::ParseInteger<int>, &D::subtask)),
+      Row("max-in-flight-messages", StoreIn(sink::ParseInteger<int>, &D::max_in_flight_messages)),
+      Row("flush-timeout", StoreIn(ParseNanoseconds, &D::flush_timeout)),
+      Row("shutdown-timeout", StoreIn(ParseNanoseconds, &D::shutdown_timeout)),
+  };
+  sink::AppendRows(sink::ServiceLocationRows(), &D::service, &table);
+  return table;
 }
 
-StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(DeadLetterDraft* draft) {
-  SLUICE_ASSIGN_OR_RETURN(const std::optional<sink::ServiceEndpoint> endpoint, draft->Endpoint());
-  sink::PubSubDeadLetterSettings::Builder& builder = draft->builder;
-  if (endpoint && endpoint->uses_tls()) {
-    builder.tls_endpoint(endpoint->address.text(), endpoint->tls_root_file);
-  } else if (endpoint) {
-    builder.endpoint(endpoint->address.text());
-  }
-  if (draft->emulator_endpoint) builder.emulator_endpoint(draft->emulator_endpoint->text());
-  if (draft->service_account_key_file) {
-    builder.service_account_key_file(*draft->service_account_key_file);
+StatusOr<sink::PubSubDeadLetterSettings> SettingsOf(const DeadLetterDraft& draft) {
+  sink::PubSubDeadLetterSettings::Builder builder;
+  SLUICE_RETURN_IF_ERROR(draft.service.ApplyTo(&builder));
+  if (draft.topic) builder.topic(draft.topic->project, draft.topic->id);
+  if (draft.max_in_flight_messages) builder.max_in_flight_messages(*draft.max_in_flight_messages);
+  if (draft.flush_timeout) builder.flush_timeout(absl::ToChronoNanoseconds(*draft.flush_timeout));
+  if (draft.shutdown_timeout) {
+    builder.shutdown_timeout(absl::ToChronoNanoseconds(*draft.shutdown_timeout));
   }
   return builder.Build();
 }
@@ -75,7 +55,7 @@ StatusOr<std::unique_ptr<Session>> DeadLetterSession::Open(const OpenRequest& re
                                                            FrameOutput* output) {
   DeadLetterDraft draft;
   SLUICE_RETURN_IF_ERROR(SetOptions(DeadLetterTable(), request.options, &draft));
-  SLUICE_ASSIGN_OR_RETURN(sink::PubSubDeadLetterSettings settings, SettingsOf(&draft));
+  SLUICE_ASSIGN_OR_RETURN(sink::PubSubDeadLetterSettings settings, SettingsOf(draft));
   std::unique_ptr<DeadLetterSession> session(
       new DeadLetterSession(std::move(settings), std::move(mailbox), output));
   SLUICE_RETURN_IF_ERROR(session->publisher_.Open(

@@ -4,7 +4,7 @@
 // The options of writers and committers.
 //
 // Threading: pure functions.
-// Failure: INVALID_ARGUMENT with the key, the value and the reason.
+// Failure: INVALID_ARGUMENT with the key and the reason.
 
 #include <optional>
 

@@ -20,13 +20,13 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
     SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> files, FileSource::Make(options.from));
     return files;
   }
-  const ServicePlace& place = options.messages_at;
+  const sink::ServiceLocation& service = options.messages_at;
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> subscription,
                           SubscriptionSource::Make({
-                              .address = gcp::AddressOf({.host_port = place.endpoint,
-                                                         .is_tls = place.is_tls,
-                                                         .tls_root_file = place.tls_root_file,
-                                                         .key_file = place.key_file},
+                              .address = gcp::AddressOf({.host_port = service.endpoint,
+                                                         .is_tls = service.is_tls,
+                                                         .tls_root_file = service.tls_root_file,
+                                                         .key_file = service.key_file},
                                                         gcp::kPubSubTarget),
                               // A lease is extended until the task is created.
                               .subscriber = {.subscription = options.subscription,
@@ -35,7 +35,7 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
                                              .messages_max = options.messages_max,
                                              .bytes_max = options.message_bytes_max,
                                              .warn = std::move(warn)},
-                              .wants_exactly_once = options.sink.is_exactly_once,
+                              .wants_exactly_once = options.sink_options.is_exactly_once(),
                           }));
   return subscription;
 }

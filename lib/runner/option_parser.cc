@@ -88,8 +88,8 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
     const Status status = SetOption(key, value, &options);
     if (!status.ok()) return InvalidArgument("option {}: {}", key, Message(status));
   }
-  for (ServicePlace* const place : {&options.tasks_at, &options.messages_at}) {
-    if (SchemeOf(place->endpoint) == UrlScheme::kHttps) place->is_tls = true;
+  for (sink::ServiceLocation* const service : {&options.tasks_at, &options.messages_at}) {
+    if (SchemeOf(service->endpoint) == UrlScheme::kHttps) service->is_tls = true;
   }
   SLUICE_RETURN_IF_ERROR(CheckRules(given, options));
   // Without an endpoint of its own, Pub/Sub is at the address of the queue.

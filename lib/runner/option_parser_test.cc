@@ -38,7 +38,7 @@ TEST(Options, ParsesTheOptionsThatScriptsUse) {
                              {"sink.delivery-guarantee", "exactly-once"}});
   const auto options = ParseOptions(given);
   ASSERT_TRUE(options.ok()) << options.status();
-  EXPECT_TRUE(options->sink.is_exactly_once);
+  EXPECT_TRUE(options->sink_options.is_exactly_once());
   EXPECT_EQ(options->checkpoint_interval, absl::Seconds(1));
   EXPECT_EQ(options->mapping.method, "POST");
   EXPECT_EQ(options->mapping.body_format, "record");
@@ -46,7 +46,7 @@ TEST(Options, ParsesTheOptionsThatScriptsUse) {
 
 TEST(Options, TheSchemeOfAnEndpointSelectsTls) {
   EXPECT_EQ(Refusal({{"endpoint", "https://h"}, {"tls-root-file", "r"}}), "");
-  EXPECT_THAT(Refusal({{"endpoint", "http://h:1"}, {"tls", "true"}}), HasSubstr("--tls is set"));
+  EXPECT_THAT(Refusal({{"endpoint", "http://h:1"}, {"tls", "true"}}), HasSubstr("but tls is set"));
   EXPECT_THAT(Refusal({{"endpoint", "https://h:1"}, {"tls", "false"}}), HasSubstr("tls is false"));
   EXPECT_THAT(Refusal({{"endpoint", "http://cloudtasks.googleapis.com:443"}}),
               HasSubstr("Google requires TLS"));
@@ -185,20 +185,20 @@ TEST(Options, ABatchFitsInACheckpoint) {
                     {"sink.staged.max-bytes", size}});
   };
   EXPECT_EQ(refusal("2gb"), "");
-  EXPECT_THAT(refusal("2049mb"), HasSubstr("\"2049mb\" is above the most of 2gb"));
+  EXPECT_THAT(refusal("2049mb"), HasSubstr("sink.staged.max-bytes must be at most 2gb"));
 }
 
 TEST(Options, KeysThatExcludeOrNeedEachOther) {
   EXPECT_THAT(Refusal({{"app-engine.service", "s"}}),
               HasSubstr("does not belong to target.type http"));
   EXPECT_THAT(Refusal({{"emulator-endpoint", "h:1"}, {"service-account-key-file", "k"}}),
-              HasSubstr("service-account-key-file does not go with emulator-endpoint"));
+              HasSubstr("service-account-key-file and emulator-endpoint are mutually exclusive"));
   EXPECT_THAT(Refusal({{"emulator-endpoint", "h:1"}, {"sink.channel-pool-size", "2"}}),
-              HasSubstr("sink.channel-pool-size does not go with emulator-endpoint"));
+              HasSubstr("sink.channel-pool-size and emulator-endpoint are mutually exclusive"));
   EXPECT_THAT(Refusal({{"emulator-endpoint", "h:0"}}), HasSubstr("host:port"));
   EXPECT_THAT(Refusal({{"endpoint", "nowhere"}}), HasSubstr("host:port"));
   EXPECT_THAT(Refusal({{"sink.staged.max-tasks", "10"}}),
-              HasSubstr("needs sink.delivery-guarantee"));
+              HasSubstr("requires sink.delivery-guarantee"));
   EXPECT_THAT(Refusal({{"sink.delivery-guarantee", "exactly-once"}}), HasSubstr("checkpoint-dir"));
   EXPECT_THAT(Refusal({{"checkpoint-interval", "1s"}}),
               HasSubstr("checkpoint-interval needs --checkpoint-dir"));
@@ -214,7 +214,7 @@ TEST(Options, KeysThatExcludeOrNeedEachOther) {
                        {"tls", "true"},
                        {"tls-root-file", "roots.pem"},
                        {"service-account-key-file", "key.json"}}),
-              HasSubstr("tls-root-file does not go with service-account-key-file"));
+              HasSubstr("tls-root-file and service-account-key-file are mutually exclusive"));
   EXPECT_THAT(Refusal({{"body.format", "template"}}), HasSubstr("body.template"));
   EXPECT_THAT(Refusal({{"body.field", "x"}}), HasSubstr("body.field"));
   EXPECT_THAT(Refusal({{"on-failure", "dead-letter-file"}}), HasSubstr("dead-letter-file"));
@@ -241,9 +241,9 @@ TEST(Options, PubsubIsAtTheAddressOfTheQueueByDefault) {
   const auto refusal = [&](const GivenOptions& more) {
     return std::string(Message(parse(more).status()));
   };
-  EXPECT_THAT(refusal({{"emulator-endpoint", "h:1"}}), HasSubstr("pubsub.endpoint is needed"));
+  EXPECT_THAT(refusal({{"emulator-endpoint", "h:1"}}), HasSubstr("pubsub.endpoint is required"));
   EXPECT_THAT(refusal({{"from", "f.ndjson"}}), HasSubstr("goes with no other source"));
-  EXPECT_THAT(refusal({{"pubsub.tls", "true"}}), HasSubstr("pubsub.tls needs pubsub.endpoint"));
+  EXPECT_THAT(refusal({{"pubsub.tls", "true"}}), HasSubstr("pubsub.tls requires pubsub.endpoint"));
   EXPECT_THAT(refusal({{"pubsub.ack-deadline", "5s"}}), HasSubstr("between 10s and 10min"));
   EXPECT_THAT(refusal({{"from", "pubsub:orders"}}), HasSubstr("orders"));
   EXPECT_THAT(Refusal({{"pubsub.endpoint", "h:1"}}), HasSubstr("pubsub.endpoint needs --from"));

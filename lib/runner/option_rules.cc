@@ -5,12 +5,13 @@
 #include <string>
 #include <string_view>
 
-#include "base/google_host.h"
 #include "base/names.h"
+#include "base/server_address.h"
 #include "runner/blank.h"
 #include "runner/option_table.h"
 #include "runner/sink_settings.h"
-#include "sluice/sink/endpoint.h"
+#include "sink/src/service_location.h"
+#include "sink/src/sink_option_table.h"
 
 namespace sluice::runner {
 namespace {
@@ -70,67 +71,28 @@ class Checker {
   }
 
   Status CheckEndpoints() const {
-    const ServicePlace& tasks = options_.tasks_at;
-    const std::string& emulator = options_.emulator_endpoint;
-    SLUICE_RETURN_IF_ERROR(CheckEndpoint("", tasks));
-    SLUICE_RETURN_IF_ERROR(CheckEndpoint("pubsub.", options_.messages_at));
-    if (emulator.empty()) return {};
-    SLUICE_RETURN_IF_ERROR(sink::Endpoint::Parse("emulator-endpoint", emulator).status());
-    if (!tasks.key_file.empty()) {
-      return InvalidArgument(
-          "service-account-key-file does not go with emulator-endpoint: an emulator takes no "
-          "credentials");
-    }
-    if (options_.sink.channels) {
-      return InvalidArgument(
-          "sink.channel-pool-size does not go with emulator-endpoint: an emulator has one channel");
-    }
-    if (!tasks.endpoint.empty()) {
-      return InvalidArgument("endpoint and emulator-endpoint exclude each other");
-    }
-    if (UsesMessages() && !HasPubsubEndpoint(given_)) {
-      return InvalidArgument(
-          "pubsub.endpoint is needed: an emulator of tasks has no subscriptions and topics");
-    }
-    return {};
+    SLUICE_RETURN_IF_ERROR(CheckEndpoint("", options_.tasks_at));
+    SLUICE_RETURN_IF_ERROR(CheckEndpoint(kMessages, options_.messages_at));
+    if (options_.tasks_at.emulator_endpoint.empty() || !UsesMessages() || HasPubsubEndpoint(given_))
+      return {};
+    return InvalidArgument(
+        "pubsub.endpoint is required: a Cloud Tasks emulator has no subscriptions or topics");
   }
 
-  /// The same rules for both services; `prefix` is that of their keys.
-  Status CheckEndpoint(std::string_view prefix, const ServicePlace& place) const {
-    const std::string key_file = fmt::format("{}service-account-key-file", prefix);
-    const std::string endpoint = fmt::format("{}endpoint", prefix);
-    const std::string roots = fmt::format("{}tls-root-file", prefix);
-    if (HasExactly(key_file) && IsBlank(place.key_file)) {
-      return InvalidArgument("{} is blank", key_file);
+  /// The library's rules, and two against TLS options that have no effect. `prefix` is that of the
+  /// keys.
+  Status CheckEndpoint(std::string_view prefix, const sink::ServiceLocation& service) const {
+    const GivenOptions::value_type tls_off(fmt::format("{}{}", prefix, sink::kTlsKey), "false");
+    if (!service.tls_root_file.empty() && !service.is_tls) {
+      return InvalidArgument("{}{} requires --{}", prefix, sink::kTlsRootFileKey, tls_off.first);
     }
-    if (!place.endpoint.empty() && !place.is_tls && !place.key_file.empty()) {
-      return InvalidArgument("{} needs --{}tls with {}", key_file, prefix, endpoint);
+    if (SchemeOf(service.endpoint) == UrlScheme::kHttps &&
+        std::ranges::find(given_, tls_off) != given_.end()) {
+      return InvalidArgument("{}{} {} uses TLS, but {} is false", prefix, sink::kEndpointKey,
+                             service.endpoint, tls_off.first);
     }
-    if (!place.tls_root_file.empty() && !place.is_tls) {
-      return InvalidArgument("{} needs --{}tls", roots, prefix);
-    }
-    if (!place.tls_root_file.empty() && !place.key_file.empty()) {
-      return InvalidArgument(
-          "{} does not go with {}: calls with a key trust the system's certificates", roots,
-          key_file);
-    }
-    if (place.is_tls && place.endpoint.empty()) {
-      return InvalidArgument("{}tls needs {}", prefix, endpoint);
-    }
-    if (place.endpoint.empty()) return {};
-    SLUICE_ASSIGN_OR_RETURN(const sink::Endpoint address,
-                            sink::Endpoint::Parse(endpoint, place.endpoint));
-    if (address.is_http() && (place.is_tls || IsGoogleHost(address.host()))) {
-      return InvalidArgument("{} {} is plaintext, but {}; use https://", endpoint, place.endpoint,
-                             place.is_tls ? fmt::format("--{}tls is set", prefix)
-                                          : std::string("Google requires TLS"));
-    }
-    const GivenOptions::value_type tls_off(fmt::format("{}tls", prefix), "false");
-    if (address.is_https() && std::ranges::find(given_, tls_off) != given_.end()) {
-      return InvalidArgument("{} {} uses TLS, but {} is false", endpoint, place.endpoint,
-                             tls_off.first);
-    }
-    return {};
+    sink::SinkSettings unused;
+    return service.ApplyTo(&unused, prefix);
   }
 
   [[nodiscard]] bool UsesMessages() const {
@@ -219,27 +181,28 @@ class Checker {
   }
 
   Status CheckSink() const {
-    const bool is_staged = options_.sink.is_exactly_once;
+    const bool is_staged = options_.sink_options.is_exactly_once();
+    const std::string_view guarantee = sink::KeyOf(&sink::SinkDraft::set_guarantee);
     const std::string staged_key = FirstWith("sink.staged.");
     if (!is_staged && !staged_key.empty()) {
-      return InvalidArgument("{} needs sink.delivery-guarantee exactly-once", staged_key);
+      return InvalidArgument("{} requires {} exactly-once", staged_key, guarantee);
     }
     if (Has("checkpoint-interval") && options_.checkpoint_dir.empty()) {
       return InvalidArgument(
           "checkpoint-interval needs --checkpoint-dir: without it there are no checkpoints");
     }
     if (is_staged && options_.checkpoint_dir.empty()) {
-      return InvalidArgument("sink.delivery-guarantee exactly-once needs --checkpoint-dir");
+      return InvalidArgument("{} exactly-once requires --checkpoint-dir", guarantee);
     }
     if (is_staged && options_.failure_policy != "fail") {
       return InvalidArgument("on-failure {} does not go with exactly-once, which takes fail only",
                              options_.failure_policy);
     }
-    if (!options_.sink.has_startup_guard && !is_staged && options_.failure_policy == "fail") {
+    if (!options_.has_startup_guard && !is_staged && options_.failure_policy == "fail") {
       return InvalidArgument(
-          "sink.startup-guard false needs exactly-once or another on-failure: with fail, the first "
-          "refused "
-          "record ends the run");
+          "{} false requires exactly-once or another on-failure: with fail, the first refused "
+          "record ends the run",
+          sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard));
     }
     if ((options_.failure_policy == "dead-letter-file") != !options_.dead_letter_file.empty()) {
       return InvalidArgument("dead-letter-file and on-failure dead-letter-file need each other");

@@ -12,36 +12,27 @@
 #include "base/target_limits.h"
 #include "base/text.h"
 #include "kafka/names.h"
-#include "runner/checkpoint_store.h"
 #include "runner/option_values.h"
+#include "sink/src/option_parsing.h"
+#include "sink/src/service_location.h"
+#include "sink/src/sink_option_table.h"
 
 namespace sluice::runner {
 namespace {
 
+using sink::ParseBool;
+
 constexpr OptionKind kValue = OptionKind::kValue;
 constexpr OptionKind kSwitch = OptionKind::kSwitch;
-// A checkpoint holds a batch, and needs space for the other data of its tasks and of the source.
-constexpr std::int64_t kBatchBytesMax = kCheckpointBytesMax / 2;
 
 template <typename Parse, typename Member>
 auto ToMapping(Parse parse, Member member) {
   return StoreIn(parse, &RunnerOptions::mapping, member);
 }
-template <typename Parse, typename Member>
-auto ToSink(Parse parse, Member member) {
-  return StoreIn(parse, &RunnerOptions::sink, member);
-}
-
 StatusOr<std::string> ParseRoutingPart(std::string_view value) {
   if (IsRoutingPart(value)) return std::string(value);
   return InvalidArgument("\"{}\": allowed are at most {} characters: {}", value,
                          kRoutingPartBytesMax, kRoutingPartCharacters);
-}
-
-StatusOr<int> ParseCount(std::string_view value) {
-  const auto number = ParseNumber<int>(value);
-  if (number && *number >= 1) return *number;
-  return InvalidArgument("\"{}\" is not a whole number from 1 to 2147483647", value);
 }
 
 auto DurationFrom(Duration min) {
@@ -50,13 +41,6 @@ auto DurationFrom(Duration min) {
     if (duration >= min) return duration;
     return InvalidArgument("\"{}\" is below the least of {}", value, absl::FormatDuration(min));
   };
-}
-
-/// Empty is true: a switch needs no value.
-StatusOr<bool> ParseBool(std::string_view value) {
-  if (value.empty() || value == "true") return true;
-  if (value == "false") return false;
-  return InvalidArgument("\"{}\" is neither true nor false", value);
 }
 
 auto OneOf(std::vector<std::string> allowed) {
@@ -113,14 +97,6 @@ StatusOr<std::int64_t> ParseSize(std::string_view value) {
   return InvalidArgument("\"{}\" is below the least of 1 byte", value);
 }
 
-StatusOr<std::int64_t> ParseBatchSize(std::string_view value) {
-  SLUICE_ASSIGN_OR_RETURN(const std::int64_t bytes, ParseSize(value));
-  if (bytes <= kBatchBytesMax) return bytes;
-  return InvalidArgument(
-      "\"{}\" is above the most of {}gb: a larger checkpoint could not be read again", value,
-      kBatchBytesMax >> 30);
-}
-
 Status AddHeader(std::string_view name, std::string_view value, RunnerOptions* options) {
   if (!IsValidHeaderName(name)) return InvalidArgument("\"{}\" is not a header's name", name);
   for (const auto& [known, ignored] : options->mapping.headers) {
@@ -136,39 +112,43 @@ Status SetHeaders(RunnerOptions& o, std::string_view value) {
   return {};
 }
 
-std::vector<Option> SourceOptions() {
-  using R = RunnerOptions;
-  using P = ServicePlace;
-  return {
-      {"from", kValue, "SOURCE", "FILE or -, may repeat; pubsub:SUBSCRIPTION; kafka:TOPIC",
+std::vector<Option> SourceAndQueueOptions() {
+  std::vector<Option> table = {
+      {"from", kValue, "SOURCE", "FILE or - (repeatable); pubsub:SUBSCRIPTION; kafka:TOPIC",
        SetFrom},
-      {"queue", kValue, "NAME", "projects/P/locations/L/queues/Q", StoreIn(AnyText, &R::queue)},
-      {"endpoint", kValue, "ADDRESS", "A Sluice server: HOST:PORT or a URL. Without it: Google",
-       StoreIn(AnyText, &R::tasks_at, &P::endpoint)},
-      {"emulator-endpoint", kValue, "ADDRESS", "An emulator: one channel, no credentials",
-       StoreIn(AnyText, &R::emulator_endpoint)},
-      {"tls", kSwitch, "", "Use TLS to --endpoint; implied by https://",
-       StoreIn(ParseBool, &R::tasks_at, &P::is_tls)},
-      {"tls-root-file", kValue, "FILE", "Certificates to trust, PEM; the system's without it",
-       StoreIn(AnyText, &R::tasks_at, &P::tls_root_file)},
-      {"service-account-key-file", kValue, "FILE",
-       "Key to call Google with; read once at the start",
-       StoreIn(AnyText, &R::tasks_at, &P::key_file)},
+      {"queue", kValue, "NAME", "projects/P/locations/L/queues/Q",
+       StoreIn(AnyText, &RunnerOptions::queue)},
+  };
+  sink::AppendRows(sink::ServiceLocationRows(), &RunnerOptions::tasks_at, &table);
+  return table;
+}
+
+std::vector<Option> PubSubOptions() {
+  using R = RunnerOptions;
+  using L = sink::ServiceLocation;
+  return {
       {"pubsub.endpoint", kValue, "ADDRESS",
-       "Where subscription and topic are, if not at the queue",
-       StoreIn(AnyText, &R::messages_at, &P::endpoint)},
+       "Service of the subscription and topic. Default: the queue's",
+       StoreIn(sink::ParseAddress, &R::messages_at, &L::endpoint)},
       {"pubsub.tls", kSwitch, "", "Use TLS to --pubsub.endpoint",
-       StoreIn(ParseBool, &R::messages_at, &P::is_tls)},
-      {"pubsub.tls-root-file", kValue, "FILE", "As tls-root-file",
-       StoreIn(AnyText, &R::messages_at, &P::tls_root_file)},
-      {"pubsub.service-account-key-file", kValue, "FILE", "As service-account-key-file",
-       StoreIn(AnyText, &R::messages_at, &P::key_file)},
-      {"pubsub.ack-deadline", kValue, "TIME", "How long the messages of a run that died stay away",
+       StoreIn(ParseBool, &R::messages_at, &L::is_tls)},
+      {"pubsub.tls-root-file", kValue, "FILE", "Like tls-root-file",
+       StoreIn(AnyText, &R::messages_at, &L::tls_root_file)},
+      {"pubsub.service-account-key-file", kValue, "FILE", "Like service-account-key-file",
+       StoreIn(sink::ParseKeyFilePath, &R::messages_at, &L::key_file)},
+      {"pubsub.ack-deadline", kValue, "TIME",
+       "Lease of a message: the redelivery delay after a crash",
        StoreIn(ParseAckDeadline, &R::ack_deadline), "60s"},
-      {"pubsub.max-outstanding-messages", kValue, "N", "Messages held at once",
+      {"pubsub.max-outstanding-messages", kValue, "N", "Maximum number of unacknowledged messages",
        StoreIn(ParseMessagesMax, &R::messages_max), "10000"},
-      {"pubsub.max-outstanding-bytes", kValue, "SIZE", "The same in bytes",
+      {"pubsub.max-outstanding-bytes", kValue, "SIZE", "Maximum size of unacknowledged messages",
        StoreIn(ParseSize, &R::message_bytes_max), "64mb"},
+  };
+}
+
+std::vector<Option> CheckpointAndFailureOptions() {
+  using R = RunnerOptions;
+  return {
       {"checkpoint-dir", kValue, "DIR", "Where progress is kept; needed for exactly-once",
        StoreIn(AnyText, &R::checkpoint_dir)},
       {"checkpoint-interval", kValue, "TIME", "Time between checkpoints",
@@ -242,58 +222,24 @@ std::vector<Option> TargetOptions() {
   };
 }
 
-std::vector<Option> WriterOptions() {
-  using S = SinkOptions;
-  constexpr Duration kMillisecond = absl::Milliseconds(1);
-  return {
-      {"sink.delivery-guarantee", kValue, "GUARANTEE", "at-least-once or exactly-once",
-       ToSink(IsSecondOf("at-least-once", "exactly-once"), &S::is_exactly_once)},
-      {"sink.in-flight.max-tasks", kValue, "N", "Creates under way at once",
-       ToSink(ParseCount, &S::max_in_flight), "1000"},
-      {"sink.channel-pool-size", kValue, "N", "Connections", ToSink(ParseCount, &S::channels), "1"},
-      {"sink.recovery.initial-backoff", kValue, "TIME", "First wait before a retry",
-       ToSink(DurationFrom(kMillisecond), &S::initial_backoff), "100ms"},
-      {"sink.recovery.max-backoff", kValue, "TIME", "Longest wait",
-       ToSink(DurationFrom(kMillisecond), &S::max_backoff), "10s"},
-      {"sink.recovery.max-attempts", kValue, "N", "Attempts of one create",
-       ToSink(ParseCount, &S::max_attempts), "8"},
-      {"sink.recovery.not-found.initial-backoff", kValue, "TIME", "The same for NOT_FOUND",
-       ToSink(DurationFrom(kMillisecond), &S::not_found_initial_backoff), "500ms"},
-      {"sink.recovery.not-found.max-backoff", kValue, "TIME", "The same for NOT_FOUND",
-       ToSink(DurationFrom(kMillisecond), &S::not_found_max_backoff), "2s"},
-      {"sink.recovery.not-found.max-attempts", kValue, "N", "The same for NOT_FOUND",
-       ToSink(ParseCount, &S::not_found_max_attempts), "3"},
-      {"sink.recovery.queue-wake-time", kValue, "TIME",
-       "Keep retrying NOT_FOUND for at least this long",
-       ToSink(DurationFrom(absl::ZeroDuration()), &S::queue_wake_time), "0s"},
-      {"sink.metrics.per-destination", kValue, "BOOL", "Count for each queue",
-       ToSink(ParseBool, &S::per_destination_metrics), "false"},
-      {"sink.startup-guard", kValue, "BOOL", "Hold refused records until a task is created",
-       ToSink(ParseBool, &S::has_startup_guard), "true"},
-      {"sink.staged.name-retention", kValue, "TIME", "How long the queue keeps names",
-       ToSink(DurationFrom(absl::Nanoseconds(1)), &S::name_retention), "1h"},
-      {"sink.staged.clock-skew-allowance", kValue, "TIME", "How far clocks may differ",
-       ToSink(DurationFrom(absl::ZeroDuration()), &S::clock_skew_allowance), "5 min"},
-      {"sink.staged.request-timeout", kValue, "TIME", "Deadline of one create",
-       ToSink(DurationFrom(absl::Nanoseconds(1)), &S::request_timeout), "20s"},
-      {"sink.staged.max-tasks", kValue, "N", "Tasks in one batch",
-       ToSink(ParseCount, &S::max_staged_tasks), "100000"},
-      {"sink.staged.max-bytes", kValue, "SIZE", "Bytes in one batch",
-       ToSink(ParseBatchSize, &S::max_staged_bytes), "64mb"},
-      {"sink.staged.verify-queue-retention", kValue, "BOOL",
-       "Ask the queue how long it keeps names", ToSink(ParseBool, &S::verify_queue_retention),
-       "true"},
-      {"sink.staged.expired-envelope-policy", kValue, "POLICY",
-       "fail, assume-committed, create-anyway or drop",
-       ToSink(OneOf({"fail", "assume-committed", "create-anyway", "drop"}),
-              &S::expired_envelope_policy)},
-  };
+std::vector<Option> LibraryOptions() {
+  std::vector<Option> table;
+  sink::AppendRows(
+      sink::SinkOptionRows({.parse_duration = ParseDuration, .parse_bytes = ParseMemorySize}),
+      &RunnerOptions::sink_options, &table);
+  // Unlike the library, the command has the startup guard on by default.
+  Option& guard = *std::ranges::find(
+      table, sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard), &Option::key);
+  guard.set = StoreIn(ParseBool, &RunnerOptions::has_startup_guard);
+  guard.default_value = "true";
+  return table;
 }
 
 std::vector<Option> BuildTable() {
   std::vector<Option> table;
   for (const std::vector<Option>& part :
-       {SourceOptions(), KafkaSourceOptions(), TargetOptions(), WriterOptions()}) {
+       {SourceAndQueueOptions(), PubSubOptions(), CheckpointAndFailureOptions(),
+        KafkaSourceOptions(), TargetOptions(), LibraryOptions()}) {
     table.insert(table.end(), part.begin(), part.end());
   }
   return table;
@@ -316,8 +262,9 @@ Status SetOption(const std::string& key, const std::string& value, RunnerOptions
   if (option == nullptr) {
     return InvalidArgument("there is no such option{}", DidYouMean(key, KeysOf(Options())));
   }
-  if (value.empty() && option->kind != kSwitch) return InvalidArgument("it has no value");
-  return option->set(*options, value);
+  if (!value.empty()) return option->set(*options, value);
+  return option->kind == kSwitch ? option->set(*options, "true")
+                                 : InvalidArgument("it has no value");
 }
 
 }  // namespace sluice::runner

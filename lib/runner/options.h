@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "base/message_names.h"
+#include "sink/src/service_location.h"
+#include "sink/src/sink_option_table.h"
 #include "sluice/time.h"
 
 namespace sluice::runner {
@@ -37,33 +39,6 @@ struct MappingOptions {
   std::string body_field;              // raw
 };
 
-/// The options `sink.*`. Unset ones have the library's default.
-struct SinkOptions {
-  bool is_exactly_once = false;
-  std::optional<int> max_in_flight;
-  std::optional<int> channels;
-  std::optional<Duration> initial_backoff, max_backoff;
-  std::optional<int> max_attempts;
-  std::optional<Duration> not_found_initial_backoff, not_found_max_backoff;
-  std::optional<int> not_found_max_attempts;
-  std::optional<Duration> queue_wake_time;
-  std::optional<bool> per_destination_metrics;
-  bool has_startup_guard = true;
-  std::optional<Duration> name_retention, clock_skew_allowance, request_timeout;
-  std::optional<int> max_staged_tasks;
-  std::optional<std::int64_t> max_staged_bytes;
-  std::optional<bool> verify_queue_retention;
-  std::optional<std::string> expired_envelope_policy;
-};
-
-/// Address and credentials of a service. All empty: Google's service with default credentials.
-struct ServicePlace {
-  std::string endpoint;  // host:port, or a URL
-  bool is_tls = false;   // also set by https://
-  std::string tls_root_file;
-  std::string key_file;
-};
-
 /// The options `kafka.*`.
 struct KafkaOptions {
   std::string topic;  // set when that is the source
@@ -79,9 +54,8 @@ struct RunnerOptions {
   std::vector<std::string> from;
   std::string subscription;  // projects/P/subscriptions/S when that is the source
   std::string queue;
-  ServicePlace tasks_at;
-  std::string emulator_endpoint;  // of tasks
-  ServicePlace messages_at;       // of the subscription and the dead-letter topic
+  sink::ServiceLocation tasks_at;
+  sink::ServiceLocation messages_at;  // of the subscription and the dead-letter topic
   Duration ack_deadline = absl::Seconds(60);
   std::int64_t messages_max = 10'000;  // outstanding
   std::int64_t message_bytes_max = std::int64_t{64} << 20;
@@ -92,10 +66,12 @@ struct RunnerOptions {
   std::optional<TopicName> dead_letter_topic;
   KafkaOptions kafka;
   MappingOptions mapping;
-  SinkOptions sink;
+  sink::SinkDraft sink_options;
+  /// Not in `sink_options`: it also guards the first batch of exactly-once delivery (host.h).
+  bool has_startup_guard = true;
 };
 
-/// Unparsed values by key; a key may repeat (`from`).
+/// Unparsed values by key; a key may occur several times (`from`).
 using GivenOptions = std::vector<std::pair<std::string, std::string>>;
 
 }  // namespace sluice::runner

@@ -2,7 +2,7 @@
 #pragma once
 
 // Converts the options of a run to the settings of the library. Pure functions; any thread.
-// Failure: INVALID_ARGUMENT from the library's builders.
+// Failure: errors name the keys of the invalid options.
 
 #include "runner/options.h"
 #include "sluice/sink/sink_settings.h"

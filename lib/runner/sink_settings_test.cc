@@ -114,8 +114,11 @@ TEST(SinkSettings, EachStagedOptionHasAnEffect) {
 TEST(SinkSettings, ValuesOutOfRangeAreRefusedByKey) {
   for (const std::string key : {"sink.staged.name-retention", "sink.staged.request-timeout",
                                 "sink.staged.max-tasks", "sink.staged.max-bytes"}) {
-    EXPECT_THAT(SettingsRefusal(kExactlyOnce + GivenOptions{{key, "0"}}),
-                HasSubstr("option " + key));
+    EXPECT_THAT(
+        SettingsRefusal(
+            kExactlyOnce +
+            GivenOptions{{key, key.ends_with("tasks") || key.ends_with("bytes") ? "0" : "0s"}}),
+        HasSubstr(key + " must be at least 1"));
   }
   for (const std::string key : {"sink.staged.name-retention", "sink.staged.request-timeout",
                                 "sink.staged.clock-skew-allowance"}) {
@@ -185,7 +188,7 @@ TEST(SinkSettings, ADeadlineThatGoogleRefusesIsRefusedForItsService) {
 
 TEST(SinkSettings, BackoffsInTheWrongOrderAreRefusedByKey) {
   EXPECT_THAT(SettingsRefusal({{"sink.recovery.not-found.max-backoff", "10ms"}}),
-              HasSubstr("sink.recovery.not-found.max-backoff must not be below "
+              HasSubstr("sink.recovery.not-found.max-backoff (10ms) must not be less than "
                         "sink.recovery.not-found.initial-backoff"));
 }
 

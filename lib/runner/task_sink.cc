@@ -13,6 +13,7 @@
 #include "runner/failure_policies.h"
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
+#include "sink/src/sink_option_table.h"
 #include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/eager_writer.h"
@@ -40,7 +41,8 @@ struct Item {
 /// With exactly-once delivery the tasks of a message need the same name on each delivery.
 MappingOptions MappingOf(const RunnerOptions& options) {
   MappingOptions mapping = options.mapping;
-  if (options.sink.is_exactly_once && !options.subscription.empty() && mapping.task_id.empty()) {
+  if (options.sink_options.is_exactly_once() && !options.subscription.empty() &&
+      mapping.task_id.empty()) {
     mapping.task_id = options.subscription + " ${@message.id} ${@message.publish_time}";
   }
   return mapping;
@@ -123,15 +125,9 @@ void FillMessage(const Record& record, google::pubsub::v1::PubsubMessage* messag
 }
 
 StatusOr<sink::PubSubDeadLetterSettings> TopicSettings(const RunnerOptions& options) {
-  const ServicePlace& place = options.messages_at;
   sink::PubSubDeadLetterSettings::Builder builder;
   builder.topic(options.dead_letter_topic->project, options.dead_letter_topic->id);
-  if (!place.key_file.empty()) builder.service_account_key_file(place.key_file);
-  if (!place.endpoint.empty() && place.is_tls) {
-    builder.tls_endpoint(place.endpoint, place.tls_root_file);
-  } else if (!place.endpoint.empty()) {
-    builder.endpoint(place.endpoint);
-  }
+  SLUICE_RETURN_IF_ERROR(options.messages_at.ApplyTo(&builder));
   return builder.Build();
 }
 
@@ -309,11 +305,11 @@ class TaskSink : public SinkPort {
   /// Adds to an error what becomes of the records that the startup guard holds.
   [[nodiscard]] Status ExplainHeld(const Status& status) const {
     if (status.ok() || writer_->held() == 0) return status;
-    return Status(
-        status.code(),
-        fmt::format("{}; the refused records were not acknowledged or checkpointed. If "
-                    "they are invalid, --sink.startup-guard false passes them to on-failure",
-                    Message(status)));
+    return Status(status.code(),
+                  fmt::format("{}; the refused records were not acknowledged or checkpointed. If "
+                              "they are invalid, --{} false passes them to on-failure",
+                              Message(status),
+                              sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard)));
   }
 
   StatusOr<std::unique_ptr<sink::FailedTaskHandler>> Handler(const RunnerOptions& options,
@@ -376,10 +372,10 @@ StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
                           sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(runner::RecordMapper mapper, RecordMapper::Make(MappingOf(options)));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
-  auto sink = std::make_unique<TaskSink>(metrics, options.sink.has_startup_guard, warn);
+  auto sink = std::make_unique<TaskSink>(metrics, options.has_startup_guard, warn);
   auto mapping = std::make_unique<Mapping>(std::move(queue), std::move(mapper));
   SLUICE_RETURN_IF_ERROR(
-      options.sink.is_exactly_once
+      options.sink_options.is_exactly_once()
           ? sink->OpenStaged(std::move(mapping), settings, std::move(warn))
           : sink->OpenEager(std::move(mapping), options, settings, std::move(warn)));
   return std::unique_ptr<SinkPort>(std::move(sink));

@@ -317,18 +317,19 @@ TEST_F(BridgeProcessTest, AnInvalidFrameIsAnError) {
 TEST_F(BridgeProcessTest, EachOptionActsOrIsRefused) {
   const std::vector<std::pair<Options, std::string>> cases = {
       {{{"sink.in-flight.max-task", "1"}}, "unknown option 'sink.in-flight.max-task'"},
-      {{{"sink.in-flight.max-tasks", "0"}}, "max_in_flight_tasks"},
-      {{{"sink.in-flight.max-tasks", "3000000000"}}, "'3000000000'"},
+      {{{"sink.in-flight.max-tasks", "0"}}, "sink.in-flight.max-tasks must be at least 1"},
+      {{{"sink.in-flight.max-tasks", "3000000000"}}, "\"3000000000\" is not an integer"},
       {{{"sink.in-flight.max-tasks", "1k"}}, "option 'sink.in-flight.max-tasks'"},
       {{{"sink.metrics.per-destination", "yes"}}, "neither true nor false"},
       {{{"client-metrics", "1"}}, "option 'client-metrics'"},
-      {{{"sink.delivery-guarantee", "twice"}}, "'twice'"},
+      {{{"sink.delivery-guarantee", "twice"}}, "\"twice\""},
       {{{"sink.delivery-guarantee", "exactly-once"}}, "fixed queue"},
       {{{"queue", "q"}}, "option 'queue'"},
       {{{"endpoint", "h"}}, "option 'endpoint'"},
-      {{{"tls", "true"}}, "need an endpoint"},
+      {{{"endpoint", ""}}, "option 'endpoint'"},
+      {{{"tls", "true"}}, "tls requires endpoint"},
       {{{"emulator-endpoint", "h:1"}, {"sink.channel-pool-size", "2"}}, "emulator"},
-      {{{"sink.staged.name-retention", "1"}}, "name_retention"},
+      {{{"sink.staged.name-retention", "1"}}, "sink.staged.name-retention"},
   };
   for (const auto& [options, error] : cases) {
     BridgeProcess bridge;

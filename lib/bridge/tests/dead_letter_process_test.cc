@@ -110,7 +110,7 @@ TEST_F(DeadLetterProcessTest, InvalidOptionsAndRequestsAreErrors) {
       {{{"max-in-flight-messages", "-2"}}, "max_in_flight_messages"},
       {{{"flush-timeout", "0"}}, "flush_timeout"},
       {{{"shutdown-timeout", "-1"}}, "shutdown_timeout"},
-      {{{"service-account-key-file", "k"}}, "exclude each other"},
+      {{{"service-account-key-file", "k"}}, "mutually exclusive"},
   };
   for (const auto& [options, error] : cases) {
     BridgeProcess queue;

@@ -123,7 +123,7 @@ TEST_F(SinkBuilderTest, EmulatorTakesNeitherCredentialsNorAPool) {
                          .service_account_key_file("k")
                          .Build()
                          .status();
-  EXPECT_TRUE(FailsWith(key, "service_account_key_file") && FailsWith(key, "emulator_endpoint"));
+  EXPECT_TRUE(FailsWith(key, "service-account-key-file and emulator-endpoint"));
   EXPECT_EQ(key.code(), absl::StatusCode::kFailedPrecondition);
   const Status pool =
       Sink::Builder(builder)
@@ -131,7 +131,7 @@ TEST_F(SinkBuilderTest, EmulatorTakesNeitherCredentialsNorAPool) {
           .writer_options(*WriterOptions::Builder().set_channel_pool_size(8).Build())
           .Build()
           .status();
-  EXPECT_TRUE(FailsWith(pool, "channel_pool_size") && FailsWith(pool, "emulator_endpoint"));
+  EXPECT_TRUE(FailsWith(pool, "sink.channel-pool-size and emulator-endpoint"));
   EXPECT_EQ(pool.code(), absl::StatusCode::kFailedPrecondition);
 }
 
@@ -139,14 +139,14 @@ TEST_F(SinkBuilderTest, CredentialsNeedAnEndpointThatTheyCanTrust) {
   builder.service_account_key_file("k");
   EXPECT_TRUE(FailsWith(Sink::Builder(builder).endpoint("h:1").Build().status(), "plaintext"));
   EXPECT_TRUE(FailsWith(Sink::Builder(builder).tls_endpoint("h:1", "roots.pem").Build().status(),
-                        "root file"));
+                        "tls-root-file"));
   EXPECT_TRUE(FailsWith(Sink::Builder(builder).tls_endpoint("h").Build().status(),
                         "tls_endpoint must have the form host:port"));
 }
 
 TEST_F(SinkBuilderTest, StagedModeNeedsItsModeAFixedQueueAndFailJob) {
   EXPECT_TRUE(FailsWith(Sink::Builder(builder).staged_options({}).Build().status(),
-                        "staged_options need the delivery_guarantee"));
+                        "staged_options require exactly-once"));
   builder.delivery_guarantee(DeliveryGuarantee::kExactlyOnce);
   EXPECT_TRUE(builder.Build().ok());
   EXPECT_TRUE(Sink::Builder(builder)

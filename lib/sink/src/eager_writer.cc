@@ -263,10 +263,8 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
     }
     Fail(failure
              .WrappedIn(fmt::format(
-                 "creating a task on {} kept failing with NOT_FOUND after {} attempt(s); the queue "
-                 "may not exist, or is being activated again after a long idle time (if so, "
-                 "raise the queue wake time)",
-                 path, entry->not_found.failures))
+                 "creating a task on {} kept failing with NOT_FOUND after {} attempt(s); {}", path,
+                 entry->not_found.failures, NotFoundHint()))
              .ToStatus());
   } else {
     const std::string_view unreachable =

@@ -10,12 +10,21 @@
 
 #include <chrono>
 #include <optional>
+#include <string>
 
+#include "sink_option_table.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/random.h"
 #include "sluice/sink/options.h"
 
 namespace sluice::sink {
+
+/// For the error after the budget is exhausted.
+[[nodiscard]] inline std::string NotFoundHint() {
+  return fmt::format(
+      "the queue may not exist, or is being reactivated after a long idle time (if so, raise {})",
+      KeyOf(&WriterOptions::Builder::set_queue_wake_time));
+}
 
 /// The limits; each create has its own State.
 class NotFoundBudget {

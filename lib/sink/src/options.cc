@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/options.h"
 
-#include <limits>
+#include "sink_option_table.h"
+#include "sluice/time.h"
 
 namespace sluice::sink {
 namespace {
 
 constexpr std::int64_t kNanosPerMilli = 1'000'000;
 
-Status TooLong(std::string_view name) {
-  return InvalidArgument("{} must be at most {} ns, which is 292 years", name,
-                         std::numeric_limits<std::int64_t>::max());
+std::string SpanText(std::chrono::nanoseconds span) {
+  return absl::FormatDuration(absl::FromChrono(span));
+}
+
+Status CheckBackoffs(const OptionSetter& set_initial, std::chrono::milliseconds initial,
+                     const OptionSetter& set_max, std::chrono::milliseconds max) {
+  if (initial <= max) return {};
+  return InvalidArgument("{} ({}) must not be less than {} ({})", KeyOf(set_max), SpanText(max),
+                         KeyOf(set_initial), SpanText(initial));
 }
 
 }  // namespace
@@ -66,74 +73,57 @@ std::string WriterOptions::ToString() const {
       queue_wake_time_.count(), per_destination_metrics_, startup_guard_);
 }
 
-void WriterOptions::Builder::Positive(std::string_view name, std::int64_t value) {
-  if (value <= 0 && refused_.ok()) {
-    refused_ = InvalidArgument("{} must be above 0, not {}", name, value);
-  }
-}
-
-WriterOptions::Milliseconds WriterOptions::Builder::WholeMillis(std::string_view name,
-                                                                TimeSpan value) {
-  if (!value.fits() && refused_.ok()) refused_ = TooLong(name);
-  if (value.value().count() < kNanosPerMilli && refused_.ok()) {
-    refused_ =
-        InvalidArgument("{} must be at least 1 millisecond, the unit it is counted in, not {} ns",
-                        name, value.value().count());
-  }
-  return std::chrono::duration_cast<Milliseconds>(value.value());
-}
-
 WriterOptions::Builder& WriterOptions::Builder::set_max_in_flight_tasks(int value) {
-  Positive("max_in_flight_tasks", value);
+  error_.Update(CheckRange(&Builder::set_max_in_flight_tasks, value));
   options_.max_in_flight_tasks_ = value;
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_channel_pool_size(int value) {
-  Positive("channel_pool_size", value);
+  error_.Update(CheckRange(&Builder::set_channel_pool_size, value));
   options_.channel_pool_size_ = value;
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_recovery_initial_backoff(TimeSpan value) {
-  options_.recovery_initial_ = WholeMillis("recovery_initial_backoff", value);
+  error_.Update(CheckRange(&Builder::set_recovery_initial_backoff, value));
+  options_.recovery_initial_ = std::chrono::floor<Milliseconds>(value.value());
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_recovery_max_backoff(TimeSpan value) {
-  options_.recovery_max_ = WholeMillis("recovery_max_backoff", value);
+  error_.Update(CheckRange(&Builder::set_recovery_max_backoff, value));
+  options_.recovery_max_ = std::chrono::floor<Milliseconds>(value.value());
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_recovery_max_attempts(int value) {
-  Positive("recovery_max_attempts", value);
+  error_.Update(CheckRange(&Builder::set_recovery_max_attempts, value));
   options_.recovery_attempts_ = value;
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_not_found_recovery_initial_backoff(
     TimeSpan value) {
-  options_.not_found_initial_ = WholeMillis("not_found_recovery_initial_backoff", value);
+  error_.Update(CheckRange(&Builder::set_not_found_recovery_initial_backoff, value));
+  options_.not_found_initial_ = std::chrono::floor<Milliseconds>(value.value());
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_not_found_recovery_max_backoff(TimeSpan value) {
-  options_.not_found_max_ = WholeMillis("not_found_recovery_max_backoff", value);
+  error_.Update(CheckRange(&Builder::set_not_found_recovery_max_backoff, value));
+  options_.not_found_max_ = std::chrono::floor<Milliseconds>(value.value());
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_not_found_recovery_max_attempts(int value) {
-  Positive("not_found_recovery_max_attempts", value);
+  error_.Update(CheckRange(&Builder::set_not_found_recovery_max_attempts, value));
   options_.not_found_attempts_ = value;
   return *this;
 }
 
 WriterOptions::Builder& WriterOptions::Builder::set_queue_wake_time(TimeSpan value) {
-  if (!value.fits() && refused_.ok()) refused_ = TooLong("queue_wake_time");
-  if (value.value().count() < 0 && refused_.ok()) {
-    refused_ =
-        InvalidArgument("queue_wake_time must be at least 0 ns, not {}", value.value().count());
-  }
+  error_.Update(CheckRange(&Builder::set_queue_wake_time, value));
   options_.queue_wake_time_ = std::chrono::ceil<Milliseconds>(value.value());
   return *this;
 }
@@ -149,19 +139,13 @@ WriterOptions::Builder& WriterOptions::Builder::set_startup_guard(bool value) {
 }
 
 StatusOr<WriterOptions> WriterOptions::Builder::Build() const {
-  SLUICE_RETURN_IF_ERROR(refused_);
-  if (options_.recovery_max_ < options_.recovery_initial_) {
-    return InvalidArgument(
-        "recovery_max_backoff must not be below recovery_initial_backoff: {} ms < {} ms",
-        options_.recovery_max_.count(), options_.recovery_initial_.count());
-  }
-  if (options_.not_found_max_ < options_.not_found_initial_) {
-    return InvalidArgument(
-        "not_found_recovery_max_backoff must not be below not_found_recovery_initial_backoff: {} "
-        "ms "
-        "< {} ms",
-        options_.not_found_max_.count(), options_.not_found_initial_.count());
-  }
+  SLUICE_RETURN_IF_ERROR(error_);
+  SLUICE_RETURN_IF_ERROR(CheckBackoffs(&Builder::set_recovery_initial_backoff,
+                                       options_.recovery_initial_,
+                                       &Builder::set_recovery_max_backoff, options_.recovery_max_));
+  SLUICE_RETURN_IF_ERROR(
+      CheckBackoffs(&Builder::set_not_found_recovery_initial_backoff, options_.not_found_initial_,
+                    &Builder::set_not_found_recovery_max_backoff, options_.not_found_max_));
   return options_;
 }
 
@@ -172,7 +156,7 @@ std::int64_t StagedOptions::window_millis() const {
 StatusOr<std::int64_t> StagedOptions::DeadlineMillis(std::int64_t origin_millis) const {
   std::int64_t deadline = 0;
   if (__builtin_add_overflow(origin_millis, window_millis(), &deadline)) {
-    return OutOfRange("the deadline of an envelope staged at {} ms is beyond 64 bits",
+    return OutOfRange("the deadline of an envelope staged at {} ms overflows 64 bits",
                       origin_millis);
   }
   return deadline;
@@ -187,43 +171,32 @@ std::string StagedOptions::ToString() const {
       sluice::sink::ToString(policy_));
 }
 
-void StagedOptions::Builder::Require(bool holds, std::string_view name, std::string_view rule,
-                                     std::int64_t value) {
-  if (!holds && refused_.ok())
-    refused_ = InvalidArgument("{} must be {}, not {}", name, rule, value);
-}
-
-StagedOptions::Nanoseconds StagedOptions::Builder::Span(std::string_view name, TimeSpan value,
-                                                        Nanoseconds least) {
-  if (!value.fits() && refused_.ok()) refused_ = TooLong(name);
-  Require(value.value() >= least, name, fmt::format("at least {} ns", least.count()),
-          value.value().count());
-  return value.value();
-}
-
 StagedOptions::Builder& StagedOptions::Builder::set_name_retention(TimeSpan value) {
-  options_.name_retention_ = Span("name_retention", value, Nanoseconds(1));
+  error_.Update(CheckRange(&Builder::set_name_retention, value));
+  options_.name_retention_ = value.value();
   return *this;
 }
 
 StagedOptions::Builder& StagedOptions::Builder::set_clock_skew_allowance(TimeSpan value) {
-  options_.clock_skew_allowance_ = Span("clock_skew_allowance", value, Nanoseconds(0));
+  error_.Update(CheckRange(&Builder::set_clock_skew_allowance, value));
+  options_.clock_skew_allowance_ = value.value();
   return *this;
 }
 
 StagedOptions::Builder& StagedOptions::Builder::set_request_timeout(TimeSpan value) {
-  options_.request_timeout_ = Span("request_timeout", value, Nanoseconds(1));
+  error_.Update(CheckRange(&Builder::set_request_timeout, value));
+  options_.request_timeout_ = value.value();
   return *this;
 }
 
 StagedOptions::Builder& StagedOptions::Builder::set_max_staged_tasks(int value) {
-  Require(value > 0, "max_staged_tasks", "above 0", value);
+  error_.Update(CheckRange(&Builder::set_max_staged_tasks, value));
   options_.max_staged_tasks_ = value;
   return *this;
 }
 
 StagedOptions::Builder& StagedOptions::Builder::set_max_staged_bytes(std::int64_t value) {
-  Require(value > 0, "max_staged_bytes", "above 0", value);
+  error_.Update(CheckRange(&Builder::set_max_staged_bytes, value));
   options_.max_staged_bytes_ = value;
   return *this;
 }
@@ -240,16 +213,17 @@ StagedOptions::Builder& StagedOptions::Builder::set_expired_envelope_policy(
 }
 
 StatusOr<StagedOptions> StagedOptions::Builder::Build() const {
-  SLUICE_RETURN_IF_ERROR(refused_);
+  SLUICE_RETURN_IF_ERROR(error_);
   const Nanoseconds retention = options_.name_retention_;
   const Nanoseconds skew = options_.clock_skew_allowance_;
   const Nanoseconds timeout = options_.request_timeout_;
   // Subtracted one after the other, since the sum of skew and timeout could overflow.
   if (skew >= retention || timeout >= retention - skew || options_.window_millis() < 1) {
     return InvalidArgument(
-        "name_retention must exceed clock_skew_allowance + request_timeout by at least one whole "
-        "millisecond: {} ns against {} ns + {} ns",
-        retention.count(), skew.count(), timeout.count());
+        "{} ({}) must exceed {} ({}) + {} ({}) by at least one whole millisecond",
+        KeyOf(&Builder::set_name_retention), SpanText(retention),
+        KeyOf(&Builder::set_clock_skew_allowance), SpanText(skew),
+        KeyOf(&Builder::set_request_timeout), SpanText(timeout));
   }
   return options_;
 }

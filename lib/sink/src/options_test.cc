@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "sluice/time.h"
+
 namespace sluice::sink::options_test {
 namespace {
 
@@ -47,37 +49,39 @@ TEST(WriterOptions, SchedulesUseTheOptions) {
   EXPECT_EQ(options.not_found_schedule().max_attempts(), 2);
 }
 
-TEST(WriterOptions, ZeroCountsAreRefusedByName) {
-  ExpectRefused(Writer().set_max_in_flight_tasks(0).Build().status(), "max_in_flight_tasks");
-  ExpectRefused(Writer().set_channel_pool_size(0).Build().status(), "channel_pool_size");
-  ExpectRefused(Writer().set_recovery_max_attempts(0).Build().status(), "recovery_max_attempts");
+TEST(WriterOptions, ZeroCountsAreRefusedByKey) {
+  ExpectRefused(Writer().set_max_in_flight_tasks(0).Build().status(), "sink.in-flight.max-tasks");
+  ExpectRefused(Writer().set_channel_pool_size(0).Build().status(), "sink.channel-pool-size");
+  ExpectRefused(Writer().set_recovery_max_attempts(0).Build().status(),
+                "sink.recovery.max-attempts");
   ExpectRefused(Writer().set_not_found_recovery_max_attempts(0).Build().status(),
-                "not_found_recovery_max_attempts");
+                "sink.recovery.not-found.max-attempts");
 }
 
 TEST(WriterOptions, BackoffBelowAMillisecondIsRefused) {
   for (const auto span : {1ns, 0ns, 999'999ns}) {
     const Status refused = Writer().set_recovery_initial_backoff(span).Build().status();
-    ExpectRefused(refused, "recovery_initial_backoff must be at least 1 millisecond");
-    ExpectRefused(refused, fmt::format("not {} ns", span.count()));
+    ExpectRefused(refused, "sink.recovery.initial-backoff must be at least 1ms");
+    ExpectRefused(refused, "not " + absl::FormatDuration(absl::FromChrono(span)));
   }
   EXPECT_TRUE(Writer().set_recovery_initial_backoff(1ms).Build().ok());
   ExpectRefused(Writer().set_not_found_recovery_max_backoff(-1s).Build().status(),
-                "not_found_recovery_max_backoff");
-  ExpectRefused(Writer().set_queue_wake_time(-1ns).Build().status(), "queue_wake_time");
+                "sink.recovery.not-found.max-backoff");
+  ExpectRefused(Writer().set_queue_wake_time(-1ns).Build().status(),
+                "sink.recovery.queue-wake-time");
   EXPECT_TRUE(Writer().set_queue_wake_time(0s).Build().ok());
 }
 
 TEST(WriterOptions, MaxBelowInitialIsRefusedAtBuildAndEqualIsFine) {
   ExpectRefused(
       Writer().set_recovery_max_backoff(1s).set_recovery_initial_backoff(2s).Build().status(),
-      "recovery_max_backoff");
+      "sink.recovery.max-backoff");
   ExpectRefused(Writer()
                     .set_not_found_recovery_initial_backoff(2s)
                     .set_not_found_recovery_max_backoff(1s)
                     .Build()
                     .status(),
-                "not_found_recovery_max_backoff");
+                "sink.recovery.not-found.max-backoff");
   EXPECT_TRUE(Writer().set_recovery_max_backoff(100ms).Build().ok());
 }
 
@@ -124,38 +128,39 @@ TEST(Options, ASpanBeyondTheTypeIsRefusedAndDoesNotWrap) {
   EXPECT_EQ(Staged().set_name_retention(kLongest).Build()->name_retention(), kLongest);
   for (const auto beyond : {24h * 400'000, 24h * 365 * 600}) {
     ExpectRefused(Staged().set_name_retention(beyond).Build().status(),
-                  "name_retention must be at most 9223372036854775807 ns, which is 292 years");
+                  "sink.staged.name-retention must be at most 292 years");
     ExpectRefused(Staged().set_clock_skew_allowance(beyond).Build().status(),
-                  "clock_skew_allowance must be at most");
+                  "sink.staged.clock-skew-allowance must be at most");
     ExpectRefused(Staged().set_request_timeout(beyond).Build().status(),
-                  "request_timeout must be at most");
+                  "sink.staged.request-timeout must be at most");
     ExpectRefused(Writer().set_recovery_max_backoff(beyond).Build().status(),
-                  "recovery_max_backoff must be at most");
+                  "sink.recovery.max-backoff must be at most");
   }
   ExpectRefused(Writer().set_recovery_initial_backoff(std::chrono::seconds::max()).Build().status(),
-                "recovery_initial_backoff must be at most");
+                "sink.recovery.initial-backoff must be at most");
 }
 
-TEST(StagedOptions, ValuesOutOfRangeAreRefusedByName) {
-  ExpectRefused(Staged().set_name_retention(0ns).Build().status(), "name_retention");
-  ExpectRefused(Staged().set_request_timeout(-1s).Build().status(), "request_timeout");
+TEST(StagedOptions, ValuesOutOfRangeAreRefusedByKey) {
+  ExpectRefused(Staged().set_name_retention(0ns).Build().status(), "sink.staged.name-retention");
+  ExpectRefused(Staged().set_request_timeout(-1s).Build().status(), "sink.staged.request-timeout");
   EXPECT_EQ(Staged().set_request_timeout(30s).Build()->request_timeout(), 30s);
-  ExpectRefused(Staged().set_request_timeout(0ns).Build().status(), "request_timeout");
-  ExpectRefused(Staged().set_clock_skew_allowance(-1s).Build().status(), "clock_skew_allowance");
-  ExpectRefused(Staged().set_max_staged_tasks(0).Build().status(), "max_staged_tasks");
-  ExpectRefused(Staged().set_max_staged_tasks(-1).Build().status(), "max_staged_tasks");
-  ExpectRefused(Staged().set_max_staged_bytes(0).Build().status(), "max_staged_bytes");
+  ExpectRefused(Staged().set_request_timeout(0ns).Build().status(), "sink.staged.request-timeout");
+  ExpectRefused(Staged().set_clock_skew_allowance(-1s).Build().status(),
+                "sink.staged.clock-skew-allowance");
+  ExpectRefused(Staged().set_max_staged_tasks(0).Build().status(), "sink.staged.max-tasks");
+  ExpectRefused(Staged().set_max_staged_tasks(-1).Build().status(), "sink.staged.max-tasks");
+  ExpectRefused(Staged().set_max_staged_bytes(0).Build().status(), "sink.staged.max-bytes");
 }
 
 TEST(StagedOptions, RetentionMustExceedSkewAndTimeout) {
   for (const auto retention : {std::chrono::seconds(300), std::chrono::seconds(320)}) {
     const Status status = Staged().set_name_retention(retention).Build().status();
-    ExpectRefused(status, "name_retention");
-    ExpectRefused(status, "clock_skew_allowance");
-    ExpectRefused(status, "request_timeout");
+    ExpectRefused(status, "sink.staged.name-retention");
+    ExpectRefused(status, "sink.staged.clock-skew-allowance");
+    ExpectRefused(status, "sink.staged.request-timeout");
   }
   ExpectRefused(Staged().set_clock_skew_allowance(std::chrono::nanoseconds::max()).Build().status(),
-                "name_retention");
+                "sink.staged.name-retention");
 }
 
 TEST(StagedOptions, WindowIsFlooredToMilliseconds) {

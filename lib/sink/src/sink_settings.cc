@@ -4,6 +4,8 @@
 #include "base/google_host.h"
 #include "base/names.h"
 #include "blank.h"
+#include "service_location.h"
+#include "sink_option_table.h"
 #include "sluice/time.h"
 
 namespace sluice::sink {
@@ -14,7 +16,7 @@ constexpr std::chrono::seconds kGoogleTimeoutMax{30};
 }  // namespace
 
 Status CheckKeyFilePath(std::string_view path) {
-  if (IsBlank(path)) return InvalidArgument("service_account_key_file must not be blank");
+  if (IsBlank(path)) return InvalidArgument("{} must not be blank", kKeyFileKey);
   return {};
 }
 
@@ -22,42 +24,11 @@ Status CheckFixedQueue(const QueueDestination* queue) {
   return queue == nullptr ? Status() : QueueName::Parse(queue->path()).status();
 }
 
-Status CheckPlace(const std::optional<Endpoint>& emulator_endpoint,
-                  const std::optional<ServiceEndpoint>& endpoint,
-                  const std::optional<std::string>& service_account_key_file) {
-  if (emulator_endpoint && service_account_key_file) {
-    return FailedPrecondition(
-        "service_account_key_file and emulator_endpoint exclude each other: an emulator gets no "
-        "credentials");
-  }
-  if (emulator_endpoint && endpoint) {
-    return FailedPrecondition("endpoint and emulator_endpoint exclude each other");
-  }
-  if (!endpoint) return {};
-  if (endpoint->address.is_http() && (endpoint->is_tls || IsGoogleHost(endpoint->address.host()))) {
-    return FailedPrecondition("the endpoint {} is plaintext, but {}; use https://",
-                              endpoint->address.text(),
-                              endpoint->is_tls ? "TLS was requested" : "Google requires TLS");
-  }
-  if (!service_account_key_file) return {};
-  if (!endpoint->uses_tls()) {
-    return FailedPrecondition(
-        "service_account_key_file and a plaintext endpoint exclude each other: credentials need "
-        "TLS");
-  }
-  if (!endpoint->tls_root_file.empty()) {
-    return FailedPrecondition(
-        "service_account_key_file and the root file of an endpoint exclude each other: calls with "
-        "a key trust the system's certificates");
-  }
-  return {};
-}
-
 Status CheckClientSettings(const SinkSettings& settings) {
   if (settings.emulator_endpoint && settings.writer_options.channel_pool_size()) {
-    return FailedPrecondition(
-        "channel_pool_size and emulator_endpoint exclude each other: an emulator always gets one "
-        "channel");
+    return FailedPrecondition("{} and {} are mutually exclusive: an emulator has one channel",
+                              KeyOf(&WriterOptions::Builder::set_channel_pool_size),
+                              kEmulatorEndpointKey);
   }
   return CheckPlace(settings.emulator_endpoint, settings.endpoint,
                     settings.service_account_key_file);
@@ -74,7 +45,8 @@ Status CheckDeadlines(const SinkSettings& settings) {
     return {};
   }
   return FailedPrecondition(
-      "request_timeout is {}; Google's Cloud Tasks takes no call with a deadline of more than {}",
+      "{} is {}; Google's Cloud Tasks rejects calls with a deadline of more than {}",
+      KeyOf(&StagedOptions::Builder::set_request_timeout),
       absl::FormatDuration(absl::FromChrono(settings.staged_options->request_timeout())),
       absl::FormatDuration(absl::FromChrono(kGoogleTimeoutMax)));
 }
@@ -83,22 +55,21 @@ Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue) {
   SLUICE_RETURN_IF_ERROR(CheckClientSettings(settings));
   const bool is_staged = settings.guarantee == DeliveryGuarantee::kExactlyOnce;
   if (settings.staged_options && !is_staged) {
-    return FailedPrecondition("staged_options need the delivery_guarantee exactly-once");
+    return FailedPrecondition("staged_options require exactly-once delivery");
   }
   if (is_staged && !has_fixed_queue) {
-    return FailedPrecondition("the delivery_guarantee exactly-once needs a fixed queue");
+    return FailedPrecondition("exactly-once delivery requires a fixed queue");
   }
   if (!is_staged) return {};
   if (settings.writer_options.startup_guard()) {
     return FailedPrecondition(
-        "startup_guard needs the delivery_guarantee at-least-once: with exactly-once every refused "
-        "task fails the job");
+        "{} requires at-least-once delivery: with exactly-once every refused task fails the job",
+        KeyOf(&WriterOptions::Builder::set_startup_guard));
   }
   const std::unique_ptr<FailedTaskHandler> handler = settings.make_handler();
   SLUICE_RETURN_IF_ERROR(CheckHandler(handler.get()));
   if (!handler->fails_job()) {
-    return FailedPrecondition(
-        "the delivery_guarantee exactly-once takes no failed_task_handler but FailJob");
+    return FailedPrecondition("exactly-once delivery requires the failed_task_handler FailJob");
   }
   return {};
 }

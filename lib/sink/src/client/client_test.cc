@@ -226,11 +226,11 @@ TEST_F(ClientTest, RefusesDeadlinesAboveThirtySecondsOnlyForGoogle) {
   };
   // If the deadline is accepted, the next error is the unreadable key file.
   const auto google = Sink::Builder(builder).service_account_key_file("/nonexistent/key.json");
-  EXPECT_TRUE(FailsWith(open(31, google), "request_timeout is 31s"));
+  EXPECT_TRUE(FailsWith(open(31, google), "sink.staged.request-timeout is 31s"));
   EXPECT_EQ(Message(open(30, google)), gcp::kKeyFileMessage);
   EXPECT_TRUE(
       FailsWith(open(31, Sink::Builder(google).tls_endpoint("r-cloudtasks.googleapis.com:443")),
-                "request_timeout"));
+                "sink.staged.request-timeout"));
   EXPECT_EQ(open(3000, Sink::Builder(builder).endpoint(address)), Status());
   EXPECT_EQ(open(3000, Sink::Builder(builder).emulator_endpoint(address)), Status());
 }
@@ -271,11 +271,12 @@ TEST_F(ClientTest, AMissingKeyFileHasAFixedMessageAndClosesTheHandler) {
   EXPECT_EQ(closed, 1);
 }
 
-TEST_F(ClientTest, SettingsThatExcludeEachOtherOpenNothing) {
+TEST_F(ClientTest, SettingsThatConflictOpenNothing) {
   SinkSettings settings;
   settings.emulator_endpoint = *Endpoint::Parse("emulator_endpoint", address);
   settings.writer_options = *WriterOptions::Builder().set_channel_pool_size(2).Build();
-  EXPECT_TRUE(FailsWith(MakeClient(settings, steady).make_creator().status(), "channel_pool_size"));
+  EXPECT_TRUE(
+      FailsWith(MakeClient(settings, steady).make_creator().status(), "sink.channel-pool-size"));
 }
 
 TEST_F(ClientTest, AnEndpointMayBeAUrl) {

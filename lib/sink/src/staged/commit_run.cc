@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "sink_option_table.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
 
@@ -206,8 +207,9 @@ Status CommitRun::HandleExpired(const Entry& entry, std::int64_t deadline, std::
       metrics_.expired_failed.Add();
       return FailedPrecondition(
           "staged envelope expired: queue {}, origin {} ms, effective deadline {} ms, now {} ms; "
-          "choose an expiredEnvelopePolicy after reading docs/operations/sink-recovery.md",
-          config_.queue.path(), entry.request->envelope().origin_millis, deadline, now);
+          "read docs/operations/sink-recovery.md, then set {}",
+          config_.queue.path(), entry.request->envelope().origin_millis, deadline, now,
+          KeyOf(&StagedOptions::Builder::set_expired_envelope_policy));
     case ExpiredEnvelopePolicy::kAssumeCommitted:
       metrics_.expired_assumed_committed.Add();
       entry.request->SignalAlreadyCommitted();

@@ -2,8 +2,8 @@
 #pragma once
 
 // One invocation of the committer: a single-threaded loop over results and timers. At most
-// `maxInFlightTasks` envelopes are active, including those in backoff. Retry budgets apply to one
-// invocation.
+// `max_in_flight_tasks` envelopes are active, including those in backoff. Retry budgets apply to
+// one invocation.
 //
 // A call that exceeds its RPC deadline is abandoned and its later result ignored, so that it cannot
 // be mistaken for the result of a newer attempt.

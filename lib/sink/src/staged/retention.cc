@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/staged/retention.h"
 
+#include <string>
+
+#include "not_found_budget.h"
+#include "sink_option_table.h"
+
 namespace sluice::sink {
 namespace {
 
-std::string_view HintFor(absl::StatusCode code) {
+std::string HintFor(absl::StatusCode code) {
   if (code == absl::StatusCode::kPermissionDenied) {
     return "; it needs the permission cloudtasks.queues.get";
   }
-  if (code == absl::StatusCode::kNotFound) {
-    return "; the queue may not exist, or is being activated again after a long idle time (if so, "
-           "raise the queue wake time)";
-  }
+  if (code == absl::StatusCode::kNotFound) return "; " + NotFoundHint();
   return "";
 }
 
@@ -30,9 +32,10 @@ Status VerifyRetention(const QueueDestination& queue, const StagedOptions& optio
   const Duration needed = absl::FromChrono(options.name_retention());
   if (kept < needed) {
     return FailedPrecondition(
-        "queue {}: tombstoneTtl is shorter ({}) than the nameRetention of the sink ({}); a name "
-        "could be free again while its task may still be sent",
-        queue.path(), absl::FormatDuration(kept), absl::FormatDuration(needed));
+        "queue {}: tombstoneTtl is shorter ({}) than {} ({}); a name could be released while its "
+        "task may still be retried",
+        queue.path(), absl::FormatDuration(kept),
+        KeyOf(&StagedOptions::Builder::set_name_retention), absl::FormatDuration(needed));
   }
   return {};
 }

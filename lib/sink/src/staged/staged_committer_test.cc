@@ -203,7 +203,7 @@ TEST_F(StagedCommitterTest, AnEnvelopeAtItsDeadlineIsExpired) {
   world_.Advance(milliseconds(500));
   EXPECT_THAT(Refusal(),
               AllOf(HasSubstr("expired"), HasSubstr("origin 1000"), HasSubstr("deadline 2000"),
-                    HasSubstr("now 2000"), HasSubstr("expiredEnvelopePolicy")));
+                    HasSubstr("now 2000"), HasSubstr("sink.staged.expired-envelope-policy")));
   EXPECT_EQ(Metric("expiredEnvelopesFailed"), 1);
   EXPECT_EQ(calls_.size(), 0U);
   EXPECT_EQ(PerQueue("recordsSend"), 0);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "google/cloud/tasks/v2/task.pb.h"
+#include "sink_option_table.h"
 #include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
@@ -113,10 +114,12 @@ Status StagedWriter::CheckCapacity(std::int64_t additional) const {
     return {};
   }
   return ResourceExhausted(
-      "staged writer is full: stagedTasks={} of maxStagedTasks={}, stagedBytes={} of "
-      "maxStagedBytes={}, the next task adds {} bytes; shorten the checkpoint interval, raise the "
-      "cap together with the heap, or raise the parallelism",
-      count, options_.max_staged_tasks(), staged_bytes_, options_.max_staged_bytes(), additional);
+      "staged writer is full: stagedTasks={} of {}={}, stagedBytes={} of {}={}, the next task adds "
+      "{} bytes; shorten the checkpoint interval, raise the limit together with the memory, or "
+      "raise the parallelism",
+      count, KeyOf(&StagedOptions::Builder::set_max_staged_tasks), options_.max_staged_tasks(),
+      staged_bytes_, KeyOf(&StagedOptions::Builder::set_max_staged_bytes),
+      options_.max_staged_bytes(), additional);
 }
 
 Status StagedWriter::Write(const AnyRecord& record) {
@@ -203,8 +206,7 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts) 
   SLUICE_RETURN_IF_ERROR(CheckHandler(parts.handler.get()));
   if (!parts.handler->fails_job()) {
     return InvalidArgument(
-        "exactly-once delivery takes the failed-task handler failJob only: another one may drop "
-        "records");
+        "exactly-once delivery requires the failed-task handler FailJob: others may drop records");
   }
   SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
   SLUICE_RETURN_IF_ERROR(parts.mapper->Open(

@@ -132,8 +132,8 @@ TEST_F(StagedWriterTest, AFullBatchRefusesRecordsAndKeepsItsContent) {
   Open(Caps(3, 64 << 20));
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(Write("secret").ok());
   EXPECT_THAT(Refusal("secret"),
-              AllOf(HasSubstr("stagedTasks=3"), HasSubstr("maxStagedTasks=3"),
-                    HasSubstr("maxStagedBytes=67108864"),
+              AllOf(HasSubstr("stagedTasks=3"), HasSubstr("sink.staged.max-tasks=3"),
+                    HasSubstr("sink.staged.max-bytes=67108864"),
                     HasSubstr("shorten the checkpoint interval"), Not(HasSubstr("secret"))));
   EXPECT_EQ(HandOver().size(), 3U);
 }
@@ -152,9 +152,9 @@ TEST_F(StagedWriterTest, TheByteCapCountsTheTaskAndItsOverhead) {
 
 TEST_F(StagedWriterTest, ATaskTooLargeIsNotACapacityProblem) {
   Open(Caps(1, 1));
-  EXPECT_THAT(
-      Refusal(std::string(100'000, 'x')),
-      AllOf(HasSubstr("serialization failed"), HasSubstr("100000"), Not(HasSubstr("maxStaged"))));
+  EXPECT_THAT(Refusal(std::string(100'000, 'x')),
+              AllOf(HasSubstr("serialization failed"), HasSubstr("100000"),
+                    Not(HasSubstr("sink.staged.max"))));
   EXPECT_EQ(Metric("numRecordsSendErrors"), 1);
 }
 
@@ -273,7 +273,7 @@ TEST_F(StagedWriterTest, AHandlerThatMayDropIsRefused) {
                                       .handler = LogAndDrop([](std::string_view) {}),
                                       .options = {},
                                       .host = Services(world_)});
-  EXPECT_THAT(std::string(Message(made.status())), HasSubstr("failJob"));
+  EXPECT_THAT(std::string(Message(made.status())), HasSubstr("FailJob"));
   EXPECT_FALSE(StagedOptions::Builder().set_max_staged_tasks(0).Build().ok());
 }
 

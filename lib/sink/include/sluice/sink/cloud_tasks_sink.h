@@ -76,7 +76,7 @@ class CloudTasksSink {
   [[nodiscard]] StatusOr<std::unique_ptr<SinkCommitter>> OpenCommitter(
       const HostServices& host, const SinkClient& client) const {
     if (settings_.guarantee != DeliveryGuarantee::kExactlyOnce) {
-      return FailedPrecondition("only a sink with the delivery_guarantee exactly-once commits");
+      return FailedPrecondition("only exactly-once delivery has a committer");
     }
     return OpenStagedCommitter({.queue = *fixed_queue(),
                                 .writer = settings_.writer_options,

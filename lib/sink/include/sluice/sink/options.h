@@ -2,7 +2,8 @@
 #pragma once
 
 // Options of the writers and the committer. An options object is always valid: `Build` returns an
-// error for the first invalid setting.
+// error for the first invalid setting. Errors name options by their keys (docs/reference/sink.md),
+// such as `sink.recovery.max-backoff` for `set_recovery_max_backoff`.
 //
 // Threading: values. Durations of WriterOptions are truncated to whole milliseconds.
 
@@ -55,7 +56,7 @@ class WriterOptions {
   /// number of attempts counts, so that a missing queue is reported soon.
   [[nodiscard]] Milliseconds queue_wake_time() const { return queue_wake_time_; }
   [[nodiscard]] bool per_destination_metrics() const { return per_destination_metrics_; }
-  /// The service answers INVALID_ARGUMENT both to an invalid task and to a wrong setting, such as
+  /// The service returns INVALID_ARGUMENT both for an invalid task and for a wrong setting, such as
   /// an unknown location. With this guard a writer holds refused tasks until one of its tasks has
   /// been created, and only then passes them to the failed-task handler. A flush while it holds any
   /// fails the job, and so do `kHeldTasksMax` of them. At-least-once only; off by default.
@@ -105,11 +106,8 @@ class WriterOptions::Builder {
   [[nodiscard]] StatusOr<WriterOptions> Build() const;
 
  private:
-  void Positive(std::string_view name, std::int64_t value);
-  Milliseconds WholeMillis(std::string_view name, TimeSpan value);
-
   WriterOptions options_;
-  Status refused_;
+  Status error_;  // of the first invalid value
 };
 
 /// Options of exactly-once delivery. The window in which a staged task may be created is
@@ -160,12 +158,8 @@ class StagedOptions::Builder {
   [[nodiscard]] StatusOr<StagedOptions> Build() const;
 
  private:
-  void Require(bool holds, std::string_view name, std::string_view rule, std::int64_t value);
-  /// Refuses values below `least` or beyond the range of the type.
-  Nanoseconds Span(std::string_view name, TimeSpan value, Nanoseconds least);
-
   StagedOptions options_;
-  Status refused_;
+  Status error_;  // of the first invalid value
 };
 
 }  // namespace sluice::sink

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import sluice.flink.options.DeliveryOptions;
 
 /**
  * A helper process and its frames (docs/format/sink-bridge.md). Used by the task thread; a thread
@@ -198,19 +197,13 @@ final class BridgeProcess implements AutoCloseable {
                 null);
     } else if (answer.kind == ERROR) {
       answer.in.readUInt32(); // the code, which the message contains where it matters
-      failure = new IOException(withJavaNames(answer.in.readString()));
+      failure = new IOException(answer.in.readString());
     }
     hasResponded = true;
     if (failure != null) {
       throw failure;
     }
     return answer;
-  }
-
-  /** The helper does not know what its options are called in the builders and in SQL. */
-  private static String withJavaNames(String message) {
-    return message.replace("the queue wake time", DeliveryOptions.QUEUE_WAKE_TIME_NAMES)
-        .replace("the flush_timeout", "the flushTimeout");
   }
 
   /** Its output ends a moment before the process does. */

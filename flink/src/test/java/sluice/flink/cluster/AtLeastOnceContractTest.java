@@ -135,7 +135,7 @@ class AtLeastOnceContractTest extends DeliveryContract {
     try (TaskDelivery.Writer writer = open()) {
       writer.write(batch("", task("a")));
       String message = assertFails(writer::flush, "NOT_FOUND after 2 attempt(s)",
-          queue.toQueuePath(), "queueWakeTime", "sink.recovery.queue-wake-time");
+          queue.toQueuePath(), "sink.recovery.queue-wake-time");
       assertEquals(message, assertFails(writer::flush));
     }
   }

@@ -95,7 +95,7 @@ class DeadLettersContractTest extends DeliveryContract {
   void aFlushHasATimeout() throws Exception {
     set("flush-timeout", Duration.ofMillis(50));
     server.addFault("Publish", topic, lostResponse());
-    assertFails(() -> publish(""), "1 of 1 publishes unresolved after the flushTimeout of 50");
+    assertFails(() -> publish(""), "1 of 1 publishes unresolved after the flush", " of 50");
     assertTrue(metrics.get("longestDeadLetterFlushMillis") >= 50);
   }
 

@@ -89,9 +89,10 @@ class ExactlyOnceContractTest extends DeliveryContract {
     assertEquals(1L, metrics.get("numRecordsSendErrors"));
     set("sink.staged.max-tasks", 2);
     assertEquals(2, stage(task("a"), task("b")).size());
-    assertFails(() -> stage(task("a"), task("b"), task("c")), "stagedTasks=2 of maxStagedTasks=2");
+    assertFails(
+        () -> stage(task("a"), task("b"), task("c")), "stagedTasks=2 of sink.staged.max-tasks=2");
     set("sink.staged.max-bytes", 500);
-    assertFails(() -> stage(task("a"), task("b")), "stagedTasks=1", "maxStagedBytes=500");
+    assertFails(() -> stage(task("a"), task("b")), "stagedTasks=1", "sink.staged.max-bytes=500");
   }
 
   private static Task http(Consumer<HttpRequest.Builder> change) {
@@ -246,7 +247,7 @@ class ExactlyOnceContractTest extends DeliveryContract {
     commit(List.of());
     assertEquals(4, server.faultHits());
     server.addFault("GetQueue", queue.toQueuePath(), failure("NOT_FOUND", 3));
-    assertFails(() -> commit(List.of()), "failed with NOT_FOUND", "queueWakeTime");
+    assertFails(() -> commit(List.of()), "failed with NOT_FOUND", "sink.recovery.queue-wake-time");
   }
 
   @Test

@@ -84,9 +84,9 @@ final class StagedWriter implements TaskDelivery.Writer {
     if (staged.size() >= settings.maxStagedTasks
         || addedBytes > settings.maxStagedBytes - stagedBytes) {
       throw new IOException("staged writer is full: stagedTasks=" + staged.size()
-          + " of maxStagedTasks=" + settings.maxStagedTasks + ", stagedBytes=" + stagedBytes
-          + " of maxStagedBytes=" + settings.maxStagedBytes + ", the next task adds " + addedBytes
-          + " bytes; shorten the"
+          + " of sink.staged.max-tasks=" + settings.maxStagedTasks + ", stagedBytes="
+          + stagedBytes + " of sink.staged.max-bytes=" + settings.maxStagedBytes
+          + ", the next task adds " + addedBytes + " bytes; shorten the"
           + (" checkpoint interval, raise the cap together with the heap, or raise the "
               + "parallelism"));
     }
