@@ -23,24 +23,19 @@ struct Services {
       : mailbox(std::move(session_mailbox)), report(&metrics, &steady_clock, output) {
     host.mailbox = std::make_shared<ReportingMailbox>(mailbox, &steady_clock, &report, output);
     host.metrics = &metrics;
-    host.wall_clock = &wall_clock;
-    host.monotonic_clock = &steady_clock;
-    host.random = &random;
   }
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
   sink::MetricRegistry metrics;
-  env::SystemClock wall_clock;
   env::SteadyClock steady_clock;
-  env::SystemRandom random;
   const std::shared_ptr<sink::Mailbox> mailbox;  // for waits between requests, which report nothing
   MetricsReport report;
   sink::HostServices host;
 
   /// The client of the sink. It uses these services.
   [[nodiscard]] sink::SinkClient MakeClient(const SinkOptions& options) {
-    sink::SinkClient client = sink::MakeClient(options.settings, steady_clock);
+    sink::SinkClient client = sink::MakeClient(options.settings);
     if (options.counts_calls) {
       client.make_creator = CountCalls(std::move(client.make_creator), &metrics, &steady_clock);
     }

@@ -14,7 +14,6 @@
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
 #include "sink/src/sink_option_table.h"
-#include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/failed_task_handler.h"
@@ -132,24 +131,9 @@ StatusOr<sink::PubSubDeadLetterSettings> TopicSettings(const RunnerOptions& opti
 }
 
 /// The host services of one writer or committer.
-struct Services {
-  explicit Services(std::shared_ptr<sink::MetricGroup> group) : metrics(std::move(group)) {
-    host.mailbox = mailbox;
-    host.metrics = metrics.get();
-    host.wall_clock = &wall_clock;
-    host.monotonic_clock = &steady_clock;
-    host.random = &random;
-  }
-  Services(const Services&) = delete;
-  Services& operator=(const Services&) = delete;
-
-  std::shared_ptr<sink::MetricGroup> metrics;
-  std::shared_ptr<sink::Mailbox> mailbox = std::make_shared<sink::ThreadMailbox>();
-  env::SystemClock wall_clock;
-  env::SteadyClock steady_clock;
-  env::SystemRandom random;
-  sink::HostServices host;
-};
+sink::HostServices HostWith(sink::MetricGroup* metrics) {
+  return {.mailbox = std::make_shared<sink::ThreadMailbox>(), .metrics = metrics};
+}
 
 class StagedTasks : public Batch {
  public:
@@ -169,8 +153,8 @@ class TaskSink : public SinkPort {
   TaskSink(sink::MetricRegistry* metrics, bool has_startup_guard, Warn warn)
       : has_startup_guard_(has_startup_guard),
         warn_(std::move(warn)),
-        writing_(metrics->Group("writer")),
-        committing_(metrics->Group("committer")),
+        writer_metrics_(metrics->Group("writer")),
+        committer_metrics_(metrics->Group("committer")),
         results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {}
 
   Status Write(Record record) override {
@@ -269,10 +253,10 @@ class TaskSink : public SinkPort {
     };
     parts.mapper = std::move(mapping);
     fails_job_ = parts.handler->fails_job();
-    parts.make_creator = RecordResults(
-        sink::MakeClient(settings, writing_.steady_clock, std::move(warn)).make_creator, results_);
+    parts.make_creator =
+        RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
     parts.options = settings.writer_options;
-    parts.host = writing_.host;
+    parts.host = HostWith(writer_metrics_.get());
     SLUICE_ASSIGN_OR_RETURN(writer_, sink::OpenEagerWriter(std::move(parts)));
     return {};
   }
@@ -284,19 +268,18 @@ class TaskSink : public SinkPort {
     const sink::StagedOptions& staged = *settings.staged_options;
     fill_.tasks_max = staged.max_staged_tasks();
     fill_.bytes_max = staged.max_staged_bytes();
-    const sink::SinkClient client =
-        sink::MakeClient(settings, committing_.steady_clock, std::move(warn));
+    const sink::SinkClient client = sink::MakeClient(settings, std::move(warn));
     auto committer = sink::OpenStagedCommitter(
         {.queue = *mapping->fixed_queue(), .writer = settings.writer_options, .staged = staged},
         RecordResults(client.make_reader, results_), RecordResults(client.make_creator, results_),
-        committing_.host);
+        HostWith(committer_metrics_.get()));
     if (!committer.ok()) return results_->Explain(committer.status());
     committer_ = *std::move(committer);
     sink::StagedWriterParts parts;
     parts.mapper = std::move(mapping);
     parts.handler = sink::FailJob();
     parts.options = staged;
-    parts.host = writing_.host;
+    parts.host = HostWith(writer_metrics_.get());
     SLUICE_ASSIGN_OR_RETURN(writer_, sink::OpenStagedWriter(std::move(parts)));
     return {};
   }
@@ -342,8 +325,8 @@ class TaskSink : public SinkPort {
   const bool has_startup_guard_;
   const Warn warn_;
   env::PosixFileSystem files_;
-  Services writing_;
-  Services committing_;
+  const std::shared_ptr<sink::MetricGroup> writer_metrics_;
+  const std::shared_ptr<sink::MetricGroup> committer_metrics_;
   const std::shared_ptr<CreateResults> results_;
   const Mapping* mapping_ = nullptr;  // owned by the exactly-once writer; for the size of each task
   const Item* current_ = nullptr;     // set during Write

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "host_with_defaults.h"
 #include "not_found_budget.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/task_id.h"
@@ -114,7 +115,7 @@ class EagerWriter final : public SinkWriter {
   WriterOptions options_;
   RetrySchedule transient_;
   NotFoundBudget not_found_;
-  HostServices host_;
+  HostWithDefaults host_;
   TaskIdHasher hasher_;
   std::string name_;  // of the current record; reused buffer
 

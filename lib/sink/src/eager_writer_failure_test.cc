@@ -88,10 +88,23 @@ TEST_F(EagerWriterFailureTest, PollSendsDueRetriesAndReturnsFailures) {
   EXPECT_EQ(writer->Poll().code(), Code::kPermissionDenied);
 }
 
+TEST_F(EagerWriterFailureTest, RetriesUseTheSystemsClockAndRandomSourceByDefault) {
+  options.set_recovery_initial_backoff(std::chrono::milliseconds(1));
+  auto parts = Parts();
+  parts.options = *options.Build();
+  parts.host = {.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &metrics};
+  const auto opened = *OpenEagerWriter(std::move(parts));
+  creator->Fail(Code::kUnavailable);
+  const std::string record = "a";
+  ASSERT_EQ(opened->Write({.value = &record, .context = {}}), Status());
+  EXPECT_EQ(opened->Flush(true), Status());
+  EXPECT_EQ(sent(), 2U);
+}
+
 TEST_F(EagerWriterFailureTest, AMissingHostServiceIsNamed) {
   auto parts = Parts();
-  parts.host.random = nullptr;
-  EXPECT_TRUE(FailsWith(OpenEagerWriter(std::move(parts)).status(), "HostServices.random"));
+  parts.host.metrics = nullptr;
+  EXPECT_TRUE(FailsWith(OpenEagerWriter(std::move(parts)).status(), "HostServices.metrics"));
   parts = Parts();
   parts.make_creator = nullptr;
   EXPECT_TRUE(FailsWith(OpenEagerWriter(std::move(parts)).status(), "make_creator"));

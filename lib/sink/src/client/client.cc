@@ -9,6 +9,7 @@
 #include "base/printable.h"
 #include "client/client_address.h"
 #include "env/sleep.h"
+#include "host_with_defaults.h"
 #include "sluice/gcp/queue_reader.h"
 #include "sluice/gcp/unary_client.h"
 
@@ -179,6 +180,10 @@ SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock, W
     };
   }
   return client;
+}
+
+SinkClient MakeClient(SinkSettings settings, Warn warn) {
+  return MakeClient(std::move(settings), DefaultMonotonicClock(), std::move(warn));
 }
 
 }  // namespace sluice::sink

@@ -11,6 +11,7 @@
 #include <atomic>
 #include <mutex>
 #include <set>
+#include <vector>
 
 #include "client/client_address.h"
 #include "sluice/env/system.h"
@@ -233,6 +234,30 @@ TEST_F(ClientTest, RefusesDeadlinesAboveThirtySecondsOnlyForGoogle) {
                 "sink.staged.request-timeout"));
   EXPECT_EQ(open(3000, Sink::Builder(builder).endpoint(address)), Status());
   EXPECT_EQ(open(3000, Sink::Builder(builder).emulator_endpoint(address)), Status());
+}
+
+TEST_F(ClientTest, ExactlyOnceUsesTheSystemsClocksAndRandomSourceByDefault) {
+  queues.failures = 1;  // so that the committer needs a backoff
+  queues.failure = grpc::StatusCode::NOT_FOUND;
+  builder.writer_options(*WriterOptions::Builder()
+                              .set_not_found_recovery_initial_backoff(std::chrono::milliseconds(1))
+                              .Build());
+  const Sink sink =
+      *builder.delivery_guarantee(DeliveryGuarantee::kExactlyOnce).endpoint(address).Build();
+  const SinkClient client = MakeClient(sink.settings());
+  const HostServices host{.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &metrics};
+  const auto committer = *sink.OpenCommitter(host, client);
+  const std::int64_t before = absl::ToUnixMillis(env::SystemClock().Now());
+  for (int i = 0; i < 2; ++i) {
+    const auto writer = *sink.OpenWriter(host, client);
+    ASSERT_EQ(writer->Write(Sink::Erase("a")), Status());
+    const std::vector<Envelope> batch = *writer->PrepareCommit();
+    EXPECT_GE(batch.at(0).origin_millis, before);
+    EXPECT_EQ(CommitBatch(batch, *committer), Status());
+  }
+  EXPECT_EQ(std::set<std::string>(tasks.names.begin(), tasks.names.end()).size(), 2U)
+      << "writers must not share their random names";
+  EXPECT_EQ(metrics.Sample("oldestStagedTaskAgeMillis"), -1) << "the clock outlives the writers";
 }
 
 TEST_F(ClientTest, AnEagerSinkHasNoCommitter) {

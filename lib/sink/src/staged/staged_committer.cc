@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "close_error.h"
+#include "host_with_defaults.h"
 #include "not_found_budget.h"
 #include "sluice/sink/sink_settings.h"
 #include "staged/commit_run.h"
@@ -19,7 +20,7 @@ class StagedCommitter final : public SinkCommitter {
       : config_(std::move(config)),
         creator_(std::move(creator)),
         host_(host),
-        metrics_(*host.metrics, *host.wall_clock) {}
+        metrics_(*host_.metrics, *host_.wall_clock) {}
   StagedCommitter(const StagedCommitter&) = delete;
   StagedCommitter& operator=(const StagedCommitter&) = delete;
   ~StagedCommitter() override { IgnoreError(Close(), "a destructor cannot report it"); }
@@ -30,7 +31,7 @@ class StagedCommitter final : public SinkCommitter {
  private:
   const StagedCommitterConfig config_;
   const std::unique_ptr<TaskCreator> creator_;
-  const HostServices host_;
+  HostWithDefaults host_;
   CommitterMetrics metrics_;
   std::atomic<bool> closed_{false};
   std::mutex mutex_;
@@ -73,8 +74,8 @@ Status StagedCommitter::Close() {
 }
 
 /// Retries NOT_FOUND within the same budget as creates, since the queue may be inactive.
-Status VerifyPatiently(const StagedCommitterConfig& config, QueueRetentionReader& reader,
-                       const HostServices& host) {
+Status VerifyWithRetries(const StagedCommitterConfig& config, QueueRetentionReader& reader,
+                         const HostServices& host) {
   const NotFoundBudget budget(config.writer);
   for (NotFoundBudget::State spent;;) {
     Status verified = VerifyRetention(config.queue, config.staged, reader);
@@ -102,7 +103,8 @@ StatusOr<std::unique_ptr<SinkCommitter>> OpenStagedCommitter(
   SLUICE_RETURN_IF_ERROR(CheckFixedQueue(&config.queue));
   if (config.staged.verify_queue_retention() && make_reader != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<QueueRetentionReader> reader, make_reader());
-    const Status verified = VerifyPatiently(config, *reader, host);
+    HostWithDefaults services(host);
+    const Status verified = VerifyWithRetries(config, *reader, services);
     SLUICE_RETURN_IF_ERROR(WithCloseError(verified, "client", reader->Close()));
   }
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<TaskCreator> creator, make_creator());

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "google/cloud/tasks/v2/task.pb.h"
+#include "host_with_defaults.h"
 #include "sink_option_table.h"
 #include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/envelope_codec.h"
@@ -37,11 +38,11 @@ class StagedWriter final : public SinkWriter {
                const HostServices& host)
       : mapper_(std::move(mapper)),
         options_(options),
-        clock_(*host.wall_clock),
-        random_(*host.random),
+        host_(host),
         skipped_(host.metrics->GetCounter("recordsSkipped")),
         send_errors_(host.metrics->GetCounter("numRecordsSendErrors")),
-        gauges_(*host.metrics, "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis", clock_) {
+        gauges_(*host.metrics, "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis",
+                *host_.wall_clock) {
     host.metrics->SetGauge(
         "stagedTasks", [sizes = sizes_] { return sizes->tasks.load(std::memory_order_relaxed); });
     host.metrics->SetGauge(
@@ -77,8 +78,7 @@ class StagedWriter final : public SinkWriter {
 
   const std::unique_ptr<RecordMapper> mapper_;
   const StagedOptions options_;
-  const env::Clock& clock_;
-  env::Random& random_;
+  HostWithDefaults host_;
   Counter& skipped_;
   Counter& send_errors_;
   ReplayGauges gauges_;
@@ -92,7 +92,7 @@ class StagedWriter final : public SinkWriter {
 
 Status StagedWriter::AppendId(const AnyRecord& record, std::string& name) {
   if (!mapper_->has_task_ids()) {
-    AppendRandomId(random_, name);
+    AppendRandomId(*host_.random, name);
     return {};
   }
   const StatusOr<std::optional<std::string>> key = mapper_->TaskKey(record);
@@ -157,7 +157,7 @@ Status StagedWriter::Write(const AnyRecord& record) {
   }
   const std::int64_t additional = static_cast<std::int64_t>(size) + kEnvelopeOverheadBytes;
   SLUICE_RETURN_IF_ERROR(CheckCapacity(additional));
-  const std::int64_t origin = NowMillis(clock_);
+  const std::int64_t origin = NowMillis(*host_.wall_clock);
   SLUICE_ASSIGN_OR_RETURN(const std::int64_t deadline, options_.DeadlineMillis(origin));
   // Not needed in the committer, where parsing refuses invalid UTF-8.
   if (!CheckTaskText(task_).ok() || !CheckTaskTarget(task_).ok()) {

@@ -4,7 +4,7 @@
 // The gRPC client of a sink, made from its settings. It reads the key file and opens channels when
 // the first writer or committer is opened, so that building a sink has no side effects.
 //
-//   const SinkClient client = MakeClient(sink.settings(), clock);
+//   const SinkClient client = MakeClient(sink.settings());
 //   auto writer = sink.OpenWriter(host, client);
 //
 // A host with its own connections passes its own SinkClient instead. MakeClient is in the library
@@ -25,7 +25,7 @@
 
 namespace sluice::sink {
 
-/// Factories for what writers and committers need of a client. Whoever opens an object closes it.
+/// Factories for what writers and committers need of a client. The caller closes what it opens.
 struct SinkClient {
   TaskCreatorFactory make_creator;
   /// Null for an emulator, which does not report how long it keeps task names.
@@ -37,6 +37,10 @@ struct SinkClient {
 /// All opened objects share one channel pool. `clock` must outlive them. `warn` is called on any
 /// thread when closing had to cancel calls; without it warnings go to standard error.
 [[nodiscard]] SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock,
+                                    std::function<void(std::string_view)> warn = nullptr);
+
+/// The same with the system's monotonic clock, for hosts that do not replace it.
+[[nodiscard]] SinkClient MakeClient(SinkSettings settings,
                                     std::function<void(std::string_view)> warn = nullptr);
 
 }  // namespace sluice::sink

@@ -7,7 +7,7 @@
 //                   .queue(*QueueDestination::Of("p", "l", "orders"))
 //                   .serializer(HttpTarget::To("https://shop.example/orders").WithBody(body))
 //                   .Build();
-//   auto writer = sink->OpenWriter(host, MakeClient(sink->settings(), clock));
+//   auto writer = sink->OpenWriter(host, MakeClient(sink->settings()));
 //   (*writer)->Write(CloudTasksSink<Order>::Erase(order));
 //
 // Threading: values. Copies share the serializer and the functions, which run on the task thread of

@@ -14,8 +14,6 @@
 // Threading: a host calls each writer and committer from one thread at a time.
 
 #include <memory>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "sluice/env/clock.h"
@@ -28,28 +26,21 @@
 
 namespace sluice::sink {
 
-/// The services that a host provides. All are required and must outlive the writers and committers
-/// that use them. The mailbox is shared because calls that complete after a close still post to it.
+/// The services that a host provides. They must outlive the writers and committers that use them.
+/// The mailbox is shared because calls that complete after a close still post to it.
 struct HostServices {
-  std::shared_ptr<Mailbox> mailbox;
-  MetricGroup* metrics = nullptr;  // exclusive to this writer or committer
-  const env::Clock* wall_clock = nullptr;
-  const env::MonotonicClock* monotonic_clock = nullptr;
-  env::Random* random = nullptr;
+  std::shared_ptr<Mailbox> mailbox;        // required
+  MetricGroup* metrics = nullptr;          // required; exclusive to this writer or committer
+  const env::Clock* wall_clock = nullptr;  // null: the system's
+  const env::MonotonicClock* monotonic_clock = nullptr;  // null: the system's
+  env::Random* random = nullptr;  // null: a SystemRandom for each writer and committer
   int subtask_index = 0;
 };
 
-/// Errors: INVALID_ARGUMENT with the name of a missing service.
+/// Errors: INVALID_ARGUMENT with the name of a required service that is missing.
 [[nodiscard]] inline Status CheckHost(const HostServices& host) {
-  const std::pair<const void*, std::string_view> needed[] = {
-      {host.mailbox.get(), "mailbox"},
-      {host.metrics, "metrics"},
-      {host.wall_clock, "wall_clock"},
-      {host.monotonic_clock, "monotonic_clock"},
-      {host.random, "random"}};
-  for (const auto& [service, name] : needed) {
-    if (service == nullptr) return InvalidArgument("HostServices.{} must not be null", name);
-  }
+  if (host.mailbox == nullptr) return InvalidArgument("HostServices.mailbox must not be null");
+  if (host.metrics == nullptr) return InvalidArgument("HostServices.metrics must not be null");
   return {};
 }
 
