@@ -42,11 +42,11 @@ FrameInput::FrameInput(int fd, std::shared_ptr<sink::Mailbox> mailbox)
 }
 
 std::optional<StatusOr<Frame>> FrameInput::Take() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (frames_.empty()) return std::nullopt;
   StatusOr<Frame> frame = std::move(frames_.front());
   frames_.pop_front();
-  taken_.notify_one();
+  taken_.NotifyOne();
   return frame;
 }
 
@@ -74,8 +74,8 @@ StatusOr<Frame> FrameInput::Read() const {
 
 void FrameInput::Put(StatusOr<Frame> frame) {
   {
-    std::unique_lock lock(mutex_);
-    taken_.wait(lock, [this] { return frames_.size() < kFramesAheadMax; });
+    const env::MutexLock lock(mutex_);
+    while (frames_.size() >= kFramesAheadMax) taken_.Wait(mutex_);
     frames_.push_back(std::move(frame));
   }
   mailbox_->Post([] {});

@@ -9,13 +9,12 @@
 // Failure: the process ends with its input. An invalid frame is reported by `Take`, and what
 // follows it is read and ignored.
 
-#include <condition_variable>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 #include "bridge/frame.h"
+#include "sluice/env/mutex.h"
 #include "sluice/sink/mailbox.h"
 #include "sluice/status.h"
 
@@ -40,9 +39,9 @@ class FrameInput {
 
   const int fd_;
   const std::shared_ptr<sink::Mailbox> mailbox_;
-  std::mutex mutex_;
-  std::condition_variable taken_;
-  std::deque<StatusOr<Frame>> frames_;  // guarded by mutex_
+  env::Mutex mutex_;
+  env::CondVar taken_;
+  std::deque<StatusOr<Frame>> frames_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::bridge

@@ -93,7 +93,7 @@ void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outc
   // service.
   if (code == absl::StatusCode::kAlreadyExists || code == absl::StatusCode::kCancelled) return;
   const bool is_final = !outcome->transient() && code != absl::StatusCode::kNotFound;
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (is_final && code == absl::StatusCode::kInvalidArgument) ++refused_;
   if (is_last_final_ && !is_final) return;
   is_last_final_ = is_final;
@@ -101,12 +101,12 @@ void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outc
 }
 
 bool CreateResults::AreAllRefused(std::size_t creates) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return started_ == creates && refused_ == creates;
 }
 
 std::string CreateResults::last_refusal() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return last_refusal_;
 }
 

@@ -10,10 +10,10 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 
+#include "sluice/env/mutex.h"
 #include "sluice/sink/metrics.h"
 #include "sluice/sink/staged/staged_committer.h"
 #include "sluice/sink/task_creator.h"
@@ -42,10 +42,10 @@ class CreateResults {
  private:
   sink::Counter* const created_;
   std::atomic<std::size_t> started_{0};
-  mutable std::mutex mutex_;
-  std::size_t refused_ = 0;     // guarded
-  std::string last_refusal_;    // guarded
-  bool is_last_final_ = false;  // guarded
+  mutable env::Mutex mutex_;
+  std::size_t refused_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::string last_refusal_ ABSL_GUARDED_BY(mutex_);
+  bool is_last_final_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 /// Wraps the clients that `make` opens, so that `results` receives the result of each call.

@@ -6,9 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,6 +15,7 @@
 #include "runner/record_source.h"
 #include "runner/sink_port.h"
 #include "runner/taken_messages.h"
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 
 namespace sluice::runner {
@@ -24,30 +23,44 @@ namespace sluice::runner {
 /// A record that cannot become a task.
 inline constexpr std::string_view kBad = "bad";
 
-/// The service: a set of task names. A repeated create of a name has no effect.
-struct Service {
-  std::mutex mutex;
-  std::condition_variable changed;
-  std::set<std::string> tasks;
-  int creates = 0;
-  bool is_holding = false;
-
+/// The service: a set of task names. A second create of a name has no effect.
+class Service {
+ public:
   void Create(const std::string& name) {
-    std::unique_lock lock(mutex);
-    changed.wait(lock, [this] { return !is_holding; });
-    ++creates;
-    tasks.insert(name);
+    const env::MutexLock lock(mutex_);
+    while (is_holding_) changed_.Wait(mutex_);
+    ++creates_;
+    tasks_.insert(name);
+  }
+  /// While it holds, creates block.
+  void Hold(bool is_holding) {
+    const env::MutexLock lock(mutex_);
+    is_holding_ = is_holding;
+    changed_.NotifyAll();
+  }
+  void ClearTasks() {
+    const env::MutexLock lock(mutex_);
+    tasks_.clear();
   }
   bool Has(const std::string& name) {
-    const std::lock_guard lock(mutex);
-    return tasks.contains(name);
+    const env::MutexLock lock(mutex_);
+    return tasks_.contains(name);
   }
-  void Hold() { is_holding = true; }  // call it before the first create
-  void Release() {
-    const std::lock_guard lock(mutex);
-    is_holding = false;
-    changed.notify_all();
+  std::set<std::string> tasks() {
+    const env::MutexLock lock(mutex_);
+    return tasks_;
   }
+  int creates() {
+    const env::MutexLock lock(mutex_);
+    return creates_;
+  }
+
+ private:
+  env::Mutex mutex_;
+  env::CondVar changed_;
+  std::set<std::string> tasks_ ABSL_GUARDED_BY(mutex_);
+  int creates_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool is_holding_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 class Lines : public Batch {
@@ -123,7 +136,7 @@ class StagingSink : public SinkPort {
 
  private:
   Status Step() {
-    const std::lock_guard lock(steps_);
+    const env::MutexLock lock(steps_);
     if (*calls_left_ == 0) return Aborted("the process died here");
     if (*calls_left_ > 0) --*calls_left_;
     return {};
@@ -131,8 +144,8 @@ class StagingSink : public SinkPort {
 
   Service* service_;
   int* names_;
-  std::mutex steps_;
-  int* calls_left_;
+  env::Mutex steps_;
+  int* calls_left_ ABSL_PT_GUARDED_BY(steps_);
   std::string batch_;
   std::int64_t tasks_ = 0;
   bool has_refused_record_ = false;

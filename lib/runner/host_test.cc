@@ -74,7 +74,7 @@ class HostTest : public testing::Test {
   void CrashAtEachStep(int records) {
     int crashes = 0;
     for (int calls = 0;; ++calls) {
-      service_.tasks.clear();
+      service_.ClearTasks();
       DeleteCheckpoints();
       const Status first = RunProcess(calls);
       if (!first.ok()) {
@@ -91,7 +91,7 @@ class HostTest : public testing::Test {
   /// The number of tasks of each line.
   std::map<std::string, int> Counts() {
     std::map<std::string, int> counts;
-    for (const std::string& name : service_.tasks) ++counts[name.substr(0, name.find('#'))];
+    for (const std::string& name : service_.tasks()) ++counts[name.substr(0, name.find('#'))];
     return counts;
   }
 
@@ -135,7 +135,7 @@ TEST_F(HostTest, ProcessesLargeInputWithinTheBatchLimits) {
 TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
   WriteInput(100);
   interval_ = std::chrono::hours(1);
-  service_.Hold();
+  service_.Hold(true);
   std::thread life([this] { EXPECT_TRUE(RunProcess(-1).ok()); });
   const auto has = [this](std::string_view name) {
     return std::ranges::count(files_.List("/checkpoints").value_or(std::vector<std::string>{}),
@@ -145,7 +145,7 @@ TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
   EXPECT_TRUE(has("checkpoint-00000000000000000001"));
   EXPECT_FALSE(has("checkpoint-00000000000000000002"))
       << "the batch before it is not committed yet";
-  service_.Release();
+  service_.Hold(false);
   life.join();
   ExpectEachOnce(100);
   EXPECT_LE(most_staged_, tasks_max_);
@@ -154,9 +154,9 @@ TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
 TEST_F(HostTest, AFinishedInputCreatesNothingWhenStartedAgain) {
   WriteInput(20);
   ASSERT_TRUE(RunProcess(-1).ok());
-  const auto before = service_.tasks;
+  const auto before = service_.tasks();
   ASSERT_TRUE(RunProcess(-1).ok());
-  EXPECT_EQ(service_.tasks, before);
+  EXPECT_EQ(service_.tasks(), before);
   EXPECT_EQ(checkpoints_, 0) << "nothing has changed";
 }
 
@@ -175,7 +175,7 @@ TEST_F(HostTest, RecordsReadBeforeASourceFailureBecomeTasks) {
   ASSERT_TRUE(RunProcess(-1, "job", whole.get(), &names_).ok());
   std::filesystem::remove(next);
   ExpectEachOnce(21);
-  EXPECT_EQ(service_.creates, 21) << "nothing was read again";
+  EXPECT_EQ(service_.creates(), 21) << "nothing was read again";
 }
 
 TEST_F(HostTest, ASourceFailureBeforeTheFirstRecordLeavesNoCheckpoint) {
@@ -192,10 +192,10 @@ TEST_F(HostTest, ARestoredBatchIsCommittedOnceEvenIfTheSourceFails) {
   std::filesystem::rename(path_, path_ + ".away");
   EXPECT_TRUE(absl::IsNotFound(RunProcess(-1)));
   ExpectEachOnce(3);
-  const int creates = service_.creates;
+  const int creates = service_.creates();
   std::filesystem::rename(path_ + ".away", path_);
   ASSERT_TRUE(RunProcess(-1).ok());
-  EXPECT_EQ(service_.creates, creates);
+  EXPECT_EQ(service_.creates(), creates);
 }
 
 TEST_F(HostTest, ACrashAtAnyStepGivesExactlyOneTaskForEachRecord) {
@@ -218,7 +218,7 @@ TEST_F(HostTest, ACrashAtAnyStepGivesExactlyOneTaskForCompressedFilesAndArrays) 
 TEST_F(HostTest, ACrashAtAnyStepLosesNoMessage) {
   int crashes = 0;
   for (int calls = 0;; ++calls) {
-    service_.tasks.clear();
+    service_.ClearTasks();
     DeleteCheckpoints();
     subscription_ = {.messages = 30, .acknowledged = {}};
     const Status first = RunSubscription(calls);
@@ -239,9 +239,9 @@ TEST_F(HostTest, RecognizesALateRedeliveryAfterALostAcknowledgement) {
   ASSERT_TRUE(RunSubscription(-1).ok());
   ExpectEachOnce(20);
   subscription_.loses_acknowledgements = false;
-  const int creates = service_.creates;
+  const int creates = service_.creates();
   ASSERT_TRUE(RunSubscription(-1).ok());
-  EXPECT_EQ(service_.creates, creates) << "must not depend on the names in the queue";
+  EXPECT_EQ(service_.creates(), creates) << "must not depend on the names in the queue";
   EXPECT_EQ(repeated_, 20);
   EXPECT_EQ(subscription_.acknowledged.size(), 20);
 }
@@ -281,7 +281,7 @@ TEST_F(HostTest, OnlyAMessageWithARefusedTaskIsReturned) {
     EXPECT_FALSE(subscription_.acknowledged.contains(6));
   }
   EXPECT_EQ(subscription_.acknowledged.size(), 11U);
-  EXPECT_EQ(service_.creates, 11);
+  EXPECT_EQ(service_.creates(), 11);
 }
 
 TEST_F(HostTest, AFileIsReadAgainFromARefusedRecord) {

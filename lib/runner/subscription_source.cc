@@ -126,7 +126,7 @@ bool SubscriptionSource::is_full() const {
 
 void SubscriptionSource::Acknowledge(std::uint64_t lease, MessageKey key) {
   subscriber_->Acknowledge(lease, [answers = answers_, key = std::move(key)](Status status) {
-    const std::lock_guard lock(answers->mutex);
+    const env::MutexLock lock(answers->mutex);
     answers->list.emplace_back(key, std::move(status));
   });
 }
@@ -134,7 +134,7 @@ void SubscriptionSource::Acknowledge(std::uint64_t lease, MessageKey key) {
 void SubscriptionSource::ReadAnswers() {
   std::vector<std::pair<MessageKey, Status>> answers;
   {
-    const std::lock_guard lock(answers_->mutex);
+    const env::MutexLock lock(answers_->mutex);
     answers.swap(answers_->list);
   }
   for (const auto& [key, status] : answers) {

@@ -13,13 +13,13 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "runner/record_source.h"
 #include "runner/taken_messages.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/subscriber.h"
 
@@ -61,8 +61,8 @@ class SubscriptionSource final : public RecordSource {
   };
   /// The results of acknowledgements, added by other threads.
   struct Answers {
-    std::mutex mutex;
-    std::vector<std::pair<MessageKey, Status>> list;
+    env::Mutex mutex;
+    std::vector<std::pair<MessageKey, Status>> list ABSL_GUARDED_BY(mutex);
   };
 
   explicit SubscriptionSource(SubscriptionSourceOptions options) : options_(std::move(options)) {}

@@ -8,22 +8,22 @@ namespace sluice::sink {
 void ThreadMailbox::Post(Mail mail) {
   bool was_empty = false;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     was_empty = posted_.empty();
     posted_.push_back(std::move(mail));
   }
-  if (was_empty) arrived_.notify_one();
+  if (was_empty) arrived_.NotifyOne();
 }
 
 bool ThreadMailbox::RunOneUntil(std::optional<env::MonotonicTime> until) {
   if (taken_.empty()) {
-    std::unique_lock lock(mutex_);
-    const auto something = [this] { return !posted_.empty(); };
-    if (until == env::MonotonicTime::min()) {  // only looks
-      if (!something()) return false;
-    } else if (!until) {
-      arrived_.wait(lock, something);
-    } else if (!arrived_.wait_until(lock, *until, something)) {
+    const env::MutexLock lock(mutex_);
+    if (posted_.empty() && until == env::MonotonicTime::min()) return false;  // a poll
+    const auto has_mail = [this]()
+                              ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return !posted_.empty(); };
+    if (!until) {
+      arrived_.Wait(mutex_, has_mail);
+    } else if (!arrived_.WaitUntil(mutex_, *until, has_mail)) {
       return false;
     }
     taken_.swap(posted_);

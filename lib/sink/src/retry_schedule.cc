@@ -2,25 +2,30 @@
 #include "sluice/sink/retry_schedule.h"
 
 #include <algorithm>
-#include <limits>
+
+#include "env/backoff.h"
+#include "sluice/time.h"
 
 namespace sluice::sink {
+namespace {
+
+env::BackoffPolicy DoublingPolicy(std::chrono::milliseconds initial,
+                                  std::chrono::milliseconds max) {
+  return {.initial = absl::FromChrono(initial),
+          .max = absl::FromChrono(max),
+          .multiplier = 2,
+          .jitter = {0.75, 1.25}};
+}
+
+}  // namespace
 
 std::chrono::milliseconds RetrySchedule::Backoff(int failure) const {
-  std::int64_t delay = initial_.count();
-  for (int i = 1; i < failure && delay < max_.count(); ++i) {
-    if (delay > std::numeric_limits<std::int64_t>::max() / 2) return max_;
-    delay *= 2;
-  }
-  return std::chrono::milliseconds(std::min<std::int64_t>(delay, max_.count()));
+  return absl::ToChronoMilliseconds(DoublingPolicy(initial_, max_).Delay(failure));
 }
 
 std::chrono::milliseconds RetrySchedule::Jittered(int failure, env::Random& random) const {
-  const double factor = 0.75 + 0.5 * random.Unit();
-  const double millis = static_cast<double>(Backoff(failure).count()) * factor;
-  constexpr double kMax = 9.0e18;  // below 2^63: larger values cannot be converted
-  return std::chrono::milliseconds(
-      std::max<std::int64_t>(1, static_cast<std::int64_t>(std::min(millis, kMax))));
+  const Duration delay = DoublingPolicy(initial_, max_).Delay(failure, random);
+  return std::max(absl::ToChronoMilliseconds(delay), std::chrono::milliseconds(1));
 }
 
 }  // namespace sluice::sink

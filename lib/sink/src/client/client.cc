@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/printable.h"
 #include "client/client_address.h"
+#include "env/backoff.h"
 #include "env/sleep.h"
 #include "host_with_defaults.h"
 #include "sluice/gcp/queue_reader.h"
@@ -99,18 +100,20 @@ class GrpcRetentionReader : public QueueRetentionReader {
                                                                   Duration timeout) override {
     const auto now = [this] { return absl::FromChrono(clock_->Now().time_since_epoch()); };
     const Duration end = now() + timeout;
-    for (Duration wait = kFirstWait;; wait *= 2) {
+    for (int failures = 1;; ++failures) {
       const StatusOr<gcp::QueueInfo> info = gcp::ReadQueue(*pool_, queue.path(), end - now());
       if (info.ok()) return info->tombstone_ttl;
       Failure failure(info.status());
-      if (!failure.transient() || now() + wait >= end) return failure;
-      env::SleepFor(wait);
+      const Duration backoff = kBackoff.Delay(failures);
+      if (!failure.transient() || now() + backoff >= end) return failure;
+      env::SleepFor(backoff);
     }
   }
   Status Close() override { return {}; }  // the pool is shared with the creator
 
  private:
-  static constexpr Duration kFirstWait = absl::Milliseconds(50);
+  static constexpr env::BackoffPolicy kBackoff{
+      .initial = absl::Milliseconds(50), .max = absl::InfiniteDuration(), .multiplier = 2};
 
   SharedPool pool_;
   const env::MonotonicClock* clock_;

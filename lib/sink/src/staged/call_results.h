@@ -11,10 +11,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "sluice/sink/mailbox.h"
 #include "sluice/sink/task_creator.h"
 
@@ -42,9 +42,9 @@ class CallResults {
 
  private:
   const std::shared_ptr<Mailbox> mailbox_;
-  std::mutex mutex_;
-  std::vector<Result> results_;  // guarded by mutex_
-  std::size_t enough_ = 0;       // guarded by mutex_; 0: no wake-up requested
+  env::Mutex mutex_;
+  std::vector<Result> results_ ABSL_GUARDED_BY(mutex_);
+  std::size_t enough_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: no wake-up requested
 };
 
 }  // namespace sluice::sink

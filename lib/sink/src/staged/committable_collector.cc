@@ -153,7 +153,7 @@ Status CommittableCollector::Restore(const std::vector<std::string_view>& states
     SLUICE_ASSIGN_OR_RETURN(State state, Decode(bytes));
     decoded.push_back(std::move(state));
   }
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_CHECK(batches_.empty() && last_checkpoint_id_ == 0, "restore comes first");
   for (State& state : decoded) {
     last_checkpoint_id_ = std::max(last_checkpoint_id_, state.last_checkpoint_id);
@@ -178,12 +178,12 @@ void CommittableCollector::AddLocked(std::int64_t checkpoint_id, std::vector<Env
 }
 
 void CommittableCollector::Add(std::int64_t checkpoint_id, std::vector<Envelope> batch) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   AddLocked(checkpoint_id, std::move(batch));
 }
 
 std::int64_t CommittableCollector::AddEndOfInput(std::vector<Envelope> batch) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const std::int64_t checkpoint_id = last_checkpoint_id_ + 1;
   AddLocked(checkpoint_id, std::move(batch));
   return checkpoint_id;
@@ -193,7 +193,7 @@ StatusOr<std::string> CommittableCollector::Snapshot() const {
   std::multimap<std::int64_t, Batch> batches;
   std::int64_t last_checkpoint_id = 0;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     batches = batches_;
     last_checkpoint_id = last_checkpoint_id_;
   }
@@ -205,7 +205,7 @@ StatusOr<std::string> CommittableCollector::Snapshot() const {
 Status CommittableCollector::CommitUpTo(std::int64_t checkpoint_id, SinkCommitter& committer) {
   std::vector<std::pair<std::int64_t, Batch>> due;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (committing_) return FailedPrecondition("committable collector: another commit is running");
     committing_ = true;
     due.assign(batches_.begin(), batches_.upper_bound(checkpoint_id));
@@ -214,14 +214,14 @@ Status CommittableCollector::CommitUpTo(std::int64_t checkpoint_id, SinkCommitte
   for (const auto& [id, batch] : due) {
     result = CommitBatch(batch, committer);
     if (!result.ok()) break;
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     // Other batches may have been added under the same id meanwhile.
     const auto [begin, end] = batches_.equal_range(id);
     batches_.erase(std::find_if(
         begin, end, [&batch = batch](const auto& entry) { return entry.second == batch; }));
     held_->pending -= static_cast<std::int64_t>(batch->size());
   }
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   committing_ = false;
   return result;
 }

@@ -7,10 +7,10 @@
 // clock must outlive the metric group.
 
 #include <memory>
-#include <mutex>
 #include <string_view>
 
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/sink/metrics.h"
 #include "sluice/sink/staged/envelope_codec.h"
 
@@ -32,8 +32,8 @@ class ReplayGauges {
 
  private:
   struct State {
-    std::mutex mutex;
-    ReplaySnapshot snapshot;
+    env::Mutex mutex;
+    ReplaySnapshot snapshot ABSL_GUARDED_BY(mutex);
   };
   std::shared_ptr<State> state_ = std::make_shared<State>();
 };

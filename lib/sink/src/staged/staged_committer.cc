@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/staged/staged_committer.h"
 
-#include <mutex>
 #include <utility>
 
 #include "close_error.h"
 #include "host_with_defaults.h"
 #include "not_found_budget.h"
+#include "sluice/env/mutex.h"
 #include "sluice/sink/sink_settings.h"
 #include "staged/commit_run.h"
 
@@ -34,14 +34,14 @@ class StagedCommitter final : public SinkCommitter {
   HostWithDefaults host_;
   CommitterMetrics metrics_;
   std::atomic<bool> closed_{false};
-  std::mutex mutex_;
-  bool running_ = false;         // guarded by mutex_
-  bool creator_closed_ = false;  // guarded by mutex_
+  env::Mutex mutex_;
+  bool running_ ABSL_GUARDED_BY(mutex_) = false;
+  bool creator_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (closed_) return FailedPrecondition("staged committer is closed");
     if (running_) return FailedPrecondition("staged committer: another commit is running");
     running_ = true;
@@ -49,7 +49,7 @@ Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
   Status result = CommitRun(config_, *creator_, host_, metrics_, closed_).Run(requests);
   bool close_creator = false;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     running_ = false;
     close_creator = closed_ && !std::exchange(creator_closed_, true);
   }
@@ -61,7 +61,7 @@ Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
 
 Status StagedCommitter::Close() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     closed_ = true;
     if (running_) {
       // An empty callback wakes the commit, which then checks `closed_`.

@@ -4,13 +4,12 @@
 // A queue of callbacks for the task thread. Client threads post the results of their calls here,
 // and the task thread runs them one at a time when it chooses to. Writers therefore need no locks.
 
-#include <condition_variable>
 #include <deque>
-#include <mutex>
 #include <optional>
 
 #include "absl/functional/any_invocable.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::sink {
 
@@ -36,9 +35,9 @@ class ThreadMailbox : public Mailbox {
   bool RunOneUntil(std::optional<env::MonotonicTime> until) override;
 
  private:
-  std::mutex mutex_;
-  std::condition_variable arrived_;
-  std::deque<Mail> posted_;
+  env::Mutex mutex_;
+  env::CondVar arrived_;
+  std::deque<Mail> posted_ ABSL_GUARDED_BY(mutex_);
   std::deque<Mail> taken_;  // task thread only, which reduces contention on the lock
 };
 

@@ -61,7 +61,8 @@ class MetricRegistry : public MetricGroup {
   [[nodiscard]] std::vector<std::pair<std::string, std::int64_t>> SampleAll();
 
  private:
-  std::recursive_mutex mutex_;  // a gauge may read other metrics
+  // Recursive, unlike env::Mutex: gauges run under it, and a user's gauge may read other metrics.
+  std::recursive_mutex mutex_;
   std::map<std::string, std::unique_ptr<Counter>, std::less<>> counters_;
   std::map<std::string, Gauge, std::less<>> gauges_;
 };

@@ -15,11 +15,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "sluice/sink/host.h"
 #include "sluice/status.h"
 
@@ -67,17 +67,18 @@ class CommittableCollector {
   using Batch = std::shared_ptr<const std::vector<Envelope>>;
   struct Held;
 
-  void AddLocked(std::int64_t checkpoint_id, std::vector<Envelope> batch);
+  void AddLocked(std::int64_t checkpoint_id, std::vector<Envelope> batch)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Status CommitBatch(const Batch& batch, SinkCommitter& committer);
 
-  mutable std::mutex mutex_;
-  std::multimap<std::int64_t, Batch> batches_;  // guarded by mutex_
-  std::int64_t last_checkpoint_id_ = 0;         // guarded by mutex_
+  mutable env::Mutex mutex_;
+  std::multimap<std::int64_t, Batch> batches_ ABSL_GUARDED_BY(mutex_);
+  std::int64_t last_checkpoint_id_ ABSL_GUARDED_BY(mutex_) = 0;
   std::shared_ptr<Held> held_;
   Counter& total_;
   Counter& successful_;
   Counter& already_committed_;
-  bool committing_ = false;  // guarded by mutex_
+  bool committing_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace sluice::sink
