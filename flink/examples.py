@@ -32,8 +32,8 @@ def call(server: Server, method: str, path: str, body: dict[str, str] | None = N
     request = urllib.request.Request(f"http://{server.address}/v2/{path}", method=method,
                                      data=None if body is None else json.dumps(body).encode(),
                                      headers={"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as answer:
-        return json.load(answer)
+    with urllib.request.urlopen(request) as response:
+        return json.load(response)
 
 
 def create_paused_queue(server: Server, place: tuple[str, str, str]) -> str:

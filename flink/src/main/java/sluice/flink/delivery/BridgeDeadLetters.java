@@ -13,7 +13,7 @@ import org.apache.flink.annotation.Internal;
 public final class BridgeDeadLetters implements DeadLetters {
   private final BridgeProcess bridge;
   private final TaskDelivery.Listener listener;
-  private boolean isWaiting; // for an answer
+  private boolean isWaiting; // for a response
 
   private BridgeDeadLetters(BridgeProcess bridge, TaskDelivery.Listener listener) {
     this.bridge = bridge;

@@ -40,7 +40,7 @@ public final class BridgeDelivery implements ServiceDelivery {
 
     private final BridgeProcess bridge;
     private final Listener listener;
-    private int batches; // that are not yet answered
+    private int batches; // that have no response yet
 
     BridgeWriter(BridgeProcess bridge, Listener listener) {
       this.bridge = bridge;
@@ -49,8 +49,8 @@ public final class BridgeDelivery implements ServiceDelivery {
 
     @Override
     public void write(EncodedTasks batch) throws IOException, InterruptedException {
-      for (BridgeProcess.Answer answer; (answer = bridge.poll()) != null;) {
-        expect(BridgeProcess.WRITTEN, answer);
+      for (BridgeProcess.Response response; (response = bridge.poll()) != null;) {
+        expect(BridgeProcess.WRITTEN, response);
       }
       while (batches >= BATCHES_MAX) {
         expect(BridgeProcess.WRITTEN, bridge.receive());
@@ -71,34 +71,34 @@ public final class BridgeDelivery implements ServiceDelivery {
       bridge.send(BridgeProcess.TAKE);
       List<byte[]> envelopes = new ArrayList<>();
       for (boolean isLast = false; !isLast;) {
-        BridgeProcess.Answer answer = bridge.receive();
-        if (expect(BridgeProcess.STAGED, answer)) {
-          isLast = answer.in.readUInt32() == 0;
-          for (int count = answer.in.readUInt32(); count > 0; count--) {
-            envelopes.add(answer.in.readByteArray());
+        BridgeProcess.Response response = bridge.receive();
+        if (expect(BridgeProcess.STAGED, response)) {
+          isLast = response.in.readUInt32() == 0;
+          for (int count = response.in.readUInt32(); count > 0; count--) {
+            envelopes.add(response.in.readByteArray());
           }
         }
       }
       return envelopes;
     }
 
-    /** Handles an answer. True if it is the wanted one, which may come after others. */
-    private boolean expect(int wanted, BridgeProcess.Answer answer) throws IOException {
-      switch (answer.kind) {
+    /** Handles a response. True if it is the wanted one, which may come after others. */
+    private boolean expect(int wanted, BridgeProcess.Response response) throws IOException {
+      switch (response.kind) {
         case BridgeProcess.WRITTEN:
           batches--;
           break;
         case BridgeProcess.METRICS:
-          answer.readMetrics(listener);
+          response.readMetrics(listener);
           break;
         case BridgeProcess.FAILED_TASK:
-          listener.onFailedTask(answer.in.readString(), answer.in.readByteArray(),
-              answer.in.readString(), answer.in.readString());
+          listener.onFailedTask(response.in.readString(), response.in.readByteArray(),
+              response.in.readString(), response.in.readString());
           break;
         default:
-          answer.expect(wanted);
+          response.expect(wanted);
       }
-      return answer.kind == wanted;
+      return response.kind == wanted;
     }
 
     @Override
@@ -153,13 +153,13 @@ public final class BridgeDelivery implements ServiceDelivery {
         begin = end;
       }
       bridge.send(BridgeProcess.COMMIT);
-      BridgeProcess.Answer answer = bridge.await(BridgeProcess.COMMITTED, listener);
-      int count = answer.in.readUInt32();
+      BridgeProcess.Response response = bridge.await(BridgeProcess.COMMITTED, listener);
+      int count = response.in.readUInt32();
       if (count != part.size()) {
         throw new IOException(
             "sluice-sink-bridge committed " + count + " tasks, not " + part.size());
       }
-      BitSet bits = BitSet.valueOf(answer.in.readByteArray());
+      BitSet bits = BitSet.valueOf(response.in.readByteArray());
       bits.stream().forEach(bit -> existed.set(offset + bit));
     }
 

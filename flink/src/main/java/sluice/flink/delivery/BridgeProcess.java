@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A helper process and its frames (docs/format/sink-bridge.md). Used by the task thread; a thread
- * of its own reads the answers, since reading from a process cannot be interrupted.
+ * of its own reads the responses, since reading from a process cannot be interrupted.
  */
 final class BridgeProcess implements AutoCloseable {
   static final int VERSION = 2;
@@ -41,18 +41,18 @@ final class BridgeProcess implements AutoCloseable {
   static final int METRICS = 71;
   static final int CLOSED = 73;
   private static final int ERROR = 72;
-  private static final int END = 0; // no answer of the process, but that it sends none any more
+  private static final int END = 0; // not a response: the output of the process has ended
 
   private static final int FRAME_BYTES_MAX = 12 << 20;
   private static final byte[] NOTHING = new byte[0];
   private static final long END_SECONDS = 10;
 
-  /** An answer, whose payload the caller reads. */
-  static final class Answer {
+  /** A response, whose payload the caller reads. */
+  static final class Response {
     final int kind;
     final CodedInputStream in;
 
-    Answer(int kind, byte[] payload) {
+    Response(int kind, byte[] payload) {
       this.kind = kind;
       this.in = CodedInputStream.newInstance(payload);
     }
@@ -68,21 +68,21 @@ final class BridgeProcess implements AutoCloseable {
 
     void expect(int wanted) throws IOException {
       if (kind != wanted) {
-        throw new IOException("sluice-sink-bridge sent the answer " + kind + ", not " + wanted);
+        throw new IOException("sluice-sink-bridge sent the response " + kind + ", not " + wanted);
       }
     }
   }
 
   private final Process process;
   private final OutputStream requests;
-  private final LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+  private final LinkedBlockingQueue<Response> responses = new LinkedBlockingQueue<>();
   private IOException failure;
   private boolean hasResponded;
 
   private BridgeProcess(Process process) {
     this.process = process;
     this.requests = process.getOutputStream();
-    Thread reader = new Thread(this::readAnswers, "sluice-sink-bridge-" + process.pid());
+    Thread reader = new Thread(this::readResponses, "sluice-sink-bridge-" + process.pid());
     reader.setDaemon(true);
     reader.start();
   }
@@ -152,58 +152,58 @@ final class BridgeProcess implements AutoCloseable {
       requests.write(rest, 0, restSize);
       requests.flush();
     } catch (IOException e) {
-      // The process has ended, and so have its answers: the last one says why.
+      // The process has ended, and so have its responses: the last one says why.
       while (true) {
         receive();
       }
     }
   }
 
-  /** The next answer, or null if there is none yet. */
-  Answer poll() throws IOException {
+  /** The next response, or null if there is none yet. */
+  Response poll() throws IOException {
     if (failure != null) {
       throw failure;
     }
-    Answer answer = answers.poll();
-    return answer == null ? null : checked(answer);
+    Response response = responses.poll();
+    return response == null ? null : checked(response);
   }
 
-  /** Waits for the next answer. */
-  Answer receive() throws IOException, InterruptedException {
+  /** Waits for the next response. */
+  Response receive() throws IOException, InterruptedException {
     if (failure != null) {
       throw failure;
     }
-    return checked(answers.take());
+    return checked(responses.take());
   }
 
-  /** Waits for this answer, and passes on the metrics that come before it. */
-  Answer await(int wanted, TaskDelivery.Listener listener)
+  /** Waits for this response, and passes on the metrics that come before it. */
+  Response await(int wanted, TaskDelivery.Listener listener)
       throws IOException, InterruptedException {
-    Answer answer = receive();
-    for (; answer.kind == METRICS; answer = receive()) {
-      answer.readMetrics(listener);
+    Response response = receive();
+    for (; response.kind == METRICS; response = receive()) {
+      response.readMetrics(listener);
     }
-    answer.expect(wanted);
-    return answer;
+    response.expect(wanted);
+    return response;
   }
 
-  private Answer checked(Answer answer) throws IOException {
-    if (answer.kind == END) {
+  private Response checked(Response response) throws IOException {
+    if (response.kind == END) {
       String code = hasExited() ? " with code " + process.exitValue() : "";
       failure = hasResponded
           ? new IOException("the helper process " + process.pid() + " has ended" + code)
           : new HelperUnavailableException("sluice-sink-bridge exited" + code
                     + " before its first response on " + BridgeProgram.platform(),
                 null);
-    } else if (answer.kind == ERROR) {
-      answer.in.readUInt32(); // the code, which the message contains where it matters
-      failure = new IOException(answer.in.readString());
+    } else if (response.kind == ERROR) {
+      response.in.readUInt32(); // the code, which the message contains where it matters
+      failure = new IOException(response.in.readString());
     }
     hasResponded = true;
     if (failure != null) {
       throw failure;
     }
-    return answer;
+    return response;
   }
 
   /** Its output ends a moment before the process does. */
@@ -216,7 +216,7 @@ final class BridgeProcess implements AutoCloseable {
     }
   }
 
-  private void readAnswers() {
+  private void readResponses() {
     try (DataInputStream in = new DataInputStream(process.getInputStream())) {
       while (true) {
         int length = Integer.reverseBytes(in.readInt());
@@ -226,13 +226,13 @@ final class BridgeProcess implements AutoCloseable {
         int kind = in.readUnsignedByte();
         byte[] payload = new byte[length - 1];
         in.readFully(payload);
-        answers.add(new Answer(kind, payload));
+        responses.add(new Response(kind, payload));
       }
     } catch (IOException e) {
       // Usually an EOFException.
     } finally {
-      // Also when memory is short: the task thread waits for an answer without a limit.
-      answers.add(new Answer(END, NOTHING));
+      // Also when memory is short: the task thread waits for a response without a limit.
+      responses.add(new Response(END, NOTHING));
     }
   }
 

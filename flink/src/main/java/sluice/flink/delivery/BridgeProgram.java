@@ -78,7 +78,7 @@ final class BridgeProgram {
     if (!installed.isEmpty()) {
       if (!Files.isExecutable(Paths.get(installed))) {
         throw new IOException("the property " + PROPERTY + " names '" + installed
-            + "', which is no program that this user may run");
+            + "', which is not a program that this user may run");
       }
       return Paths.get(installed);
     }

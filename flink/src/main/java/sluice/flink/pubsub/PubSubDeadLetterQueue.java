@@ -171,7 +171,7 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
     }
 
     /**
-     * How many messages may be under way before an offer waits for all of them. 0: each offer
+     * How many messages may be in flight before an offer waits for all of them. 0: each offer
      * waits for its own; -1: only checkpoints wait. Default: 1000.
      */
     public Builder maxInFlightMessages(int value) {
@@ -182,7 +182,7 @@ public final class PubSubDeadLetterQueue implements DeadLetterQueue {
     }
 
     /**
-     * The limit of one wait for all messages under way, after which the job fails. Default: 60 s.
+     * The limit of one wait for all messages in flight, after which the job fails. Default: 60 s.
      */
     public Builder flushTimeout(Duration value) {
       flushTimeout = OptionChecks.positive("flushTimeout", value);

@@ -40,7 +40,7 @@ public final class CloudTasksSinkBuilder<T> {
     return this;
   }
 
-  /** Names tasks by a key of their records, so that a record that comes again has no effect. */
+  /** Names tasks by a key of their records, so that a duplicate record has no effect. */
   public CloudTasksSinkBuilder<T> taskIdExtractor(TaskIdExtractor<? super T> extractor) {
     config.taskIdExtractor = OptionChecks.notNull("taskIdExtractor", extractor);
     return this;

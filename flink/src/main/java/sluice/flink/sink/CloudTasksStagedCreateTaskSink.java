@@ -68,7 +68,7 @@ final class CloudTasksStagedCreateTaskSink<T> extends ConfiguredSink<T>
     check(settings.get(CheckpointingOptions.ENABLE_CHECKPOINTS_AFTER_TASKS_FINISH),
         "execution.checkpointing.checkpoints-after-tasks-finish=true");
     LOG.info(
-        "staged tasks wait for their checkpoint: {} may be under way, and {} may fail in a row",
+        "staged tasks wait for their checkpoint: {} may be in flight, and {} may fail in a row",
         checkpoints.getMaxConcurrentCheckpoints(),
         checkpoints.getTolerableCheckpointFailureNumber());
     return committables;

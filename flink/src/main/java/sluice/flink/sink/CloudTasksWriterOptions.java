@@ -136,7 +136,7 @@ public final class CloudTasksWriterOptions implements Serializable {
       perDestinationMetrics(false);
     }
 
-    /** The creates of a subtask that are under way or wait for a retry. Default: 1000. */
+    /** The creates of a subtask that are in flight or wait for a retry. Default: 1000. */
     public Builder maxInFlightTasks(int value) {
       return set(MAX_TASKS, OptionChecks.positive("maxInFlightTasks", value));
     }
@@ -146,7 +146,7 @@ public final class CloudTasksWriterOptions implements Serializable {
       return set(CHANNELS, OptionChecks.positive("channelPoolSize", value));
     }
 
-    /** The first wait before a failed create is repeated. Default: 100 ms. */
+    /** The backoff before the first retry of a failed create. Default: 100 ms. */
     public Builder recoveryInitialBackoff(Duration value) {
       return set(INITIAL, OptionChecks.millis("recoveryInitialBackoff", value).toNanos());
     }
@@ -161,7 +161,7 @@ public final class CloudTasksWriterOptions implements Serializable {
       return set(ATTEMPTS, OptionChecks.positive("recoveryMaxAttempts", value));
     }
 
-    /** For {@code NOT_FOUND}, which an idle queue answers too. Default: 500 ms. */
+    /** For {@code NOT_FOUND}, which an idle queue returns too. Default: 500 ms. */
     public Builder notFoundRecoveryInitialBackoff(Duration value) {
       return set(NOT_FOUND_INITIAL,
           OptionChecks.millis("notFoundRecoveryInitialBackoff", value).toNanos());
@@ -178,7 +178,7 @@ public final class CloudTasksWriterOptions implements Serializable {
     }
 
     /**
-     * {@code NOT_FOUND} is repeated for at least this time: Google's service needs minutes to
+     * {@code NOT_FOUND} is retried for at least this time: Google's service needs minutes to
      * activate a queue that was idle for a month. Default: 0, only the attempts count.
      */
     public Builder queueWakeTime(Duration value) {

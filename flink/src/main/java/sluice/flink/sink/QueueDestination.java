@@ -42,7 +42,7 @@ public final class QueueDestination implements Serializable {
     String[] parts = path.split("/", -1);
     Preconditions.checkArgument(parts.length == 6 && parts[0].equals("projects")
             && parts[2].equals("locations") && parts[4].equals("queues"),
-        "'%s' is no name of a queue", path);
+        "'%s' is not a valid queue name", path);
     return of(parts[1], parts[3], parts[5]);
   }
 

@@ -5,7 +5,7 @@ import java.io.Serializable;
 import org.apache.flink.annotation.PublicEvolving;
 
 /**
- * Returns the key by which a record is recognized when it comes again. The digest of the key
+ * Returns the key by which a duplicate of a record is recognized. The digest of the key
  * becomes the id of the task; as long as the queue remembers it, the same key creates no second
  * task.
  */

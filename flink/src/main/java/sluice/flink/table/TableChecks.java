@@ -9,7 +9,7 @@ import sluice.flink.table.CloudTasksConnectorOptions.TargetType;
 
 /**
  * Refuses options that exclude or need each other, by their keys in the statement. What is wrong
- * with a single value is checked later, so that nobody corrects an option that has to go.
+ * with a single value is checked later, so that nobody corrects an option that must be removed.
  */
 final class TableChecks {
   private final Map<String, String> given;
@@ -27,7 +27,7 @@ final class TableChecks {
   private void checkHeaders(String key) {
     check(!given.containsKey(key)
             || given.keySet().stream().noneMatch(other -> other.startsWith(key + ".")),
-        "'%s' and '%s.NAME' cannot be combined: use one of both", key, key);
+        "'%s' and '%s.NAME' cannot be combined: use one of them", key, key);
   }
 
   void checkService(boolean hasTlsOption) {

@@ -33,7 +33,7 @@ class AtLeastOnceContractTest extends DeliveryContract {
       public void onFailedTask(String path, byte[] task, String message, String cause)
           throws IOException {
         assertEquals(queue.toQueuePath(), path);
-        assertEquals("CreateTask was answered with INVALID_ARGUMENT", message);
+        assertEquals("CreateTask failed with INVALID_ARGUMENT", message);
         assertTrue(cause.startsWith("INVALID_ARGUMENT "), cause);
         refused.add(Task.parseFrom(task).getHttpRequest().getBody().toStringUtf8());
       }

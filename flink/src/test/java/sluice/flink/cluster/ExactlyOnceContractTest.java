@@ -85,7 +85,7 @@ class ExactlyOnceContractTest extends DeliveryContract {
 
   @Test
   void aWriterHasLimits() throws Exception {
-    assertFails(() -> stage(task("a".repeat(100_000))), "allowed are 1 to 100000");
+    assertFails(() -> stage(task("a".repeat(100_000))), "1 to 100000");
     assertEquals(1L, metrics.get("numRecordsSendErrors"));
     set("sink.staged.max-tasks", 2);
     assertEquals(2, stage(task("a"), task("b")).size());

@@ -17,7 +17,7 @@ import sluice.flink.sink.CloudTasksDeliveryGuarantee;
 import sluice.flink.sink.CloudTasksWriterOptions;
 import sluice.flink.sink.QueueDestination;
 
-/** A server that refuses calls, and loses answers of calls that had an effect. */
+/** A server that refuses calls, and loses responses of calls that had an effect. */
 @Tag("cluster")
 @Timeout(300)
 @ExtendWith(SharedServices.class)

@@ -7,7 +7,7 @@ import org.apache.flink.core.memory.DataOutputView;
 import org.apache.flink.types.Value;
 
 /**
- * State that cannot be written at {@link Failure.Point#SNAPSHOT_FAILS}. The job goes on without
+ * State that cannot be written at {@link Failure.Point#SNAPSHOT_FAILS}. The job continues without
  * the checkpoint.
  */
 public final class FragileState implements Value {

@@ -23,8 +23,8 @@ import sluice.flink.sink.QueueDestination;
 @Timeout(300)
 @ExtendWith(SharedServices.class)
 class HelperKillTest {
-  /** One create succeeds, and its client waits for the answer until it dies. */
-  private static final String ANSWER_IS_LOST =
+  /** One create succeeds, and its client waits for the response until it dies. */
+  private static final String RESPONSE_IS_LOST =
       "\"when\":\"after_commit\",\"action\":\"drop_reply\",\"count\":1";
 
   @TempDir Path folder;
@@ -37,7 +37,7 @@ class HelperKillTest {
   private QueueDestination runAndKillDuringACreate(JobCluster cluster, SluiceServer server,
       CloudTasksDeliveryGuarantee guarantee) throws Exception {
     QueueDestination queue = server.pausedQueue();
-    server.addFault(queue, ANSWER_IS_LOST);
+    server.addFault(queue, RESPONSE_IS_LOST);
     JobID job = cluster.start(new OrdersJob(server, queue, folder, guarantee).build());
     while (server.faultHits() == 0) {
       Thread.sleep(5);
@@ -53,7 +53,7 @@ class HelperKillTest {
     QueueDestination queue =
         runAndKillDuringACreate(cluster, server, CloudTasksDeliveryGuarantee.AT_LEAST_ONCE);
     int repeated = OrdersJob.repeated(server.bodies(queue)).size();
-    assertTrue(repeated > 0, "the create whose answer was lost is repeated");
+    assertTrue(repeated > 0, "the create whose response was lost is retried");
     assertTrue(repeated <= OrdersJob.REPEATED_MAX, repeated + " orders were repeated");
   }
 

@@ -133,7 +133,7 @@ final class SluiceServer implements AutoCloseable {
     }
   }
 
-  /** Calls a method of the REST API, and returns its answer. */
+  /** Calls a method of the REST API, and returns its response. */
   String call(String method, String path, String body) throws IOException, InterruptedException {
     HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/" + path))
                               .header("Content-Type", "application/json")
@@ -141,11 +141,11 @@ final class SluiceServer implements AutoCloseable {
                                   body == null ? HttpRequest.BodyPublishers.noBody()
                                                : HttpRequest.BodyPublishers.ofString(body))
                               .build();
-    HttpResponse<String> answer = client.send(request, HttpResponse.BodyHandlers.ofString());
-    if (answer.statusCode() != 200) {
-      throw new IOException(path + ": " + answer.body());
+    HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
+    if (response.statusCode() != 200) {
+      throw new IOException(path + ": " + response.body());
     }
-    return answer.body();
+    return response.body();
   }
 
   @Override

@@ -87,7 +87,7 @@ class TableTest {
   /** The job has no second attempt, so it fails, and restarts with the same names. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLostAnswerIsNoSecondTask(boolean isAppEngine) throws Exception {
+  void aLostResponseCreatesNoSecondTask(boolean isAppEngine) throws Exception {
     target = isAppEngine ? APP_ENGINE : target;
     server.addFault(queue, "\"when\":\"after_commit\",\"action\":\"fail\",\"count\":1");
     // Without keys, which would prevent a second task by themselves. Not from VALUES, which emits

@@ -96,7 +96,7 @@ class BridgeDeliveryTest {
     Path program = Files.writeString(folder.resolve("program"), "#!/nonexistent\n");
     System.setProperty(BridgeProgram.PROPERTY, program.toString());
     try {
-      assertCannotOpen("names '" + program + "'", "no program");
+      assertCannotOpen("names '" + program + "'", "not a program");
       assertTrue(program.toFile().setExecutable(true));
       assertCannotOpen("cannot be started", "noexec", "java.io.tmpdir", BridgeProgram.PROPERTY);
     } finally {

@@ -195,12 +195,12 @@ class CloudTasksSinkBuilderTest {
     assertRefused(builder().tlsEndpoint("h:2", "f").serviceAccountKeyFile("k"), "root file");
     assertRefused(builder().stagedOptions(CloudTasksStagedOptions.builder().build()),
         "stagedOptions", "EXACTLY_ONCE");
-    CloudTasksStagedOptions patient =
+    CloudTasksStagedOptions longTimeout =
         CloudTasksStagedOptions.builder().requestTimeout(Duration.ofSeconds(31)).build();
-    assertRefused(exactlyOnce().stagedOptions(patient), "requestTimeout", "at most PT30S");
-    assertRefused(exactlyOnce().stagedOptions(patient).tlsEndpoint("eu.googleapis.com:443"),
+    assertRefused(exactlyOnce().stagedOptions(longTimeout), "requestTimeout", "at most PT30S");
+    assertRefused(exactlyOnce().stagedOptions(longTimeout).tlsEndpoint("eu.googleapis.com:443"),
         "requestTimeout");
-    exactlyOnce().stagedOptions(patient).endpoint("h:1").build();
+    exactlyOnce().stagedOptions(longTimeout).endpoint("h:1").build();
     assertRefused(exactlyOnce().destinationResolver((e, context) -> QUEUE), "fixed queue");
     assertRefused(exactlyOnce().failedTaskHandler(FailureHandler.logAndDrop()), "failJob");
   }

@@ -17,29 +17,29 @@ final class WriterContexts {
   final Counter errors = new SimpleCounter();
   final Queue<ProcessingTimeService.ProcessingTimeCallback> timers = new ArrayDeque<>();
 
-  private final SinkWriterMetricGroup metrics = answer(SinkWriterMetricGroup.class,
+  private final SinkWriterMetricGroup metrics = stub(SinkWriterMetricGroup.class,
       Map.of("counter", new SimpleCounter(), "getNumRecordsSendErrorsCounter", errors,
           "getNumRecordsSendCounter", new SimpleCounter(), "getNumBytesSendCounter",
           new SimpleCounter()));
 
-  private final ProcessingTimeService time = answer(
+  private final ProcessingTimeService time = stub(
       ProcessingTimeService.class, Map.of("getCurrentProcessingTime", 0L, "registerTimer", timers));
 
-  final WriterInitContext context = answer(WriterInitContext.class,
+  final WriterInitContext context = stub(WriterInitContext.class,
       Map.of("metricGroup", metrics, "getProcessingTimeService", time, "getTaskInfo",
-          answer(TaskInfo.class, Map.of("getIndexOfThisSubtask", 3))));
+          stub(TaskInfo.class, Map.of("getIndexOfThisSubtask", 3))));
 
   /** An object whose methods return these values; a queue takes the last argument instead. */
   @SuppressWarnings("unchecked") // the only queue is that of the timers
-  private static <T> T answer(Class<T> type, Map<String, Object> answers) {
+  private static <T> T stub(Class<T> type, Map<String, Object> results) {
     return type.cast(Proxy.newProxyInstance(
         type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-          Object answer = answers.get(method.getName());
-          if (answer instanceof Queue) {
-            ((Queue<Object>) answer).add(arguments[arguments.length - 1]);
+          Object result = results.get(method.getName());
+          if (result instanceof Queue) {
+            ((Queue<Object>) result).add(arguments[arguments.length - 1]);
             return null;
           }
-          return answer;
+          return result;
         }));
   }
 }

@@ -188,8 +188,8 @@ class CloudTasksDynamicTableFactoryTest {
   @Test
   void refusesOptionsThatExcludeOrNeedEachOther() {
     assertRefused(
-        "'http.headers'...use one of both", "http.headers", "X-A:1", "http.headers.X-B", "2");
-    assertRefused("'app-engine.headers'...use one of both",
+        "'http.headers'...use one of them", "http.headers", "X-A:1", "http.headers.X-B", "2");
+    assertRefused("'app-engine.headers'...use one of them",
         appEngine("app-engine.headers", "X-A:1", "app-engine.headers.X-B", "2"));
     String[] both = {"service-account-key-file", "k", "emulator-endpoint", "no endpoint"};
     assertRefused("'service-account-key-file'...'emulator-endpoint'...cannot be combined", both);

@@ -78,7 +78,7 @@ class TablePlanTest {
     assertRefused("Option 'emulator-endpoint' is invalid", "emulator-endpoint", "h");
     assertRefused("'http.url'", "http.url", null);
     assertRefused("http.url must be an absolute http", "http.url", "ftp://h/");
-    assertRefused("use one of both", "http.headers", "X-A:1", "http.headers.X-B", "2");
+    assertRefused("use one of them", "http.headers", "X-A:1", "http.headers.X-B", "2");
     assertRefused("'app-engine.service' does not belong", "app-engine.service", "s");
     assertRefused("'http.oidc.audience' requires option", "http.oidc.audience", "c");
     assertRefused("exclude each other", "http.oidc.service-account-email", "a@b",

@@ -107,7 +107,7 @@ final class EagerWriter implements TaskDelivery.Writer {
       }
       try {
         listener.onFailedTask(create.queue, create.task.toByteArray(),
-            "CreateTask was answered with INVALID_ARGUMENT", Statuses.describe(create.refusal));
+            "CreateTask failed with INVALID_ARGUMENT", Statuses.describe(create.refusal));
       } catch (IOException | RuntimeException e) {
         metrics.report();
         throw e;

@@ -121,7 +121,7 @@ final class StagedCommitter implements TaskDelivery.Committer {
 
     @Override
     public boolean admit() throws IOException {
-      // The monotonic clock is read first: a pause between the two reads then shortens the call,
+      // The monotonic clock is read first: a stall between the two reads then shortens the call,
       // not the safety margin after the deadline of the envelope.
       callDeadline = Deadline.after(settings.requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
       long now = System.currentTimeMillis();

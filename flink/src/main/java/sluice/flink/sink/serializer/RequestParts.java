@@ -16,7 +16,7 @@ final class RequestParts {
   static HttpMethod checkedMethod(HttpMethod method) {
     Preconditions.checkArgument(method != null && method != HttpMethod.HTTP_METHOD_UNSPECIFIED
             && method != HttpMethod.UNRECOGNIZED,
-        "%s is no method of a request", method);
+        "%s is not a valid request method", method);
     return method;
   }
 
