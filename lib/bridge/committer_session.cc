@@ -51,7 +51,8 @@ Status CommitterSession::Handle(const Frame& frame) {
     case Kind::kCommit:
       return Commit();
     default:
-      return InvalidArgument("a committer has no request {}", static_cast<int>(frame.kind));
+      return InvalidArgument("a committer does not support request {}",
+                             static_cast<int>(frame.kind));
   }
 }
 
@@ -70,7 +71,7 @@ Status CommitterSession::Add(const Frame& frame) {
                             sink::DecodeEnvelope(sink::kEnvelopeVersion, bytes, likely));
     envelopes_.push_back(std::move(envelope));
   }
-  if (!in.done()) return InvalidArgument("a request is no list of envelopes");
+  if (!in.done()) return InvalidArgument("the request is not a list of envelopes");
   return {};
 }
 

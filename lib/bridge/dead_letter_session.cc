@@ -81,7 +81,8 @@ Status DeadLetterSession::Handle(const Frame& frame) {
       output().Closed();
       return {};
     default:
-      return InvalidArgument("a dead-letter queue has no request {}", static_cast<int>(frame.kind));
+      return InvalidArgument("a dead-letter queue does not support request {}",
+                             static_cast<int>(frame.kind));
   }
 }
 
@@ -91,7 +92,7 @@ Status DeadLetterSession::Offer(const Frame& frame) {
       .connector = in.Bytes(), .destination = in.Bytes(), .error = in.Bytes()};
   google::pubsub::v1::PubsubMessage message;
   message.set_data(std::string(in.Bytes()));
-  if (!in.done()) return InvalidArgument("a request is no dead letter");
+  if (!in.done()) return InvalidArgument("the request is not a dead letter");
   return publisher_.Offer(origin, std::move(message));
 }
 

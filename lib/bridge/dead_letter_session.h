@@ -2,7 +2,7 @@
 #pragma once
 
 // The session of a dead-letter queue: it publishes what a host could not write to a Pub/Sub topic.
-// The host may write anywhere, so that dead letters are names, bytes and a message here.
+// The host may be any connector, so a dead letter is only an origin, an error and a payload.
 //
 // Threading, failure: see session.h.
 

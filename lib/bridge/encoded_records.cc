@@ -12,7 +12,7 @@ const EncodedRecord& Of(const sink::AnyRecord& record) {
   return *static_cast<const EncodedRecord*>(record.value);
 }
 
-Status NoTask() { return InvalidArgument("the bytes are no task"); }
+Status InvalidTask() { return InvalidArgument("the bytes are not a valid task"); }
 
 // The tags of Protocol Buffers' wire format.
 constexpr int kWireTypeBits = 3;
@@ -25,9 +25,9 @@ constexpr std::uint64_t kLengthDelimited = 2;
 StatusOr<bool> EncodedRecords::Next(EncodedRecord* record) {
   if (in_.ok() && left_ == 0 && in_.done()) return false;
   *record = {.queue = in_.Bytes(), .key = in_.Bytes(), .task = in_.Bytes()};
-  if (!in_.ok() || left_ == 0) return InvalidArgument("a write request is no list of records");
+  if (!in_.ok() || left_ == 0) return InvalidArgument("a write request is not a list of records");
   if (record->task.size() > kTaskBytesMax) {
-    return InvalidArgument("a task has {} bytes; allowed are {}", record->task.size(),
+    return InvalidArgument("a task has {} bytes; the limit is {}", record->task.size(),
                            kTaskBytesMax);
   }
   --left_;
@@ -39,7 +39,7 @@ StatusOr<const sink::QueueDestination*> EncodedRecordMapper::Resolve(
   has_key_ = !Of(record).key.empty();
   const std::string_view path = Of(record).queue;
   if (!path.empty() && (!queue_ || queue_->path() != path)) {
-    if (fixed_queue_) return InvalidArgument("a record names another queue than the sink");
+    if (fixed_queue_) return InvalidArgument("a record names a queue other than the sink's");
     SLUICE_ASSIGN_OR_RETURN(queue_, sink::QueueDestination::Parse(path));
   }
   if (!queue_) return InvalidArgument("the first record names no queue");
@@ -48,7 +48,7 @@ StatusOr<const sink::QueueDestination*> EncodedRecordMapper::Resolve(
 
 StatusOr<bool> EncodedRecordMapper::Serialize(const sink::AnyRecord& record, Task& task) {
   const std::string_view bytes = Of(record).task;
-  if (!task.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return NoTask();
+  if (!task.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return InvalidTask();
   return true;
 }
 
@@ -66,11 +66,11 @@ StatusOr<std::optional<std::string_view>> EncodedRecordMapper::EncodedTask(
         static_cast<void>(in.Bytes());
         break;
       default:  // no field of a task has another type
-        return NoTask();
+        return InvalidTask();
     }
-    if (!in.ok()) return NoTask();
+    if (!in.ok()) return InvalidTask();
     if (tag >> kWireTypeBits == Task::kNameFieldNumber) {
-      return InvalidArgument("the task has a name already");
+      return InvalidArgument("the task already has a name");
     }
   }
   return bytes;

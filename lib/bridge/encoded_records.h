@@ -17,7 +17,7 @@
 namespace sluice::bridge {
 
 struct EncodedRecord {
-  std::string_view queue;  // empty: that of the record before
+  std::string_view queue;  // empty: that of the previous record
   std::string_view key;    // empty: none
   std::string_view task;
 };

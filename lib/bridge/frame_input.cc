@@ -15,9 +15,9 @@
 namespace sluice::bridge {
 namespace {
 
-/// Fills the buffer. The process ends when the input does: the kernel closes its connections, which
-/// cancels the calls under way, and no host is left that could read an answer.
-void ReadOrEnd(int fd, char* to, std::size_t size) {
+/// Fills the buffer. The process exits at the end of the input: the kernel closes its connections,
+/// which cancels the calls in flight, and no host is left that could read a response.
+void ReadOrExit(int fd, char* to, std::size_t size) {
   while (size > 0) {
     const ssize_t count = ::read(fd, to, size);
     if (count < 0 && errno == EINTR) continue;
@@ -30,7 +30,7 @@ void ReadOrEnd(int fd, char* to, std::size_t size) {
 [[noreturn]] void IgnoreRest(int fd) {
   while (true) {
     char ignored = 0;
-    ReadOrEnd(fd, &ignored, 1);
+    ReadOrExit(fd, &ignored, 1);
   }
 }
 
@@ -61,14 +61,14 @@ void FrameInput::Run() {
 
 StatusOr<Frame> FrameInput::Read() const {
   std::array<char, kLengthBytes + 1> head;
-  ReadOrEnd(fd_, head.data(), kLengthBytes);
+  ReadOrExit(fd_, head.data(), kLengthBytes);
   const std::uint32_t length = ByteReader(std::string_view(head.data(), kLengthBytes)).U32();
   if (length == 0 || length > kFrameBytesMax) {
-    return InvalidArgument("a frame has {} bytes; allowed are 1 to {}", length, kFrameBytesMax);
+    return InvalidArgument("a frame has {} bytes; it must have 1 to {}", length, kFrameBytesMax);
   }
-  ReadOrEnd(fd_, &head.back(), 1);
+  ReadOrExit(fd_, &head.back(), 1);
   Frame frame{.kind = static_cast<Kind>(head.back()), .payload = std::string(length - 1, '\0')};
-  ReadOrEnd(fd_, frame.payload.data(), frame.payload.size());
+  ReadOrExit(fd_, frame.payload.data(), frame.payload.size());
   return frame;
 }
 

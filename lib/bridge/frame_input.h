@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the requests of the host on a thread of its own, so that the end of the host is noticed
+// Reads the requests of the host on a thread of its own, so that the host's exit is noticed
 // while a writer or committer waits for the network.
 //
 // Threading: `Take` belongs to one thread. Each frame that arrives posts an empty callback to the
 // mailbox, which wakes that thread.
-// Failure: the process ends with its input. An invalid frame is reported by `Take`, and what
-// follows it is read and ignored.
+// Failure: the process exits at the end of its input. An invalid frame is reported by `Take`, and
+// what follows it is read and ignored.
 
 #include <deque>
 #include <memory>
@@ -24,7 +24,8 @@ inline constexpr std::size_t kFramesAheadMax = 16;
 
 class FrameInput {
  public:
-  /// Starts to read `fd`. The thread runs until the process ends, so this object must live as long.
+  /// Starts to read `fd`. The thread runs until the process exits, so this object must live as
+  /// long.
   FrameInput(int fd, std::shared_ptr<sink::Mailbox> mailbox);
   FrameInput(const FrameInput&) = delete;
   FrameInput& operator=(const FrameInput&) = delete;

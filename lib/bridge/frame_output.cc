@@ -20,7 +20,7 @@ constexpr std::size_t kMessageBytesMax = 16 << 10;
 }  // namespace
 
 void FrameOutput::Add(Kind kind, std::string_view payload) {
-  SLUICE_CHECK(payload.size() < kFrameBytesMax, "an answer fits into a frame");
+  SLUICE_CHECK(payload.size() < kFrameBytesMax, "a response fits into a frame");
   ByteWriter out(&unsent_);
   out.U32(static_cast<std::uint32_t>(payload.size() + 1));
   out.U8(static_cast<std::uint8_t>(kind));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes answers to the host. They are collected until `Flush`, so that many small ones need one
+// Writes responses to the host. They are collected until `Flush`, so that many small ones need one
 // system call.
 //
 // Threading: one thread.
-// Failure: the process ends when the host does not read any more.
+// Failure: the process exits when the host stops reading.
 
 #include <cstddef>
 #include <string>

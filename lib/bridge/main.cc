@@ -38,7 +38,8 @@ StatusOr<std::unique_ptr<Session>> OpenRole(const OpenRequest& request,
 StatusOr<std::unique_ptr<Session>> Open(const Frame& frame,
                                         const std::shared_ptr<sink::Mailbox>& mailbox,
                                         FrameOutput* output) {
-  if (frame.kind != Kind::kOpen) return InvalidArgument("the first request is not open");
+  if (frame.kind != Kind::kOpen)
+    return InvalidArgument("the first request must be an open request");
   SLUICE_ASSIGN_OR_RETURN(const OpenRequest request, ParseOpenRequest(frame.payload));
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<Session> session, OpenRole(request, mailbox, output));
   session->ReportMetrics();  // so that the host knows their names from the start
@@ -71,13 +72,13 @@ Status Serve(FrameInput* input, const std::shared_ptr<sink::Mailbox>& mailbox, F
   const auto mailbox = std::make_shared<sink::ThreadMailbox>();
   FrameInput input(STDIN_FILENO, mailbox);
   FrameOutput output(STDOUT_FILENO);
-  // Never closed: that would wait for the calls under way, and the host for the error.
+  // Never closed: that would wait for the calls in flight, and the host for the error.
   std::unique_ptr<Session> session;
   const Status error = Serve(&input, mailbox, &output, session);
   if (session != nullptr) session->ReportMetrics();
   output.Error(error);
   output.Flush();
-  // The process ends with its input, so that the host can still write without a broken pipe.
+  // Keeps reading until the input ends, so that the host's writes do not hit a broken pipe.
   while (true) {
     if (!input.Take()) mailbox->RunOneUntil(std::nullopt);
   }

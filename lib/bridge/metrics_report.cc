@@ -21,7 +21,7 @@ void MetricsReport::SendIfDue() {
 }
 
 bool ReportingMailbox::RunOneUntil(std::optional<env::MonotonicTime> until) {
-  if (until == env::MonotonicTime::min()) return mailbox_->RunOneUntil(until);  // only looks
+  if (until == env::MonotonicTime::min()) return mailbox_->RunOneUntil(until);  // a poll
   while (true) {
     if (clock_->Now() >= report_->next()) {
       report_->Send();

@@ -21,7 +21,7 @@ StatusOr<OpenRequest> ParseOpenRequest(std::string_view payload) {
     const std::string_view value = in.Bytes();
     request.options.emplace_back(key, value);
   }
-  if (!in.done()) return InvalidArgument("the first frame is no open request");
+  if (!in.done()) return InvalidArgument("the first frame is not a valid open request");
   return request;
 }
 

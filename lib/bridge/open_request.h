@@ -4,7 +4,8 @@
 // The first request of a host: what the process is, and its options.
 //
 // Threading: pure functions.
-// Failure: INVALID_ARGUMENT for another version, an unknown role, and a payload that is no request.
+// Failure: INVALID_ARGUMENT for another version, an unknown role, and a payload that is not a
+// request.
 
 #include <cstdint>
 #include <string_view>

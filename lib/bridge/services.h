@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a session needs of its host, which is this process.
+// The HostServices that this process provides to the writer or committer of a session.
 //
 // Threading: see HostServices.
 

@@ -20,7 +20,7 @@ namespace sluice::bridge {
 class Session {
  public:
   virtual ~Session() = default;
-  /// Handles a request and adds its answers to the output.
+  /// Handles a request and adds its responses to the output.
   [[nodiscard]] virtual Status Handle(const Frame& frame) = 0;
   /// Waits for the next callback of the mailbox or the next retry, and handles what is due.
   [[nodiscard]] virtual Status Wait() {

@@ -70,7 +70,7 @@ Status WriterSession::Handle(const Frame& frame) {
     case Kind::kTake:
       return Take();
     default:
-      return InvalidArgument("a writer has no request {}", static_cast<int>(frame.kind));
+      return InvalidArgument("a writer does not support request {}", static_cast<int>(frame.kind));
   }
 }
 
@@ -86,7 +86,7 @@ Status WriterSession::Write(const Frame& frame) {
 
 Status WriterSession::Take() {
   SLUICE_ASSIGN_OR_RETURN(const std::vector<sink::Envelope> envelopes, writer_->PrepareCommit());
-  ReportMetrics();  // the host may send nothing for long, and nothing is staged any more
+  ReportMetrics();  // the staged gauges are now zero, and the host may stay idle
   return output().Staged(envelopes);
 }
 

@@ -61,7 +61,7 @@ StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   if (reader.Raw(kMagic.size()) != kMagic) return DataLoss("it is not a checkpoint");
   const std::uint32_t version = reader.U32();
   if (reader.ok() && version > kVersion) {
-    return Unimplemented("its format is version {}, and this program knows versions up to {}",
+    return Unimplemented("its format is version {}, but this program supports versions up to {}",
                          version, kVersion);
   }
   if (!reader.ok() || version == 0 || reader.rest().size() < kChecksumBytes) {

@@ -60,9 +60,9 @@ class RecordingReader : public sink::QueueRetentionReader {
 
   std::variant<std::optional<Duration>, sink::Failure> ReadTombstoneTtl(
       const sink::QueueDestination& queue, Duration timeout) override {
-    auto answer = reader_->ReadTombstoneTtl(queue, timeout);
-    if (const auto* failure = std::get_if<sink::Failure>(&answer)) results_->Add("", *failure);
-    return answer;
+    auto result = reader_->ReadTombstoneTtl(queue, timeout);
+    if (const auto* failure = std::get_if<sink::Failure>(&result)) results_->Add("", *failure);
+    return result;
   }
   Status Close() override { return reader_->Close(); }
 

@@ -34,7 +34,7 @@ class DeadLetterFile : public sink::DeadLetterQueue {
   Status Open(const sink::HandlerContext& /*context*/) override {
     auto lock = files_->Lock(path_);
     if (absl::IsFailedPrecondition(lock.status())) {
-      return FailedPrecondition("the dead letter file {} is in use by another run", path_);
+      return FailedPrecondition("the dead-letter file {} is in use by another run", path_);
     }
     SLUICE_ASSIGN_OR_RETURN(lock_, std::move(lock));
     SLUICE_ASSIGN_OR_RETURN(file_, files_->Open(path_, env::OpenMode::kCreate));

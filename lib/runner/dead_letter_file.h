@@ -3,7 +3,7 @@
 
 // The dead-letter file. Each failed record is appended as a line of JSON: the error, the position
 // in the source, the queue, and the task, or the record if there was no task (its text, in base64
-// if it is not UTF-8, and the other fields of a message). At least once: a failure that is repeated
+// if it is not UTF-8, and the other fields of a message). At least once: a record that fails again
 // after a restart has a second line. An incomplete last line after a crash is kept, and the next
 // record begins a new line.
 //

@@ -55,8 +55,7 @@ std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn)
 Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped) {
   if (records == 0 || dropped < records) return {};
   return FailedPrecondition(
-      "all {} records were dropped, and none became a task: is this the right input, and do the "
-      "options fit it?",
+      "all {} records were dropped, and none became a task: check the input and the options",
       records);
 }
 

@@ -43,7 +43,7 @@ StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> 
     if (name.empty()) return InvalidArgument("a source of records has an empty name");
   }
   if (std::count(names.begin(), names.end(), "-") > 1) {
-    return InvalidArgument("standard input can be read once only");
+    return InvalidArgument("standard input can be read only once");
   }
   return std::unique_ptr<FileSource>(new FileSource(std::move(names)));
 }
@@ -86,8 +86,7 @@ Status FileSource::CheckIdentity() const {
   if (position_.held.empty() || position_.held == Digest(position_.offset)) return {};
   return FailedPrecondition(
       "source {} has changed: its first {} bytes differ from those that were read before. Restore "
-      "the "
-      "file, or start with another checkpoint directory",
+      "the file, or start with another checkpoint directory",
       input_->name(), position_.offset);
 }
 
@@ -149,10 +148,10 @@ StatusOr<bool> FileSource::Skip(Duration timeout) {
 
 StatusOr<bool> FileSource::Fill(Duration timeout) {
   if (begin_ > kTailBytes) {
-    const std::size_t gone = begin_ - kTailBytes;
-    buffer_.erase(0, gone);
-    scanned_ -= gone;
-    begin_ -= gone;
+    const std::size_t consumed = begin_ - kTailBytes;
+    buffer_.erase(0, consumed);
+    scanned_ -= consumed;
+    begin_ -= consumed;
   }
   const std::size_t old_size = buffer_.size();
   SLUICE_ASSIGN_OR_RETURN(const bool has_more, input_->Read(timeout, &buffer_));
@@ -283,7 +282,7 @@ Status FileSource::CheckEnd() const {
   if (first == std::string::npos || head[first] != '[') return {};
   if (last == std::string::npos || buffer_[last] == ']') return {};
   return FailedPrecondition(
-      "source {} ends within its array: it was cut short, or is still being written",
+      "source {} ends within its array: it is truncated, or is still being written",
       input_->name());
 }
 

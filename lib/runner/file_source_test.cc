@@ -183,7 +183,7 @@ TEST_F(FileSourceTest, ATruncatedFileIsReportedAfterItsRecords) {
     }
     EXPECT_GE(records, 2);
     EXPECT_TRUE(absl::IsFailedPrecondition(outcome.status())) << outcome.status();
-    EXPECT_THAT(std::string(Message(outcome.status())), testing::HasSubstr("cut short"));
+    EXPECT_THAT(std::string(Message(outcome.status())), testing::HasSubstr("is truncated"));
   }
 }
 
@@ -284,7 +284,7 @@ TEST_F(FileSourceTest, RefusesARotatedLogWithTheSameLastLines) {
   EXPECT_FALSE((*FileSource::Make({path}))->Seek(source->position()).ok());
 }
 
-TEST_F(FileSourceTest, AByteOrderMarkIsNoPartOfTheFirstRecord) {
+TEST_F(FileSourceTest, AByteOrderMarkIsNotPartOfTheFirstRecord) {
   auto source = *FileSource::Make({File("a", "\xef\xbb\xbf{}\n\xef\xbb\xbf{}\n")});
   EXPECT_THAT(Rest(*source), testing::ElementsAre("{}", "\xef\xbb\xbf{}"));
 }

@@ -30,7 +30,8 @@ void AppendPair(std::string_view name, std::string_view value, std::string* out)
 
 Status WrongType(std::string_view name) {
   return InvalidArgument(
-      "form-urlencoded takes strings and arrays of strings, and the field \"{}\" is neither", name);
+      "form-urlencoded accepts only strings and arrays of strings, and the field \"{}\" is neither",
+      name);
 }
 
 }  // namespace

@@ -105,8 +105,8 @@ Status Host::Restore() {
 Status Host::ReadAll() {
   Record record;
   bool is_idle = false;
-  for (std::uint64_t turn = 0; !is_stopping_.load(std::memory_order_relaxed); ++turn) {
-    if (turn % kRecordsPerPoll == 0) {
+  for (std::uint64_t iteration = 0; !is_stopping_.load(std::memory_order_relaxed); ++iteration) {
+    if (iteration % kRecordsPerPoll == 0) {
       SLUICE_RETURN_IF_ERROR(parts_.sink->Poll());
       if (parts_.on_poll) parts_.on_poll();
     }
@@ -118,7 +118,7 @@ Status Host::ReadAll() {
     const StatusOr<RecordSource::Outcome> outcome = parts_.source->Next(kReadTimeout, &record);
     stats_.blank_lines.store(parts_.source->blank_lines(), std::memory_order_relaxed);
     stats_.tombstones.store(parts_.source->tombstones(), std::memory_order_relaxed);
-    stats_.repeated.store(parts_.source->repeated(), std::memory_order_relaxed);
+    stats_.duplicates.store(parts_.source->duplicates(), std::memory_order_relaxed);
     if (!outcome.ok()) {
       // A source that returned no records leaves no checkpoint: it may have been the wrong one.
       can_finish_ = stats_.records > 0;
@@ -127,7 +127,7 @@ Status Host::ReadAll() {
     if (*outcome == RecordSource::Outcome::kEnd) return {};
     is_idle = *outcome == RecordSource::Outcome::kNotYet;
     if (is_idle) {
-      turn = kRecordsPerPoll - 1;  // checks everything in the next iteration
+      iteration = kRecordsPerPoll - 1;  // checks everything in the next iteration
       continue;
     }
     const SourcePosition begin = record.begin;

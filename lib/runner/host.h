@@ -68,7 +68,7 @@ struct HostStats {
   std::atomic<std::uint64_t> records{0};
   std::atomic<std::uint64_t> blank_lines{0};  // skipped
   std::atomic<std::uint64_t> tombstones{0};   // skipped
-  std::atomic<std::uint64_t> repeated{0};     // redelivered after they were settled
+  std::atomic<std::uint64_t> duplicates{0};   // redelivered after they were settled
   std::atomic<std::uint64_t> checkpoints{0};
   std::atomic<std::uint64_t> commits{0};
   std::atomic<std::uint64_t> early_checkpoints{0};

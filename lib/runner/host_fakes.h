@@ -175,7 +175,7 @@ class MessageSource : public RecordSource {
     for (; next_ < subscription_->messages; ++next_) {
       if (subscription_->acknowledged.contains(next_)) continue;
       if (taken_.Add(KeyOf(next_))) break;
-      ++repeated_;
+      ++duplicates_;
       Acknowledge(next_);
     }
     if (next_ == subscription_->messages) return Outcome::kEnd;
@@ -203,7 +203,7 @@ class MessageSource : public RecordSource {
   Unsettled unsettled() const override {
     return open_.size() > 3 ? Unsettled::kMany : Unsettled::kSome;
   }
-  std::uint64_t repeated() const override { return repeated_; }
+  std::uint64_t duplicates() const override { return duplicates_; }
 
  private:
   static MessageKey KeyOf(int number) { return {.id = std::to_string(number)}; }
@@ -219,7 +219,7 @@ class MessageSource : public RecordSource {
   TakenMessages taken_;
   std::set<int> open_;
   int next_ = 0;
-  std::uint64_t repeated_ = 0;
+  std::uint64_t duplicates_ = 0;
 };
 
 }  // namespace sluice::runner

@@ -63,7 +63,7 @@ class HostTest : public testing::Test {
       status = host.Run();
       checkpoints_ = host.stats().checkpoints;
       early_ = host.stats().early_checkpoints;
-      repeated_ = host.stats().repeated;
+      duplicates_ = host.stats().duplicates;
     }
     most_staged_ = sink.most_staged;
     return status;
@@ -119,7 +119,7 @@ class HostTest : public testing::Test {
   std::uint64_t checkpoints_ = 0;
   std::uint64_t early_ = 0;
   std::int64_t most_staged_ = 0;
-  std::uint64_t repeated_ = 0;
+  std::uint64_t duplicates_ = 0;
   Subscription subscription_;
 };
 
@@ -242,7 +242,7 @@ TEST_F(HostTest, RecognizesALateRedeliveryAfterALostAcknowledgement) {
   const int creates = service_.creates();
   ASSERT_TRUE(RunSubscription(-1).ok());
   EXPECT_EQ(service_.creates(), creates) << "must not depend on the names in the queue";
-  EXPECT_EQ(repeated_, 20);
+  EXPECT_EQ(duplicates_, 20);
   EXPECT_EQ(subscription_.acknowledged.size(), 20);
 }
 

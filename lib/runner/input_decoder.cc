@@ -33,13 +33,13 @@ constexpr std::array kForeign = {
 };
 
 Status Refuse(const Foreign& form) {
-  return FailedPrecondition("is {}; give it as text: {} FILE | sluice sink --from -", form.name,
+  return FailedPrecondition("is {}; convert it: {} FILE | sluice sink --from -", form.name,
                             form.command);
 }
 
 }  // namespace
 
-StatusOr<InputForm> LookAtInput(std::string_view head, bool is_whole) {
+StatusOr<InputForm> DetectInputForm(std::string_view head, bool is_whole) {
   const auto may_become = [&](std::string_view magic) {
     return head.size() < magic.size() && magic.starts_with(head);
   };
@@ -112,7 +112,7 @@ StatusOr<std::string> InputDecoder::Unpack() {
       break;
     } else if (result != Z_OK) {
       return FailedPrecondition("has damaged gzip data ({})",
-                                inflate_->msg == nullptr ? "no reason is known" : inflate_->msg);
+                                inflate_->msg == nullptr ? "unknown reason" : inflate_->msg);
     }
   }
   if (used_ == packed_.size()) {
@@ -122,7 +122,7 @@ StatusOr<std::string> InputDecoder::Unpack() {
   part.resize(part.size() - inflate_->avail_out);
   if (part.empty() && is_ended_ && is_inside_) {
     return FailedPrecondition(
-        "ends within its gzip data: it was cut short, or is still being written");
+        "ends within its gzip data: it is truncated, or is still being written");
   }
   return part;
 }
@@ -131,12 +131,11 @@ Status InputDecoder::AddText(std::string_view part, std::string* out) {
   const bool is_end = part.empty() && is_ended_;
   if (!has_begun_) {
     start_ += part;
-    SLUICE_ASSIGN_OR_RETURN(const InputForm form, LookAtInput(start_, is_end));
+    SLUICE_ASSIGN_OR_RETURN(const InputForm form, DetectInputForm(start_, is_end));
     if (form == InputForm::kTooShort) return {};
     if (inflate_ != nullptr && start_.starts_with(kGzip)) {
       return FailedPrecondition(
-          "is compressed twice; give it as text: gzip -dc FILE | sluice sink "
-          "--from -");
+          "is compressed twice; convert it: gzip -dc FILE | sluice sink --from -");
     }
     const DetectedEncoding text = DetectTextEncoding(start_);
     if (text.encoding != TextEncoding::kUtf8) {

@@ -23,12 +23,12 @@ namespace sluice::runner {
 
 enum class InputForm : std::uint8_t { kTooShort, kPlain, kDecoded };
 
-/// The number of bytes that is always enough for LookAtInput.
+/// The number of bytes that is always enough for DetectInputForm.
 inline constexpr std::size_t kInputStartBytes = 8;
 
 /// Detects the format. `is_whole` means that `head` is the complete input, so that kTooShort is
 /// never returned.
-StatusOr<InputForm> LookAtInput(std::string_view head, bool is_whole);
+StatusOr<InputForm> DetectInputForm(std::string_view head, bool is_whole);
 
 /// Decodes input of the form kDecoded.
 class InputDecoder {

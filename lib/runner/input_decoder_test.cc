@@ -59,17 +59,17 @@ TEST(InputDecoder, PartsAreSmallForAnyCompressionRatio) {
 
 TEST(InputDecoder, DetectsFormatsByTheirFirstBytes) {
   for (const std::string& plain : {"1\n"s, "{}"s, "\xef\xbb\xbf{"s, "(a"s, "BZ1"s}) {
-    EXPECT_EQ(*LookAtInput(plain, false), InputForm::kPlain) << plain;
+    EXPECT_EQ(*DetectInputForm(plain, false), InputForm::kPlain) << plain;
   }
   for (const std::string& open : {""s, "{"s, "\x1f"s, "\xff\xfe"s, "{\0"s, "PK"s}) {
-    EXPECT_EQ(*LookAtInput(open, false), InputForm::kTooShort) << open;
+    EXPECT_EQ(*DetectInputForm(open, false), InputForm::kTooShort) << open;
   }
-  EXPECT_EQ(*LookAtInput("{", true), InputForm::kPlain);
-  EXPECT_EQ(*LookAtInput("\x1f\x8b\x08"s, false), InputForm::kDecoded);
-  EXPECT_EQ(*LookAtInput("\xff\xfe{\0"s, false), InputForm::kDecoded);
-  EXPECT_EQ(*LookAtInput("\0{\0\""s, false), InputForm::kDecoded);
+  EXPECT_EQ(*DetectInputForm("{", true), InputForm::kPlain);
+  EXPECT_EQ(*DetectInputForm("\x1f\x8b\x08"s, false), InputForm::kDecoded);
+  EXPECT_EQ(*DetectInputForm("\xff\xfe{\0"s, false), InputForm::kDecoded);
+  EXPECT_EQ(*DetectInputForm("\0{\0\""s, false), InputForm::kDecoded);
   const auto refusal = [](const std::string& head) {
-    return std::string(Message(LookAtInput(head, true).status()));
+    return std::string(Message(DetectInputForm(head, true).status()));
   };
   EXPECT_THAT(refusal("\x28\xb5\x2f\xfd"), HasSubstr("zstd data; give it as text: zstd -dc FILE"));
   EXPECT_THAT(refusal("PK\x03\x04"), HasSubstr("zip archive"));

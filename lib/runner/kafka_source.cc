@@ -11,8 +11,8 @@
 namespace sluice::runner {
 namespace {
 
-constexpr Duration kOpenPatience = absl::Seconds(30);
-constexpr Duration kDiscoveryWait = absl::Seconds(1);
+constexpr Duration kOpenTimeout = absl::Seconds(30);
+constexpr Duration kDiscoveryTimeout = absl::Seconds(1);
 
 Record ToRecord(const std::string& topic, const kafka::Fetched& fetched) {
   auto metadata = std::make_shared<KafkaMetadata>();
@@ -63,15 +63,15 @@ void KafkaSource::Return(const SourcePosition& begin) {
   position = {.next = std::min(position.next, static_cast<std::int64_t>(begin.offset)), .last = {}};
 }
 
-Status KafkaSource::AnotherTopic(std::string_view sign) const {
+Status KafkaSource::TopicMismatch(std::string_view evidence) const {
   return FailedPrecondition(
-      "the topic {} is not the one of the checkpoint: {}. Check kafka.brokers; if the topic was "
-      "created anew, start with another checkpoint directory",
-      options_.topic, sign);
+      "the topic {} does not match the checkpoint: {}. Check kafka.brokers; if the topic was "
+      "re-created, start with another checkpoint directory",
+      options_.topic, evidence);
 }
 
 Status KafkaSource::Open() {
-  kafka::StartQueries queries(reader_->client(), kOpenPatience);
+  kafka::StartQueries queries(reader_->client(), kOpenTimeout);
   SLUICE_ASSIGN_OR_RETURN(const kafka::TopicLayout layout, queries.Layout());
   SLUICE_ASSIGN_OR_RETURN(const std::vector<kafka::OffsetRange> ranges,
                           queries.Ranges(layout.partitions));
@@ -83,11 +83,11 @@ Status KafkaSource::Open() {
     needs_checkpoint_ = options_.starts_at_latest;
   }
   if (layout.cluster_id != position_.cluster_id) {
-    return AnotherTopic(
+    return TopicMismatch(
         fmt::format("it is in the cluster {}, not {}", layout.cluster_id, position_.cluster_id));
   }
   if (ranges.size() < partitions.size()) {
-    return AnotherTopic(
+    return TopicMismatch(
         fmt::format("it has only {} of {} partitions", ranges.size(), partitions.size()));
   }
   partitions.resize(ranges.size());
@@ -100,8 +100,8 @@ Status KafkaSource::Open() {
 Status KafkaSource::Resume(std::size_t partition, kafka::OffsetRange range) {
   PartitionPosition& position = position_.partitions[partition];
   if (position.next > range.end) {
-    return AnotherTopic(fmt::format("partition {} ends at the offset {}, but was read up to {}",
-                                    partition, range.end, position.next));
+    return TopicMismatch(fmt::format("partition {} ends at offset {}, but was read up to {}",
+                                     partition, range.end, position.next));
   }
   if (position.next < range.first) {
     const std::string loss = fmt::format(
@@ -109,7 +109,8 @@ Status KafkaSource::Resume(std::size_t partition, kafka::OffsetRange range) {
         position.next, range.first - 1, partition, options_.topic);
     if (!options_.skips_deleted) {
       return FailedPrecondition(
-          "{}. --kafka.skip-deleted goes on without them; a longer retention prevents this", loss);
+          "{}. Use --kafka.skip-deleted to continue without them; a longer retention prevents this",
+          loss);
     }
     if (warn_) warn_(loss);
     position = {.next = range.first, .last = {}};
@@ -123,9 +124,10 @@ Status KafkaSource::Resume(std::size_t partition, kafka::OffsetRange range) {
 
 void KafkaSource::DiscoverPartitions() {
   if (options_.stops_at_end || clock_.Now() < discover_at_) return;
-  const StatusOr<kafka::TopicLayout> layout = kafka::QueryLayout(reader_->client(), kDiscoveryWait);
+  const StatusOr<kafka::TopicLayout> layout =
+      kafka::QueryLayout(reader_->client(), kDiscoveryTimeout);
   discover_at_ = env::After(clock_.Now(), options_.discovery_interval);
-  if (!layout.ok()) return;  // the reader reports what lasts
+  if (!layout.ok()) return;  // the reader reports persistent errors
   while (position_.partitions.size() < layout->partitions) {
     reader_->Start(static_cast<std::int32_t>(position_.partitions.size()), 0);
     position_.partitions.emplace_back();
@@ -147,8 +149,8 @@ StatusOr<bool> KafkaSource::Advance(const kafka::Fetched& fetched) {
   const RecordMark mark{.offset = fetched.offset(), .timestamp_millis = fetched.timestamp_millis()};
   if (mark.offset < position.next) {
     if (mark == position.last) return false;
-    return AnotherTopic(
-        fmt::format("partition {} has another record at the offset {}", partition, mark.offset));
+    return TopicMismatch(
+        fmt::format("partition {} has a different record at offset {}", partition, mark.offset));
   }
   position = {.next = mark.offset + 1, .last = mark};
   return true;

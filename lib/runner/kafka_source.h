@@ -5,7 +5,7 @@
 // again from a position, so the offsets are in the checkpoint and the brokers keep nothing.
 //
 // Threading and failure: see RecordSource. The first `Next` waits for the brokers and checks the
-// position, so that the tasks of a checkpoint are created also while the topic is away.
+// position, so that the tasks of a checkpoint are created even while the topic is unavailable.
 
 #include <cstddef>
 #include <cstdint>
@@ -49,14 +49,14 @@ class KafkaSource final : public RecordSource {
   Status Resume(std::size_t partition, kafka::OffsetRange range);
   void DiscoverPartitions();
   StatusOr<bool> Advance(const kafka::Fetched& fetched);
-  [[nodiscard]] Status AnotherTopic(std::string_view sign) const;
+  [[nodiscard]] Status TopicMismatch(std::string_view evidence) const;
 
   const KafkaOptions options_;
   const std::function<void(std::string_view)> warn_;
   const std::unique_ptr<kafka::Reader> reader_;
   const env::SteadyClock clock_;
   TopicPosition position_;
-  /// With stop-at-end: where the partitions end that are still read.
+  /// With stop-at-end: the end offsets of the partitions that are still being read.
   std::map<std::int32_t, std::int64_t> ends_;
   env::MonotonicTime discover_at_;
   std::uint64_t tombstones_ = 0;

@@ -41,12 +41,12 @@ class Stop : public nlohmann::json_sax<Json> {
 }  // namespace
 
 NotJsonReason WhyNotJson(std::string_view text) {
-  constexpr std::string_view kOneALine = "jq -c .";
+  constexpr std::string_view kOnePerLine = "jq -c .";
   if (text.find('\0') != std::string_view::npos) {
     return {"it has zero bytes, like a file that a crash truncated", "tr -d '\\000' <"};
   }
   if (!IsUtf8(text)) {
-    return {"it is not UTF-8 but, it seems, in a code page such as Latin-1",
+    return {"it is not UTF-8, and may be in a code page such as Latin-1",
             "iconv -f WINDOWS-1252 -t UTF-8"};
   }
   const std::size_t begin = text.find_first_not_of(kBlank);
@@ -55,16 +55,17 @@ NotJsonReason WhyNotJson(std::string_view text) {
   if (text.front() == '#' || text.starts_with("//")) return {"it is a comment", ""};
   if (text.front() == '{') {
     const std::size_t end = ValueScanner().FindEnd(text, 0);
-    if (end == std::string_view::npos) return {"its object does not end with the line", kOneALine};
+    if (end == std::string_view::npos)
+      return {"its object does not end with the line", kOnePerLine};
     if (text.find_first_not_of(kBlank, end) != std::string_view::npos) {
-      return {"there is more text after its object", kOneALine};
+      return {"there is more text after its object", kOnePerLine};
     }
   } else if (text.find_first_of(",;\t") != std::string_view::npos) {
     return {"it looks like CSV", "mlr --icsv --ojsonl cat"};
   }
   Stop stop;
   Json::sax_parse(text, &stop);
-  return {fmt::format("character {} is a syntax error", begin + stop.at), ""};
+  return {fmt::format("syntax error at character {}", begin + stop.at), ""};
 }
 
 }  // namespace sluice::runner

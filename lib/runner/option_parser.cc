@@ -15,7 +15,7 @@
 namespace sluice::runner {
 namespace {
 
-// Of an options file, far above what any real one has.
+// Limits of an options file, far above the needs of a real one.
 constexpr int kDepthMax = 32;
 constexpr std::int64_t kValuesMax = 100'000;
 
@@ -75,7 +75,8 @@ StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes) {
     GivenOptions given;
     std::int64_t values_left = kValuesMax;
     Flatten(root, "", 0, &values_left, &given);
-    if (values_left < 0) return InvalidArgument("it nests too deep, or holds too much");
+    if (values_left < 0)
+      return InvalidArgument("the file is nested too deeply or has too many values");
     return given;
   } catch (const YAML::Exception& error) {
     return InvalidArgument("line {}: {}", error.mark.line + 1, error.msg);

@@ -12,8 +12,8 @@
 
 namespace sluice::runner {
 
-/// Reads a YAML file: nested maps are keys with dots between, lists repeat a key. Words of a key
-/// may be joined as `max-tasks`, `max_tasks` or `maxTasks`.
+/// Reads a YAML file: nested maps become dotted keys, lists give a key several values. Words of a
+/// key may be joined as `max-tasks`, `max_tasks` or `maxTasks`.
 StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes);
 
 /// Checks single values and the rules between keys (option_rules.h).

@@ -106,14 +106,14 @@ TEST(Options, RecursiveAliasesAreRefused) {
   const auto refusal = [](const std::string& text) {
     return std::string(Message(ReadOptionsFile(text).status()));
   };
-  EXPECT_THAT(refusal("http: &a {headers: *a}\n"), HasSubstr("too deep, or holds too much"));
+  EXPECT_THAT(refusal("http: &a {headers: *a}\n"), HasSubstr("too deeply or has too many values"));
   std::string wide = "l0: &l0 []\n";  // ten times the one before, and no value in any
   for (int i = 1; i < 12; ++i) {
     wide += fmt::format("l{}: &l{} [", i, i);
     for (int j = 0; j < 10; ++j) wide += fmt::format("*l{},", i - 1);
     wide += "]\n";
   }
-  EXPECT_THAT(refusal(wide), HasSubstr("too deep, or holds too much"));
+  EXPECT_THAT(refusal(wide), HasSubstr("too deeply or has too many values"));
 }
 
 TEST(Options, ParsesDurationsAndSizes) {
@@ -147,22 +147,22 @@ TEST(Options, HeadersMayBeInOneOption) {
   EXPECT_THAT(Refusal({{"http.headers", "X-A"}}), HasSubstr("http.headers: \"X-A\" is not a list"));
   EXPECT_THAT(Refusal({{"http.headers", "X-A: 'open"}}), HasSubstr("is not a list of headers"));
   EXPECT_THAT(Refusal({{"http.headers", "X-A: 'a' b"}}), HasSubstr("is not a list of headers"));
-  EXPECT_THAT(Refusal({{"http.headers", "X A: 1"}}), HasSubstr("not a header's name"));
+  EXPECT_THAT(Refusal({{"http.headers", "X A: 1"}}), HasSubstr("not a valid header name"));
   EXPECT_THAT(Refusal({{"http.headers", "X-A:1,x-a:2"}}), HasSubstr("twice"));
 }
 
 TEST(Options, HeadersCannotBeGivenInBothWays) {
   const std::string refusal = Refusal({{"http.headers", "X-A:1"}, {"http.headers.X-B", "2"}});
-  EXPECT_THAT(refusal, HasSubstr("http.headers and http.headers.X-B exclude each other"));
+  EXPECT_THAT(refusal, HasSubstr("http.headers and http.headers.X-B are mutually exclusive"));
   EXPECT_THAT(Refusal({{"target.type", "app-engine"},
                        {"app-engine.headers", "X-A:1"},
                        {"app-engine.headers.X-B", "2"}}),
-              HasSubstr("app-engine.headers and app-engine.headers.X-B exclude each other"));
+              HasSubstr("app-engine.headers and app-engine.headers.X-B are mutually exclusive"));
 }
 
 TEST(Options, EveryRefusalNamesTheKey) {
   EXPECT_THAT(Refusal({{"http.uri", "x"}}), HasSubstr("option http.uri: there is no such option"));
-  EXPECT_THAT(Refusal({{"http.method", "BREW"}}), HasSubstr("http.method: \"BREW\" is none of"));
+  EXPECT_THAT(Refusal({{"http.method", "BREW"}}), HasSubstr("http.method: \"BREW\" is not one of"));
   EXPECT_THAT(Refusal({{"sink.recovery.max-attempts", "0"}}),
               HasSubstr("sink.recovery.max-attempts"));
   EXPECT_THAT(Refusal({{"sink.recovery.max-backoff", "10us"}}),
@@ -190,7 +190,7 @@ TEST(Options, ABatchFitsInACheckpoint) {
 
 TEST(Options, KeysThatExcludeOrNeedEachOther) {
   EXPECT_THAT(Refusal({{"app-engine.service", "s"}}),
-              HasSubstr("does not belong to target.type http"));
+              HasSubstr("does not apply to target.type http"));
   EXPECT_THAT(Refusal({{"emulator-endpoint", "h:1"}, {"service-account-key-file", "k"}}),
               HasSubstr("service-account-key-file and emulator-endpoint are mutually exclusive"));
   EXPECT_THAT(Refusal({{"emulator-endpoint", "h:1"}, {"sink.channel-pool-size", "2"}}),
@@ -201,15 +201,15 @@ TEST(Options, KeysThatExcludeOrNeedEachOther) {
               HasSubstr("requires sink.delivery-guarantee"));
   EXPECT_THAT(Refusal({{"sink.delivery-guarantee", "exactly-once"}}), HasSubstr("checkpoint-dir"));
   EXPECT_THAT(Refusal({{"checkpoint-interval", "1s"}}),
-              HasSubstr("checkpoint-interval needs --checkpoint-dir"));
+              HasSubstr("checkpoint-interval requires --checkpoint-dir"));
   EXPECT_THAT(Refusal({{"sink.delivery-guarantee", "exactly-once"},
                        {"checkpoint-dir", "d"},
                        {"on-failure", "drop"}}),
-              HasSubstr("does not go with exactly-once"));
-  EXPECT_THAT(Refusal({{"http.oidc.audience", "a"}}), HasSubstr("needs http.oidc"));
+              HasSubstr("cannot be combined with exactly-once"));
+  EXPECT_THAT(Refusal({{"http.oidc.audience", "a"}}), HasSubstr("requires http.oidc"));
   EXPECT_THAT(Refusal({{"http.oidc.service-account-email", "a"},
                        {"http.oauth.service-account-email", "b"}}),
-              HasSubstr("exclude each other"));
+              HasSubstr("are mutually exclusive"));
   EXPECT_THAT(Refusal({{"endpoint", "h:1"},
                        {"tls", "true"},
                        {"tls-root-file", "roots.pem"},
@@ -242,14 +242,14 @@ TEST(Options, PubsubIsAtTheAddressOfTheQueueByDefault) {
     return std::string(Message(parse(more).status()));
   };
   EXPECT_THAT(refusal({{"emulator-endpoint", "h:1"}}), HasSubstr("pubsub.endpoint is required"));
-  EXPECT_THAT(refusal({{"from", "f.ndjson"}}), HasSubstr("goes with no other source"));
+  EXPECT_THAT(refusal({{"from", "f.ndjson"}}), HasSubstr("cannot be combined with other sources"));
   EXPECT_THAT(refusal({{"pubsub.tls", "true"}}), HasSubstr("pubsub.tls requires pubsub.endpoint"));
   EXPECT_THAT(refusal({{"pubsub.ack-deadline", "5s"}}), HasSubstr("between 10s and 10min"));
   EXPECT_THAT(refusal({{"from", "pubsub:orders"}}), HasSubstr("orders"));
-  EXPECT_THAT(Refusal({{"pubsub.endpoint", "h:1"}}), HasSubstr("pubsub.endpoint needs --from"));
+  EXPECT_THAT(Refusal({{"pubsub.endpoint", "h:1"}}), HasSubstr("pubsub.endpoint requires --from"));
 }
 
-TEST(Options, ThoseOfKafkaActOrAreRefused) {
+TEST(Options, KafkaOptionsWithoutEffectAreRefused) {
   const auto refusal = [](const GivenOptions& more) {
     GivenOptions given = Least();
     given.front().second = "kafka:orders";
@@ -259,20 +259,21 @@ TEST(Options, ThoseOfKafkaActOrAreRefused) {
   const GivenOptions::value_type brokers = {"kafka.brokers", "a:1,b:2"};
   const GivenOptions::value_type stop = {"kafka.stop-at-end", "true"};
   EXPECT_EQ(refusal({brokers, stop}), "");
-  EXPECT_THAT(refusal({}), HasSubstr("--kafka.brokers is needed"));
+  EXPECT_THAT(refusal({}), HasSubstr("--kafka.brokers is required"));
   EXPECT_THAT(refusal({{"kafka.brokers", "a"}}), HasSubstr("not HOST:PORT"));
-  EXPECT_THAT(refusal({brokers, {"from", "f"}}), HasSubstr("no other source"));
+  EXPECT_THAT(refusal({brokers, {"from", "f"}}), HasSubstr("other sources"));
   EXPECT_THAT(refusal({brokers, {"kafka.skip-deleted", "true"}}), HasSubstr("--checkpoint-dir"));
   EXPECT_THAT(refusal({brokers, stop, {"kafka.start-at", "latest"}}), HasSubstr("no run would"));
-  EXPECT_THAT(refusal({brokers, stop, {"kafka.discovery-interval", "1s"}}), HasSubstr("not go"));
-  EXPECT_THAT(Refusal({brokers}), HasSubstr("needs --from kafka:TOPIC"));
+  EXPECT_THAT(refusal({brokers, stop, {"kafka.discovery-interval", "1s"}}),
+              HasSubstr("cannot be combined"));
+  EXPECT_THAT(Refusal({brokers}), HasSubstr("requires --from kafka:TOPIC"));
   EXPECT_THAT(Refusal({{"from", "kafka://a:1/t"}}), HasSubstr("write kafka:TOPIC"));
 }
 
 TEST(Options, ADeadLetterTopicNeedsItsPolicy) {
   const GivenOptions topic = {{"dead-letter-topic", "projects/p/topics/dead"}};
   EXPECT_THAT(Refusal(topic), HasSubstr("dead-letter-topic and on-failure"));
-  EXPECT_THAT(Refusal({{"on-failure", "dead-letter-topic"}}), HasSubstr("need each other"));
+  EXPECT_THAT(Refusal({{"on-failure", "dead-letter-topic"}}), HasSubstr("must be used together"));
   EXPECT_THAT(Refusal({{"dead-letter-topic", "dead"}}), HasSubstr("option dead-letter-topic"));
   EXPECT_EQ(Refusal({topic[0], {"on-failure", "dead-letter-topic"}, {"pubsub.endpoint", "h:1"}}),
             "");

@@ -58,15 +58,16 @@ class Checker {
     for (const std::string_view each : {kHttpHeaders, kAppEngineHeaders}) {
       const std::string_view packed = each.substr(0, each.size() - 1);
       if (!Has(each) || !HasExactly(packed)) continue;
-      return InvalidArgument("{} and {} exclude each other: use one way to give headers", packed,
+      return InvalidArgument("{} and {} are mutually exclusive: set the headers in one way", packed,
                              FirstWith(each));
     }
     return {};
   }
 
   Status CheckSourceAndQueue() const {
-    if (options_.from.empty()) return InvalidArgument("--from is needed: the records to read");
-    if (options_.queue.empty()) return InvalidArgument("--queue is needed: where the tasks go");
+    if (options_.from.empty()) return InvalidArgument("--from is required: the records to read");
+    if (options_.queue.empty())
+      return InvalidArgument("--queue is required: the queue to create tasks in");
     return QueueName::Parse(options_.queue).status();
   }
 
@@ -101,16 +102,18 @@ class Checker {
 
   Status CheckMessages() const {
     if (!options_.subscription.empty() && options_.from.size() > 1) {
-      return InvalidArgument("from {} goes with no other source: its messages have no end",
-                             options_.subscription);
+      return InvalidArgument(
+          "from {} cannot be combined with other sources: a subscription has no end",
+          options_.subscription);
     }
     for (const auto& [key, value] : given_) {
       if (!key.starts_with(kMessages)) continue;
       if (!UsesMessages()) {
-        return InvalidArgument("{} needs --from pubsub:SUBSCRIPTION or a dead-letter-topic", key);
+        return InvalidArgument("{} requires --from pubsub:SUBSCRIPTION or a dead-letter-topic",
+                               key);
       }
       if (options_.subscription.empty() && !IsEndpointKey(key)) {
-        return InvalidArgument("{} needs --from pubsub:SUBSCRIPTION", key);
+        return InvalidArgument("{} requires --from pubsub:SUBSCRIPTION", key);
       }
     }
     return {};
@@ -120,23 +123,23 @@ class Checker {
     const KafkaOptions& kafka = options_.kafka;
     if (kafka.topic.empty()) {
       if (!Has("kafka.")) return {};
-      return InvalidArgument("{} needs --from kafka:TOPIC", FirstWith("kafka."));
+      return InvalidArgument("{} requires --from kafka:TOPIC", FirstWith("kafka."));
     }
     if (options_.from.size() > 1)
-      return InvalidArgument("from kafka:{} goes with no other source", kafka.topic);
+      return InvalidArgument("from kafka:{} cannot be combined with other sources", kafka.topic);
     if (kafka.brokers.empty())
-      return InvalidArgument("--kafka.brokers is needed: where the topic is");
+      return InvalidArgument("--kafka.brokers is required: the brokers of the topic");
     if (kafka.stops_at_end && Has("kafka.discovery-interval")) {
       return InvalidArgument(
-          "kafka.discovery-interval does not go with kafka.stop-at-end, which reads no new "
+          "kafka.discovery-interval cannot be combined with kafka.stop-at-end, which ignores new "
           "partitions");
     }
     if (!options_.checkpoint_dir.empty()) return {};
-    if (kafka.skips_deleted) return InvalidArgument("kafka.skip-deleted needs --checkpoint-dir");
+    if (kafka.skips_deleted) return InvalidArgument("kafka.skip-deleted requires --checkpoint-dir");
     if (kafka.starts_at_latest && kafka.stops_at_end) {
       return InvalidArgument(
-          "kafka.start-at latest with kafka.stop-at-end needs --checkpoint-dir: no run would read "
-          "anything");
+          "kafka.start-at latest with kafka.stop-at-end requires --checkpoint-dir: no run would "
+          "read anything");
     }
     return {};
   }
@@ -145,23 +148,23 @@ class Checker {
     const MappingOptions& m = options_.mapping;
     const std::string other = FirstWith(m.is_app_engine ? "http." : "app-engine.");
     if (!other.empty()) {
-      return InvalidArgument("{} does not belong to target.type {}", other,
+      return InvalidArgument("{} does not apply to target.type {}", other,
                              m.is_app_engine ? "app-engine" : "http");
     }
     if (m.url.empty()) {
-      return InvalidArgument("--{} is needed",
+      return InvalidArgument("--{} is required",
                              m.is_app_engine ? "app-engine.relative-uri" : "http.url");
     }
     if (!m.oidc_email.empty() && !m.oauth_email.empty()) {
       return InvalidArgument(
-          "http.oidc.service-account-email and http.oauth.service-account-email exclude each "
-          "other");
+          "http.oidc.service-account-email and http.oauth.service-account-email are mutually "
+          "exclusive");
     }
     if (!m.oidc_audience.empty() && m.oidc_email.empty()) {
-      return InvalidArgument("http.oidc.audience needs http.oidc.service-account-email");
+      return InvalidArgument("http.oidc.audience requires http.oidc.service-account-email");
     }
     if (!m.oauth_scope.empty() && m.oauth_email.empty()) {
-      return InvalidArgument("http.oauth.scope needs http.oauth.service-account-email");
+      return InvalidArgument("http.oauth.scope requires http.oauth.service-account-email");
     }
     for (const auto& [key, value] : given_) {
       if ((key.starts_with("http.o")) && IsBlank(value)) return InvalidArgument("{} is blank", key);
@@ -172,10 +175,10 @@ class Checker {
   Status CheckBody() const {
     const MappingOptions& m = options_.mapping;
     if ((m.body_format == "template") != Has("body.template")) {
-      return InvalidArgument("body.template and body.format template need each other");
+      return InvalidArgument("body.template and body.format template must be used together");
     }
     if ((m.body_format == "raw") != Has("body.field")) {
-      return InvalidArgument("body.field and body.format raw need each other");
+      return InvalidArgument("body.field and body.format raw must be used together");
     }
     return {};
   }
@@ -189,14 +192,15 @@ class Checker {
     }
     if (Has("checkpoint-interval") && options_.checkpoint_dir.empty()) {
       return InvalidArgument(
-          "checkpoint-interval needs --checkpoint-dir: without it there are no checkpoints");
+          "checkpoint-interval requires --checkpoint-dir: without it there are no checkpoints");
     }
     if (is_staged && options_.checkpoint_dir.empty()) {
       return InvalidArgument("{} exactly-once requires --checkpoint-dir", guarantee);
     }
     if (is_staged && options_.failure_policy != "fail") {
-      return InvalidArgument("on-failure {} does not go with exactly-once, which takes fail only",
-                             options_.failure_policy);
+      return InvalidArgument(
+          "on-failure {} cannot be combined with exactly-once, which requires fail",
+          options_.failure_policy);
     }
     if (!options_.has_startup_guard && !is_staged && options_.failure_policy == "fail") {
       return InvalidArgument(
@@ -205,11 +209,13 @@ class Checker {
           sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard));
     }
     if ((options_.failure_policy == "dead-letter-file") != !options_.dead_letter_file.empty()) {
-      return InvalidArgument("dead-letter-file and on-failure dead-letter-file need each other");
+      return InvalidArgument(
+          "dead-letter-file and on-failure dead-letter-file must be used together");
     }
     if ((options_.failure_policy == "dead-letter-topic") !=
         options_.dead_letter_topic.has_value()) {
-      return InvalidArgument("dead-letter-topic and on-failure dead-letter-topic need each other");
+      return InvalidArgument(
+          "dead-letter-topic and on-failure dead-letter-topic must be used together");
     }
     return {};
   }
@@ -233,8 +239,7 @@ Status CheckRules(const GivenOptions& given, const RunnerOptions& options) {
   if (has_token && mapping.url.starts_with("http://") && sink::UsesGoogle(settings)) {
     return InvalidArgument(
         "http.url must begin with https://: Google's Cloud Tasks refuses an OIDC or OAuth token "
-        "for "
-        "an http:// URL");
+        "for an http:// URL");
   }
   return {};
 }

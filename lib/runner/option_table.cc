@@ -31,7 +31,7 @@ auto ToMapping(Parse parse, Member member) {
 }
 StatusOr<std::string> ParseRoutingPart(std::string_view value) {
   if (IsRoutingPart(value)) return std::string(value);
-  return InvalidArgument("\"{}\": allowed are at most {} characters: {}", value,
+  return InvalidArgument("\"{}\": must have at most {} characters from: {}", value,
                          kRoutingPartBytesMax, kRoutingPartCharacters);
 }
 
@@ -39,14 +39,14 @@ auto DurationFrom(Duration min) {
   return [min](std::string_view value) -> StatusOr<Duration> {
     SLUICE_ASSIGN_OR_RETURN(const Duration duration, ParseDuration(value));
     if (duration >= min) return duration;
-    return InvalidArgument("\"{}\" is below the least of {}", value, absl::FormatDuration(min));
+    return InvalidArgument("\"{}\" is below the minimum of {}", value, absl::FormatDuration(min));
   };
 }
 
 auto OneOf(std::vector<std::string> allowed) {
   return [allowed = std::move(allowed)](std::string_view value) -> StatusOr<std::string> {
     if (std::ranges::find(allowed, value) != allowed.end()) return std::string(value);
-    return InvalidArgument("\"{}\" is none of {}", value, fmt::join(allowed, ", "));
+    return InvalidArgument("\"{}\" is not one of {}", value, fmt::join(allowed, ", "));
   };
 }
 
@@ -87,18 +87,18 @@ StatusOr<Duration> ParseAckDeadline(std::string_view value) {
 StatusOr<std::int64_t> ParseMessagesMax(std::string_view value) {
   const auto number = ParseNumber<std::int64_t>(value);
   if (number && *number >= 1) return *number;
-  return InvalidArgument("\"{}\" is not a whole number above 0", value);
+  return InvalidArgument("\"{}\" is not a positive integer", value);
 }
 
 /// At least one byte.
 StatusOr<std::int64_t> ParseSize(std::string_view value) {
   SLUICE_ASSIGN_OR_RETURN(const std::int64_t bytes, ParseMemorySize(value));
   if (bytes >= 1) return bytes;
-  return InvalidArgument("\"{}\" is below the least of 1 byte", value);
+  return InvalidArgument("\"{}\" is below the minimum of 1 byte", value);
 }
 
 Status AddHeader(std::string_view name, std::string_view value, RunnerOptions* options) {
-  if (!IsValidHeaderName(name)) return InvalidArgument("\"{}\" is not a header's name", name);
+  if (!IsValidHeaderName(name)) return InvalidArgument("\"{}\" is not a valid header name", name);
   for (const auto& [known, ignored] : options->mapping.headers) {
     if (IsSameHeader(known, name)) return InvalidArgument("the header {} is given twice", name);
   }
@@ -149,7 +149,7 @@ std::vector<Option> PubSubOptions() {
 std::vector<Option> CheckpointAndFailureOptions() {
   using R = RunnerOptions;
   return {
-      {"checkpoint-dir", kValue, "DIR", "Where progress is kept; needed for exactly-once",
+      {"checkpoint-dir", kValue, "DIR", "Directory of checkpoints; required for exactly-once",
        StoreIn(AnyText, &R::checkpoint_dir)},
       {"checkpoint-interval", kValue, "TIME", "Time between checkpoints",
        StoreIn(DurationFrom(absl::Milliseconds(10)), &R::checkpoint_interval), "10s"},
@@ -157,9 +157,9 @@ std::vector<Option> CheckpointAndFailureOptions() {
        "fail; at-least-once: drop, dead-letter-file, dead-letter-topic",
        StoreIn(OneOf({"fail", "drop", "dead-letter-file", "dead-letter-topic"}),
                &R::failure_policy)},
-      {"dead-letter-file", kValue, "FILE", "Where records go that cannot become tasks",
+      {"dead-letter-file", kValue, "FILE", "File for records that cannot become tasks",
        StoreIn(AnyText, &R::dead_letter_file)},
-      {"dead-letter-topic", kValue, "NAME", "projects/P/topics/T; the same, as messages",
+      {"dead-letter-topic", kValue, "NAME", "Topic for these records: projects/P/topics/T",
        StoreIn(TopicName::Parse, &R::dead_letter_topic)},
   };
 }
@@ -168,17 +168,17 @@ std::vector<Option> KafkaSourceOptions() {
   using R = RunnerOptions;
   using K = KafkaOptions;
   return {
-      {"kafka.brokers", kValue, "HOST:PORT,...", "Where the Kafka topic is",
+      {"kafka.brokers", kValue, "HOST:PORT,...", "Brokers of the Kafka topic",
        StoreIn(kafka::ParseBrokers, &R::kafka, &K::brokers)},
       {"kafka.properties-file", kValue, "FILE", "TLS and SASL, as properties of librdkafka",
        StoreIn(AnyText, &R::kafka, &K::properties_file)},
       {"kafka.start-at", kValue, "PLACE", "Without a checkpoint: earliest or latest",
        StoreIn(IsSecondOf("earliest", "latest"), &R::kafka, &K::starts_at_latest), "earliest"},
-      {"kafka.stop-at-end", kSwitch, "", "End after the records that the topic has at the start",
+      {"kafka.stop-at-end", kSwitch, "", "Stop at the end offsets that the topic has at startup",
        StoreIn(ParseBool, &R::kafka, &K::stops_at_end)},
-      {"kafka.skip-deleted", kSwitch, "", "Start although unread records were deleted",
+      {"kafka.skip-deleted", kSwitch, "", "Start even if unread records were deleted",
        StoreIn(ParseBool, &R::kafka, &K::skips_deleted)},
-      {"kafka.discovery-interval", kValue, "TIME", "Time between looks for new partitions",
+      {"kafka.discovery-interval", kValue, "TIME", "Time between checks for new partitions",
        StoreIn(DurationFrom(absl::Milliseconds(100)), &R::kafka, &K::discovery_interval), "30s"},
   };
 }
@@ -188,12 +188,10 @@ std::vector<Option> TargetOptions() {
   return {
       {"target.type", kValue, "TYPE", "http or app-engine",
        ToMapping(IsSecondOf("http", "app-engine"), &M::is_app_engine)},
-      {"http.url", kValue, "TEMPLATE", "Where the task's request goes",
-       ToMapping(AnyText, &M::url)},
+      {"http.url", kValue, "TEMPLATE", "URL of the task's request", ToMapping(AnyText, &M::url)},
       {"http.method", kValue, "METHOD", "POST, GET, HEAD, PUT, DELETE, PATCH or OPTIONS",
        ToMapping(Method(), &M::method)},
-      {"http.headers", kValue, "K:V,...", "Headers in one text, values TEMPLATEs; or one by one",
-       SetHeaders},
+      {"http.headers", kValue, "K:V,...", "All headers; the values are TEMPLATEs", SetHeaders},
       {"http.oidc.service-account-email", kValue, "EMAIL", "Send an OIDC token of this account",
        ToMapping(AnyText, &M::oidc_email)},
       {"http.oidc.audience", kValue, "TEXT", "Audience of the OIDC token",
@@ -204,14 +202,17 @@ std::vector<Option> TargetOptions() {
        ToMapping(AnyText, &M::oauth_scope)},
       {"app-engine.relative-uri", kValue, "TEMPLATE", "Path and query of the request",
        ToMapping(AnyText, &M::url)},
-      {"app-engine.method", kValue, "METHOD", "As http.method", ToMapping(Method(), &M::method)},
-      {"app-engine.headers", kValue, "K:V,...", "As http.headers", SetHeaders},
-      {"app-engine.service", kValue, "NAME", "Routing", ToMapping(ParseRoutingPart, &M::service)},
-      {"app-engine.version", kValue, "NAME", "Routing", ToMapping(ParseRoutingPart, &M::version)},
-      {"app-engine.instance", kValue, "NAME", "Routing", ToMapping(ParseRoutingPart, &M::instance)},
+      {"app-engine.method", kValue, "METHOD", "Like http.method", ToMapping(Method(), &M::method)},
+      {"app-engine.headers", kValue, "K:V,...", "Like http.headers", SetHeaders},
+      {"app-engine.service", kValue, "NAME", "Service to route to",
+       ToMapping(ParseRoutingPart, &M::service)},
+      {"app-engine.version", kValue, "NAME", "Version to route to",
+       ToMapping(ParseRoutingPart, &M::version)},
+      {"app-engine.instance", kValue, "NAME", "Instance to route to",
+       ToMapping(ParseRoutingPart, &M::instance)},
       {"schedule-time", kValue, "TEMPLATE", "RFC 3339, or seconds since 1970",
        ToMapping(AnyText, &M::schedule_time)},
-      {"task-id", kValue, "TEMPLATE", "Key of the logical task; its digest is the task's name",
+      {"task-id", kValue, "TEMPLATE", "Deduplication key; its digest becomes the task's name",
        ToMapping(AnyText, &M::task_id)},
       {"body.format", kValue, "FORMAT", "record, template, form-urlencoded or raw",
        ToMapping(OneOf({"record", "template", "form-urlencoded", "raw"}), &M::body_format)},

@@ -63,7 +63,7 @@ std::optional<std::string> TakeItem(std::string_view* rest) {
   rest->remove_prefix(comma == std::string_view::npos ? rest->size() : comma + 1);
   Trim(&plain);
   if (!quoted) return std::string(plain);
-  return plain.empty() ? quoted : std::nullopt;  // text behind the closing quote
+  return plain.empty() ? quoted : std::nullopt;  // text after the closing quote
 }
 
 }  // namespace

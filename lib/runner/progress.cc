@@ -33,16 +33,16 @@ std::string ProgressText(const ProgressStats& stats) {
   };
   add(stats.blank_lines, "blank lines");
   add(stats.tombstones, "tombstones");
-  add(stats.repeated, "that came again");
-  add(stats.expired_dropped, "owed too long and dropped");
-  add(stats.expired_assumed, "owed too long and taken as created");
-  add(stats.expired_created, "owed too long and sent all the same");
-  add(stats.failed, "that failed for good");
-  add(stats.held, "refused and held");
-  add(stats.known, "tasks known by name");
+  add(stats.duplicates, "duplicate messages");
+  add(stats.expired_dropped, "expired and dropped");
+  add(stats.expired_assumed, "expired and assumed committed");
+  add(stats.expired_created, "expired and created anyway");
+  add(stats.failed, "failed permanently");
+  add(stats.held, "held by the startup guard");
+  add(stats.existing, "tasks already existed");
   std::string text =
       fmt::format("{} records, {}{} tasks created, {} records/s, {} failed attempts", stats.records,
-                  rare, stats.tasks, RateText(stats.records_per_second), stats.retries);
+                  rare, stats.tasks, RateText(stats.records_per_second), stats.failed_attempts);
   if (stats.checkpoint_age_seconds) {
     text += fmt::format(", checkpoint {:.1f} s old", *stats.checkpoint_age_seconds);
   }
@@ -66,8 +66,8 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
   }
   std::string text;
   for (const auto& [queue, counts] : queues) {
-    text += fmt::format("{}: {} tasks sent, {} failed for good\n", Printable(queue), counts.sends,
-                        counts.errors);
+    text += fmt::format("{}: {} tasks sent, {} failed permanently\n", Printable(queue),
+                        counts.sends, counts.errors);
   }
   return text;
 }
@@ -80,7 +80,7 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   shown.records = stats.records;
   shown.blank_lines = stats.blank_lines;
   shown.tombstones = stats.tombstones;
-  shown.repeated = stats.repeated;
+  shown.duplicates = stats.duplicates;
   const auto sample = [this](std::string_view name) { return metrics_->Sample(name).value_or(0); };
   shown.expired_dropped = sample("committer.expiredEnvelopesDropped");
   shown.expired_assumed = sample("committer.expiredEnvelopesAssumedCommitted");
@@ -96,10 +96,10 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   }
   shown.failed = sample("writer.numRecordsSendErrors");
   shown.held = sample("writer.heldTasks");
-  shown.known = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
+  shown.existing = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
   shown.tasks = sample(kTasksCreated);
   for (const auto& [name, value] : metrics_->SampleAll()) {
-    if (name.find("errorClass.") != std::string::npos) shown.retries += value;
+    if (name.find("errorClass.") != std::string::npos) shown.failed_attempts += value;
   }
   std::string text = ProgressText(shown);
   if (is_terminal_ && !is_last) {

@@ -21,21 +21,21 @@ namespace sluice::runner {
 /// Clears the progress line of a terminal before other output.
 inline constexpr std::string_view kClearLine = "\r\x1b[K";
 
-/// The content of a progress line.
+/// The content of a progress line. The counts from `blank_lines` to `existing` are omitted if zero.
 struct ProgressStats {
   std::uint64_t records = 0;
-  std::uint64_t blank_lines = 0;  // shown when there are any
+  std::uint64_t blank_lines = 0;
   std::uint64_t tombstones = 0;
-  std::uint64_t repeated = 0;  // as well
+  std::uint64_t duplicates = 0;  // redelivered messages
   // Tasks of an earlier run that expired before they were created, by the applied policy.
   std::int64_t expired_dropped = 0;
   std::int64_t expired_assumed = 0;
   std::int64_t expired_created = 0;
-  std::int64_t failed = 0;  // records that `on-failure` applied to
-  std::int64_t held = 0;    // refused records that the startup guard holds
-  std::int64_t known = 0;   // tasks that already existed under their names
-  std::int64_t tasks = 0;   // created by the service
-  std::int64_t retries = 0;
+  std::int64_t failed = 0;    // records that `on-failure` applied to
+  std::int64_t held = 0;      // refused records that the startup guard holds
+  std::int64_t existing = 0;  // tasks that already existed under their names
+  std::int64_t tasks = 0;     // created by the service
+  std::int64_t failed_attempts = 0;
   double records_per_second = 0;
   std::optional<double> checkpoint_age_seconds;  // of the newest checkpoint of this run
 };

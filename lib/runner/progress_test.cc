@@ -14,10 +14,11 @@ TEST(Progress, ShowsOnlyCountsAboveZero) {
   EXPECT_THAT(ProgressText({.records = 7}), Not(HasSubstr("blank")));
   EXPECT_THAT(ProgressText({.records = 7, .blank_lines = 2}),
               HasSubstr("7 records, 2 blank lines,"));
-  EXPECT_THAT(ProgressText({.records = 7, .repeated = 3}), HasSubstr("7 records, 3 that came ag"));
-  EXPECT_THAT(ProgressText({.expired_dropped = 4}), HasSubstr("4 owed too long and dropped"));
-  EXPECT_THAT(ProgressText({.expired_assumed = 4}), HasSubstr("4 owed too long and taken as"));
-  EXPECT_THAT(ProgressText({.expired_created = 4}), HasSubstr("4 owed too long and sent"));
+  EXPECT_THAT(ProgressText({.records = 7, .duplicates = 3}),
+              HasSubstr("7 records, 3 duplicate messages"));
+  EXPECT_THAT(ProgressText({.expired_dropped = 4}), HasSubstr("4 expired and dropped"));
+  EXPECT_THAT(ProgressText({.expired_assumed = 4}), HasSubstr("4 expired and assumed committed"));
+  EXPECT_THAT(ProgressText({.expired_created = 4}), HasSubstr("4 expired and created anyway"));
   EXPECT_THAT(ProgressText({}), Not(HasSubstr("checkpoint")));
   EXPECT_THAT(ProgressText({.checkpoint_age_seconds = 1.25}), HasSubstr("checkpoint 1.2 s old"));
 }
@@ -41,7 +42,7 @@ TEST(Progress, UpdatesOneLineOnATerminalAndWritesAllLinesToAFile) {
     std::fclose(file);
     return text;
   };
-  const std::string line = "7 records, 2 that failed for good, 0 tasks created, ";
+  const std::string line = "7 records, 2 failed permanently, 0 tasks created, ";
   const std::string rate = " records/s, 0 failed attempts";
   EXPECT_EQ(shown(false), line + "0.66" + rate + "\n" + line + "0.66" + rate + "\n");
   const std::string begin = std::string(kClearLine) + "\x1b[?7l" + line;
@@ -79,8 +80,8 @@ TEST(Progress, WritesALineForEachCountedQueue) {
   group->Group("projects/p/locations/l/queues/a")->GetCounter("sendErrors").Add(1);
   group->Group("projects/p/locations/l/queues/b.c")->GetCounter("recordsSend").Add(2);
   EXPECT_EQ(QueuesText(metrics),
-            "projects/p/locations/l/queues/a: 3 tasks sent, 1 failed for good\n"
-            "projects/p/locations/l/queues/b.c: 2 tasks sent, 0 failed for good\n");
+            "projects/p/locations/l/queues/a: 3 tasks sent, 1 failed permanently\n"
+            "projects/p/locations/l/queues/b.c: 2 tasks sent, 0 failed permanently\n");
 }
 
 }  // namespace

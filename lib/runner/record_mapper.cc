@@ -34,7 +34,7 @@ Status CheckUrlText(std::string_view key, std::string_view url) {
   if (!IsUtf8(url)) return InvalidArgument("{} gives a URL that is not UTF-8", key);
   const std::size_t length = EncodedLength(url);
   if (length <= kUrlLengthMax) return {};
-  return InvalidArgument("{} gives a URL of {} characters when encoded; allowed are {}", key,
+  return InvalidArgument("{} gives a URL of {} characters when encoded; the limit is {}", key,
                          length, kUrlLengthMax);
 }
 
@@ -45,9 +45,9 @@ Status CheckUrl(std::string_view url) {
   }
   if (rest.empty()) {
     return InvalidArgument(
-        "http.url does not give an absolute URL that begins http:// or https://");
+        "http.url does not give an absolute URL that begins with http:// or https://");
   }
-  if (!sink::HasHost(url)) return InvalidArgument("http.url gives a URL that names no host");
+  if (!sink::HasHost(url)) return InvalidArgument("http.url gives a URL without a host");
   const auto is_odd = [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == 127; };
   if (std::ranges::any_of(url, is_odd) || HasControlCharacter(url)) {
     return InvalidArgument("http.url gives a URL with a space or a control character");
@@ -82,8 +82,9 @@ Status CheckHeaderValue(std::string_view name, std::string_view value) {
 
 Status CheckHeaderBytes(std::size_t bytes) {
   if (bytes < kHeaderBytesMax) return {};
-  return InvalidArgument("the headers have {} bytes, names and values; they must stay below {}",
-                         bytes, kHeaderBytesMax);
+  return InvalidArgument(
+      "the names and values of the headers have {} bytes; they must have fewer than {}", bytes,
+      kHeaderBytesMax);
 }
 
 /// The range of a protobuf Timestamp. Milliseconds given as seconds, and "infinite-future", are
@@ -94,8 +95,8 @@ StatusOr<Time> ParseScheduleTime(const std::string& text) {
   if (const auto seconds = ParseNumber<std::int64_t>(text)) {
     if (IsTimestamp(*seconds)) return absl::FromUnixSeconds(*seconds);
     return InvalidArgument(
-        "schedule-time gives {} s since 1970, which is not between the years 1 and 9999; seconds "
-        "are wanted",
+        "schedule-time gives {} s since 1970, which is not between the years 1 and 9999; the unit "
+        "must be seconds",
         *seconds);
   }
   Time time;
@@ -118,7 +119,7 @@ Status AddFormType(MappingOptions* options) {
   for (auto& [name, value] : options->headers) {
     if (!IsSameHeader(name, kContentType)) continue;
     if (!IsSameHeader(Trimmed(value), kFormContentType)) {
-      return InvalidArgument("body.format form-urlencoded has the Content-Type {}, not another",
+      return InvalidArgument("body.format form-urlencoded requires the Content-Type {}",
                              kFormContentType);
     }
     value = kFormContentType;

@@ -127,7 +127,7 @@ TEST(RecordMapper, HeadersStayBelow80KiB) {
   options.headers = {{"X-A", "${id}"}, {"X-B", "1"}};
   EXPECT_TRUE(map(80 * 1024 - 8).ok());
   EXPECT_THAT(std::string(Message(map(80 * 1024 - 7))),
-              HasSubstr("81920 bytes, names and values; they must stay below 81920"));
+              HasSubstr("81920 bytes; they must have fewer than 81920"));
   options.headers = {{"X-A", std::string(80 * 1024 - 3, 'x')}};
   EXPECT_FALSE(RecordMapper::Make(options).ok());
 }

@@ -76,14 +76,14 @@ class RecordSource {
 
   /// The position after the last returned record.
   [[nodiscard]] virtual SourcePosition position() = 0;
-  /// Gives back the record that begins at `begin`, which was not processed. The position of a file
+  /// Returns the unprocessed record at `begin` to the source. The position of a file
   /// moves back before it, so that a later run reads it again; a message is redelivered. Nothing is
   /// read after this.
   virtual void Return(const SourcePosition& begin) = 0;
   [[nodiscard]] virtual std::uint64_t blank_lines() const { return 0; }
   [[nodiscard]] virtual std::uint64_t tombstones() const { return 0; }
   /// The number of redelivered records, which are not returned again.
-  [[nodiscard]] virtual std::uint64_t repeated() const { return 0; }
+  [[nodiscard]] virtual std::uint64_t duplicates() const { return 0; }
 
   /// Reports that all records up to `position`, which this source returned, are processed durably:
   /// they are tasks or need not become tasks.

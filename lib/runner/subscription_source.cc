@@ -10,9 +10,9 @@ namespace {
 using google::pubsub::v1::PubsubMessage;
 
 // How long a run waits at its end for the results of acknowledgements.
-constexpr Duration kCloseLimit = absl::Seconds(10);
+constexpr Duration kCloseTimeout = absl::Seconds(10);
 // The same after a failure, where the only cost of a shorter wait is a later redelivery.
-constexpr Duration kFailedLimit = absl::Seconds(2);
+constexpr Duration kCloseTimeoutAfterFailure = absl::Seconds(2);
 
 Time PublishTimeOf(const PubsubMessage& message) {
   return absl::FromUnixSeconds(message.publish_time().seconds()) +
@@ -31,7 +31,6 @@ std::shared_ptr<const MessageMetadata> MetadataOf(PubsubMessage* message) {
   return metadata;
 }
 
-/// Whether retries are pointless.
 bool IsPermanent(const Status& status) {
   return absl::IsNotFound(status) || absl::IsPermissionDenied(status) ||
          absl::IsUnauthenticated(status) || absl::IsInvalidArgument(status) ||
@@ -47,7 +46,7 @@ StatusOr<std::unique_ptr<SubscriptionSource>> SubscriptionSource::Make(
   return source;
 }
 
-SubscriptionSource::~SubscriptionSource() { End(kFailedLimit); }
+SubscriptionSource::~SubscriptionSource() { End(kCloseTimeoutAfterFailure); }
 
 Status SubscriptionSource::Seek(const SourcePosition& position) {
   SLUICE_ASSIGN_OR_RETURN(taken_, TakenMessages::Decode(position.held));
@@ -60,7 +59,7 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
     subscriber_ = std::make_unique<gcp::Subscriber>(pool_, options_.subscriber);
   }
   for (;;) {
-    ReadAnswers();
+    ProcessAckResults();
     SLUICE_RETURN_IF_ERROR(error_);
     SLUICE_ASSIGN_OR_RETURN(std::optional<gcp::Delivery> delivery, subscriber_->Next(timeout));
     if (!delivery) return Outcome::kNotYet;
@@ -70,7 +69,7 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
     // The subscriber suppresses redeliveries of messages that are still held, so this one was
     // settled.
     if (!taken_.Add(key)) {
-      ++repeated_;
+      ++duplicates_;
       Acknowledge(delivery->lease, std::move(key));
       continue;
     }
@@ -89,7 +88,7 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
 }
 
 SourcePosition SubscriptionSource::position() {
-  ReadAnswers();
+  ProcessAckResults();
   return {.source = 0, .offset = number_, .line = number_, .held = taken_.Encode(clock_.Now())};
 }
 
@@ -125,19 +124,19 @@ bool SubscriptionSource::is_full() const {
 }
 
 void SubscriptionSource::Acknowledge(std::uint64_t lease, MessageKey key) {
-  subscriber_->Acknowledge(lease, [answers = answers_, key = std::move(key)](Status status) {
-    const env::MutexLock lock(answers->mutex);
-    answers->list.emplace_back(key, std::move(status));
+  subscriber_->Acknowledge(lease, [results = ack_results_, key = std::move(key)](Status status) {
+    const env::MutexLock lock(results->mutex);
+    results->list.emplace_back(key, std::move(status));
   });
 }
 
-void SubscriptionSource::ReadAnswers() {
-  std::vector<std::pair<MessageKey, Status>> answers;
+void SubscriptionSource::ProcessAckResults() {
+  std::vector<std::pair<MessageKey, Status>> results;
   {
-    const env::MutexLock lock(answers_->mutex);
-    answers.swap(answers_->list);
+    const env::MutexLock lock(ack_results_->mutex);
+    results.swap(ack_results_->list);
   }
-  for (const auto& [key, status] : answers) {
+  for (const auto& [key, status] : results) {
     // A message whose acknowledgement failed is redelivered and recognized then.
     if (status.ok()) taken_.Remove(key);
     if (IsPermanent(status) && error_.ok()) {
@@ -150,10 +149,10 @@ void SubscriptionSource::ReadAnswers() {
   const std::optional<bool> is_exactly_once = subscriber_->is_exactly_once();
   has_checked_guarantee_ = is_exactly_once.has_value();
   if (is_exactly_once == false && options_.subscriber.warn) {
-    options_.subscriber.warn(
-        fmt::format("{} is without exactly-once delivery: a message that it sends again after its "
-                    "acknowledgement is one task only as long as the queue keeps the task's name",
-                    options_.subscriber.subscription));
+    options_.subscriber.warn(fmt::format(
+        "{} does not have exactly-once delivery: a message that is redelivered after its "
+        "acknowledgement is deduplicated only as long as the queue keeps the task's name",
+        options_.subscriber.subscription));
   }
 }
 
@@ -162,20 +161,19 @@ void SubscriptionSource::Stop() {
 }
 
 Status SubscriptionSource::Close() {
-  End(kCloseLimit);
+  End(kCloseTimeout);
   return error_;
 }
 
-void SubscriptionSource::End(Duration limit) {
+void SubscriptionSource::End(Duration timeout) {
   if (subscriber_ == nullptr) return;
-  const std::size_t open = subscriber_->Close(limit);
+  const std::size_t open = subscriber_->Close(timeout);
   if (open > 0 && options_.subscriber.warn) {
     options_.subscriber.warn(
-        fmt::format("{}: {} acknowledgements had no answer; their messages "
-                    "may come again",
+        fmt::format("{}: {} acknowledgements were not confirmed; their messages may be redelivered",
                     options_.subscriber.subscription, open));
   }
-  ReadAnswers();
+  ProcessAckResults();
   subscriber_.reset();
 }
 

@@ -44,7 +44,7 @@ class SubscriptionSource final : public RecordSource {
   StatusOr<Outcome> Next(Duration timeout, Record* record) override;
   [[nodiscard]] SourcePosition position() override;
   void Return(const SourcePosition& begin) override;
-  [[nodiscard]] std::uint64_t repeated() const override { return repeated_; }
+  [[nodiscard]] std::uint64_t duplicates() const override { return duplicates_; }
   void Settle(const SourcePosition& position) override;
   [[nodiscard]] Unsettled unsettled() const override;
   [[nodiscard]] bool is_full() const override;
@@ -60,23 +60,23 @@ class SubscriptionSource final : public RecordSource {
     MessageKey key;
   };
   /// The results of acknowledgements, added by other threads.
-  struct Answers {
+  struct AckResults {
     env::Mutex mutex;
     std::vector<std::pair<MessageKey, Status>> list ABSL_GUARDED_BY(mutex);
   };
 
   explicit SubscriptionSource(SubscriptionSourceOptions options) : options_(std::move(options)) {}
   void Acknowledge(std::uint64_t lease, MessageKey key);
-  void ReadAnswers();
-  void End(Duration limit);
+  void ProcessAckResults();
+  void End(Duration timeout);
 
   const SubscriptionSourceOptions options_;
   const env::SystemClock clock_;
   std::shared_ptr<gcp::ChannelPool> pool_;
-  std::shared_ptr<Answers> answers_ = std::make_shared<Answers>();
+  std::shared_ptr<AckResults> ack_results_ = std::make_shared<AckResults>();
   std::unique_ptr<gcp::Subscriber> subscriber_;  // created by the first `Next`
   std::uint64_t number_ = 0;                     // number of messages, over all runs
-  std::uint64_t repeated_ = 0;
+  std::uint64_t duplicates_ = 0;
   std::deque<Open> open_;
   std::int64_t open_bytes_ = 0;
   TakenMessages taken_;

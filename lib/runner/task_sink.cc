@@ -220,7 +220,7 @@ class TaskSink : public SinkPort {
   StatusOr<std::unique_ptr<Batch>> Decode(std::string_view bytes) override {
     if (committer_ == nullptr) {
       return FailedPrecondition(
-          "the checkpoint holds tasks of an exactly-once run; go on with exactly-once");
+          "the checkpoint holds tasks of an exactly-once run; continue with exactly-once");
     }
     SLUICE_ASSIGN_OR_RETURN(std::vector<sink::Envelope> envelopes, sink::DecodeBatch(bytes));
     return std::make_unique<StagedTasks>(std::move(envelopes));

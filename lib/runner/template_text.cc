@@ -70,14 +70,14 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
     const std::size_t end = text.find('}', i);
     if (next != '{' || end == std::string_view::npos) {
       return InvalidArgument(
-          "column {}: a dollar sign begins ${{field}}; write $$ for the sign itself", i + 1);
+          "column {}: a dollar sign begins ${{field}}; write $$ for a literal one", i + 1);
     }
     std::string_view place = text.substr(i + 2, end - i - 2);
     part.encoding = i == 0 && encoding == Encoding::kUrl ? Encoding::kRaw : encoding;
     if (const std::size_t bar = place.find('|'); bar != std::string_view::npos) {
       const std::optional<Encoding> named = EncodingByName(place.substr(bar + 1));
       if (!named) {
-        return InvalidArgument("column {}: \"{}\" is none of raw, url, json", i + 1,
+        return InvalidArgument("column {}: \"{}\" is not one of raw, url, json", i + 1,
                                place.substr(bar + 1));
       }
       part.encoding = *named;
@@ -86,7 +86,7 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
     part.path = SplitPath(place);
     if (std::any_of(part.path.begin(), part.path.end(),
                     [](const std::string& step) { return step.empty(); })) {
-      return InvalidArgument("column {}: \"{}\" is not a field's name", i + 1, place);
+      return InvalidArgument("column {}: \"{}\" is not a valid field name", i + 1, place);
     }
     part.name = std::string(place);
     result.parts_.push_back(std::move(part));

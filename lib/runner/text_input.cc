@@ -34,7 +34,7 @@ StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& name) {
   std::unique_ptr<TextInput> input(new TextInput(name, descriptor));
   struct stat facts{};
   if (fstat(descriptor, &facts) == 0 && S_ISDIR(facts.st_mode)) {
-    return FailedPrecondition("source {} is a folder", name);
+    return FailedPrecondition("source {} is a directory", name);
   }
   return input;
 }
@@ -56,7 +56,7 @@ StatusOr<bool> TextInput::CanSeek() {
   struct stat facts{};
   if (fstat(descriptor_, &facts) != 0 || !S_ISREG(facts.st_mode)) return false;
   SLUICE_ASSIGN_OR_RETURN(const std::string head, ReadAt(0, kInputStartBytes));
-  const StatusOr<InputForm> form = LookAtInput(head, true);
+  const StatusOr<InputForm> form = DetectInputForm(head, true);
   if (!form.ok()) return OfSource(form.status());
   is_form_known_ = *form == InputForm::kPlain;
   return is_form_known_;
@@ -106,7 +106,7 @@ Status TextInput::Decode(std::size_t begin, bool is_end, std::string* out) {
   start_.append(*out, begin);
   out->resize(begin);
   if (!is_form_known_) {
-    SLUICE_ASSIGN_OR_RETURN(const InputForm form, LookAtInput(start_, is_end));
+    SLUICE_ASSIGN_OR_RETURN(const InputForm form, DetectInputForm(start_, is_end));
     if (form == InputForm::kTooShort) return {};
     is_form_known_ = true;
     if (form == InputForm::kDecoded) decoder_ = std::make_unique<InputDecoder>(start_);

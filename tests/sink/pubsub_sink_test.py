@@ -127,7 +127,7 @@ class PubsubSinkTest(SinkFixture):
         self.assertEqual(len(rest), self.backlog())
         self.assertEqual(set(pubsub.texts(rest)) & set(sink.bodies(self.api, self.queue)), set())
 
-    def test_poison_ends_a_run_and_comes_back(self):
+    def test_poison_ends_a_run_and_is_redelivered(self):
         self.new_pair()
         self.publish("not json")
         process = self.start_sink()
@@ -215,12 +215,12 @@ class PubsubSinkTest(SinkFixture):
         self.assertEqual(process.returncode, 1, output)
         self.assertIn(self.subscription, output)
 
-    def test_a_subscription_without_exactly_once_is_told(self):
+    def test_a_subscription_without_exactly_once_is_reported(self):
         self.new_pair()
         process = self.start_sink(mode="exactly-once")
         self.publish('{"a":1}')
         self.wait_backlog(0)
-        self.assertIn("is without exactly-once delivery", self.stop_sink(process))
+        self.assertIn("does not have exactly-once delivery", self.stop_sink(process))
 
     def test_messages_and_tasks_may_be_at_two_places(self):
         self.new_pair()
@@ -236,7 +236,7 @@ class PubsubSinkTest(SinkFixture):
             self.stop_sink(process)
             other.stop()
 
-    def test_a_server_that_starts_again_is_read_on(self):
+    def test_a_server_that_restarts_is_read_again(self):
         self.new_pair()
         process = self.start_sink("--sink.recovery.max-attempts", "1000", "--sink.recovery.max-backoff", "100ms")
         self.publish('{"a":1}')
@@ -248,7 +248,7 @@ class PubsubSinkTest(SinkFixture):
         self.wait_tasks({'{"a":1}': 1, '{"a":2}': 1})
         self.stop_sink(process)
 
-    def test_a_server_that_was_away_for_a_while_is_read_on(self):
+    def test_a_server_that_was_down_for_a_while_is_read_again(self):
         self.new_pair()
         process = self.start_sink()
         self.publish('{"a":1}')
@@ -264,7 +264,7 @@ class PubsubSinkTest(SinkFixture):
         self.wait_tasks({'{"a":1}': 1, '{"a":2}': 1})
         self.stop_sink(process)
 
-    def test_of_many_messages_only_the_one_that_the_service_refuses_comes_back(self):
+    def test_of_many_messages_only_the_one_that_the_service_refuses_is_redelivered(self):
         self.new_pair()
         texts = [json.dumps({"n": n, "at": 0}) for n in range(200)]
         self.publish(*texts[:100], '{"n":"bad","at":4000000000}', *texts[100:])
@@ -325,14 +325,14 @@ class ForgottenNamesTest(SinkFixture):
 
     ARGUMENTS = ("--enable-fault-injection", "--virtual-time")
 
-    def test_exactly_once_knows_it_all_the_same(self):
+    def test_exactly_once_still_deduplicates_it(self):
         self.new_pair(enable_exactly_once_delivery=True)
         sink.add_fault(self.server, method="Acknowledge", when="before_commit", action="fail")
         texts = [json.dumps({"n": n}) for n in range(50)]
         self.publish(*texts)
         process = self.start_sink(mode="exactly-once")
         self.wait_tasks({text: 1 for text in texts})
-        self.assertIn("50 acknowledgements had no answer", self.stop_sink(process))
+        self.assertIn("50 acknowledgements were not confirmed", self.stop_sink(process))
         sink.clear_faults(self.server)
         self.api.purge_queue(name=self.queue)
         self.advance(3 * 86400)  # longer than the lease and the reservation of the name
@@ -340,7 +340,7 @@ class ForgottenNamesTest(SinkFixture):
         self.assertEqual(self.backlog(), 51)
         process = self.start_sink(mode="exactly-once")
         self.wait_backlog(0)
-        self.assertIn("1 records, 50 that came again, 1 tasks created", self.stop_sink(process))
+        self.assertIn("1 records, 50 duplicate messages, 1 tasks created", self.stop_sink(process))
         self.assertEqual(sink.bodies(self.api, self.queue), {'{"new":1}': 1})
 
 

@@ -27,7 +27,7 @@ class RecoveryTest(sink.SinkTestCase):
         """The number of creates that returned ALREADY_EXISTS."""
         return metric(self.server, "sluice_rpcs_total", "ALREADY_EXISTS")
 
-    def owe(self, count):
+    def stage_without_commit(self, count):
         """Creates a checkpoint with tasks that could not be created."""
         lines = sink.write_records(self.input, count)
         sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail")
@@ -38,7 +38,7 @@ class RecoveryTest(sink.SinkTestCase):
         return lines
 
     def run_copy(self, *more, mode="exactly-once"):
-        """Runs with a copy of the checkpoint that `owe` has created."""
+        """Runs with a copy of the checkpoint that `stage_without_commit` has created."""
         kept = self.checkpoints.with_name("kept")
         if not kept.exists():
             self.checkpoints.rename(kept)
@@ -47,7 +47,7 @@ class RecoveryTest(sink.SinkTestCase):
         return self.run_sink(*more, mode=mode)
 
     def test_each_start_from_one_checkpoint_sends_the_same_tasks(self):
-        lines = self.owe(20)
+        lines = self.stage_without_commit(20)
         for known in (0, 20):
             before = self.known()
             code, output = self.run_copy()
@@ -56,13 +56,13 @@ class RecoveryTest(sink.SinkTestCase):
             self.assertEqual(self.known() - before, known)
             self.assertIn(f"{20 - known} tasks created", output)
 
-    def test_at_least_once_refuses_owed_tasks(self):
-        self.owe(1)
+    def test_at_least_once_refuses_staged_tasks(self):
+        self.stage_without_commit(1)
         code, output = self.run_sink(mode="at-least-once")
         self.assertEqual(code, 1, output)
         self.assertIn("holds tasks of an exactly-once run", output)
 
-    def test_a_lost_first_answer_is_known_again(self):
+    def test_a_lost_first_response_is_deduplicated(self):
         for queue, target in (("http", {}), ("app-engine", {"app_engine": "/work"})):
             self.queue = sink.paused_queue(self.api, f"lost-{queue}")
             sink.write_records(self.input, 2)
@@ -77,29 +77,29 @@ class RecoveryTest(sink.SinkTestCase):
             self.assertEqual(code, 0, output)
             self.assertEqual(len(list(self.api.list_tasks(parent=self.queue))), 2)
             self.assertEqual(self.known() - before, 1)
-            self.assertIn("1 tasks known by name, 1 tasks created", output)
+            self.assertIn("1 tasks already existed, 1 tasks created", output)
             shutil.rmtree(self.checkpoints)
 
-    def test_each_policy_decides_about_what_was_owed_too_long(self):
-        lines = self.owe(20)
+    def test_each_policy_applies_to_expired_tasks(self):
+        lines = self.stage_without_commit(20)
         died_at = time.monotonic()
         wait_until(lambda: time.monotonic() - died_at > 0.6, 10, lambda: "time stands still")
         for _ in range(2):
             code, output = self.run_sink(*WINDOW, mode="exactly-once")
             self.assertEqual(code, 1, output)
             self.assertIn("staged envelope expired", output)
-        for policy, told in (("assume-committed", "20 owed too long and taken as created, 0 tasks created"),
-                             ("drop", "20 owed too long and dropped, 0 tasks created")):
+        for policy, expected in (("assume-committed", "20 expired and assumed committed, 0 tasks created"),
+                             ("drop", "20 expired and dropped, 0 tasks created")):
             code, output = self.run_copy(*WINDOW, "--sink.staged.expired-envelope-policy", policy)
             self.assertEqual(code, 0, output)
-            self.assertIn(told, output)
+            self.assertIn(expected, output)
             self.assertEqual(sink.bodies(self.api, self.queue), {})
         code, output = self.run_copy(*WINDOW, "--sink.staged.expired-envelope-policy", "create-anyway")
         self.assertEqual(code, 0, output)
-        self.assertIn("20 owed too long and sent all the same, 20 tasks created", output)
+        self.assertIn("20 expired and created anyway, 20 tasks created", output)
         self.assert_each_once(lines)
 
-    def test_a_refusal_is_told_with_its_task_and_reason(self):
+    def test_a_refusal_is_reported_with_its_task_and_reason(self):
         sink.write_records(self.input, 1)
         sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail",
                        code="INVALID_ARGUMENT", message="not this one", count=1)
@@ -132,7 +132,7 @@ class RecoveryTest(sink.SinkTestCase):
         self.assertEqual(code, 0, output)
         self.assert_each_once(lines)
 
-    def test_a_server_that_is_away_is_told_as_such(self):
+    def test_a_server_that_is_down_is_reported_as_unavailable(self):
         sink.write_records(self.input, 1)
         code, output = sink.run_sink(
             sink.BINARY, "--from", self.input, "--endpoint", "127.0.0.1:1", "--queue", self.queue, "--http.url",

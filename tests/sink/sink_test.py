@@ -42,7 +42,7 @@ class SinkTest(sink.SinkTestCase):
         cls.SERVER_ARGUMENTS = (*cls.SERVER_ARGUMENTS, "--app-engine-targets", f"worker/v2={cls.app.url}")
         super().setUpClass()
 
-    def test_exactly_once_and_nothing_again(self):
+    def test_exactly_once_without_duplicates(self):
         lines = sink.write_records(self.input, 500)
         for _ in range(2):
             code, output = self.run_sink(mode="exactly-once")
@@ -63,7 +63,7 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual(code, 0, output)
         self.assert_each_once(lines)
 
-    def test_at_least_once_and_nothing_again(self):
+    def test_at_least_once_without_duplicates(self):
         lines = sink.write_records(self.input, 300)
         for _ in range(2):
             code, output = self.run_sink(mode="at-least-once")
@@ -89,13 +89,13 @@ class SinkTest(sink.SinkTestCase):
             self.assert_each_once(lines)
             shutil.rmtree(f"{self.folder}/checkpoints")
 
-    def test_a_create_is_tried_again_though_no_record_follows(self):
+    def test_a_create_is_retried_although_no_record_follows(self):
         sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail", count=2)
         run = sink.start_sink(sink.BINARY, "--from", "-", "--endpoint", self.server.address, "--queue", self.queue,
                               "--http.url", "http://h/", stdin=subprocess.PIPE)
         run.stdin.write('{"a":1}\n')
         run.stdin.flush()
-        wait_until(lambda: sink.bodies(self.api, self.queue), 30, lambda: "the task was not sent again")
+        wait_until(lambda: sink.bodies(self.api, self.queue), 30, lambda: "the task was not retried")
         self.assertEqual(run.communicate(timeout=60)[0].count("2 failed attempts"), 1)
 
     def test_the_second_signal_ends_a_run_at_once_whichever_it_is(self):
@@ -153,7 +153,7 @@ class SinkTest(sink.SinkTestCase):
         self.assertTrue(all("not this one" in letter["cause"] and "httpRequest" in letter["task"] for letter in dead))
         self.assertEqual(sum(sink.bodies(self.api, self.queue).values()), 2 * len(lines) - 5)
         self.assertEqual(len(re.findall(r"orders\.ndjson:\d+: a record was dropped", output)), 2, output)
-        self.assertIn("20 records, 2 that failed for good, 18 tasks created", output)
+        self.assertIn("20 records, 2 failed permanently, 18 tasks created", output)
 
     def test_an_endpoint_may_be_a_url(self):
         lines = sink.write_records(self.input, 3)
@@ -211,13 +211,13 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual(code, 0, output)
         self.assert_each_once(lines)
 
-    def test_a_run_tells_what_it_counted(self):
+    def test_a_run_reports_its_counts(self):
         pathlib.Path(self.input).write_text('{"a":1}\n\n{"a":2}\n\n')
         for mode in ("at-least-once", "exactly-once"):
             code, output = self.run_sink("--sink.metrics.per-destination", "true", mode=mode)
             self.assertEqual(code, 0, output)
             self.assertIn("2 records, 2 blank lines, 2 tasks created", output)
-            self.assertIn(f"{self.queue}: 2 tasks sent, 0 failed for good", output)
+            self.assertIn(f"{self.queue}: 2 tasks sent, 0 failed permanently", output)
             shutil.rmtree(f"{self.folder}/checkpoints")
 
     def dispatched(self, records, *more, url, count):
@@ -325,7 +325,7 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual({(task.http_request.headers["x-one"], task.http_request.headers["X-Two"])
                           for task in stored}, {("flag", "2")})
 
-    def test_standard_input_goes_on_where_it_stood(self):
+    def test_standard_input_resumes_at_its_position(self):
         lines = ['{"a":1}', '{"a":2}', '{"a":3}']
         for taken in (2, 3):
             text = "".join(line + "\n" for line in lines[:taken])
@@ -368,7 +368,7 @@ class SinkTest(sink.SinkTestCase):
                 self.assert_each_once(lines)
             shutil.rmtree(f"{self.folder}/checkpoints")
 
-    def test_input_that_needs_converting_is_told_how(self):
+    def test_input_that_needs_converting_gets_a_command(self):
         for data, command in (('{"a":"K\xf6ln"}\n'.encode("latin-1"), "iconv"), (b"id,name\no1,Bob\n", "mlr"),
                               (b"PK\x03\x04", "unzip")):
             pathlib.Path(self.input).write_bytes(data)

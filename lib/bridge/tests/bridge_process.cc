@@ -16,13 +16,13 @@ namespace sluice::bridge::testing {
 
 BridgeProcess::BridgeProcess() {
   std::array<int, 2> requests{};
-  std::array<int, 2> answers{};
+  std::array<int, 2> responses{};
   EXPECT_EQ(::pipe2(requests.data(), O_CLOEXEC), 0);
-  EXPECT_EQ(::pipe2(answers.data(), O_CLOEXEC), 0);
+  EXPECT_EQ(::pipe2(responses.data(), O_CLOEXEC), 0);
   const net::UniqueFd for_input(requests[0]);
-  const net::UniqueFd for_output(answers[1]);
+  const net::UniqueFd for_output(responses[1]);
   input_ = net::UniqueFd(requests[1]);
-  output_ = net::UniqueFd(answers[0]);
+  output_ = net::UniqueFd(responses[0]);
 
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);

@@ -3,7 +3,7 @@
 
 // The helper process as a host sees it: frames in, frames out.
 //
-// Threading: one thread. The process ends with this object.
+// Threading: one thread. The process exits with this object.
 
 #include <sys/types.h>
 
@@ -33,13 +33,13 @@ class BridgeProcess {
   /// Sends the first request. `role`: 1 for a writer, 2 for a committer, 3 for a dead-letter queue.
   void Open(std::uint64_t role, const Options& options, std::uint64_t version = kVersion);
 
-  /// The next answer, without metrics. An error if the process has ended.
+  /// The next response, without metrics. An error if the process has ended.
   Frame Receive();
-  /// Reads answers until a metric has at least this value.
+  /// Reads responses until a metric has at least this value.
   void AwaitMetric(const std::string& name, std::int64_t least);
   /// The last value that was read, or -2.
   [[nodiscard]] std::int64_t Metric(const std::string& name) const;
-  /// The text of the next answer, which must be an error.
+  /// The text of the next response, which must be an error.
   std::string ReceiveError();
 
   /// Closes the input of the process and returns its exit code.

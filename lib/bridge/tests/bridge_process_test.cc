@@ -33,7 +33,8 @@ std::string TaskTo(const std::string& url) {
   return task.SerializeAsString();
 }
 
-/// Creates each name once, refuses URLs with "refuse", and leaves those with "hang" unanswered.
+/// Creates each name once, refuses URLs with "refuse", and leaves those with "hang" without a
+/// response.
 class BridgeProcessTest : public ::testing::Test {
  protected:
   BridgeProcessTest() {
@@ -57,7 +58,7 @@ class BridgeProcessTest : public ::testing::Test {
     service_.Start();
   }
   ~BridgeProcessTest() override {
-    AnswerHanging();
+    ReplyToHanging();
     service_.Stop();
   }
 
@@ -72,7 +73,7 @@ class BridgeProcessTest : public ::testing::Test {
     std::unique_lock lock(mutex_);
     arrived_.wait(lock, [&] { return urls_.contains(url); });
   }
-  void AnswerHanging() {
+  void ReplyToHanging() {
     const std::lock_guard lock(mutex_);
     for (TestCall* call : hanging_) call->Reply("");
     hanging_.clear();
@@ -81,7 +82,7 @@ class BridgeProcessTest : public ::testing::Test {
     const std::lock_guard lock(mutex_);
     return urls_;
   }
-  /// The envelopes of the next answer, as the payload of a request to a committer.
+  /// The envelopes of the next response, as the payload of a request to a committer.
   static std::string TakeEnvelopes(BridgeProcess* writer) {
     writer->Send(Kind::kTake);
     const Frame staged = writer->Receive();
@@ -100,7 +101,7 @@ class BridgeProcessTest : public ::testing::Test {
   net::testing::TestServer service_;
 };
 
-TEST_F(BridgeProcessTest, RecordsAreTasksOnceTheFlushIsAnswered) {
+TEST_F(BridgeProcessTest, RecordsAreTasksOnceTheFlushCompletes) {
   BridgeProcess writer;
   writer.Open(1, With({}));
   EXPECT_EQ(writer.Receive().kind, Kind::kOpened);
@@ -152,7 +153,7 @@ TEST_F(BridgeProcessTest, AnInvalidEndpointOrQueueFailsTheOpenRequest) {
   EXPECT_THAT(misnamed.ReceiveError(), HasSubstr("q_1"));
 }
 
-TEST_F(BridgeProcessTest, ARecordThatIsNoUnnamedTaskIsReported) {
+TEST_F(BridgeProcessTest, ARecordThatIsNotAnUnnamedTaskIsReported) {
   Task named;
   named.set_name(kQueue + "/tasks/t");
   BridgeProcess writer;
@@ -211,7 +212,7 @@ TEST_F(BridgeProcessTest, ACommitThatWaitsReportsItsMetrics) {
   committer.Send(Kind::kEnvelopes, envelopes);
   committer.Send(Kind::kCommit);
   committer.AwaitMetric("currentCommitOldestTaskAgeMillis", 1);
-  AnswerHanging();
+  ReplyToHanging();
   EXPECT_EQ(committer.Receive().kind, Kind::kCommitted);
   EXPECT_EQ(committer.Metric("currentCommitOldestTaskAgeMillis"), -1);
 }
@@ -247,7 +248,7 @@ TEST_F(BridgeProcessTest, EndsWithItsInputWhileACreateHangs) {
   EXPECT_EQ(urls().count("http://h/2"), 0U);
 }
 
-TEST_F(BridgeProcessTest, AnErrorDoesNotWaitForCreatesUnderWay) {
+TEST_F(BridgeProcessTest, AnErrorDoesNotWaitForCreatesInFlight) {
   BridgeProcess writer;
   writer.Open(1, With({}));
   writer.Send(Kind::kWrite, Records({{kQueue, "", TaskTo("http://hang/")}}));
@@ -257,7 +258,7 @@ TEST_F(BridgeProcessTest, AnErrorDoesNotWaitForCreatesUnderWay) {
   writer.Send(Kind::kCommit);
   EXPECT_EQ(writer.Receive().kind, Kind::kOpened);
   EXPECT_EQ(writer.Receive().kind, Kind::kWritten);
-  EXPECT_THAT(writer.ReceiveError(), HasSubstr("a writer has no request 6"));
+  EXPECT_THAT(writer.ReceiveError(), HasSubstr("a writer does not support request 6"));
   EXPECT_LT(clock.Now() - begin, std::chrono::seconds(15)) << "a create has 20 s";
 }
 
@@ -270,18 +271,19 @@ TEST_F(BridgeProcessTest, AnInvalidRequestIsAnErrorAndTheRestIsIgnored) {
   };
   const std::string huge(kTaskBytesMax + 1, 'x');
   const std::vector<Case> cases = {
-      {1, Kind::kCommit, "", "a writer has no request 6"},
-      {1, Kind::kWrite, "", "no list of records"},
-      {1, Kind::kWrite, "\1", "no list of records"},
-      {1, Kind::kWrite, Records({{kQueue, "", TaskTo("http://h/")}}) + "x", "no list of records"},
+      {1, Kind::kCommit, "", "a writer does not support request 6"},
+      {1, Kind::kWrite, "", "not a list of records"},
+      {1, Kind::kWrite, "\1", "not a list of records"},
+      {1, Kind::kWrite, Records({{kQueue, "", TaskTo("http://h/")}}) + "x",
+       "not a list of records"},
       {1, Kind::kWrite, Records({{kQueue, "", huge}}), "2097153 bytes"},
       {1, Kind::kWrite, Records({{"projects/p", "", ""}}), "resolver failed"},
       {1, Kind::kWrite, Records({{kQueue + "2", "", ""}}), "resolver failed"},
       {1, Kind::kWrite, Records({{"", "", "\377"}}), "serialization failed"},
-      {2, Kind::kFlush, "", "a committer has no request 3"},
-      {2, Kind::kEnvelopes, "\2\1", "no list of envelopes"},
+      {2, Kind::kFlush, "", "a committer does not support request 3"},
+      {2, Kind::kEnvelopes, "\2\1", "not a list of envelopes"},
       {2, Kind::kEnvelopes, "\1\3abc", "frame size"},
-      {2, Kind::kWritten, "", "no request 66"},
+      {2, Kind::kWritten, "", "not support request 66"},
   };
   for (const Case& tried : cases) {
     SCOPED_TRACE(tried.error);
@@ -300,8 +302,8 @@ TEST_F(BridgeProcessTest, AnInvalidFrameIsAnError) {
       {std::string(4, '\0'), "a frame has 0 bytes"},
       {std::string("\1\0\300\0", 4), "a frame has 12582913 bytes"},
       {"\377\377\377\377", "a frame has 4294967295 bytes"},
-      {std::string("\1\0\0\0\2", 5), "the first request is not open"},
-      {std::string("\1\0\0\0\1", 5), "no open request"},
+      {std::string("\1\0\0\0\2", 5), "the first request must be an open request"},
+      {std::string("\1\0\0\0\1", 5), "not a valid open request"},
   };
   for (const auto& [bytes, error] : errors) {
     BridgeProcess bridge;
@@ -314,7 +316,7 @@ TEST_F(BridgeProcessTest, AnInvalidFrameIsAnError) {
   EXPECT_EQ(cut.Close(), 0);
 }
 
-TEST_F(BridgeProcessTest, EachOptionActsOrIsRefused) {
+TEST_F(BridgeProcessTest, InvalidOptionsAreRefusedByKey) {
   const std::vector<std::pair<Options, std::string>> cases = {
       {{{"sink.in-flight.max-task", "1"}}, "unknown option 'sink.in-flight.max-task'"},
       {{{"sink.in-flight.max-tasks", "0"}}, "sink.in-flight.max-tasks must be at least 1"},

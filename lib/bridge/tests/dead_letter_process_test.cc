@@ -89,7 +89,7 @@ TEST_F(DeadLetterProcessTest, AFlushedDeadLetterIsAMessageWithItsOrigin) {
   EXPECT_EQ(queue.Receive().kind, Kind::kClosed);
 }
 
-TEST_F(DeadLetterProcessTest, WithoutALimitInFlightEachIsPublishedBeforeItsAnswer) {
+TEST_F(DeadLetterProcessTest, WithoutALimitInFlightEachIsPublishedBeforeItsResponse) {
   BridgeProcess queue;
   queue.Open(kDeadLetterQueue, With({{"max-in-flight-messages", "0"}}));
   EXPECT_EQ(queue.Receive().kind, Kind::kOpened);
@@ -120,8 +120,8 @@ TEST_F(DeadLetterProcessTest, InvalidOptionsAndRequestsAreErrors) {
   BridgeProcess nowhere;
   nowhere.Open(kDeadLetterQueue, {});
   EXPECT_THAT(nowhere.ReceiveError(), HasSubstr("topic must be set"));
-  for (const auto& [kind, error] :
-       {std::pair(Kind::kWrite, "no request 2"), std::pair(Kind::kDeadLetter, "no dead letter")}) {
+  for (const auto& [kind, error] : {std::pair(Kind::kWrite, "not support request 2"),
+                                    std::pair(Kind::kDeadLetter, "not a dead letter")}) {
     BridgeProcess queue;
     queue.Open(kDeadLetterQueue, With({}));
     EXPECT_EQ(queue.Receive().kind, Kind::kOpened);

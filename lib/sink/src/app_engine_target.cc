@@ -21,7 +21,7 @@ Status CheckRouting(std::string_view which, const AppEngineRouting& routing) {
 
 Status Extracted(const Status& status) {
   return Status(status.code(),
-                fmt::format("the extracted relative URI is refused: {}", Message(status)));
+                fmt::format("the extracted relative URI is invalid: {}", Message(status)));
 }
 
 }  // namespace
@@ -44,8 +44,8 @@ AppEngineTarget& AppEngineTarget::WithRouting(const AppEngineRouting& routing) {
   Refuse(CheckRouting("routing", routing));
   for (const std::string& part : {routing.service(), routing.version(), routing.instance()}) {
     if (IsRoutingPart(part)) continue;
-    Refuse(InvalidArgument("the routing has \"{}\"; allowed are at most {} characters: {}", part,
-                           kRoutingPartBytesMax, kRoutingPartCharacters));
+    Refuse(InvalidArgument("the routing has \"{}\"; it must have at most {} characters from: {}",
+                           part, kRoutingPartBytesMax, kRoutingPartCharacters));
   }
   request_.clear_app_engine_routing();
   if (HasSelector(routing)) *request_.mutable_app_engine_routing() = routing;
@@ -69,7 +69,7 @@ Status AppEngineTarget::SetHeaders(const Headers& headers,
                                    cloudtasks::AppEngineHttpRequest& request) {
   for (const auto& [name, value] : headers) {
     if (IsReservedAppEngineHeader(name)) {
-      return InvalidArgument("the header \"{}\" is App Engine's own and cannot be overridden",
+      return InvalidArgument("the header \"{}\" is set by App Engine and cannot be overridden",
                              name);
     }
     (*request.mutable_headers())[name] = value;

@@ -78,7 +78,7 @@ Status EagerWriter::Prepare(const AnyRecord& record, Entry& entry, bool& send) {
   }
   TaskRequest& request = entry.request;
   request.SetQueue(*resolved);
-  const QueueDestination& queue = request.queue();  // `resolved` does not last
+  const QueueDestination& queue = request.queue();  // `resolved` is valid only until the next call
   const StatusOr<bool> is_kept = request.Read(*mapper_, record);
   if (!is_kept.ok()) {
     return HandleFailedRecord(queue, nullptr, "record could not be serialized",
@@ -90,7 +90,7 @@ Status EagerWriter::Prepare(const AnyRecord& record, Entry& entry, bool& send) {
   }
   if (!request.given_name().empty()) {
     return InvalidArgument(
-        "the serializer for {} returned a task that is already named \"{}\"; the sink composes "
+        "the serializer for {} returned a task that is already named \"{}\"; the sink assigns "
         "names",
         queue.ToString(), request.given_name());
   }
@@ -168,7 +168,7 @@ Status EagerWriter::Dispatch(const EntryRef& entry) {
   });
   if (!handle.ok()) {
     Status failed = Failure(handle.status())
-                        .WrappedIn(fmt::format("the create of a task on {} could not be started",
+                        .WrappedIn(fmt::format("CreateTask on {} could not be started",
                                                entry->request.queue().path()))
                         .ToStatus();
     entry->mailbox.reset();
@@ -212,7 +212,7 @@ void EagerWriter::OnRefused(const EntryRef& entry, const Failure& refusal) {
     return;
   }
   Fail(HandleFailedRecord(entry->request.queue(), entry->request.ParsedTask(),
-                          "CreateTask was answered with INVALID_ARGUMENT", refusal));
+                          "CreateTask failed with INVALID_ARGUMENT", refusal));
   Release(entry);
 }
 
@@ -267,12 +267,10 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
                  entry->not_found.failures, NotFoundHint()))
              .ToStatus());
   } else {
-    const std::string_view unreachable =
-        code == absl::StatusCode::kAlreadyExists
-            ? "; the task carries no name, so this answer should be unreachable"
-            : "";
-    Fail(failure.WrappedIn(fmt::format("creating a task on {} failed{}", path, unreachable))
-             .ToStatus());
+    const std::string_view hint = code == absl::StatusCode::kAlreadyExists
+                                      ? "; this status is unexpected for an unnamed task"
+                                      : "";
+    Fail(failure.WrappedIn(fmt::format("creating a task on {} failed{}", path, hint)).ToStatus());
   }
   Release(entry);
 }

@@ -49,7 +49,7 @@ class EagerWriter final : public SinkWriter {
   [[nodiscard]] int parked() const { return static_cast<int>(parked_.size()); }
 
  private:
-  /// A create, from its record to its final result. Then it returns to `free_`.
+  /// A create, from its record to its final result. The entry then returns to `free_`.
   struct Entry {
     EagerWriter* writer = nullptr;  // null after the writer is destroyed
     TaskRequest request;
@@ -90,7 +90,7 @@ class EagerWriter final : public SinkWriter {
   Status AwaitCapacity();
   Status DispatchDue();
   Status Dispatch(const EntryRef& entry);
-  /// Creates leave together while the host has more records and the writer need not wait.
+  /// Creates are batched while the host has more records and the writer need not wait.
   void SetCorked(bool is_corked);
   void WaitForProgress();
   void OnDone(const EntryRef& entry);

@@ -70,9 +70,9 @@ TEST_F(EagerWriterFailureTest, AFailedHandlerFlushIsPermanent) {
 
 TEST_F(EagerWriterFailureTest, AFailedHandlerFailsTheNextFlush) {
   FailSerializer();
-  log->answer = DataLoss("no topic");
+  log->result = DataLoss("no topic");
   EXPECT_EQ(Write("a"), DataLoss("no topic"));
-  log->answer = {};
+  log->result = {};
   EXPECT_EQ(Flush(), DataLoss("no topic")) << "other accepted records may be lost";
 }
 
@@ -110,7 +110,7 @@ TEST_F(EagerWriterFailureTest, AMissingHostServiceIsNamed) {
   EXPECT_TRUE(FailsWith(OpenEagerWriter(std::move(parts)).status(), "make_creator"));
 }
 
-TEST_F(EagerWriterFailureTest, SkippedRecordIsNoFailure) {
+TEST_F(EagerWriterFailureTest, SkippedRecordIsNotAFailure) {
   mapper.serialize = [](const std::string& record, auto&) { return record != "skip"; };
   ASSERT_TRUE(Write("skip").ok() && Write("a").ok() && Flush().ok());
   EXPECT_EQ(sent(), 1U);
@@ -222,7 +222,7 @@ TEST_F(EagerWriterFailureTest, ExhaustedBudgetsAndDenialsAreNeverRouted) {
     writer.reset();
     Record();
     options.set_recovery_max_attempts(2).set_not_found_recovery_max_attempts(2);
-    creator->answers.clear();
+    creator->responses.clear();
     creator->Fail(code);
     creator->Fail(code);
     ASSERT_TRUE(Write("a").ok());
@@ -235,8 +235,8 @@ TEST_F(EagerWriterFailureTest, UnclassifiedFailuresFailTheJobAndAreCounted) {
   creator->Hold();
   creator->Hold();
   ASSERT_TRUE(Write("a").ok() && Write("b").ok());
-  Answer(0, Failure(std::nullopt, "broken pipe"));
-  Answer(1, Failure(std::nullopt, "broken pipe"));
+  Respond(0, Failure(std::nullopt, "broken pipe"));
+  Respond(1, Failure(std::nullopt, "broken pipe"));
   mailbox->RunAll();
   EXPECT_TRUE(FailsWith(Flush(), "broken pipe"));
   EXPECT_EQ(Metric("errorClass.UNCLASSIFIED.errors"), 2);
@@ -264,7 +264,7 @@ TEST_F(EagerWriterFailureTest, EachStatusCountsUnderItsOwnNameOnly) {
   for (std::size_t i = 0; i < kNames.size(); ++i) {
     const std::string counter = fmt::format("errorClass.{}.errors", kNames.at(i));
     EXPECT_EQ(metrics.Sample(counter), std::nullopt);
-    Answer(i, Failure(static_cast<Code>(i + 1), ""));  // gRPC numbers them in this order
+    Respond(i, Failure(static_cast<Code>(i + 1), ""));  // gRPC numbers them in this order
     mailbox->RunAll();
     EXPECT_EQ(Metric(counter), 1);
   }
@@ -282,8 +282,8 @@ TEST_F(EagerWriterFailureTest, RefusedRecordIsRoutedAlsoWhileTheJobFails) {
   creator->Hold();
   creator->Hold();
   ASSERT_TRUE(Write("a").ok() && Write("b").ok());
-  Answer(0, Failure(Code::kPermissionDenied, "no"));
-  Answer(1, Failure(Code::kInvalidArgument, "bad"));
+  Respond(0, Failure(Code::kPermissionDenied, "no"));
+  Respond(1, Failure(Code::kInvalidArgument, "bad"));
   mailbox->RunAll();
   EXPECT_EQ(log->elements.size(), 1U);
   EXPECT_TRUE(FailsWith(Flush(), "PERMISSION_DENIED"));
@@ -294,8 +294,8 @@ TEST_F(EagerWriterFailureTest, FailingWriterSchedulesNoRetry) {
   creator->Hold();
   creator->Hold();
   ASSERT_TRUE(Write("a").ok() && Write("b").ok());
-  Answer(0, Failure(Code::kPermissionDenied, "no"));
-  Answer(1, Failure(Code::kUnavailable, "down"));
+  Respond(0, Failure(Code::kPermissionDenied, "no"));
+  Respond(1, Failure(Code::kUnavailable, "down"));
   mailbox->RunAll();
   EXPECT_EQ(writer->parked(), 0);
 }
@@ -316,14 +316,14 @@ TEST_F(EagerWriterFailureTest, RefusalOnTheSecondAttemptIsRouted) {
 }
 
 TEST_F(EagerWriterFailureTest, HandlerErrorFromAMailFailsTheFlushAsItIs) {
-  log->answer = DataLoss("disk full");
+  log->result = DataLoss("disk full");
   creator->Fail(Code::kInvalidArgument);
   ASSERT_TRUE(Write("a").ok());
   EXPECT_EQ(Flush(), DataLoss("disk full"));
 }
 
 TEST_F(EagerWriterFailureTest, HandlerErrorDuringAWriteIsThatWritesError) {
-  log->answer = DataLoss("disk full");
+  log->result = DataLoss("disk full");
   FailSerializer();
   EXPECT_EQ(Write("a"), DataLoss("disk full"));
 }
@@ -337,7 +337,7 @@ TEST_F(EagerWriterFailureTest, BothAreClosedAndTheFirstErrorIsReported) {
   EXPECT_EQ(log->calls, Calls{"close"});
 }
 
-TEST_F(EagerWriterFailureTest, TheClientIsClosedBeforeTheHandlerAndBothErrorsAreTold) {
+TEST_F(EagerWriterFailureTest, TheClientIsClosedBeforeTheHandlerAndBothErrorsAreReported) {
   creator->close_status = Internal("stuck");
   creator->on_close = [this] { log->calls.emplace_back("client"); };
   log->close = DataLoss("disk full");

@@ -53,7 +53,7 @@ TEST_F(EagerWriterTest, NamesAreHashedKeys) {
   EXPECT_EQ(other.find_first_not_of("0123456789abcdef", other.size() - 64), std::string::npos);
 }
 
-TEST_F(EagerWriterTest, CreatesLeaveTogetherWhileRecordsFollowAtOnce) {
+TEST_F(EagerWriterTest, CreatesAreBatchedWhileRecordsFollowAtOnce) {
   ASSERT_TRUE(Write("a", true).ok() && Write("b", true).ok() && Write("c").ok());
   EXPECT_EQ(creator->left_together, std::vector<std::size_t>{3});
 }
@@ -80,7 +80,7 @@ TEST_F(EagerWriterTest, ASerializedTaskIsSentWithItsName) {
   creator->Fail(Code::kAlreadyExists);
   const std::string record = task.SerializeAsString();
   ASSERT_TRUE(Write(record).ok() && Flush().ok() && Write(record).ok() && Flush().ok());
-  ASSERT_EQ(sent(), 3U) << "the first is repeated";
+  ASSERT_EQ(sent(), 3U) << "the first is retried";
   for (const testing::Request& request : creator->requests) {
     EXPECT_EQ(request.parent(), kQueue);
     EXPECT_EQ(request.task().http_request().body(), "order");
@@ -121,7 +121,7 @@ TEST_F(EagerWriterTest, AlreadyExistsOfANamedTaskIsSuccess) {
 TEST_F(EagerWriterTest, AlreadyExistsOfAnUnnamedTaskFailsTheJob) {
   creator->Fail(Code::kAlreadyExists);
   ASSERT_TRUE(Write("a").ok());
-  EXPECT_TRUE(FailsWith(Flush(), "carries no name"));
+  EXPECT_TRUE(FailsWith(Flush(), "unexpected for an unnamed task"));
 }
 
 TEST_F(EagerWriterTest, TransientFailuresAreRetriedUnchanged) {
@@ -146,7 +146,7 @@ TEST_F(EagerWriterTest, CallsCancelledByTheServiceAreRetried) {
   EXPECT_EQ(sent(), 4U);
 }
 
-TEST_F(EagerWriterTest, LostAnswerOfANamedTaskEndsInDeduplication) {
+TEST_F(EagerWriterTest, LostResponseOfANamedTaskEndsInDeduplication) {
   HashKeys();
   creator->Fail(Code::kDeadlineExceeded);
   creator->Fail(Code::kAlreadyExists);
@@ -214,7 +214,7 @@ TEST_F(EagerWriterTest, InvalidArgumentUnderFailJobFailsTheFlush) {
   EXPECT_EQ(sent(), 1U);
 }
 
-TEST_F(EagerWriterTest, FatalAnswerFailsTheNextWrite) {
+TEST_F(EagerWriterTest, FatalResponseFailsTheNextWrite) {
   creator->Fail(Code::kPermissionDenied);
   ASSERT_TRUE(Write("a").ok());
   mailbox->RunAll();
@@ -226,7 +226,7 @@ TEST_F(EagerWriterTest, BoundIsKeptByWaitingForACompletion) {
   options.set_max_in_flight_tasks(2);
   for (int i = 0; i < 3; ++i) creator->Hold();
   ASSERT_TRUE(Write("a").ok() && Write("b").ok());
-  Answer(0, std::nullopt);
+  Respond(0, std::nullopt);
   ASSERT_TRUE(Write("c").ok());
   EXPECT_EQ(sent(), 3U);
   EXPECT_EQ(writer->in_flight(), 2);
@@ -295,7 +295,7 @@ TEST_F(EagerWriterTest, SerializerErrorUnderFailJobKeepsTheRootCause) {
   EXPECT_TRUE(FailsWith(written, "odd"));
 }
 
-TEST_F(EagerWriterTest, ClosesTheCreatorOnceAndIgnoresLateAnswers) {
+TEST_F(EagerWriterTest, ClosesTheCreatorOnceAndIgnoresLateResponses) {
   creator->Hold();
   ASSERT_TRUE(Write("a").ok());
   EXPECT_TRUE(writer->Close().ok());
@@ -303,7 +303,7 @@ TEST_F(EagerWriterTest, ClosesTheCreatorOnceAndIgnoresLateAnswers) {
   EXPECT_EQ(creator->closed, 1);
   EXPECT_TRUE(FailsWith(Write("b"), "closed"));
   writer.reset();
-  Answer(0, Failure(Code::kInternal, "late"));
+  Respond(0, Failure(Code::kInternal, "late"));
   mailbox->RunAll();
   EXPECT_EQ(creator->closed, 1);
 }
@@ -338,7 +338,7 @@ TEST_F(EagerWriterTest, GaugesFollowInFlightAndParked) {
   ASSERT_TRUE(Write("a").ok());
   EXPECT_EQ(Metric("inFlightTasks"), 1);
   EXPECT_EQ(Metric("parkedTasks"), 0);
-  Answer(0, Failure(Code::kUnavailable, "down"));
+  Respond(0, Failure(Code::kUnavailable, "down"));
   mailbox->RunAll();
   EXPECT_EQ(Metric("inFlightTasks"), 0);
   EXPECT_EQ(Metric("parkedTasks"), 1);

@@ -16,7 +16,7 @@ bool IsTransientAsRootCause(const Failure::Link& link) {
 }  // namespace
 
 Failure::Failure(const Status& status) {
-  SLUICE_CHECK(!status.ok(), "an OK status is no failure");
+  SLUICE_CHECK(!status.ok(), "an OK status is not a failure");
   links_.push_back({status.code(), std::string(Message(status))});
 }
 

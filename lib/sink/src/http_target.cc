@@ -25,7 +25,7 @@ Status HttpTarget::CheckFixedUrl() const {
   }
   if (const std::size_t length = EncodedLength(url); length > kUrlLengthMax) {
     return InvalidArgument(
-        "the URL of an HTTP target has {} characters when encoded; allowed are {}", length,
+        "the URL of an HTTP target has {} characters when encoded; the limit is {}", length,
         kUrlLengthMax);
   }
   return {};
@@ -61,7 +61,7 @@ void HttpTarget::SetOidcToken(std::string_view email, std::optional<std::string>
   }
   if (request_.has_oauth_token()) {
     return Refuse(FailedPrecondition(
-        "an OAuth token is set already: the two kinds of token are one oneof of the request"));
+        "an OAuth token is already set: OIDC and OAuth tokens are mutually exclusive"));
   }
   request_.clear_oidc_token();
   request_.mutable_oidc_token()->set_service_account_email(std::string(email));
@@ -74,7 +74,7 @@ void HttpTarget::SetOAuthToken(std::string_view email, std::optional<std::string
   }
   if (request_.has_oidc_token()) {
     return Refuse(FailedPrecondition(
-        "an OIDC token is set already: the two kinds of token are one oneof of the request"));
+        "an OIDC token is already set: OIDC and OAuth tokens are mutually exclusive"));
   }
   request_.clear_oauth_token();
   request_.mutable_oauth_token()->set_service_account_email(std::string(email));

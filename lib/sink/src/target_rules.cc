@@ -64,7 +64,7 @@ Status CheckRelativeUri(std::string_view uri) {
   const auto characters = static_cast<std::size_t>(std::ranges::count_if(
       uri, [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }));  // UTF-8
   if (characters > kRelativeUriCharactersMax) {
-    return InvalidArgument("the relative URI has {} characters, allowed are {}", characters,
+    return InvalidArgument("the relative URI has {} characters; the limit is {}", characters,
                            kRelativeUriCharactersMax);
   }
   if (uri.empty()) return {};
@@ -83,7 +83,7 @@ Status CheckRelativeUri(std::string_view uri) {
     const bool is_broken =
         c == '%' && (at + 2 >= uri.size() || !IsHex(uri[at + 1]) || !IsHex(uri[at + 2]));
     if (is_broken || std::string_view("\x7f\"<>\\^`{|}[]").find(c) != std::string_view::npos) {
-      return InvalidArgument("the relative URI \"{}\" is no URI at \"{}\"", uri, uri.substr(at));
+      return InvalidArgument("the relative URI \"{}\" is invalid at \"{}\"", uri, uri.substr(at));
     }
   }
   return {};

@@ -12,7 +12,7 @@ StatusOr<std::unique_ptr<PendingCreate>> TaskCreator::CreateEncoded(
   google::cloud::tasks::v2::CreateTaskRequest request;
   request.set_parent(std::string(parent));
   if (!request.mutable_task()->ParseFromArray(task.data(), static_cast<int>(task.size()))) {
-    return DataLoss("queue {}: {} bytes are no encoded task", parent, task.size());
+    return DataLoss("queue {}: {} bytes are not a valid task", parent, task.size());
   }
   return Create(request, deadline, std::move(done));
 }

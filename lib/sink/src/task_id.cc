@@ -23,7 +23,7 @@ struct TaskIdHasher::Context {
 
 TaskIdHasher::TaskIdHasher() : context_(std::make_unique<Context>()) {
   SLUICE_CHECK(context_->algorithm != nullptr && context_->digest != nullptr,
-               "OpenSSL offers no SHA-256");
+               "OpenSSL provides SHA-256");
 }
 
 TaskIdHasher::~TaskIdHasher() = default;

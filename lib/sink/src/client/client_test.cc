@@ -366,7 +366,7 @@ TEST_F(ClientTest, EachSettingReachesItsPlace) {
                                  .emulator_endpoint("cloudtasks.googleapis.com:443")
                                  .Build()
                                  ->settings());
-  EXPECT_EQ(odd.credentials.kind, Kind::kPlaintext) << "no token leaves for what is no service";
+  EXPECT_EQ(odd.credentials.kind, Kind::kPlaintext) << "no token leaves for an invalid address";
 
   const auto tls =
       AddressOf(Sink::Builder(builder).tls_endpoint("h:2", "roots.pem").Build()->settings());

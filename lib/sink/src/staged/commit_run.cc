@@ -162,7 +162,7 @@ Status CommitRun::SendOneDue(bool& worked) {
 
 Status CommitRun::Send(const Entry& entry) {
   if (closed_) return Cancelled("staged committer was closed during a commit");
-  // The monotonic clock must be read first: a pause between the reads then shortens the call and
+  // The monotonic clock must be read first: a stall between the reads then shortens the call and
   // not the safety margin after the deadline of the envelope.
   const env::MonotonicTime call_deadline =
       host_.monotonic_clock->Now() +

@@ -71,7 +71,7 @@ Status Encode(std::int64_t last_checkpoint_id, const Batches& batches, std::stri
 StatusOr<State> Decode(std::string_view bytes) {
   if (bytes.size() < kStateMagic.size() + 1 + kChecksumBytes ||
       bytes.substr(0, kStateMagic.size()) != kStateMagic) {
-    return DataLoss("committer state of {} bytes has no valid beginning", bytes.size());
+    return DataLoss("committer state of {} bytes has an invalid header", bytes.size());
   }
   const std::string_view covered = bytes.substr(0, bytes.size() - kChecksumBytes);
   ByteReader tail(bytes.substr(covered.size()));
@@ -120,7 +120,7 @@ Status EncodeBatch(const std::vector<Envelope>& batch, std::string* out) {
 StatusOr<std::vector<Envelope>> DecodeBatch(std::string_view bytes) {
   SLUICE_ASSIGN_OR_RETURN(State state, Decode(bytes));
   if (state.batches.size() != 1) {
-    return DataLoss("committer state has {} batches in place of one", state.batches.size());
+    return DataLoss("committer state has {} batches instead of one", state.batches.size());
   }
   return std::move(state.batches.front().second);
 }
@@ -237,7 +237,7 @@ Status CommittableCollector::CommitBatch(const Batch& batch, SinkCommitter& comm
 
 std::vector<std::vector<std::string_view>> CommittableCollector::Redistribute(
     const std::vector<std::string_view>& states, std::size_t parallelism) {
-  SLUICE_CHECK(parallelism > 0, "somebody must take the states");
+  SLUICE_CHECK(parallelism > 0, "at least one subtask restores the states");
   std::vector<std::vector<std::string_view>> shares(parallelism);
   for (std::size_t i = 0; i < states.size(); ++i) shares[i % parallelism].push_back(states[i]);
   return shares;

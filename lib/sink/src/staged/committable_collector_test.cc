@@ -32,7 +32,7 @@ struct Service {
     calls.on_create = [this] {
       requests.push_back(calls.all.back().request);
       const bool fresh = tasks.insert(calls.all.back().name).second;
-      calls.answers = {fresh ? Ok() : Fails(StatusCode::kAlreadyExists)};
+      calls.responses = {fresh ? Ok() : Fails(StatusCode::kAlreadyExists)};
     };
   }
 };
@@ -266,15 +266,15 @@ TEST_F(StagedLifecycleTest, AnInvalidEnvelopeFailsEveryRestore) {
   const std::string state = first.Barrier(1);
   for (int round = 0; round < 3; ++round) {
     Job job(world_, calls);
-    calls.answers = {round == 0 ? Ok() : Fails(StatusCode::kAlreadyExists),
-                     Fails(StatusCode::kInvalidArgument)};
+    calls.responses = {round == 0 ? Ok() : Fails(StatusCode::kAlreadyExists),
+                       Fails(StatusCode::kInvalidArgument)};
     EXPECT_EQ(job.Restore({state}).code(), StatusCode::kInvalidArgument);
     EXPECT_EQ(job.collector.pending(), 2);
     EXPECT_EQ(job.Snapshot(), state);
   }
   ASSERT_EQ(calls.size(), 6U);
   for (std::size_t i = 2; i < 6; ++i) EXPECT_EQ(calls.all[i].request, calls.all[i - 2].request);
-  calls.answers = {Fails(StatusCode::kAlreadyExists), Ok()};
+  calls.responses = {Fails(StatusCode::kAlreadyExists), Ok()};
   EXPECT_TRUE(Job(world_, calls).Restore({state}).ok())
       << "after the cause is removed at the service";
 }
@@ -286,7 +286,7 @@ TEST_F(StagedLifecycleTest, TheGaugesShowARunningCommit) {
   job.Barrier(1);
   bool is_first = true;
   service_.calls.on_create = [&] {
-    service_.calls.answers = {Ok()};
+    service_.calls.responses = {Ok()};
     if (!std::exchange(is_first, false)) return;
     EXPECT_EQ(job.Metric("pendingCommittables"), 2);
     EXPECT_GE(job.Metric("currentCommitOldestTaskAgeMillis"), 0);
@@ -333,14 +333,14 @@ TEST_F(StagedLifecycleTest, ARestoreContinuesACancelledCommit) {
   first.Write("a");
   first.Write("a");
   const std::string state = first.Barrier(1);
-  const auto answering = std::exchange(service_.calls.on_create, nullptr);
-  service_.calls.answers.clear();
+  const auto responding = std::exchange(service_.calls.on_create, nullptr);
+  service_.calls.responses.clear();
   world_.on_idle = [&] { EXPECT_TRUE(first.committer->Close().ok()); };
   EXPECT_FALSE(first.Complete(1).ok());
   const std::string request = service_.calls.all.at(0).request;
   EXPECT_EQ(service_.calls.all[0].cancelled, 1);
   world_.on_idle = nullptr;
-  service_.calls.on_create = answering;
+  service_.calls.on_create = responding;
   Job second(world_, service_.calls);
   ASSERT_TRUE(second.Restore({state}).ok());
   EXPECT_EQ(service_.requests.at(0), request);
@@ -370,7 +370,7 @@ TEST_F(StagedLifecycleTest, TheNextBatchIsAddedWhileACommitRuns) {
   Job job(world_, service_.calls);
   job.Write("a");
   job.Barrier(1);
-  const auto answering = std::exchange(service_.calls.on_create, nullptr);
+  const auto responding = std::exchange(service_.calls.on_create, nullptr);
   bool is_first = true;
   service_.calls.on_create = [&] {
     if (std::exchange(is_first, false)) {
@@ -379,7 +379,7 @@ TEST_F(StagedLifecycleTest, TheNextBatchIsAddedWhileACommitRuns) {
       EXPECT_EQ(job.collector.pending(), 2);
       EXPECT_FALSE(job.Complete(2).ok());  // one commit at a time
     }
-    answering();
+    responding();
   };
   ASSERT_TRUE(job.Complete(1).ok());
   EXPECT_EQ(service_.tasks.size(), 1U);

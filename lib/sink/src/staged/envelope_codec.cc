@@ -69,13 +69,13 @@ Status EncodeEnvelope(const Envelope& envelope, std::string* out) {
   const std::string& task = envelope.task;
   const std::string& queue = envelope.queue.path();
   if (task.empty() || task.size() > kStagedTaskBytesMax) {
-    return OutOfRange("staged task has {} bytes, allowed are 1 to {}", task.size(),
+    return OutOfRange("staged task has {} bytes; it must have 1 to {}", task.size(),
                       kStagedTaskBytesMax);
   }
   if (!IsUtf8(queue)) return InvalidArgument("staged envelope: queue encoding is not UTF-8");
   if (queue.size() > kEnvelopeQueueBytesMax) {
-    return InvalidArgument("staged envelope: queue path has {} bytes, allowed are {}", queue.size(),
-                           kEnvelopeQueueBytesMax);
+    return InvalidArgument("staged envelope: queue path has {} bytes; the limit is {}",
+                           queue.size(), kEnvelopeQueueBytesMax);
   }
   if (envelope.deadline_millis <= envelope.origin_millis) {
     return InvalidArgument("staged envelope: deadline {} is not after origin {}",
@@ -150,8 +150,9 @@ StatusOr<Envelope> DecodeEnvelope(int version, std::optional<std::string_view> f
 }
 
 StatusOr<std::int64_t> EffectiveDeadline(const Envelope& envelope, const StagedOptions& options) {
-  SLUICE_ASSIGN_OR_RETURN(const std::int64_t today, options.DeadlineMillis(envelope.origin_millis));
-  return std::min(envelope.deadline_millis, today);
+  SLUICE_ASSIGN_OR_RETURN(const std::int64_t current,
+                          options.DeadlineMillis(envelope.origin_millis));
+  return std::min(envelope.deadline_millis, current);
 }
 
 void ReplaySnapshot::Add(std::int64_t origin_millis, std::int64_t deadline_millis) {

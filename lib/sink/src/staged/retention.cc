@@ -21,14 +21,14 @@ std::string HintFor(absl::StatusCode code) {
 
 Status VerifyRetention(const QueueDestination& queue, const StagedOptions& options,
                        QueueRetentionReader& reader) {
-  const std::variant<std::optional<Duration>, Failure> answer =
+  const std::variant<std::optional<Duration>, Failure> result =
       reader.ReadTombstoneTtl(queue, absl::FromChrono(options.request_timeout()));
-  if (const Failure* failure = std::get_if<Failure>(&answer)) {
+  if (const Failure* failure = std::get_if<Failure>(&result)) {
     const absl::StatusCode code = failure->code().value_or(absl::StatusCode::kUnknown);
     return Status(code, fmt::format("reading how long queue {} keeps task names failed with {}{}",
                                     queue.path(), failure->class_name(), HintFor(code)));
   }
-  const Duration kept = std::get<0>(answer).value_or(kTombstoneTtlDefault);
+  const Duration kept = std::get<0>(result).value_or(kTombstoneTtlDefault);
   const Duration needed = absl::FromChrono(options.name_retention());
   if (kept < needed) {
     return FailedPrecondition(

@@ -21,7 +21,7 @@ struct Reader : QueueRetentionReader {
                                                                   Duration limit) override {
     EXPECT_EQ(limit, absl::Seconds(20));
     ++*reads;
-    if (*failures == 0) return answer;
+    if (*failures == 0) return response;
     --*failures;
     return Failure(StatusCode::kNotFound, "");
   }
@@ -29,19 +29,19 @@ struct Reader : QueueRetentionReader {
     ++*closes;
     return {};
   }
-  std::variant<std::optional<Duration>, Failure> answer = std::optional<Duration>();
+  std::variant<std::optional<Duration>, Failure> response = std::optional<Duration>();
   int* reads = nullptr;
   int* closes = nullptr;
-  int* failures = nullptr;  // how often to return NOT_FOUND before the answer
+  int* failures = nullptr;  // how often to return NOT_FOUND before the response
 };
 
 class RetentionTest : public ::testing::Test {
  protected:
-  Status Open(std::variant<std::optional<Duration>, Failure> answer, StagedOptions staged = {},
+  Status Open(std::variant<std::optional<Duration>, Failure> response, StagedOptions staged = {},
               bool emulator = false) {
     RetentionReaderFactory reader = [&]() -> StatusOr<std::unique_ptr<QueueRetentionReader>> {
       auto made = std::make_unique<Reader>();
-      made->answer = answer;
+      made->response = response;
       made->reads = &reads_;
       made->closes = &reader_closes_;
       made->failures = &failures_;

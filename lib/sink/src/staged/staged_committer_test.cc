@@ -80,7 +80,7 @@ TEST_F(StagedCommitterTest, GaugesShowTheMinimaOfTheRunningCommitOnly) {
   Open(Window(milliseconds(1200)));  // tightens the first to 2,100 and the second to 2,200
   Add('a', 900, 5000);
   Add('b', 1000, 2500);
-  calls_.answers = {Ok(), Ok()};
+  calls_.responses = {Ok(), Ok()};
   calls_.on_create = [this] {
     const std::int64_t now = absl::ToUnixMillis(world_.wall.Now());
     EXPECT_EQ(Metric(kAge), now - 900);
@@ -94,9 +94,9 @@ TEST_F(StagedCommitterTest, GaugesShowTheMinimaOfTheRunningCommitOnly) {
   EXPECT_EQ(Metric(kBudget), -1);
 }
 
-TEST_F(StagedCommitterTest, CreatesLeaveTogether) {
+TEST_F(StagedCommitterTest, CreatesAreBatched) {
   Open();
-  calls_.answers = {Ok(), Ok()};
+  calls_.responses = {Ok(), Ok()};
   Add('1', 1000, 9000);
   Add('2', 1000, 9000);
   EXPECT_TRUE(Commit().ok());
@@ -106,7 +106,7 @@ TEST_F(StagedCommitterTest, CreatesLeaveTogether) {
 TEST_F(StagedCommitterTest, ACallWithoutAResponseIsRetriedUnchanged) {
   Open();
   RecordingRequest& request = Add('a', 1000, 100'000);
-  calls_.answers = {Fails(StatusCode::kDeadlineExceeded), Fails(StatusCode::kAlreadyExists)};
+  calls_.responses = {Fails(StatusCode::kDeadlineExceeded), Fails(StatusCode::kAlreadyExists)};
   ASSERT_TRUE(Commit().ok());
   ASSERT_EQ(calls_.size(), 2U);
   EXPECT_EQ(calls_.all[0].request, calls_.all[1].request);
@@ -127,8 +127,8 @@ TEST_F(StagedCommitterTest, ACallWithoutAResponseIsRetriedUnchanged) {
 TEST_F(StagedCommitterTest, CallsCancelledByTheServiceAreRetriedUnderTheSameName) {
   Open();
   RecordingRequest& request = Add('a', 1000, 100'000);
-  calls_.answers = {Fails(StatusCode::kInternal), Fails(StatusCode::kCancelled),
-                    Fails(StatusCode::kAlreadyExists)};
+  calls_.responses = {Fails(StatusCode::kInternal), Fails(StatusCode::kCancelled),
+                      Fails(StatusCode::kAlreadyExists)};
   ASSERT_TRUE(Commit().ok());
   ASSERT_EQ(calls_.size(), 3U);
   EXPECT_EQ(calls_.all[0].request, calls_.all[2].request);
@@ -138,11 +138,11 @@ TEST_F(StagedCommitterTest, CallsCancelledByTheServiceAreRetriedUnderTheSameName
 TEST_F(StagedCommitterTest, NotFoundIsRetriedForTheQueueWakeTimeButNotAfterTheDeadline) {
   Open({}, WriterOptions::Builder().set_queue_wake_time(std::chrono::minutes(5)));
   Add('a', 1000, 200'000);
-  for (int i = 0; i < 50; ++i) calls_.answers.push_back(Fails(StatusCode::kNotFound));
-  calls_.answers.push_back(Ok());
+  for (int i = 0; i < 50; ++i) calls_.responses.push_back(Fails(StatusCode::kNotFound));
+  calls_.responses.push_back(Ok());
   EXPECT_EQ(Commit(), Status());
   EXPECT_EQ(calls_.size(), 51U);
-  for (int i = 0; i < 100; ++i) calls_.answers.push_back(Fails(StatusCode::kNotFound));
+  for (int i = 0; i < 100; ++i) calls_.responses.push_back(Fails(StatusCode::kNotFound));
   EXPECT_THAT(Refusal(), HasSubstr("expired"));
 }
 
@@ -151,8 +151,8 @@ TEST_F(StagedCommitterTest, RetryBudgetsAreIndependent) {
       {},
       WriterOptions::Builder().set_recovery_max_attempts(3).set_not_found_recovery_max_attempts(2));
   RecordingRequest& request = Add('a', 1000, 100'000);
-  calls_.answers = {Fails(StatusCode::kUnavailable), Fails(StatusCode::kNotFound),
-                    Fails(StatusCode::kResourceExhausted), Fails(StatusCode::kNotFound)};
+  calls_.responses = {Fails(StatusCode::kUnavailable), Fails(StatusCode::kNotFound),
+                      Fails(StatusCode::kResourceExhausted), Fails(StatusCode::kNotFound)};
   EXPECT_THAT(Refusal(), AllOf(HasSubstr("NOT_FOUND"), HasSubstr("transientFailures=2"),
                                HasSubstr("notFoundFailures=2")));
   EXPECT_EQ(calls_.size(), 4U);
@@ -167,16 +167,16 @@ TEST_F(StagedCommitterTest, AnUnclassifiedFailureAndEveryOtherStatusEndTheCommit
         StatusCode::kUnauthenticated, StatusCode::kFailedPrecondition, StatusCode::kAborted,
         StatusCode::kOutOfRange, StatusCode::kUnimplemented, StatusCode::kDataLoss}) {
     Open();
-    calls_.answers = {Fails(code, "secret")};
+    calls_.responses = {Fails(code, "secret")};
     EXPECT_THAT(Refusal(), HasSubstr(StatusCodeName(code)));
   }
   Open();
-  calls_.answers = {Failure(std::nullopt, "secret")};
+  calls_.responses = {Failure(std::nullopt, "secret")};
   EXPECT_THAT(Refusal(), HasSubstr("UNCLASSIFIED"));
   EXPECT_EQ(Metric("errorClass.UNCLASSIFIED.errors"), 1);
   Open();
-  calls_.answers = {Failure(StatusCode::kUnavailable, "x").WrappedIn("y", StatusCode::kInternal),
-                    Ok()};
+  calls_.responses = {Failure(StatusCode::kUnavailable, "x").WrappedIn("y", StatusCode::kInternal),
+                      Ok()};
   EXPECT_TRUE(Commit().ok());
   EXPECT_EQ(requests_.front().signals, 0);
 }
@@ -184,15 +184,15 @@ TEST_F(StagedCommitterTest, AnUnclassifiedFailureAndEveryOtherStatusEndTheCommit
 TEST_F(StagedCommitterTest, ARefusedTaskDoesNotBlockOthers) {
   Open({}, WriterOptions::Builder().set_max_in_flight_tasks(1));
   for (const char id : {'a', 'b', 'c', 'd'}) Add(id, 1000, 100'000);
-  calls_.answers = {Ok(), Fails(StatusCode::kInvalidArgument, "secret"),
-                    Fails(StatusCode::kInvalidArgument), Fails(StatusCode::kAlreadyExists)};
+  calls_.responses = {Ok(), Fails(StatusCode::kInvalidArgument, "secret"),
+                      Fails(StatusCode::kInvalidArgument), Fails(StatusCode::kAlreadyExists)};
   EXPECT_THAT(Refusal(), HasSubstr("INVALID_ARGUMENT"));
   EXPECT_EQ(calls_.size(), 4U);
   EXPECT_EQ(requests_[1].signals + requests_[2].signals, 0);
   EXPECT_EQ(requests_[3].signals, 1);
   EXPECT_EQ(PerQueue("sendErrors"), 2);
-  calls_.answers = {Ok(), Fails(StatusCode::kInvalidArgument),
-                    Fails(StatusCode::kPermissionDenied)};
+  calls_.responses = {Ok(), Fails(StatusCode::kInvalidArgument),
+                      Fails(StatusCode::kPermissionDenied)};
   EXPECT_THAT(Refusal(), HasSubstr("PERMISSION_DENIED")) << "which more than one task may have";
   EXPECT_EQ(calls_.size(), 7U);
 }
@@ -227,7 +227,7 @@ TEST_F(StagedCommitterTest, TheEarlierDeadlineApplies) {
 TEST_F(StagedCommitterTest, RetriedAndQueuedEnvelopesExpireToo) {
   Open();
   Add('a', 1000, 2000);
-  calls_.answers = {Fails(StatusCode::kUnavailable)};
+  calls_.responses = {Fails(StatusCode::kUnavailable)};
   calls_.on_create = [this] { world_.Advance(milliseconds(499)); };
   EXPECT_THAT(Refusal(), HasSubstr("expired"));
   EXPECT_EQ(calls_.size(), 1U);
@@ -236,7 +236,7 @@ TEST_F(StagedCommitterTest, RetriedAndQueuedEnvelopesExpireToo) {
   requests_.clear();
   Add('b', 1500, 90'000);
   Add('c', 1500, 3000);
-  calls_.answers = {Ok()};
+  calls_.responses = {Ok()};
   calls_.on_create = [this] { world_.Advance(seconds(2)); };
   EXPECT_THAT(Refusal(), HasSubstr("expired"));
   EXPECT_EQ(calls_.size(), 2U);
@@ -253,7 +253,7 @@ TEST_F(StagedCommitterTest, EachExpiryPolicyIsAppliedAndCounted) {
     Open(Staged(policy));
     requests_.clear();
     RecordingRequest& request = Add('a', 100, 200);
-    calls_.answers = {Ok()};
+    calls_.responses = {Ok()};
     const std::size_t before = calls_.size();
     EXPECT_EQ(Commit().ok(), policy != ExpiredEnvelopePolicy::kFail);
     EXPECT_EQ(calls_.size() - before, policy == ExpiredEnvelopePolicy::kCreateAnyway ? 1U : 0U);
@@ -271,7 +271,7 @@ TEST_F(StagedCommitterTest, AuthorizedCreatesAreCountedByAttempt) {
   Open(Staged(ExpiredEnvelopePolicy::kCreateAnyway));
   Add('a', 1000, 100'000);
   Add('b', 1000, 1200);
-  calls_.answers = {Ok(), Fails(StatusCode::kUnavailable), Ok()};
+  calls_.responses = {Ok(), Fails(StatusCode::kUnavailable), Ok()};
   ASSERT_TRUE(Commit().ok());
   EXPECT_EQ(calls_.size(), 3U);
   EXPECT_EQ(Metric("expiredEnvelopeCreatesAuthorized"), 2);
@@ -358,7 +358,7 @@ TEST_F(StagedCommitterTest, CloseFromAnotherThreadWakesARealMailbox) {
   EXPECT_EQ(calls_.closed, 1);
 }
 
-TEST_F(StagedCommitterTest, ACallWithoutAnswerEndsAtItsOwnDeadline) {
+TEST_F(StagedCommitterTest, ACallWithoutResponseEndsAtItsOwnDeadline) {
   Open(*StagedOptions::Builder().set_request_timeout(milliseconds(200)).Build());
   RecordingRequest& request = Add('a', 1000, 100'000);
   const env::MonotonicTime start = world_.mono.now;
@@ -383,7 +383,7 @@ TEST_F(StagedCommitterTest, CallsMayEndInAnyOrder) {
   bool is_first = true;
   world_.on_idle = [&] {
     if (std::exchange(is_first, false)) calls_.Complete(1, Ok());
-    if (calls_.size() < 5) return;  // until the other two are sent again
+    if (calls_.size() < 5) return;  // until the other two are retried
     for (const std::size_t call : {0U, 3U, 4U}) calls_.Complete(call, Ok());
   };
   ASSERT_TRUE(Commit().ok());
@@ -409,7 +409,7 @@ TEST_F(StagedCommitterTest, EachCommitHasNewRetryBudgets) {
   Open({}, WriterOptions::Builder().set_recovery_max_attempts(2));
   Add('a', 1000, 3'000'000);
   for (int round = 0; round < 3; ++round) {
-    calls_.answers = {Fails(StatusCode::kUnavailable), Ok()};
+    calls_.responses = {Fails(StatusCode::kUnavailable), Ok()};
     EXPECT_TRUE(Commit().ok());
   }
 }

@@ -99,8 +99,8 @@ Status StagedWriter::AppendId(const AnyRecord& record, std::string& name) {
   if (!key.ok()) return Refuse(FailedPrecondition("staged writer: the task id extractor failed"));
   if (!key->has_value() || (*key)->empty()) {
     return FailedPrecondition(
-        "staged writer: the task id extractor returned {} key; every record needs a key, or it "
-        "could not be recognized when it comes again",
+        "staged writer: the task id extractor returned {} key; every record needs a key for "
+        "deduplication",
         key->has_value() ? "an empty" : "no");
   }
   hasher_.AppendId(**key, name);
@@ -140,7 +140,7 @@ Status StagedWriter::Write(const AnyRecord& record) {
   }
   if (!task_.name().empty()) {
     return FailedPrecondition(
-        "staged writer: the serializer's task is already named; the sink composes names");
+        "staged writer: the serializer's task is already named; the sink assigns names");
   }
   std::string& name = *task_.mutable_name();
   name.append((*queue)->path()).append("/tasks/");
@@ -150,10 +150,9 @@ Status StagedWriter::Write(const AnyRecord& record) {
   // shorter checkpoint interval.
   const std::size_t size = task_.ByteSizeLong();
   if (size > kStagedTaskBytesMax) {
-    return Refuse(
-        InvalidArgument("staged writer: serialization failed: the named task has {} bytes, allowed "
-                        "are 1 to {}",
-                        size, kStagedTaskBytesMax));
+    return Refuse(InvalidArgument(
+        "staged writer: serialization failed: the named task has {} bytes; it must have 1 to {}",
+        size, kStagedTaskBytesMax));
   }
   const std::int64_t additional = static_cast<std::int64_t>(size) + kEnvelopeOverheadBytes;
   SLUICE_RETURN_IF_ERROR(CheckCapacity(additional));

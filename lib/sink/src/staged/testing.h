@@ -104,7 +104,7 @@ struct Calls {
   std::deque<Call> all;  // stable references
   int closed = 0;
   /// The results of the next calls. Without one a call stays in flight.
-  std::deque<CreateOutcome> answers;
+  std::deque<CreateOutcome> responses;
   /// The number of creates before each Uncork.
   std::vector<std::size_t> uncorked_after;
   std::function<void()> on_create;
@@ -131,11 +131,11 @@ class FakeCreator : public TaskCreator {
     call.name = request.task().name();
     call.deadline = deadline;
     if (calls_.on_create) calls_.on_create();
-    if (calls_.answers.empty()) {
+    if (calls_.responses.empty()) {
       call.done = std::move(done);
     } else {
-      CreateOutcome outcome = std::move(calls_.answers.front());
-      calls_.answers.pop_front();
+      CreateOutcome outcome = std::move(calls_.responses.front());
+      calls_.responses.pop_front();
       done(std::move(outcome));
     }
     return std::unique_ptr<PendingCreate>(std::make_unique<Handle>(call));

@@ -76,11 +76,11 @@ class ManualMailbox : public Mailbox {
 
 /// The script and the recorded requests of the fake creator, which the writer owns.
 struct CreatorScript {
-  struct Answer {
+  struct Response {
     enum class Kind { kDone, kPending, kThrow } kind = Kind::kDone;
     CreateOutcome outcome;
   };
-  std::deque<Answer> answers;  // success when empty
+  std::deque<Response> responses;  // success when empty
   std::vector<Request> requests;
   std::vector<CreateDone> pending;
   std::vector<std::size_t> left_together;  // the number of creates between Cork and Uncork
@@ -91,10 +91,10 @@ struct CreatorScript {
   void Fail(absl::StatusCode code, std::string message = "scripted") {
     Fail(Failure(code, std::move(message)));
   }
-  void Fail(Failure failure) { answers.push_back({Answer::Kind::kDone, std::move(failure)}); }
-  void Succeed() { answers.push_back({Answer::Kind::kDone, std::nullopt}); }
-  void Hold() { answers.push_back({Answer::Kind::kPending, std::nullopt}); }
-  void Throw() { answers.push_back({Answer::Kind::kThrow, std::nullopt}); }
+  void Fail(Failure failure) { responses.push_back({Response::Kind::kDone, std::move(failure)}); }
+  void Succeed() { responses.push_back({Response::Kind::kDone, std::nullopt}); }
+  void Hold() { responses.push_back({Response::Kind::kPending, std::nullopt}); }
+  void Throw() { responses.push_back({Response::Kind::kThrow, std::nullopt}); }
 };
 
 class ScriptedCreator : public TaskCreator {
@@ -103,18 +103,18 @@ class ScriptedCreator : public TaskCreator {
   StatusOr<std::unique_ptr<PendingCreate>> Create(const Request& request,
                                                   std::optional<env::MonotonicTime>,
                                                   CreateDone done) override {
-    using Kind = CreatorScript::Answer::Kind;
-    CreatorScript::Answer answer;
-    if (!script_->answers.empty()) {
-      answer = std::move(script_->answers.front());
-      script_->answers.pop_front();
+    using Kind = CreatorScript::Response::Kind;
+    CreatorScript::Response response;
+    if (!script_->responses.empty()) {
+      response = std::move(script_->responses.front());
+      script_->responses.pop_front();
     }
-    if (answer.kind == Kind::kThrow) return Internal("no channel");
+    if (response.kind == Kind::kThrow) return Internal("no channel");
     script_->requests.push_back(request);
-    if (answer.kind == Kind::kPending) {
+    if (response.kind == Kind::kPending) {
       script_->pending.push_back(std::move(done));
     } else {
-      done(std::move(answer.outcome));
+      done(std::move(response.outcome));
     }
     return nullptr;
   }
@@ -176,7 +176,7 @@ class ScriptedMapper : public RecordMapper {
   std::optional<QueueDestination> queue_;
 };
 
-/// Records the calls of a handler, which returns `answer` for each record.
+/// Records the calls of a handler, which returns `result` for each record.
 struct HandlerLog {
   struct Element {
     std::string queue;
@@ -188,7 +188,7 @@ struct HandlerLog {
   std::vector<Element> elements;
   HandlerContext context;
   Status open;
-  Status answer;
+  Status result;
   Status flush;
   Status close;
 };
@@ -206,7 +206,7 @@ class RecordingHandler : public FailedTaskHandler {
     log_->elements.push_back({failed.destination_text(),
                               failed.task() ? std::optional<Task>(*failed.task()) : std::nullopt,
                               failed.message(), failed.cause()});
-    return log_->answer;
+    return log_->result;
   }
   Status Flush() override {
     log_->calls.emplace_back("flush");
@@ -254,7 +254,7 @@ class WriterHarness {
     return writer->Write({.value = &record, .context = {.has_next = has_next}});
   }
   Status Flush() { return writer->Flush(false); }
-  void Answer(std::size_t index, CreateOutcome outcome) {
+  void Respond(std::size_t index, CreateOutcome outcome) {
     creator->pending[index](std::move(outcome));
   }
   std::int64_t Metric(std::string_view name) { return metrics.Sample(name).value_or(-1); }

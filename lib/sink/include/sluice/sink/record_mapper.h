@@ -25,7 +25,7 @@ struct HandlerContext;
 struct WriteContext {
   std::optional<Time> timestamp;  // event time
   Time watermark = absl::InfinitePast();
-  /// Another record follows at once, so that their tasks may leave together.
+  /// Another record follows at once, so their tasks may be sent together.
   bool has_next = false;
 };
 

@@ -54,8 +54,8 @@ class TaskCreator {
       std::string_view parent, std::string_view task, std::optional<env::MonotonicTime> deadline,
       CreateDone done);
 
-  /// While it is corked, creates may wait for each other, and leave together when it is uncorked or
-  /// closed. Whoever waits for a result uncorks it before.
+  /// While it is corked, creates may be buffered, and are sent together when it is uncorked or
+  /// closed. Uncork it before waiting for a result.
   virtual void Cork() {}
   virtual void Uncork() {}
 

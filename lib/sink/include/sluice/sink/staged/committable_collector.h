@@ -54,7 +54,7 @@ class CommittableCollector {
   std::int64_t AddEndOfInput(std::vector<Envelope> batch);
   /// The serialized batches that are not known to be committed.
   [[nodiscard]] StatusOr<std::string> Snapshot() const;
-  /// Commits all batches up to `checkpoint_id`, oldest first. Repeated calls have no effect.
+  /// Commits all batches up to `checkpoint_id`, oldest first. Further calls have no effect.
   Status CommitUpTo(std::int64_t checkpoint_id, SinkCommitter& committer);
 
   [[nodiscard]] std::int64_t pending() const;
