@@ -6,7 +6,7 @@ include(SluiceArchives)
 
 sluice_executable(sluice_sink_bridge
   SOURCES
-    committer_session.cc counted_calls.cc dead_letter_session.cc encoded_records.cc frame_input.cc frame_output.cc
+    committer_session.cc dead_letter_session.cc encoded_records.cc frame_input.cc frame_output.cc
     main.cc metrics_report.cc open_request.cc sink_options.cc writer_session.cc
   DEPS sluice_sink_client sluice_sink_staged)
 target_include_directories(sluice_sink_bridge PRIVATE "${PROJECT_SOURCE_DIR}/lib" "${PROJECT_SOURCE_DIR}/lib/sink/src")

@@ -5,12 +5,14 @@
 //
 // Threading: see HostServices.
 
+#include <chrono>
 #include <memory>
+#include <string_view>
 #include <utility>
 
-#include "bridge/counted_calls.h"
 #include "bridge/metrics_report.h"
 #include "bridge/sink_options.h"
+#include "sink/src/observed_creator.h"
 #include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/host.h"
@@ -37,9 +39,24 @@ struct Services {
   [[nodiscard]] sink::SinkClient MakeClient(const SinkOptions& options) {
     sink::SinkClient client = sink::MakeClient(options.settings);
     if (options.counts_calls) {
-      client.make_creator = CountCalls(std::move(client.make_creator), &metrics, &steady_clock);
+      client.make_creator = sink::ObserveCreates(std::move(client.make_creator), CallCounter());
     }
     return client;
+  }
+
+  /// Counts each attempt of a create, and its latency.
+  [[nodiscard]] sink::CreateObserver CallCounter() {
+    sink::Counter* const calls = &metrics.GetCounter("rpcMethod.CreateTask.operations");
+    sink::Counter* const millis = &metrics.GetCounter("rpcMethod.CreateTask.operationTimeMillis");
+    return [this, calls, millis](std::string_view /*name*/,
+                                 sink::CreateDone done) -> sink::CreateDone {
+      return [this, calls, millis, begin = steady_clock.Now(),
+              done = std::move(done)](sink::CreateOutcome outcome) mutable {
+        calls->Add();
+        millis->Add((steady_clock.Now() - begin) / std::chrono::milliseconds(1));
+        done(std::move(outcome));
+      };
+    };
   }
 };
 

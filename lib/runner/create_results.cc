@@ -1,56 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/create_results.h"
 
-#include <google/cloud/tasks/v2/cloudtasks.pb.h>
-
 #include <utility>
 
-#include "base/codec.h"
+#include "sink/src/observed_creator.h"
 
 namespace sluice::runner {
 namespace {
-
-/// The name in a serialized task, whose first field it is. Empty if it has none.
-std::string_view NameIn(std::string_view task) {
-  constexpr std::uint8_t kNameTag = 0x0A;
-  ByteReader reader(task);
-  return reader.U8() == kNameTag ? reader.Bytes() : std::string_view();
-}
-
-class RecordingCreator : public sink::TaskCreator {
- public:
-  RecordingCreator(std::unique_ptr<sink::TaskCreator> creator,
-                   std::shared_ptr<CreateResults> results)
-      : creator_(std::move(creator)), results_(std::move(results)) {}
-
-  StatusOr<std::unique_ptr<sink::PendingCreate>> Create(
-      const google::cloud::tasks::v2::CreateTaskRequest& request,
-      std::optional<env::MonotonicTime> deadline, sink::CreateDone done) override {
-    return creator_->Create(request, deadline, Recording(request.task().name(), std::move(done)));
-  }
-  StatusOr<std::unique_ptr<sink::PendingCreate>> CreateEncoded(
-      std::string_view parent, std::string_view task, std::optional<env::MonotonicTime> deadline,
-      sink::CreateDone done) override {
-    return creator_->CreateEncoded(parent, task, deadline,
-                                   Recording(std::string(NameIn(task)), std::move(done)));
-  }
-  void Cork() override { creator_->Cork(); }
-  void Uncork() override { creator_->Uncork(); }
-  Status Close() override { return creator_->Close(); }
-
- private:
-  [[nodiscard]] sink::CreateDone Recording(std::string task, sink::CreateDone done) const {
-    results_->OnCreateStarted();
-    return [results = results_, task = std::move(task),
-            done = std::move(done)](sink::CreateOutcome outcome) mutable {
-      results->Add(task, outcome);
-      done(std::move(outcome));
-    };
-  }
-
-  const std::unique_ptr<sink::TaskCreator> creator_;
-  const std::shared_ptr<CreateResults> results_;
-};
 
 class RecordingReader : public sink::QueueRetentionReader {
  public:
@@ -70,19 +26,6 @@ class RecordingReader : public sink::QueueRetentionReader {
   const std::unique_ptr<sink::QueueRetentionReader> reader_;
   const std::shared_ptr<CreateResults> results_;
 };
-
-/// Wraps what `make` opens in a `Wrapper` that reports to `results`.
-template <typename Wrapper, typename Interface>
-std::function<StatusOr<std::unique_ptr<Interface>>()> Wrapped(
-    std::function<StatusOr<std::unique_ptr<Interface>>()> make,
-    std::shared_ptr<CreateResults> results) {
-  if (!make) return nullptr;
-  return [make = std::move(make),
-          results = std::move(results)]() -> StatusOr<std::unique_ptr<Interface>> {
-    SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<Interface> made, make());
-    return std::make_unique<Wrapper>(std::move(made), results);
-  };
-}
 
 }  // namespace
 
@@ -118,12 +61,27 @@ Status CreateResults::Explain(const Status& status) const {
 
 sink::TaskCreatorFactory RecordResults(sink::TaskCreatorFactory make,
                                        std::shared_ptr<CreateResults> results) {
-  return Wrapped<RecordingCreator>(std::move(make), std::move(results));
+  return sink::ObserveCreates(
+      std::move(make),
+      [results = std::move(results)](std::string_view name,
+                                     sink::CreateDone done) -> sink::CreateDone {
+        results->OnCreateStarted();
+        return [results, task = std::string(name),
+                done = std::move(done)](sink::CreateOutcome outcome) mutable {
+          results->Add(task, outcome);
+          done(std::move(outcome));
+        };
+      });
 }
 
 sink::RetentionReaderFactory RecordResults(sink::RetentionReaderFactory make,
                                            std::shared_ptr<CreateResults> results) {
-  return Wrapped<RecordingReader>(std::move(make), std::move(results));
+  if (!make) return nullptr;
+  return [make = std::move(make),
+          results = std::move(results)]() -> StatusOr<std::unique_ptr<sink::QueueRetentionReader>> {
+    SLUICE_ASSIGN_OR_RETURN(auto reader, make());
+    return std::make_unique<RecordingReader>(std::move(reader), results);
+  };
 }
 
 }  // namespace sluice::runner

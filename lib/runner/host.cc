@@ -231,18 +231,14 @@ Status Host::CommitWritten() {
   return {};
 }
 
-Status Host::FinishCommit() {
-  if (!commit_.valid()) return {};
-  return EndCommit();
-}
-
 Status Host::PollCommit() {
   if (!commit_.valid()) return {};
   if (commit_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
-  return EndCommit();
+  return FinishCommit();
 }
 
-Status Host::EndCommit() {
+Status Host::FinishCommit() {
+  if (!commit_.valid()) return {};
   SLUICE_RETURN_IF_ERROR(commit_.get());
   ++stats_.commits;
   const std::optional<Part> committed = std::exchange(committing_, std::nullopt);

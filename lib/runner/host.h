@@ -104,8 +104,7 @@ class Host {
   Status MaybeCheckpoint(bool is_idle);
   Status Checkpoint(bool is_end_of_input);
   Status FinishCommit();  // waits for the running commit and starts the next
-  Status PollCommit();    // ends the running commit if it is complete
-  Status EndCommit();     // takes its result and starts the next
+  Status PollCommit();    // the same, if the running commit is complete
   Status SaveWithoutBatch(SourcePosition position);
   void OnPublished();
   Status Write(std::unique_ptr<Batch> batch, SourcePosition position);  // sets `written_`

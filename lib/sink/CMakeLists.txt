@@ -5,7 +5,7 @@ sluice_library(sluice_sink
   SOURCES
     src/app_engine_target.cc src/eager_writer.cc src/endpoint.cc src/failed_task.cc
     src/failed_task_handler.cc src/failure.cc src/http_target.cc src/mailbox.cc src/metrics.cc
-    src/options.cc src/queue_destination.cc src/retry_schedule.cc src/service_location.cc
+    src/observed_creator.cc src/options.cc src/queue_destination.cc src/retry_schedule.cc src/service_location.cc
     src/sink_option_table.cc src/sink_settings.cc src/target_rules.cc src/task_creator.cc src/task_id.cc
     src/task_request.cc
   DEPS sluice_base sluice_env sluice_proto_messages absl::any_invocable absl::flat_hash_map OpenSSL::Crypto)

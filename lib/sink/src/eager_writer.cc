@@ -295,10 +295,6 @@ void EagerWriter::Park(const EntryRef& entry, std::chrono::milliseconds delay) {
   std::push_heap(parked_.begin(), parked_.end());
 }
 
-void EagerWriter::Fail(Status failure) {
-  if (async_error_.ok()) async_error_ = std::move(failure);
-}
-
 Status EagerWriter::Poll() {
   if (closed_) return FailedPrecondition("the writer is closed");
   while (host_.mailbox->RunOneUntil(env::MonotonicTime::min())) {
@@ -317,8 +313,7 @@ Status EagerWriter::Drain() {
   }
 }
 
-Status EagerWriter::Flush(bool end_of_input) {
-  static_cast<void>(end_of_input);  // same behaviour at barriers and at the end
+Status EagerWriter::Flush(bool /*end_of_input*/) {
   SLUICE_RETURN_IF_ERROR(Drain());
   if (!held_.empty()) {  // the checkpoint would cover records that are neither tasks nor handled
     Fail(GuardFailure());

@@ -103,7 +103,7 @@ class EagerWriter final : public SinkWriter {
                             const google::cloud::tasks::v2::Task* task, std::string message,
                             std::optional<Failure> cause);
   void Park(const EntryRef& entry, std::chrono::milliseconds delay);
-  void Fail(Status failure);
+  void Fail(const Status& failure) { async_error_.Update(failure); }
   [[nodiscard]] EntryRef TakeEntry();
   void Release(const EntryRef& entry);
   [[nodiscard]] QueueCounters& CountersOf(const QueueDestination& queue);

@@ -62,17 +62,11 @@ Status CheckHandler(const FailedTaskHandler* handler) {
   return InvalidArgument("failed_task_handler must make a handler, not null");
 }
 
-Status FailedTaskHandler::Open(const HandlerContext& context) {
-  static_cast<void>(context);
-  return {};
-}
+Status FailedTaskHandler::Open(const HandlerContext& /*context*/) { return {}; }
 Status FailedTaskHandler::Flush() { return {}; }
 Status FailedTaskHandler::Close() { return {}; }
 
-Status DeadLetterQueue::Open(const HandlerContext& context) {
-  static_cast<void>(context);
-  return {};
-}
+Status DeadLetterQueue::Open(const HandlerContext& /*context*/) { return {}; }
 Status DeadLetterQueue::Close() { return {}; }
 
 std::unique_ptr<FailedTaskHandler> FailJob() { return std::make_unique<FailJobHandler>(); }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "blank.h"
 
@@ -11,10 +12,6 @@ namespace sluice::sink {
 namespace {
 
 namespace pb = google::cloud::tasks::v2;
-
-bool IsHex(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
 
 Status CheckHeaderText(const google::protobuf::Map<std::string, std::string>& headers) {
   for (const auto& [name, value] : headers) {
@@ -80,8 +77,7 @@ Status CheckRelativeUri(std::string_view uri) {
   for (std::size_t at = 0; at < uri.size(); ++at) {
     const char c = uri[at];
     if (c == '#') return InvalidArgument("the relative URI \"{}\" has a fragment", uri);
-    const bool is_broken =
-        c == '%' && (at + 2 >= uri.size() || !IsHex(uri[at + 1]) || !IsHex(uri[at + 2]));
+    const bool is_broken = c == '%' && !DecodePercent(uri.substr(at, 3));
     if (is_broken || std::string_view("\x7f\"<>\\^`{|}[]").find(c) != std::string_view::npos) {
       return InvalidArgument("the relative URI \"{}\" is invalid at \"{}\"", uri, uri.substr(at));
     }
@@ -90,12 +86,9 @@ Status CheckRelativeUri(std::string_view uri) {
 }
 
 bool IsReservedAppEngineHeader(std::string_view name) {
-  while (!name.empty() && static_cast<unsigned char>(name.front()) <= 0x20) name.remove_prefix(1);
-  while (!name.empty() && static_cast<unsigned char>(name.back()) <= 0x20) name.remove_suffix(1);
-  std::string lower(name);
-  std::ranges::transform(lower, lower.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  while (!name.empty() && IsSpace(name.front())) name.remove_prefix(1);
+  while (!name.empty() && IsSpace(name.back())) name.remove_suffix(1);
+  const std::string lower = absl::AsciiStrToLower(std::string(name));
   return lower == "host" || lower == "content-length" || lower.starts_with("x-google-") ||
          lower.starts_with("x-appengine-");
 }

@@ -7,26 +7,22 @@ namespace sluice::sink {
 
 using Settings = PubSubDeadLetterSettings;
 
-void Settings::Builder::Refuse(const Status& status) {
-  if (refused_.ok()) refused_ = status;
-}
-
 Settings::Builder& Settings::Builder::topic(std::string_view project, std::string_view topic) {
-  Refuse(CheckComponent("topic", "project", project));
-  Refuse(CheckComponent("topic", "topic id", topic));
+  error_.Update(CheckComponent("topic", "project", project));
+  error_.Update(CheckComponent("topic", "topic id", topic));
   settings_.topic_ = fmt::format("projects/{}/topics/{}", project, topic);
   return *this;
 }
 
 Settings::Builder& Settings::Builder::service_account_key_file(std::string path) {
-  Refuse(CheckKeyFilePath(path));
+  error_.Update(CheckKeyFilePath(path));
   settings_.key_file_ = std::move(path);
   return *this;
 }
 
 Settings::Builder& Settings::Builder::emulator_endpoint(std::string_view host_port) {
   const auto parsed = Endpoint::Parse("emulator_endpoint", host_port);
-  Refuse(parsed.status());
+  error_.Update(parsed.status());
   if (parsed.ok()) settings_.emulator_ = *parsed;
   return *this;
 }
@@ -44,14 +40,14 @@ Settings::Builder& Settings::Builder::SetEndpoint(std::string_view setting,
                                                   std::string_view host_port, bool is_tls,
                                                   std::string root_file) {
   auto parsed = Endpoint::Parse(setting, host_port);
-  Refuse(parsed.status());
+  error_.Update(parsed.status());
   if (parsed.ok()) settings_.endpoint_ = {*std::move(parsed), is_tls, std::move(root_file)};
   return *this;
 }
 
 Settings::Builder& Settings::Builder::max_in_flight_messages(int value) {
   if (value < -1) {
-    Refuse(InvalidArgument("max_in_flight_messages must be at least -1, not {}", value));
+    error_.Update(InvalidArgument("max_in_flight_messages must be at least -1, not {}", value));
   }
   settings_.max_in_flight_ = value;
   return *this;
@@ -59,9 +55,9 @@ Settings::Builder& Settings::Builder::max_in_flight_messages(int value) {
 
 std::chrono::nanoseconds Settings::Builder::Timeout(std::string_view setting, TimeSpan value) {
   if (!value.fits()) {
-    Refuse(InvalidArgument("{} must be at most 292 years", setting));
+    error_.Update(InvalidArgument("{} must be at most 292 years", setting));
   } else if (value.value().count() <= 0) {
-    Refuse(InvalidArgument("{} must be above 0 ns, not {}", setting, value.value().count()));
+    error_.Update(InvalidArgument("{} must be above 0 ns, not {}", setting, value.value().count()));
   }
   return value.value();
 }
@@ -77,7 +73,7 @@ Settings::Builder& Settings::Builder::shutdown_timeout(TimeSpan value) {
 }
 
 StatusOr<Settings> Settings::Builder::Build() const {
-  SLUICE_RETURN_IF_ERROR(refused_);
+  SLUICE_RETURN_IF_ERROR(error_);
   if (settings_.topic_.empty()) return InvalidArgument("a topic must be set");
   SLUICE_RETURN_IF_ERROR(CheckPlace(settings_.emulator_, settings_.endpoint_, settings_.key_file_));
   return settings_;

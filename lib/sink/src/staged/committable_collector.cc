@@ -190,7 +190,7 @@ std::int64_t CommittableCollector::AddEndOfInput(std::vector<Envelope> batch) {
 }
 
 StatusOr<std::string> CommittableCollector::Snapshot() const {
-  std::multimap<std::int64_t, Batch> batches;
+  Batches batches;
   std::int64_t last_checkpoint_id = 0;
   {
     const env::MutexLock lock(mutex_);

@@ -183,13 +183,13 @@ class CloudTasksSink<T>::Builder {
   }
   /// The path of a key file, which is read when a writer or committer is opened.
   Builder& service_account_key_file(std::string path) {
-    Refuse(CheckKeyFilePath(path));
+    error_.Update(CheckKeyFilePath(path));
     sink_.settings_.service_account_key_file = std::move(path);
     return *this;
   }
   Builder& emulator_endpoint(std::string_view host_port) {
     const auto parsed = Endpoint::Parse("emulator_endpoint", host_port);
-    Refuse(parsed.status());
+    error_.Update(parsed.status());
     if (parsed.ok()) sink_.settings_.emulator_endpoint = *parsed;
     return *this;
   }
@@ -206,7 +206,7 @@ class CloudTasksSink<T>::Builder {
   }
 
   [[nodiscard]] StatusOr<CloudTasksSink> Build() const {
-    SLUICE_RETURN_IF_ERROR(refused_);
+    SLUICE_RETURN_IF_ERROR(error_);
     if (sink_.serializer_ == nullptr) return FailedPrecondition("a serializer must be set");
     if (sink_.resolver_ == nullptr) {
       return FailedPrecondition("a queue or a destination_resolver must be set");
@@ -218,16 +218,13 @@ class CloudTasksSink<T>::Builder {
   }
 
  private:
-  void Refuse(const Status& status) {
-    if (refused_.ok()) refused_ = status;
-  }
   void Require(bool is_set, std::string_view name) {
-    if (!is_set) Refuse(InvalidArgument("{} must not be null", name));
+    if (!is_set) error_.Update(InvalidArgument("{} must not be null", name));
   }
   Builder& SetEndpoint(std::string_view setting, std::string_view host_port,
                        ServiceEndpoint endpoint) {
     auto parsed = Endpoint::Parse(setting, host_port);
-    Refuse(parsed.status());
+    error_.Update(parsed.status());
     if (!parsed.ok()) return *this;
     endpoint.address = *std::move(parsed);
     sink_.settings_.endpoint = std::move(endpoint);
@@ -235,7 +232,7 @@ class CloudTasksSink<T>::Builder {
   }
 
   CloudTasksSink sink_;
-  Status refused_;
+  Status error_;
 };
 
 }  // namespace sluice::sink

@@ -98,13 +98,12 @@ class PubSubDeadLetterSettings::Builder {
   [[nodiscard]] StatusOr<PubSubDeadLetterSettings> Build() const;
 
  private:
-  void Refuse(const Status& status);
   Nanoseconds Timeout(std::string_view setting, TimeSpan value);
   Builder& SetEndpoint(std::string_view setting, std::string_view host_port, bool is_tls,
                        std::string root_file);
 
   PubSubDeadLetterSettings settings_;
-  Status refused_;
+  Status error_;
 };
 
 /// Fills a message with the record that is being written, for failures without a task.

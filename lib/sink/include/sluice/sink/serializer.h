@@ -29,10 +29,7 @@ template <typename T>
 class TaskSerializer {
  public:
   virtual ~TaskSerializer() = default;
-  [[nodiscard]] virtual Status Open(const HandlerContext& context) {
-    static_cast<void>(context);
-    return {};
-  }
+  [[nodiscard]] virtual Status Open(const HandlerContext& /*context*/) { return {}; }
   /// Called before `Open` if the service is Google's. Returns an error for fixed settings that only
   /// Google refuses.
   [[nodiscard]] virtual Status CheckForGoogle() const { return {}; }
@@ -46,10 +43,7 @@ template <typename T>
 class ByteSerializer {
  public:
   virtual ~ByteSerializer() = default;
-  [[nodiscard]] virtual Status Open(const HandlerContext& context) {
-    static_cast<void>(context);
-    return {};
-  }
+  [[nodiscard]] virtual Status Open(const HandlerContext& /*context*/) { return {}; }
   /// An empty result is an error, which contains `name()`; it does not skip the record.
   [[nodiscard]] virtual StatusOr<std::optional<std::string>> Serialize(const T& record) = 0;
   [[nodiscard]] virtual std::string_view name() const = 0;
