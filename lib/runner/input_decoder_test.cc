@@ -71,7 +71,7 @@ TEST(InputDecoder, DetectsFormatsByTheirFirstBytes) {
   const auto refusal = [](const std::string& head) {
     return std::string(Message(DetectInputForm(head, true).status()));
   };
-  EXPECT_THAT(refusal("\x28\xb5\x2f\xfd"), HasSubstr("zstd data; give it as text: zstd -dc FILE"));
+  EXPECT_THAT(refusal("\x28\xb5\x2f\xfd"), HasSubstr("zstd data; convert it: zstd -dc FILE"));
   EXPECT_THAT(refusal("PK\x03\x04"), HasSubstr("zip archive"));
   EXPECT_THAT(refusal("\xff\xfe\0\0{\0\0\0"s), HasSubstr("UTF-32"));
   EXPECT_THAT(refusal("{\0\0\0}\0\0\0"s), HasSubstr("UTF-32"));

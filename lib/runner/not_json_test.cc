@@ -30,9 +30,9 @@ TEST(NotJsonReason, NamesTheFormatAndTheCommandThatConvertsIt) {
            {"{\"a\":1},", "more text after", "jq -c"},
            {"// orders", "comment", ""},
            {"# orders, all", "comment", ""},
-           {"{'id':'o1'}", "character 2 is", ""},
-           {"  {\"n\":NaN}", "character 8 is", ""},
-           {"secret", "character 1 is", ""},
+           {"{'id':'o1'}", "error at character 2", ""},
+           {"  {\"n\":NaN}", "error at character 8", ""},
+           {"secret", "error at character 1", ""},
        }) {
     ASSERT_FALSE(IsJson(each.text)) << each.text;
     const NotJsonReason why = WhyNotJson(each.text);

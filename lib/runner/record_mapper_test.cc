@@ -112,7 +112,8 @@ TEST(RecordMapper, AUrlHasAtMost2083CharactersWhenEncoded) {
     EXPECT_EQ(refusal(options, begin + std::string(left, 'x')), "");
     EXPECT_THAT(refusal(options, begin + std::string(left + 1, 'x')), HasSubstr("2084 characters"));
     EXPECT_EQ(refusal(options, begin + std::string(left - 6, 'x') + "é"), "");
-    EXPECT_THAT(refusal(options, begin + std::string(left - 5, 'x') + "é"), HasSubstr("allowed"));
+    EXPECT_THAT(refusal(options, begin + std::string(left - 5, 'x') + "é"),
+                HasSubstr("the limit is 2083"));
     MappingOptions fixed = options;
     fixed.url = begin + std::string(left - 5, 'x') + "é";
     EXPECT_FALSE(RecordMapper::Make(fixed).ok());

@@ -84,9 +84,10 @@ TEST_F(HttpTargetTest, TokensAreSet) {
 
 TEST_F(HttpTargetTest, TheTwoTokensExcludeEachOtherAndTheSameKindReplaces) {
   const Status both = schema.WithOidcToken("a@b").WithOAuthToken("a@b").status();
-  EXPECT_TRUE(FailsWith(both, "oneof"));
+  EXPECT_TRUE(FailsWith(both, "mutually exclusive"));
   EXPECT_EQ(both.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_TRUE(FailsWith(schema.WithOAuthToken("a@b").WithOidcToken("a@b").status(), "oneof"));
+  EXPECT_TRUE(
+      FailsWith(schema.WithOAuthToken("a@b").WithOidcToken("a@b").status(), "mutually exclusive"));
   const Task task = Made(schema.WithOidcToken("a@b", "aud").WithOidcToken("c@d"), "x");
   EXPECT_EQ(task.http_request().oidc_token().service_account_email(), "c@d");
   EXPECT_EQ(task.http_request().oidc_token().audience(), "");
