@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/options.h"
 
-#include "sink_option_table.h"
+#include "sink_option_table.h"  // tidy: allow(include-cycle) its rows name these setters
 #include "sluice/time.h"
 
 namespace sluice::sink {

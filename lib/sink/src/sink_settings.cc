@@ -4,8 +4,8 @@
 #include "base/google_host.h"
 #include "base/names.h"
 #include "blank.h"
-#include "service_location.h"
-#include "sink_option_table.h"
+#include "service_location.h"   // tidy: allow(include-cycle) only for the keys in errors
+#include "sink_option_table.h"  // tidy: allow(include-cycle) only for the keys in errors
 #include "sluice/time.h"
 
 namespace sluice::sink {
