@@ -11,7 +11,7 @@ sluice_library(sluice_workqueue
     src/dispatcher.cc src/enqueue.cc src/folder_database.cc src/folder_store.cc src/hints.cc
     src/key.cc src/key_metadata.cc
     src/lease_keeper.cc src/memory_store.cc src/metrics.cc src/object_store.cc src/outcome.cc
-    src/queue.cc src/repeating_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
+    src/queue.cc src/retrying_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
     src/space_reserve.cc src/sqlite.cc src/sweep.cc src/transitions.cc
   DEPS sluice_base sluice_env absl::cord absl::flat_hash_map absl::flat_hash_set
     nlohmann_json::nlohmann_json SQLite::SQLite3 Threads::Threads)
@@ -29,7 +29,7 @@ if(TARGET sluice_front_net)  # not in a build of parts
   sluice_library(sluice_workqueue_service
     SOURCES
       src/service/failure_events.cc src/service/key_gatherer.cc src/service/outcome_wire.cc
-      src/service/receiver.cc src/service/service_server.cc src/service/timed_threads.cc
+      src/service/receiver.cc src/service/service_server.cc
       src/service/worker.cc src/service/worker_client.cc src/service/worker_runs.cc
     DEPS sluice_workqueue sluice_front_net sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
       sluice_proto_workqueue_messages)
@@ -40,7 +40,7 @@ if(TARGET sluice_front_net)  # not in a build of parts
   set(more_tests
     SOURCES
       src/service/failure_events_test.cc src/service/key_gatherer_test.cc src/service/outcome_wire_test.cc
-      src/service/receiver_test.cc src/service/timed_threads_test.cc src/service/worker_client_test.cc
+      src/service/receiver_test.cc src/service/worker_client_test.cc
       src/service/worker_test.cc
     DEPS sluice_workqueue_service sluice_net_testing)
 endif()
@@ -49,8 +49,8 @@ sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
     src/cloud_store_test.cc src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
     src/folder_store_test.cc src/in_parallel_test.cc src/key_metadata_test.cc src/key_test.cc
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/queue_test.cc
-    src/races_test.cc src/repeating_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
-    src/transitions_test.cc src/testing/strict_cloud.cc
+    src/races_test.cc src/retrying_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
+    src/system_defaults_test.cc src/transitions_test.cc src/testing/strict_cloud.cc
   DEPS sluice_workqueue
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
   ${more_tests})

@@ -13,11 +13,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include <condition_variable>
 #include <iostream>
-#include <mutex>
 #include <string>
 
+#include "env/sleep.h"
 #include "net/unique_fd.h"
 #include "sluice/workqueue/worker.h"
 
@@ -30,13 +29,6 @@ void Append(const std::string& file, const std::string& line) {
   SLUICE_CHECK(written == static_cast<ssize_t>(line.size()), "the test has room on the disk");
 }
 
-void WaitOrStop(const std::stop_token& stop, Duration span) {
-  std::mutex mutex;
-  std::condition_variable_any stopped;
-  std::unique_lock lock(mutex);
-  stopped.wait_for(lock, stop, absl::ToChronoNanoseconds(span), [] { return false; });
-}
-
 Outcome Record(const std::string& folder, const Run& run) {
   // The lock ends with the run, and with this process.
   const net::UniqueFd lock(
@@ -44,7 +36,7 @@ Outcome Record(const std::string& folder, const Run& run) {
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) Append(folder + "/overlaps", run.key + "\n");
   Append(folder + "/runs", fmt::format("{} {} {}\n", run.key, run.attempt, run.fencing_token));
   const bool is_slow = run.key.starts_with("slow");
-  WaitOrStop(run.stop, is_slow ? absl::Minutes(10) : absl::Milliseconds(50));
+  env::SleepFor(is_slow ? absl::Minutes(10) : absl::Milliseconds(50), run.stop);
   if (run.key.starts_with("poison")) return Outcome::Failed("poison");
   return run.stop.stop_requested() ? Outcome::Failed("stopped") : Outcome::Done();
 }

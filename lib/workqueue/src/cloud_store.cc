@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cloud_json.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -39,7 +40,9 @@ void AddConditions(ObjectVersion version, std::string* target) {
 }  // namespace
 
 CloudStore::CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock)
-    : bucket_path_("/storage/v1/b/" + Encoded(bucket)), transport_(*transport), clock_(*clock) {}
+    : bucket_path_("/storage/v1/b/" + Encoded(bucket)),
+      transport_(*transport),
+      clock_(ClockOrSystem(clock)) {}
 
 std::string CloudStore::TargetOf(const std::string& name) const {
   return fmt::format("{}/o/{}", bucket_path_, Encoded(name));

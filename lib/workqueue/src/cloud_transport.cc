@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/server_address.h"
 #include "sluice/gcp/rest_client.h"
 
 namespace sluice::workqueue {
@@ -14,7 +15,8 @@ constexpr std::size_t kResponseBytesMax = std::size_t{32} << 20;
 // Short enough for a second try, on a new connection, before a lease or the retry budget runs out.
 constexpr Duration kRequestDeadline = absl::Seconds(10);
 
-/// The scheme, host and port of an emulator.
+/// The scheme, host and port of an emulator. Unlike ServerAddress, and like Google's clients, this
+/// accepts a path and a host without a port.
 std::string OriginOf(std::string_view emulator) {
   constexpr std::string_view kSchemeEnd = "://";
   const std::size_t scheme = emulator.find(kSchemeEnd);
@@ -38,7 +40,8 @@ StatusOr<std::unique_ptr<CloudTransport>> CloudTransport::Make(const std::string
                                  .response_bytes_max = kResponseBytesMax};
   if (!emulator.empty()) {
     options.origin = OriginOf(emulator);
-    options.credentials.kind = options.origin.starts_with("https:") ? Kind::kTls : Kind::kPlaintext;
+    options.credentials.kind =
+        SchemeOf(emulator) == UrlScheme::kHttps ? Kind::kTls : Kind::kPlaintext;
   }
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::RestClient> client, gcp::RestClient::Make(options));
   return std::unique_ptr<CloudTransport>(new CloudTransport(std::move(client)));

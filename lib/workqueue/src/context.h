@@ -6,14 +6,14 @@
 // Threading: any thread. Ownership: outlived by the store, the metrics and the random source.
 
 #include <functional>
-#include <mutex>
 #include <string>
 
+#include "env/backoff.h"
 #include "sluice/env/clock.h"
-#include "sluice/env/random.h"
 #include "sluice/workqueue/metrics.h"
 #include "sluice/workqueue/object_store.h"
 #include "sluice/workqueue/options.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 
@@ -22,40 +22,38 @@ struct Context {
   const env::Clock& clock;  // for elapsed time; the store has the time of leases and delays
   const QueueOptions options;
   Metrics& metrics;
-  const std::function<void(Duration)> pause;  // blocks the calling thread
+  const std::function<void(Duration)> sleep;
+  LockedRandom random;
 
   [[nodiscard]] Duration Elapsed() const { return clock.Read().passed; }
-  /// Uniformly distributed in [0, 1).
-  double Random() {
-    const std::lock_guard lock(random_mutex);
-    return random.Unit();
+  /// Unique to one claim.
+  std::string NewClaimId() { return fmt::format("{:016x}{:016x}", random.Bits(), random.Bits()); }
+  /// Linear backoff with jitter, so that conflicting callers do not collide again. The first retry
+  /// is immediate.
+  void BackOffAfterConflict(int retries) {
+    if (retries > 0) sleep(env::Jitter{1, 2}.Apply(store.ConflictPause() * retries, random));
   }
-  /// Text that no other claim has.
-  std::string NewClaimId() {
-    const std::lock_guard lock(random_mutex);
-    return fmt::format("{:016x}{:016x}", random.Bits(), random.Bits());
-  }
-  /// Waits before a call is repeated: not at all before the first repetition, longer each time, and
-  /// at random, so that callers that were in each other's way do not meet again.
-  void PauseAfterConflict(int repetitions) {
-    if (repetitions > 0) pause(store.ConflictPause() * repetitions * (1 + Random()));
-  }
-
-  env::Random& random;
-  std::mutex random_mutex = {};  // guards random
 };
 
-/// How often an operation is repeated when others are in its way.
-inline constexpr int kTriesMax = 10;
+/// The limit of attempts of an operation that conflicts with others.
+inline constexpr int kConflictAttemptsMax = 10;
+
+/// For code that handles both Status and StatusOr.
+[[nodiscard]] inline const Status& StatusIn(const Status& status) { return status; }
+template <typename T>
+[[nodiscard]] const Status& StatusIn(const StatusOr<T>& result) {
+  return result.status();
+}
 
 /// Whether nothing happened and the call should be repeated.
 [[nodiscard]] inline bool IsBusy(const Status& status) {
   return (absl::IsResourceExhausted(status) && !IsStoreFull(status)) || absl::IsAborted(status);
 }
-/// The result of an operation that was repeated kTriesMax times, the last time because of `last`.
-[[nodiscard]] inline Status GiveUp(const std::string& name, const Status& last) {
+/// The result of an operation that was repeated kConflictAttemptsMax times, the last time because
+/// of `last`.
+[[nodiscard]] inline Status RetriesExhausted(const std::string& name, const Status& last) {
   if (absl::IsResourceExhausted(last)) return last;
-  return Aborted("{}: other calls were in the way {} times", name, kTriesMax);
+  return Aborted("{}: other calls were in the way {} times", name, kConflictAttemptsMax);
 }
 /// Whether the object is another one by now, or none. No other error means that.
 [[nodiscard]] inline bool IsLost(const Status& status) {

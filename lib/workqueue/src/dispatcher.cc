@@ -11,12 +11,12 @@
 #include "census.h"
 #include "context.h"
 #include "dead_letter_index.h"
+#include "env/sleep.h"
 #include "hints.h"
 #include "listing.h"
 #include "outcome.h"
 #include "sluice/workqueue/key_metadata.h"
 #include "sweep.h"
-#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -130,7 +130,7 @@ void Dispatcher::Parts::PollIdle(const std::stop_token& ending) {
       options_.pass_interval *
       std::min<double>(requests * kIdleIntervalsPerRequest, kIdleIntervalsMax);
   dead_letters_.Invalidate();
-  WaitOrStop(ending, last_page_ + interval - Elapsed());
+  env::SleepFor(last_page_ + interval - Elapsed(), ending);
   if (ending.stop_requested()) return;
   ++idle_polls_;
   if (idle_polls_ % kIdlePollsPerDeadLetterListing == 0) {
@@ -146,7 +146,7 @@ void Dispatcher::Parts::PollIdle(const std::stop_token& ending) {
 void Dispatcher::Parts::WatchStore(const std::stop_token& stop) {
   bool was_silent = false;
   while (!stop.stop_requested()) {
-    WaitOrStop(stop, std::min(options_.pass_interval, absl::Seconds(1)));
+    env::SleepFor(std::min(options_.pass_interval, absl::Seconds(1)), stop);
     const bool is_silent = queue_.LongestStoreWait() >= kSilenceReported;
     if (is_silent && !was_silent) {
       Report({absl::StatusCode::kDeadlineExceeded,
@@ -202,7 +202,7 @@ Status Dispatcher::Parts::Recover(const Object& orphan) {
 bool Dispatcher::Parts::RunNext(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     if (!TakeTicket()) return false;
-    const std::optional<Object> queued = candidates_.Take(Now(), context_.Random());
+    const std::optional<Object> queued = candidates_.Take(Now(), context_.random.Unit());
     if (!queued) {
       ReturnTicket();
       return false;
@@ -287,12 +287,12 @@ void Dispatcher::Parts::ReadPagesUntil(Duration end, const std::stop_token& endi
     if (until_due <= absl::ZeroDuration() || (has_more && candidates_.IsLow())) {
       if (const Status status = ReadPage(); !status.ok()) {
         Report(status);
-        WaitOrStop(ending, end - now);
+        env::SleepFor(end - now, ending);
       }
     } else if (has_more) {
       candidates_.WaitUntilLow(ending, std::min(end - now, until_due));
     } else {
-      WaitOrStop(ending, std::min(end - now, until_due));
+      env::SleepFor(std::min(end - now, until_due), ending);
     }
   }
 }

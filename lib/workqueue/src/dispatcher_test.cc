@@ -6,11 +6,10 @@
 #include <thread>
 
 #include "env/sleep.h"
-#include "outcome.h"
+#include "key_backoff.h"
 #include "sluice/env/system.h"
 #include "sluice/workqueue/sharded_store.h"
 #include "testing/dispatcher_test_base.h"
-#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -200,10 +199,10 @@ TEST_F(DispatcherTest, FailedKeyWaitsLongerEachTimeUntilItIsADeadLetter) {
 TEST_F(DispatcherTest, BackoffDoublesUpToItsLimit) {
   const std::vector<int> seconds = {30, 30, 60, 120, 240, 480, 600, 600};
   for (std::size_t attempts = 0; attempts < seconds.size(); ++attempts) {
-    EXPECT_EQ(FailureBackoff({}, static_cast<std::int64_t>(attempts)),
+    EXPECT_EQ(FailureBackoff({}).Delay(static_cast<std::int64_t>(attempts)),
               absl::Seconds(seconds[attempts]));
   }
-  EXPECT_EQ(FailureBackoff({}, 1'000'000), absl::Minutes(10));
+  EXPECT_EQ(FailureBackoff({}).Delay(1'000'000), absl::Minutes(10));
 }
 
 TEST_F(DispatcherTest, DroppedAndDeadLetteredKeysDoNotRunAgain) {
@@ -320,7 +319,7 @@ TEST_F(DispatcherTest, SilentStoreIsReportedWhileTheCallHangs) {
   std::stop_source reported;
   store_.Before(StoreCall::kList, [&] {
     clock_.Advance(absl::Seconds(10));
-    WaitOrStop(reported.get_token(), absl::Seconds(20));
+    env::SleepFor(absl::Seconds(20), reported.get_token());
     EXPECT_FALSE(reported.request_stop());
   });
   const auto on_error = [&](const Status& error) {
@@ -415,12 +414,8 @@ TEST(DispatcherRun, IdleDispatcherSendsLessThanOneRequestPerIntervalAndStillFind
     ShardedStore store(std::move(shards));
     SeededRandom random;
     Metrics metrics({});
-    const auto queue = *WorkQueue::Make({.store = &store,
-                                         .clock = &clock,
-                                         .random = &random,
-                                         .metrics = &metrics,
-                                         .pause = env::Pause},
-                                        {});
+    const auto queue = *WorkQueue::Make(
+        {.store = &store, .clock = &clock, .random = &random, .metrics = &metrics}, {});
     Dispatcher dispatcher(queue.get(), [](const workqueue::Run&) { return Outcome::Done(); },
                           {.runs_max = 2, .pass_interval = kInterval});
     const Duration begin = clock.Read().passed;
@@ -441,12 +436,8 @@ TEST(DispatcherRun, RunsAllKeysWithLimitedConcurrency) {
   MemoryStore store(&clock);
   SeededRandom random;
   Metrics metrics({});
-  const auto queue = *WorkQueue::Make({.store = &store,
-                                       .clock = &clock,
-                                       .random = &random,
-                                       .metrics = &metrics,
-                                       .pause = env::Pause},
-                                      {});
+  const auto queue = *WorkQueue::Make(
+      {.store = &store, .clock = &clock, .random = &random, .metrics = &metrics}, {});
   for (int i = 0; i < kKeys; ++i) ASSERT_TRUE(queue->Enqueue(std::to_string(i)).ok());
   std::atomic<std::size_t> running = 0;
   std::atomic<std::size_t> running_max = 0;

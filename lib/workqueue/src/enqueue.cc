@@ -18,7 +18,7 @@ Status ValidateNewKey(const NewKey& key, KeyValidator validate) {
 /// Continues an enqueue whose first attempt to create the object ended with `created`.
 Status Finish(Context& context, const NewObject& object, Status created) {
   bool is_counted = false;
-  for (int tries = 0; tries < kTriesMax; ++tries) {
+  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
     if (tries > 0) created = context.store.Create(object.name, object.metadata).status();
     if (absl::IsAlreadyExists(created)) {
       if (!std::exchange(is_counted, true)) context.metrics.Add("workqueue_deduped_keys");
@@ -29,9 +29,9 @@ Status Finish(Context& context, const NewObject& object, Status created) {
       continue;  // a dispatcher took it; this request needs a run after that one
     }
     if (!IsBusy(created)) return created;
-    context.PauseAfterConflict(tries);
+    context.BackOffAfterConflict(tries);
   }
-  return GiveUp(object.name, created);
+  return RetriesExhausted(object.name, created);
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys,
 StatusOr<std::optional<Object>> MergeIntoQueued(Context& context, const std::string& name,
                                                 const Metadata& incoming, MergeSource source) {
   Status status;
-  for (int tries = 0; tries < kTriesMax; ++tries) {
+  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
     StatusOr<Object> object = context.store.Get(name);
     if (object.ok()) {
       const MetadataChange change =
@@ -75,9 +75,9 @@ StatusOr<std::optional<Object>> MergeIntoQueued(Context& context, const std::str
     status = object.status();
     if (absl::IsNotFound(status)) return std::nullopt;
     if (!absl::IsFailedPrecondition(status) && !IsBusy(status)) return status;
-    context.PauseAfterConflict(tries);
+    context.BackOffAfterConflict(tries);
   }
-  return GiveUp(name, status);
+  return RetriesExhausted(name, status);
 }
 
 }  // namespace sluice::workqueue

@@ -7,10 +7,12 @@
 
 #include "base/text.h"
 #include "commit_queue.h"
+#include "context.h"
 #include "env/posix/file_system.h"
 #include "folder_database.h"
 #include "object_rules.h"
 #include "sqlite.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -110,7 +112,7 @@ class FolderStore::Reader {
 class FolderStore::Writer {
  public:
   Writer(std::unique_ptr<FolderDatabase> database, const env::Clock* clock)
-      : clock_(*clock),
+      : clock_(ClockOrSystem(clock)),
         database_(std::move(database)),
         commits_([this](Sync sync, const auto& body) { return Transact(sync, body); }) {}
 
@@ -134,7 +136,7 @@ class FolderStore::Writer {
     decltype(change()) result = Aborted("not run");
     Status status = commits_.Run(sync, [&]() -> Status {
       result = change();
-      return IsOfDatabase(StatusOf(result)) ? StatusOf(result) : absl::OkStatus();
+      return IsOfDatabase(StatusIn(result)) ? StatusIn(result) : absl::OkStatus();
     });
     if (!status.ok()) return status;
     return result;
@@ -179,12 +181,6 @@ class FolderStore::Writer {
   Status Remove(const std::string& name) { return remove_.Start(std::string_view(name)).Finish(); }
 
  private:
-  static const Status& StatusOf(const Status& status) { return status; }
-  template <typename T>
-  static const Status& StatusOf(const StatusOr<T>& result) {
-    return result.status();
-  }
-
   Status Transact(Sync sync, const std::function<Status()>& body) {
     return database_->Transact(sync, [&]() -> Status {
       SLUICE_ASSIGN_OR_RETURN(const bool has_counter, read_counter_.Start().Next());
@@ -229,7 +225,7 @@ StatusOr<std::unique_ptr<FolderStore>> FolderStore::Open(const std::string& dir,
 
 FolderStore::FolderStore(std::unique_ptr<Reader> reader, std::unique_ptr<Writer> writer,
                          const env::Clock* clock)
-    : clock_(*clock), writer_(std::move(writer)), reader_(std::move(reader)) {}
+    : clock_(ClockOrSystem(clock)), writer_(std::move(writer)), reader_(std::move(reader)) {}
 FolderStore::~FolderStore() = default;
 
 StatusOr<ListPage> FolderStore::List(const ListRequest& request) { return reader_->List(request); }

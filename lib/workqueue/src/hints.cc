@@ -92,7 +92,8 @@ Status HintReader::SaveBest() {
 
 HintWriter::HintWriter(Context* context)
     : context_(*context),
-      slot_(fmt::format("producer-{:02}", static_cast<int>(context->Random() * kProducerSlots))) {}
+      slot_(fmt::format("producer-{:02}",
+                        static_cast<int>(context->random.Unit() * kProducerSlots))) {}
 
 void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> results) {
   constexpr std::size_t kNamesMax = 1000;

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "env/sleep.h"
 #include "sluice/workqueue/key_metadata.h"
-#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -136,13 +136,13 @@ Duration LeaseKeeper::EndExpired() {
 }
 
 void LeaseKeeper::Watch(const std::stop_token& stop) {
-  while (!stop.stop_requested()) WaitOrStop(stop, std::min(EndExpired(), kWatchIntervalMax));
+  while (!stop.stop_requested()) env::SleepFor(std::min(EndExpired(), kWatchIntervalMax), stop);
 }
 
 void LeaseKeeper::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     // A lease that is added meanwhile may be due at once, if its claim was slow.
-    WaitOrStop(stop, std::min(RefreshDue(), retry_interval_));
+    env::SleepFor(std::min(RefreshDue(), retry_interval_), stop);
   }
 }
 

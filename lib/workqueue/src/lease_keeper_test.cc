@@ -122,8 +122,8 @@ TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
                   .clock = clock_,
                   .options = {.lease = kLease},
                   .metrics = metrics_,
-                  .pause = {},
-                  .random = random_};
+                  .sleep = {},
+                  .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 0);
   const Object created = *bucket_.Create("in-progress/b", {});
   const auto lease = keeper.Keep(created, clock_.Read().passed);
@@ -190,8 +190,8 @@ TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
                   .clock = frozen,
                   .options = {.lease = kShortLease},
                   .metrics = metrics_,
-                  .pause = {},
-                  .random = random_};
+                  .sleep = {},
+                  .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 2);
   const Object created = *bucket_.Create("in-progress/b", {});
   std::mutex mutex;

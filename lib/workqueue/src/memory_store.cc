@@ -4,8 +4,11 @@
 #include <algorithm>
 
 #include "object_rules.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
+
+MemoryStore::MemoryStore(const env::Clock* clock) : clock_(ClockOrSystem(clock)) {}
 
 StatusOr<ListPage> MemoryStore::List(const ListRequest& request) {
   const std::lock_guard lock(mutex_);

@@ -5,12 +5,11 @@
 #include <array>
 #include <span>
 
+#include "base/metrics_text.h"
 #include "sluice/status.h"
 
 namespace sluice::workqueue {
 namespace {
-
-enum class Type : std::uint8_t { kCounter, kGauge, kHistogram };
 
 // Upper bounds in seconds.
 constexpr std::array kWaits = {.25,   .5,    1.,     2.5,    5.,     10.,   20.,
@@ -36,43 +35,50 @@ constexpr std::array kAttemptCounts = {1., 2., 4., 8., 16., 32., 64., 128., 256.
 
 struct Family {
   std::string_view name;
-  Type type;
+  MetricType type;
   std::string_view help;
   std::span<const double> bounds = {};
 };
 
 constexpr std::array kFamilies = {
-    Family{"workqueue_added_keys", Type::kCounter, "Requests to enqueue a key."},
-    Family{"workqueue_attempts_at_completion", Type::kHistogram, "Runs of completed keys.",
+    Family{"workqueue_added_keys", MetricType::kCounter, "Requests to enqueue a key."},
+    Family{"workqueue_attempts_at_completion", MetricType::kHistogram, "Runs of completed keys.",
            kAttemptCounts},
-    Family{"workqueue_dead_lettered_keys", Type::kGauge, "Dead letters at the last listing."},
-    Family{"workqueue_deduped_keys", Type::kCounter, "Requests for keys that were queued already."},
-    Family{"workqueue_enumerate_latency_seconds", Type::kHistogram, "Duration of listings.",
+    Family{"workqueue_dead_lettered_keys", MetricType::kGauge, "Dead letters at the last listing."},
+    Family{"workqueue_deduped_keys", MetricType::kCounter,
+           "Requests for keys that were queued already."},
+    Family{"workqueue_enumerate_latency_seconds", MetricType::kHistogram, "Duration of listings.",
            kListings},
-    Family{"workqueue_expired_leases_total", Type::kCounter, "Keys taken from owners that ended."},
-    Family{"workqueue_in_progress_keys", Type::kGauge, "Keys in progress at the last listing."},
-    Family{"workqueue_in_progress_keys_by_owner", Type::kGauge, "The same for each owner."},
-    Family{"workqueue_lease_age_seconds", Type::kHistogram, "Age of live keys in progress.",
+    Family{"workqueue_expired_leases_total", MetricType::kCounter,
+           "Keys taken from owners that ended."},
+    Family{"workqueue_in_progress_keys", MetricType::kGauge,
+           "Keys in progress at the last listing."},
+    Family{"workqueue_in_progress_keys_by_owner", MetricType::kGauge, "The same for each owner."},
+    Family{"workqueue_lease_age_seconds", MetricType::kHistogram, "Age of live keys in progress.",
            kLeaseAges},
-    Family{"workqueue_lost_start_races_total", Type::kCounter,
+    Family{"workqueue_lost_start_races_total", MetricType::kCounter,
            "Keys that another process took first."},
-    Family{"workqueue_max_attempts", Type::kGauge, "Most runs of a key that is not finished."},
-    Family{"workqueue_notbefore_keys", Type::kGauge, "Delayed keys at the last listing."},
-    Family{"workqueue_process_latency_seconds", Type::kHistogram, "From start to completion.",
+    Family{"workqueue_max_attempts", MetricType::kGauge,
+           "Most runs of a key that is not finished."},
+    Family{"workqueue_notbefore_keys", MetricType::kGauge, "Delayed keys at the last listing."},
+    Family{"workqueue_process_latency_seconds", MetricType::kHistogram, "From start to completion.",
            kWaits},
-    Family{"workqueue_queued_depth_errors_total", Type::kCounter, "Depth readings that failed."},
-    Family{"workqueue_queued_depth_latency_seconds", Type::kHistogram,
+    Family{"workqueue_queued_depth_errors_total", MetricType::kCounter,
+           "Depth readings that failed."},
+    Family{"workqueue_queued_depth_latency_seconds", MetricType::kHistogram,
            "Duration of depth readings.", kDepths},
-    Family{"workqueue_queued_keys", Type::kGauge, "Keys that could run at the last listing."},
-    Family{"workqueue_queued_keys_by_tenant", Type::kGauge, "The same for the largest tenants."},
-    Family{"workqueue_task_max_attempts", Type::kGauge, "Runs of each key above the threshold."},
-    Family{"workqueue_time_to_completion_seconds", Type::kHistogram, "From start to the outcome.",
-           kCompletions},
-    Family{"workqueue_time_until_eligible_seconds", Type::kHistogram,
+    Family{"workqueue_queued_keys", MetricType::kGauge, "Keys that could run at the last listing."},
+    Family{"workqueue_queued_keys_by_tenant", MetricType::kGauge,
+           "The same for the largest tenants."},
+    Family{"workqueue_task_max_attempts", MetricType::kGauge,
+           "Runs of each key above the threshold."},
+    Family{"workqueue_time_to_completion_seconds", MetricType::kHistogram,
+           "From start to the outcome.", kCompletions},
+    Family{"workqueue_time_until_eligible_seconds", MetricType::kHistogram,
            "Time until queued keys may run; negative since they may.", kUntilEligible},
-    Family{"workqueue_wait_latency_from_scheduled_seconds", Type::kHistogram,
+    Family{"workqueue_wait_latency_from_scheduled_seconds", MetricType::kHistogram,
            "From the earliest start to the start.", kScheduledWaits},
-    Family{"workqueue_wait_latency_seconds", Type::kHistogram, "From queueing to the start.",
+    Family{"workqueue_wait_latency_seconds", MetricType::kHistogram, "From queueing to the start.",
            kWaits},
 };
 
@@ -82,40 +88,12 @@ const Family& FamilyOf(std::string_view name) {
   return *found;
 }
 
-void AppendLabel(std::string_view name, std::string_view value, std::string* out) {
-  if (!out->empty()) *out += ',';
-  *out += name;
-  *out += "=\"";
-  for (const char c : value) {
-    if (c == '\\' || c == '"') *out += '\\';
-    if (c == '\n') {
-      *out += "\\n";
-    } else {
-      *out += c;
-    }
-  }
-  *out += '"';
-}
-
-void AppendSample(std::string_view name, std::string_view suffix, const std::string& labels,
-                  double value, std::string* out) {
-  *out += fmt::format("{}{}{{{}}} {}\n", name, suffix, labels, value);
-}
-
 }  // namespace
 
-Metrics::Metrics(const Labels& common) {
-  for (const auto& [name, value] : common) AppendLabel(name, value, &common_);
-}
-
-std::string Metrics::LabelText(const Labels& labels) const {
-  std::string text = common_;
-  for (const auto& [name, value] : labels) AppendLabel(name, value, &text);
-  return text;
-}
+Metrics::Metrics(const Labels& common) : common_(common.begin(), common.end()) {}
 
 Metrics::Series& Metrics::Find(std::string_view name, const Labels& labels) {
-  return families_[FamilyOf(name).name][LabelText(labels)];
+  return families_[FamilyOf(name).name][OwnedLabels(labels.begin(), labels.end())];
 }
 
 void Metrics::Add(std::string_view counter, const Labels& labels) {
@@ -146,11 +124,11 @@ void Metrics::Clear(std::string_view gauge) {
 
 void Metrics::Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
                       const std::map<std::string, double>& values) {
-  std::string begin = LabelText({{label, std::string(prefix)}});
-  begin.pop_back();  // the closing quote
   const std::lock_guard lock(mutex_);
-  std::erase_if(families_[FamilyOf(gauge).name],
-                [&begin](const auto& series) { return series.first.starts_with(begin); });
+  std::erase_if(families_[FamilyOf(gauge).name], [label, prefix](const auto& series) {
+    const OwnedLabels& labels = series.first;
+    return !labels.empty() && labels[0].first == label && labels[0].second.starts_with(prefix);
+  });
   for (const auto& [name, value] : values) Find(gauge, {{label, name}}).value = value;
 }
 
@@ -159,35 +137,26 @@ double Metrics::Value(std::string_view name, const Labels& labels) const {
   const std::lock_guard lock(mutex_);
   const auto found = families_.find(name);
   if (found == families_.end()) return 0;
-  const auto series = found->second.find(LabelText(labels));
+  const auto series = found->second.find(OwnedLabels(labels.begin(), labels.end()));
   if (series == found->second.end()) return 0;
-  return family.type == Type::kHistogram ? static_cast<double>(series->second.count)
-                                         : series->second.value;
+  return family.type == MetricType::kHistogram ? static_cast<double>(series->second.count)
+                                               : series->second.value;
 }
 
 std::string Metrics::Text() const {
-  constexpr std::array<std::string_view, 3> kTypes = {"counter", "gauge", "histogram"};
   const std::lock_guard lock(mutex_);
   std::string text;
   for (const auto& [name, all] : families_) {
     const Family& family = FamilyOf(name);
-    text += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, family.help, name,
-                        kTypes.at(static_cast<std::size_t>(family.type)));
-    for (const auto& [labels, series] : all) {
-      if (family.type != Type::kHistogram) {
-        AppendSample(name, "", labels, series.value, &text);
-        continue;
+    AppendMetricHeader(&text, name, family.type, family.help);
+    for (const auto& [own_labels, series] : all) {
+      MetricLabels labels(common_.begin(), common_.end());
+      labels.insert(labels.end(), own_labels.begin(), own_labels.end());
+      if (family.type == MetricType::kHistogram) {
+        AppendMetricHistogram(&text, name, labels, family.bounds, series.buckets, series.value);
+      } else {
+        AppendMetricSample(&text, name, labels, series.value);
       }
-      std::uint64_t below = 0;
-      for (std::size_t i = 0; i < series.buckets.size(); ++i) {
-        below += series.buckets[i];
-        std::string with_bound = labels;
-        AppendLabel("le", i < family.bounds.size() ? fmt::format("{}", family.bounds[i]) : "+Inf",
-                    &with_bound);
-        AppendSample(name, "_bucket", with_bound, static_cast<double>(below), &text);
-      }
-      AppendSample(name, "_sum", labels, series.value, &text);
-      AppendSample(name, "_count", labels, static_cast<double>(series.count), &text);
     }
   }
   return text;

@@ -2,36 +2,29 @@
 #include "outcome.h"
 
 #include <algorithm>
-#include <cmath>
+
+#include "env/backoff.h"
+#include "key_backoff.h"
 
 namespace sluice::workqueue {
 namespace {
 
 // A floor cannot be undone, so a mistaken one must end.
 constexpr Duration kFloorMax = absl::Hours(1);
-constexpr Duration kLeastDelay = absl::Seconds(1);
-constexpr Duration kInterruptedDelay = absl::Seconds(15);
-constexpr Duration kInterruptedJitter = absl::Seconds(30);
-constexpr int kRepetitionsMax = 4;
-constexpr Duration kFirstOutcomePause = absl::Milliseconds(250);
+constexpr Duration kLaterDelayMin = absl::Seconds(1);
+constexpr int kSettlementRetriesMax = 4;
+constexpr env::BackoffPolicy kSettlementBackoff{
+    .initial = absl::Milliseconds(250), .max = absl::Seconds(2), .multiplier = 2, .jitter = {1, 2}};
 
-/// Calls a settlement until the store answers.
+/// Retries a settlement after transient errors of the store.
 template <typename Call>
-auto WithRepetitions(Context& context, const Call& call) {
-  Duration pause = kFirstOutcomePause;
-  for (int repetitions = 0;; ++repetitions) {
+auto WithRetries(Context& context, const Call& call) {
+  for (int failures = 1;; ++failures) {
     auto result = call();
-    const Status status = [&] {
-      if constexpr (std::is_same_v<decltype(result), Status>) {
-        return result;
-      } else {
-        return result.status();
-      }
-    }();
-    if (!IsAmbiguous(status) && !IsBusy(status) && !IsStoreFull(status)) return result;
-    if (repetitions == kRepetitionsMax) return result;
-    context.pause(pause * (1 + context.Random()));
-    pause *= 2;
+    const Status& status = StatusIn(result);
+    const bool is_transient = IsAmbiguous(status) || IsBusy(status) || IsStoreFull(status);
+    if (!is_transient || failures > kSettlementRetriesMax) return result;
+    context.sleep(kSettlementBackoff.Delay(failures, context.random));
   }
 }
 
@@ -68,16 +61,16 @@ class Settler {
 
   void RequeueLater() {
     const Duration delay = outcome_.is_floor ? std::min(outcome_.delay, kFloorMax) : outcome_.delay;
-    Requeue({.delay = std::max(delay, kLeastDelay), .is_floor = outcome_.is_floor});
+    Requeue({.delay = std::max(delay, kLaterDelayMin), .is_floor = outcome_.is_floor});
   }
 
   void SettleFailure(std::string_view reason) {
     const bool is_exhausted = rules_.attempts_max > 0 && claim_.attempts() >= rules_.attempts_max;
     if (rules_.was_stopped) {
-      Requeue({.delay = kInterruptedDelay + kInterruptedJitter * context_.Random()});
+      Requeue({.delay = InterruptedDelay(context_.random)});
       Report(FailureEvent::Action::kRequeued, reason);
     } else if (is_exhausted || outcome_.kind == Outcome::Kind::kDeadLetter) {
-      settled_.status = WithRepetitions(context_, [&] { return claim_.DeadLetter(); });
+      settled_.status = WithRetries(context_, [&] { return claim_.DeadLetter(); });
       Report(FailureEvent::Action::kDeadLettered, reason);
     } else if (outcome_.kind == Outcome::Kind::kDropped) {
       Complete();
@@ -91,18 +84,17 @@ class Settler {
   Duration BackoffOf(std::int64_t attempt) {
     const Duration chosen = rules_.backoff ? rules_.backoff(attempt) : absl::ZeroDuration();
     if (chosen > absl::ZeroDuration()) return chosen;
-    return FailureBackoff(context_.options, attempt) * (1 + context_.Random() / 2);
+    return FailureBackoff(context_.options).Delay(attempt, context_.random);
   }
 
   void Complete() {
     settled_.status =
-        WithRepetitions(context_, [&] { return claim_.Complete(rules_.may_have_dead_letter); });
+        WithRetries(context_, [&] { return claim_.Complete(rules_.may_have_dead_letter); });
     settled_.is_complete = settled_.status.ok();
   }
 
   void Requeue(const RequeueOptions& options) {
-    StatusOr<Requeued> requeued =
-        WithRepetitions(context_, [&] { return claim_.Requeue(options); });
+    StatusOr<Requeued> requeued = WithRetries(context_, [&] { return claim_.Requeue(options); });
     settled_.status = requeued.status();
     if (requeued.ok()) settled_.queued = std::move(requeued->queued);
   }
@@ -131,11 +123,6 @@ class Settler {
 SettledRun Settle(WorkQueue& queue, Claim& claim, const Outcome& outcome,
                   const SettlementRules& rules) {
   return Settler(queue, claim, outcome, rules).Settle();
-}
-
-Duration FailureBackoff(const QueueOptions& options, std::int64_t attempts) {
-  const double doublings = static_cast<double>(std::max<std::int64_t>(attempts, 1) - 1);
-  return std::min(options.backoff_period * std::exp2(doublings), options.backoff_max);
 }
 
 }  // namespace sluice::workqueue

@@ -36,8 +36,4 @@ struct SettledRun {
 [[nodiscard]] SettledRun Settle(WorkQueue& queue, Claim& claim, const Outcome& outcome,
                                 const SettlementRules& rules);
 
-/// The backoff after the run number `attempts`, without its random part: 30 s, doubled each time,
-/// at most 10 minutes with the default options.
-[[nodiscard]] Duration FailureBackoff(const QueueOptions& options, std::int64_t attempts);
-
 }  // namespace sluice::workqueue

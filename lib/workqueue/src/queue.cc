@@ -14,6 +14,7 @@
 #include "listing.h"
 #include "settlement.h"
 #include "shortlist.h"
+#include "system_defaults.h"
 #include "transitions.h"
 #include "watched_store.h"
 
@@ -90,13 +91,13 @@ StatusOr<std::unique_ptr<WorkQueue>> WorkQueue::Make(const Environment& environm
 }
 
 WorkQueue::WorkQueue(const Environment& environment, const QueueOptions& options)
-    : store_(std::make_unique<WatchedStore>(environment.store, environment.clock)),
+    : store_(std::make_unique<WatchedStore>(environment.store, &ClockOrSystem(environment.clock))),
       context_(new Context{.store = *store_,
-                           .clock = *environment.clock,
+                           .clock = ClockOrSystem(environment.clock),
                            .options = options,
                            .metrics = *environment.metrics,
-                           .pause = environment.pause,
-                           .random = *environment.random}),
+                           .sleep = SleepOrSystem(environment.pause),
+                           .random = LockedRandom(environment.random)}),
       hints_(std::make_unique<HintWriter>(context_.get())),
       leases_(std::make_unique<LeaseKeeper>(context_.get(), environment.refresh_threads)) {}
 

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "settlement.h"
 
-#include <algorithm>
-
 #include "enqueue.h"
+#include "env/backoff.h"
 #include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
 namespace {
 
-constexpr Duration kFirstDeletePause = absl::Milliseconds(500);
-constexpr Duration kLongestDeletePause = absl::Seconds(30);
+constexpr env::BackoffPolicy kDeleteBackoff{.initial = absl::Milliseconds(500),
+                                            .max = absl::Seconds(30),
+                                            .multiplier = 2,
+                                            .jitter = {1, 2}};
 
 std::string NameIn(KeyState state, const HeldKey& held) {
   return ObjectName(state, KeyOf(held.object.name));
@@ -29,7 +30,7 @@ StatusOr<std::optional<Object>> CopyOrMerge(Context& context, const HeldKey& hel
                                             const Metadata& metadata) {
   const std::string queued = NameIn(KeyState::kQueued, held);
   Status copied;
-  for (int tries = 0; tries < kTriesMax; ++tries) {
+  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
     StatusOr<Object> object = context.store.Copy({.source = held.object.name,
                                                   .source_version = held.pin,
                                                   .destination = queued,
@@ -38,7 +39,7 @@ StatusOr<std::optional<Object>> CopyOrMerge(Context& context, const HeldKey& hel
     copied = object.status();
     if (absl::IsNotFound(copied)) return std::nullopt;
     if (IsBusy(copied)) {
-      context.PauseAfterConflict(tries);
+      context.BackOffAfterConflict(tries);
       continue;
     }
     if (!absl::IsFailedPrecondition(copied)) return copied;
@@ -49,7 +50,7 @@ StatusOr<std::optional<Object>> CopyOrMerge(Context& context, const HeldKey& hel
     auto merged = MergeIntoQueued(context, queued, metadata, MergeSource::kRequeue);
     if (!merged.ok() || *merged) return merged;
   }
-  return GiveUp(queued, copied);
+  return RetriesExhausted(queued, copied);
 }
 
 }  // namespace
@@ -86,12 +87,10 @@ StatusOr<Settled> Delete(Context& context, const HeldKey& held) {
 }
 
 Status DeleteWithRetries(Context& context, const std::string& name, ObjectVersion version) {
-  Duration pause = kFirstDeletePause;
-  for (int tries = 0;; ++tries) {
+  for (int failures = 1;; ++failures) {
     Status deleted = context.store.Delete(name, version);
-    if (!IsBusy(deleted) || tries == kTriesMax) return deleted;
-    context.pause(pause * (1 + context.Random()));
-    pause = std::min(2 * pause, kLongestDeletePause);
+    if (!IsBusy(deleted) || failures > kConflictAttemptsMax) return deleted;
+    context.sleep(kDeleteBackoff.Delay(failures, context.random));
   }
 }
 

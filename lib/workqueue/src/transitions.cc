@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "key_backoff.h"
+
 namespace sluice::workqueue {
 namespace {
 
@@ -15,11 +17,6 @@ void RemoveEntry(Metadata* metadata, std::string_view name) { metadata->erase(st
 void RemoveClaim(Metadata* metadata) {
   for (const std::string_view name : {kLeaseExpiration, kOwner, kClaimId})
     RemoveEntry(metadata, name);
-}
-
-/// The wait of a key with a priority after its `attempts`-th run.
-Duration LinearBackoff(std::int64_t attempts, const QueueOptions& queue) {
-  return std::min(queue.backoff_period * std::max<std::int64_t>(attempts, 1), queue.backoff_max);
 }
 
 }  // namespace
@@ -53,7 +50,7 @@ Metadata MetadataForRequeue(Metadata held, const RequeueOptions& options, const 
     not_before = now + options.delay;
     Set(&held, kAttempts, "0");
   } else if (PriorityOf(held) != 0) {
-    not_before = now + LinearBackoff(AttemptsOf(held), queue);
+    not_before = now + RequeueBackoff(queue, AttemptsOf(held));
   }
   Set(&held, kNotBefore, FormatWholeSeconds(not_before));
   Set(&held, kLastAttempted, std::to_string(absl::ToUnixSeconds(now)));

@@ -4,14 +4,15 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
 #include "base/text.h"
-#include "service/timed_threads.h"
+#include "env/backoff.h"
+#include "env/thread_pool.h"
 #include "sluice/env/system.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -19,9 +20,8 @@ namespace {
 using nlohmann::json;
 using std::chrono::steady_clock;
 
-constexpr std::size_t kThreads = 4;
-constexpr int kRepetitionsMax = 3;
-constexpr Duration kFirstPause = absl::Milliseconds(100);
+constexpr int kEventRetriesMax = 3;
+constexpr env::BackoffPolicy kEventBackoff{.initial = absl::Milliseconds(100), .multiplier = 2};
 
 std::string_view NameOf(FailureEvent::Action action) {
   constexpr std::array<std::string_view, 5> kNames = {"requeued", "dead-lettered", "dropped",
@@ -60,7 +60,7 @@ class FailureEvents::Sender {
 
   void Report(const FailureEvent& failure) {
     if (pending_.fetch_add(1) >= kPendingMax) return Finish(false);
-    Send(BodyOf(failure), 0, env::MonotonicTime::min());
+    pool_.Post([this, body = BodyOf(failure)] { Send(body, 0); });
   }
   [[nodiscard]] std::size_t lost() const { return lost_; }
 
@@ -70,7 +70,7 @@ class FailureEvents::Sender {
         absl::FormatTime(absl::RFC3339_full, clock_.Now(), absl::UTCTimeZone());
     const json event = {{"specversion", "1.0"},
                         {"type", "dev.chainguard.workqueue.error.v1"},
-                        {"id", NewId()},
+                        {"id", NewUuid(random_)},
                         {"source", source_},
                         {"subject", failure.key},
                         {"time", time},
@@ -79,22 +79,15 @@ class FailureEvents::Sender {
                         {"data", DataOf(failure, time)}};
     return event.dump(-1, ' ', false, json::error_handler_t::replace);
   }
-  std::string NewId() {
-    const std::lock_guard lock(mutex_);
-    return NewUuid(random_);
+  void Send(const std::string& body, int retries) {
+    const env::MonotonicTime begin = steady_clock::now();
+    if (begin > end_.load()) return Finish(false);
+    if (post_(body).ok()) return Finish(true);
+    if (retries == kEventRetriesMax) return Finish(false);
+    pool_.PostAt(env::After(begin, kEventBackoff.Delay(retries + 1)),
+                 [this, body, retries] { Send(body, retries + 1); });
   }
 
-  void Send(std::string body, int repetitions, env::MonotonicTime at) {
-    threads_.Run(
-        [this, body = std::move(body), repetitions] {
-          const env::MonotonicTime begin = steady_clock::now();
-          if (begin > end_.load()) return Finish(false);
-          if (post_(body).ok()) return Finish(true);
-          if (repetitions == kRepetitionsMax) return Finish(false);
-          Send(body, repetitions + 1, env::After(begin, kFirstPause * (1 << repetitions)));
-        },
-        at);
-  }
   void Finish(bool is_delivered) {
     --pending_;
     if (!is_delivered) ++lost_;
@@ -103,12 +96,13 @@ class FailureEvents::Sender {
   const Post post_;
   std::string source_;
   const env::SystemClock clock_;
-  std::mutex mutex_;  // guards the random numbers
-  env::SystemRandom random_;
+  LockedRandom random_;
   std::atomic<std::size_t> pending_ = 0;
   std::atomic<std::size_t> lost_ = 0;
   std::atomic<env::MonotonicTime> end_ = env::MonotonicTime::max();
-  TimedThreads threads_{kThreads};  // uses the others, so it must be destroyed first
+  // Its jobs use the other members, so it must be destroyed first.
+  env::ThreadPool pool_{
+      {.name = "work-events", .threads_max = 4, .leftovers = env::ThreadPool::Leftovers::kRun}};
 };
 
 FailureEvents::FailureEvents(const std::string& source, Post post)

@@ -2,7 +2,6 @@
 #include "service/key_gatherer.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace sluice::workqueue {
@@ -22,15 +21,11 @@ void KeyGatherer::Enqueue(const std::string& key, const EnqueueOptions& options,
       Entry& entry = found->second;
       entry.options = entry.waiting.empty() ? options : Together(entry.options, options);
       entry.waiting.push_back(std::move(done));
-      if (is_new) PlanWrite(key, env::MonotonicTime::min());
+      if (is_new) pool_.Post([this, key] { Write(key); });
       return;
     }
   }
   done(ResourceExhausted("{} requests wait for the store", kRequestsMax));
-}
-
-void KeyGatherer::PlanWrite(const std::string& key, env::MonotonicTime at) {
-  threads_.Run([this, key] { Write(key); }, at);
 }
 
 void KeyGatherer::Write(const std::string& key) {
@@ -45,7 +40,6 @@ void KeyGatherer::Write(const std::string& key) {
     std::swap(taken, found->second);
   }
   const Status status = queue_.Enqueue(key, taken.options);
-  const env::MonotonicTime next = env::After(std::chrono::steady_clock::now(), interval_);
   {
     const std::lock_guard lock(mutex_);
     requests_ -= taken.waiting.size();
@@ -53,7 +47,7 @@ void KeyGatherer::Write(const std::string& key) {
     if (entry->second.waiting.empty() && interval_ == absl::ZeroDuration()) {
       entries_.erase(entry);
     } else {
-      PlanWrite(key, next);
+      pool_.PostAfter(interval_, [this, key] { Write(key); });
     }
   }
   for (const Done& done : taken.waiting) done(status);

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "service/timed_threads.h"
+#include "env/thread_pool.h"
 #include "sluice/workqueue/queue.h"
 
 namespace sluice::workqueue {
@@ -28,8 +28,8 @@ class KeyGatherer {
 
   /// `interval`: from one write of a key to the next; zero: only requests that come during a write
   /// are gathered.
-  KeyGatherer(WorkQueue* queue, TimedThreads* threads, Duration interval)
-      : queue_(*queue), threads_(*threads), interval_(interval) {}
+  KeyGatherer(WorkQueue* queue, env::ThreadPool* pool, Duration interval)
+      : queue_(*queue), pool_(*pool), interval_(interval) {}
 
   void Enqueue(const std::string& key, const EnqueueOptions& options, Done done);
 
@@ -42,11 +42,10 @@ class KeyGatherer {
     std::vector<Done> waiting;
   };
 
-  void PlanWrite(const std::string& key, env::MonotonicTime at);
   void Write(const std::string& key);
 
   WorkQueue& queue_;
-  TimedThreads& threads_;
+  env::ThreadPool& pool_;
   const Duration interval_;
   std::mutex mutex_;  // guards the two below
   absl::flat_hash_map<std::string, Entry> entries_;

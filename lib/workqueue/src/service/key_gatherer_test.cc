@@ -28,14 +28,14 @@ class KeyGathererTest : public QueueTestBase {
     });
   }
   /// Answers all requests.
-  void Finish() { threads_.reset(); }
+  void Finish() { pool_.Stop(); }
 
   std::latch begun_{1};
   std::latch released_{1};
   std::atomic<int> answers_ = 0;
-  std::unique_ptr<TimedThreads> threads_ = std::make_unique<TimedThreads>(4);
+  env::ThreadPool pool_{{.threads_max = 4, .leftovers = env::ThreadPool::Leftovers::kRun}};
   std::unique_ptr<KeyGatherer> gatherer_ =
-      std::make_unique<KeyGatherer>(queue_.get(), threads_.get(), absl::Hours(1));
+      std::make_unique<KeyGatherer>(queue_.get(), &pool_, absl::Hours(1));
 };
 
 TEST_F(KeyGathererTest, ManyRequestsForAHotKeyAreTwoWrites) {

@@ -3,15 +3,14 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <limits>
 #include <utility>
 
 #include "context.h"
+#include "env/thread_pool.h"
 #include "service/key_gatherer.h"
 #include "service/outcome_wire.h"
 #include "service/service_server.h"
-#include "service/timed_threads.h"
 #include "service/unary_method.h"
 #include "sluice/workqueue/key_metadata.h"
 
@@ -71,18 +70,20 @@ class Receiver::Service {
  public:
   Service(WorkQueue* queue, const ReceiverOptions& options)
       : queue_(*queue),
-        threads_(std::make_unique<TimedThreads>(options.threads)),
-        keys_(queue, threads_.get(), options.write_interval) {}
+        pool_({.name = "work-receiver",
+               .threads_max = options.threads,
+               .leftovers = env::ThreadPool::Leftovers::kRun}),
+        keys_(queue, &pool_, options.write_interval) {}
   ~Service() {
     server_.reset();
-    threads_.reset();  // uses the others
+    pool_.Stop();  // its jobs use the other members
   }
 
   Status Start(const ReceiverOptions& options) {
     net::GrpcMethods methods;
     methods.Add(kProcessPath, std::make_unique<ProcessMethod>([this](auto* call) { Queue(call); }));
     methods.Add(kGetKeyStatePath, std::make_unique<KeyStateMethod>([this](auto* call) {
-                  threads_->Run([this, call] { GetState(call); });
+                  pool_.Post([this, call] { GetState(call); });
                 }));
     SLUICE_ASSIGN_OR_RETURN(
         server_, ServiceServer::Start(options.listen, std::move(methods), options.metrics));
@@ -113,16 +114,14 @@ class Receiver::Service {
   /// The queue gathers hints, and would keep the last ones until the next urgent key.
   void LeaveHintsSoon() {
     if (is_hint_planned_.exchange(true)) return;
-    threads_->Run(
-        [this] {
-          is_hint_planned_ = false;
-          queue_.FlushHints();
-        },
-        env::After(std::chrono::steady_clock::now(), kHintDelay));
+    pool_.PostAfter(kHintDelay, [this] {
+      is_hint_planned_ = false;
+      queue_.FlushHints();
+    });
   }
 
   WorkQueue& queue_;
-  std::unique_ptr<TimedThreads> threads_;
+  env::ThreadPool pool_;
   KeyGatherer keys_;
   std::atomic<bool> is_hint_planned_ = false;
   std::unique_ptr<ServiceServer> server_;

@@ -10,12 +10,13 @@
 #include <optional>
 #include <utility>
 
+#include "env/sleep.h"
 #include "net/client/grpc_channel.h"
 #include "net/client/http_url.h"
 #include "net/grpc_message.h"
 #include "service/outcome_wire.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
-#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -121,7 +122,7 @@ StatusOr<std::unique_ptr<WorkerClient>> WorkerClient::Make(const WorkerClientOpt
   if (url.target != "/") {
     return InvalidArgument("{}: the URL of a worker has no path", url.Address());
   }
-  gcp::ServiceAddress address{.target = net::HostPort{url.host, url.port}.ToString()};
+  gcp::ServiceAddress address{.target = url.Address()};
   if (url.is_tls) {
     address.credentials.kind = gcp::Credentials::Kind::kTls;
     address.credentials.tls_root_file = options.tls_root_file;
@@ -146,7 +147,8 @@ Outcome WorkerClient::Process(const Run& run) {
     const bool was_reached = answer.was_sent || answer.status.code != StatusCode::kUnavailable;
     const Duration waited = absl::FromChrono(std::chrono::steady_clock::now() - begin);
     if (was_reached || run.stop.stop_requested() || waited >= options_.unreachable_max) {
-      Outcome outcome = ToOutcome(answer.status, answer.response, options_.now());
+      const Time now = options_.now ? options_.now() : env::SystemClock().Now();
+      Outcome outcome = ToOutcome(answer.status, answer.response, now);
       if (answer.is_timed_out) {
         outcome = Outcome::Failed(fmt::format("timed out after {} (DEADLINE_EXCEEDED)",
                                               absl::FormatDuration(options_.timeout)));
@@ -155,7 +157,7 @@ Outcome WorkerClient::Process(const Run& run) {
       outcome.is_unrelated_to_stop = !answer.was_cancelled && !outcome.is_infrastructure;
       return outcome;
     }
-    WaitOrStop(run.stop, kReconnectPause);
+    env::SleepFor(kReconnectPause, run.stop);
   }
 }
 

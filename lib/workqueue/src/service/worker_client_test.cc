@@ -10,6 +10,7 @@
 #include "net/testing/raw_server.h"
 #include "net/testing/test_server.h"
 #include "service/outcome_wire.h"
+#include "sluice/env/system.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -41,6 +42,20 @@ struct StartedRun {
   std::stop_source lost;
   std::future<Outcome> outcome;
 };
+
+TEST(WorkerClient, DelaysOfNextKeysCountFromTheSystemClockByDefault) {
+  wire::ProcessResponse response;
+  response.add_queue_keys()->set_delay_seconds(3600);
+  TestServer server;
+  server.Add(kProcessPath, [&](TestCall& call) { call.Reply(response.SerializeAsString()); });
+  server.Start();
+  const auto client = WorkerClient::Make({.url = UrlOf(server.port())});
+  ASSERT_TRUE(client.ok()) << client.status();
+  const Outcome outcome = client.value()->Process({.key = "a"});
+  ASSERT_EQ(outcome.next_keys.size(), 1U);
+  const Time due = outcome.next_keys[0].options.not_before.value_or(absl::InfinitePast());
+  EXPECT_LT(absl::AbsDuration(due - env::SystemClock().Now() - absl::Hours(1)), absl::Minutes(10));
+}
 
 TEST(WorkerClient, CallHasTheKeyAndItsAttempt) {
   wire::ProcessRequest seen;

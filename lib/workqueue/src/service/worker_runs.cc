@@ -12,9 +12,6 @@
 namespace sluice::workqueue {
 namespace {
 
-constexpr Duration kPutOff = absl::Seconds(15);
-constexpr Duration kPutOffJitter = absl::Seconds(30);
-
 Run RunOf(const WorkerRuns::Method::Call& call) {
   const wire::ProcessRequest& request = call.request();
   return {.key = request.key(),
@@ -32,7 +29,7 @@ bool IsFailure(const Outcome& outcome) {
 }  // namespace
 
 WorkerRuns::WorkerRuns(Handler handler, std::size_t concurrency)
-    : handler_(std::move(handler)), threads_(concurrency) {}
+    : handler_(std::move(handler)), pool_({.name = "work-handler", .threads_max = concurrency}) {}
 
 void WorkerRuns::Add(Method::Call* call) {
   {
@@ -40,7 +37,7 @@ void WorkerRuns::Add(Method::Call* call) {
     if (!drain_.stop_requested()) {
       auto pending = std::make_shared<Pending>(Pending{.call = call, .run = RunOf(*call)});
       pending_.insert(pending);
-      threads_.Run([this, pending = std::move(pending)] { Process(pending); });
+      pool_.Post([this, pending = std::move(pending)] { Process(pending); });
       return;
     }
   }
@@ -84,11 +81,6 @@ void WorkerRuns::Answer(const std::shared_ptr<Pending>& pending, const Outcome& 
   if (pending_.erase(pending) == 0) return;
   pending->call->Reply(std::move(answer.status), std::move(answer.response));
   answered_.notify_all();
-}
-
-Outcome WorkerRuns::PutOff() {
-  const std::lock_guard lock(mutex_);
-  return Outcome::Later(kPutOff + kPutOffJitter * random_.Unit());
 }
 
 void WorkerRuns::PutAllOff(bool is_begun_included) {

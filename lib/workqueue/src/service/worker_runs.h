@@ -13,11 +13,13 @@
 #include <set>
 #include <stop_token>
 
+#include "env/thread_pool.h"
+#include "key_backoff.h"
 #include "service/outcome_wire.h"
-#include "service/timed_threads.h"
 #include "service/unary_method.h"
 #include "sluice/env/system.h"
 #include "sluice/workqueue/handler.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 
@@ -48,17 +50,17 @@ class WorkerRuns {
   [[nodiscard]] Outcome CallHandler(const Run& run) const;
   /// Answers a call unless it has been answered.
   void Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
-  /// Puts the key off until this process has ended.
-  Outcome PutOff();
+  /// Responds that the key must run again after this process has exited.
+  Outcome PutOff() { return Outcome::Later(InterruptedDelay(random_)); }
 
   const Handler handler_;
   const env::SystemClock clock_;
   std::stop_source drain_;
-  std::mutex mutex_;  // guards the two below
-  env::SystemRandom random_;
+  LockedRandom random_;
+  std::mutex mutex_;
   std::set<std::shared_ptr<Pending>> pending_;
   std::condition_variable answered_;
-  TimedThreads threads_;  // uses the others, so it must be destroyed first
+  env::ThreadPool pool_;  // its jobs use the other members, so it must be destroyed first
 };
 
 }  // namespace sluice::workqueue

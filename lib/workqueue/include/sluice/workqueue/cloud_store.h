@@ -4,7 +4,7 @@
 // A bucket of Cloud Storage as an object store, by its JSON API. The bucket must have neither
 // object versioning nor a retention policy: a deleted generation must be gone.
 //
-// Requests are sent once; RepeatingStore repeats those that may be.
+// Requests are sent once; RetryingStore repeats those that may be.
 //
 // Threading: any thread, if the transport allows it. Ownership: transport and clock must outlive
 // the store. Failure: as ObjectStore; UNAUTHENTICATED and PERMISSION_DENIED; UNAVAILABLE also for
@@ -41,7 +41,8 @@ class HttpTransport {
 
 class CloudStore : public ObjectStore {
  public:
-  CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock);
+  /// A null `clock` is the system's.
+  CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock = nullptr);
 
   /// Errors: NOT_FOUND without the bucket; FAILED_PRECONDITION if it has versions or a retention
   /// policy, as far as the account may know.

@@ -31,9 +31,10 @@ class FolderStore : public ObjectStore {
   enum class Missing : bool { kFail, kCreate };
 
   /// Opens the store in `dir`. Creates the folder if it is missing and `missing` allows that; its
-  /// parent must exist. Errors: NOT_FOUND; UNIMPLEMENTED for a format of a later version.
+  /// parent must exist. A null `clock` is the system's. Errors: NOT_FOUND; UNIMPLEMENTED for a
+  /// format of a later version.
   static StatusOr<std::unique_ptr<FolderStore>> Open(const std::string& dir, Missing missing,
-                                                     const env::Clock* clock);
+                                                     const env::Clock* clock = nullptr);
   ~FolderStore() override;
 
   StatusOr<ListPage> List(const ListRequest& request) override;

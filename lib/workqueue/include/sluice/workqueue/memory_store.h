@@ -16,7 +16,8 @@ namespace sluice::workqueue {
 
 class MemoryStore : public ObjectStore {
  public:
-  explicit MemoryStore(const env::Clock* clock) : clock_(*clock) {}
+  /// A null `clock` is the system's.
+  explicit MemoryStore(const env::Clock* clock = nullptr);
 
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;

@@ -44,18 +44,17 @@ class Metrics {
   [[nodiscard]] std::string Text() const;
 
  private:
+  using OwnedLabels = std::vector<std::pair<std::string, std::string>>;
   struct Series {
     double value = 0;  // of a histogram: the sum
     std::uint64_t count = 0;
     std::vector<std::uint64_t> buckets;  // not cumulative; one more than the bounds
   };
-  // mutex_ is held.
-  Series& Find(std::string_view name, const Labels& labels);
-  [[nodiscard]] std::string LabelText(const Labels& labels) const;
+  Series& Find(std::string_view name, const Labels& labels) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  std::string common_;
+  OwnedLabels common_;
   mutable std::mutex mutex_;
-  std::map<std::string_view, std::map<std::string, Series>> families_;
+  std::map<std::string_view, std::map<OwnedLabels, Series>> families_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// The label priority_class: hundreds of the priority, such as "10xx" for 1000 to 1099.

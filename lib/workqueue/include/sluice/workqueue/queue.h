@@ -47,13 +47,14 @@ struct KeyInfo {
 
 class WorkQueue {
  public:
+  /// The clock, the random source and `pause` default to the system's.
   struct Environment {
     ObjectStore* store;
-    const env::Clock* clock;  // measures the waits between refreshes of leases
-    env::Random* random;
+    const env::Clock* clock = nullptr;  // measures the intervals between lease refreshes
+    env::Random* random = nullptr;      // not shared with other objects, unless it is thread-safe
     Metrics* metrics;
-    /// Blocks the calling thread between repetitions of a call.
-    std::function<void(Duration)> pause;
+    /// Blocks the calling thread for the backoff before a retry.
+    std::function<void(Duration)> pause = {};
     /// How many leases are refreshed at the same time. 0: only by RefreshLeases.
     int refresh_threads = 2;
   };

@@ -34,7 +34,7 @@ struct WorkerClientOptions {
   Duration timeout = absl::InfiniteDuration();  // of one run, which has failed then
   Duration grace = absl::Seconds(5);
   Duration unreachable_max = absl::Minutes(1);
-  /// The store's time, from which the delays of next keys are counted.
+  /// The store's time, from which the delays of next keys are counted. Unset: the system's.
   std::function<Time()> now;
   gcp::ClientIdentity identity = {};  // without ID tokens
 };

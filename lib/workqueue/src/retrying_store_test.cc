@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sluice/workqueue/repeating_store.h"
+#include "sluice/workqueue/retrying_store.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,13 +14,13 @@
 namespace sluice::workqueue {
 namespace {
 
-class RepeatingStoreTest : public testing::Test {
+class RetryingStoreTest : public testing::Test {
  protected:
-  RepeatingStoreTest() {
+  RetryingStoreTest() {
     auto scripted = std::make_unique<ScriptedStore>(&bucket_);
     below_ = scripted.get();
-    store_ = std::make_unique<RepeatingStore>(std::move(scripted), &random_,
-                                              [this](Duration span) { pauses_.push_back(span); });
+    store_ = std::make_unique<RetryingStore>(std::move(scripted), &random_,
+                                             [this](Duration span) { pauses_.push_back(span); });
   }
   Object MustCreate(const std::string& name) { return *bucket_.Create(name, {}); }
   void FailFor(StoreCall call, int times) {
@@ -32,10 +32,10 @@ class RepeatingStoreTest : public testing::Test {
   SeededRandom random_;
   std::vector<Duration> pauses_;
   ScriptedStore* below_ = nullptr;
-  std::unique_ptr<RepeatingStore> store_;
+  std::unique_ptr<RetryingStore> store_;
 };
 
-TEST_F(RepeatingStoreTest, CallsWithoutAnAnswerAreRepeatedAfterGrowingPauses) {
+TEST_F(RetryingStoreTest, CallsWithoutAnAnswerAreRepeatedAfterGrowingPauses) {
   FailFor(StoreCall::kCreate, 2);
   EXPECT_TRUE(store_->Create("a", {}).ok());
   ASSERT_EQ(pauses_.size(), 2U);
@@ -45,7 +45,7 @@ TEST_F(RepeatingStoreTest, CallsWithoutAnAnswerAreRepeatedAfterGrowingPauses) {
   EXPECT_LT(pauses_[1], absl::Seconds(3));
 }
 
-TEST_F(RepeatingStoreTest, ReadsAreAlsoRepeatedWhenTheyWereTooFrequent) {
+TEST_F(RetryingStoreTest, ReadsAreAlsoRepeatedWhenTheyWereTooFrequent) {
   MustCreate("a");
   below_->Fail(StoreCall::kGet, ResourceExhausted("429"));
   EXPECT_TRUE(store_->Get("a").ok());
@@ -59,7 +59,7 @@ TEST_F(RepeatingStoreTest, ReadsAreAlsoRepeatedWhenTheyWereTooFrequent) {
   EXPECT_EQ(calls, 3);
 }
 
-TEST_F(RepeatingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
+TEST_F(RetryingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
   FailFor(StoreCall::kGet, 100);
   EXPECT_TRUE(absl::IsUnavailable(store_->Get("a").status()));
   const Duration waited = std::accumulate(pauses_.begin(), pauses_.end(), absl::ZeroDuration());
@@ -73,7 +73,7 @@ TEST_F(RepeatingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
   EXPECT_GT(below_->count(StoreCall::kGet), 2);
 }
 
-TEST_F(RepeatingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
+TEST_F(RetryingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
   constexpr Duration kDeadline = absl::Seconds(10);
   for (int i = 0; i < 10; ++i) {
     below_->LoseReply(StoreCall::kList, absl::DeadlineExceededError("no response"),
@@ -86,7 +86,7 @@ TEST_F(RepeatingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
             absl::Seconds(25));
 }
 
-TEST_F(RepeatingStoreTest, OneUnansweredCreateStandsForThoseAfterIt) {
+TEST_F(RetryingStoreTest, OneUnansweredCreateStandsForThoseAfterIt) {
   FailFor(StoreCall::kCreate, 100);
   const std::vector<NewObject> objects(50, {"a", {}});
   for (const auto& created : store_->CreateAll(objects)) {
@@ -95,7 +95,7 @@ TEST_F(RepeatingStoreTest, OneUnansweredCreateStandsForThoseAfterIt) {
   EXPECT_LT(below_->count(StoreCall::kCreate), 10);
 }
 
-TEST_F(RepeatingStoreTest, ACopyThatMayBeOursIsNotReportedAsSomebodyElses) {
+TEST_F(RetryingStoreTest, ACopyThatMayBeOursIsNotReportedAsSomebodyElses) {
   const Object source = MustCreate("a");
   const CopyRequest copy = {.source = "a", .source_version = source.version, .destination = "b"};
   below_->LoseReply(StoreCall::kCopy);
@@ -104,14 +104,14 @@ TEST_F(RepeatingStoreTest, ACopyThatMayBeOursIsNotReportedAsSomebodyElses) {
   EXPECT_TRUE(absl::IsFailedPrecondition(store_->Copy(copy).status()));
 }
 
-TEST_F(RepeatingStoreTest, ADeletionWhoseReplyWasLostSucceeds) {
+TEST_F(RetryingStoreTest, ADeletionWhoseReplyWasLostSucceeds) {
   const Object object = MustCreate("a");
   below_->LoseReply(StoreCall::kDelete);
   EXPECT_TRUE(store_->Delete("a", object.version).ok());
   EXPECT_TRUE(absl::IsNotFound(store_->Delete("a", object.version)));
 }
 
-TEST_F(RepeatingStoreTest, CallsThatASecondOneCouldHarmAreSentOnce) {
+TEST_F(RetryingStoreTest, CallsThatASecondOneCouldHarmAreSentOnce) {
   const Object object = MustCreate("a");
   FailFor(StoreCall::kPatch, 1);
   const ObjectVersion refreshed = {.generation = object.version.generation};
