@@ -21,12 +21,12 @@ bool Candidates::IsFull() const {
 }
 
 void Candidates::Offer(Object queued, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Add(std::move(queued), now);
 }
 
 void Candidates::OfferAll(std::vector<Object> queued, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   for (Object& each : queued) Add(std::move(each), now);
 }
 
@@ -41,7 +41,7 @@ void Candidates::Add(Object queued, Time now) {
 }
 
 std::optional<Object> Candidates::Take(Time now, double random) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (IsFull()) return std::nullopt;
   const double skipped = others_.empty() ? 0 : random * static_cast<double>(kWindow);
   std::optional<Object> best = shortlist_.Take(live_, now, static_cast<std::size_t>(skipped));
@@ -54,12 +54,12 @@ std::optional<Object> Candidates::Take(Time now, double random) {
 }
 
 void Candidates::End(const std::string& queued_name, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Forget(queued_name, now);
 }
 
 void Candidates::Return(const std::string& queued_name, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (begun_ > 0) --begun_;
   Forget(queued_name, now);
 }
@@ -82,12 +82,12 @@ void Candidates::ReturnTwin(const std::string& name, Time now) {
 }
 
 void Candidates::BeginListing() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   ended_.clear();
 }
 
 void Candidates::EndListing(const std::vector<RunningKey>& running, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   others_.clear();
   others_of_owner_ = 0;
   begun_ = 0;
@@ -119,42 +119,44 @@ void Candidates::CountChange() {
 }
 
 std::uint64_t Candidates::changes() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return changes_;
 }
 
 void Candidates::WaitForKey(std::uint64_t seen, const std::stop_token& stop, Duration wait) {
-  std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, stop, absl::ToChronoNanoseconds(wait), [&] { return changes_ != seen; });
+  const env::MutexLock lock(mutex_);
+  changed_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(wait),
+                    [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return changes_ != seen; });
 }
 
 bool Candidates::WaitUntilLow(const std::stop_token& stop, Duration wait) {
-  std::unique_lock lock(mutex_);
-  return low_.wait_for(lock, stop, absl::ToChronoNanoseconds(wait), [&] { return HasFewKeys(); });
+  const env::MutexLock lock(mutex_);
+  return low_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(wait),
+                       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return HasFewKeys(); });
 }
 
 bool Candidates::IsLow() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return HasFewKeys();
 }
 
 bool Candidates::HasReadyKeys() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return shortlist_.size() > 0;
 }
 
 Time Candidates::TakeDropped() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return shortlist_.TakeDropped();
 }
 
 std::optional<Time> Candidates::next_time() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return shortlist_.next_time();
 }
 
 std::vector<std::string> Candidates::BestNames(std::size_t count) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return shortlist_.BestNames(count);
 }
 

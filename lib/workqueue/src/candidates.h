@@ -7,7 +7,6 @@
 // Threading: any thread; one lock.
 
 #include <condition_variable>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -16,6 +15,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "shortlist.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -75,33 +75,35 @@ class Candidates {
  private:
   static constexpr std::size_t kWindow = 48;
 
-  // mutex_ is held.
-  [[nodiscard]] bool IsRunning(const std::string& name) const;
-  [[nodiscard]] bool HasFewKeys() const { return shortlist_.size() < shortlist_.capacity() / 4; }
+  [[nodiscard]] bool IsRunning(const std::string& name) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] bool HasFewKeys() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return shortlist_.size() < shortlist_.capacity() / 4;
+  }
   /// Whether the limits leave no room for one more run.
-  [[nodiscard]] bool IsFull() const;
+  [[nodiscard]] bool IsFull() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] bool HasLimits() const {
     return limits_.total != 0 || limits_.owner != 0 || limits_.batch != 0;
   }
-  void Add(Object queued, Time now);
-  void Forget(const std::string& queued_name, Time now);
-  void CountChange();
-  void ReturnTwin(const std::string& name, Time now);
+  void Add(Object queued, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Forget(const std::string& queued_name, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void CountChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ReturnTwin(const std::string& name, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const RunningLimits limits_;
-  mutable std::mutex mutex_;  // guards all below
+  mutable env::Mutex mutex_;
   std::condition_variable_any changed_;
   std::condition_variable_any low_;
-  std::uint64_t changes_ = 0;
-  Shortlist shortlist_;
+  std::uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
+  Shortlist shortlist_ ABSL_GUARDED_BY(mutex_);
   // By the names that the keys have, or would have, in queued/.
-  absl::flat_hash_set<std::string> own_;
-  absl::flat_hash_set<std::string> others_;
-  std::size_t others_of_owner_ = 0;
-  std::size_t begun_ = 0;                           // since EndListing
-  absl::flat_hash_set<std::string> ended_;          // since BeginListing
-  absl::flat_hash_map<std::string, Object> twins_;  // queued again while they run
-  Shortlist::Counts live_;                          // running keys of each tenant
+  absl::flat_hash_set<std::string> own_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_set<std::string> others_ ABSL_GUARDED_BY(mutex_);
+  std::size_t others_of_owner_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::size_t begun_ ABSL_GUARDED_BY(mutex_) = 0;                   // since EndListing
+  absl::flat_hash_set<std::string> ended_ ABSL_GUARDED_BY(mutex_);  // since BeginListing
+  absl::flat_hash_map<std::string, Object> twins_
+      ABSL_GUARDED_BY(mutex_);                      // queued again while they run
+  Shortlist::Counts live_ ABSL_GUARDED_BY(mutex_);  // running keys of each tenant
 };
 
 }  // namespace sluice::workqueue

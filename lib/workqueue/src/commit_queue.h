@@ -9,12 +9,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/workqueue/object_store.h"
 
@@ -34,21 +33,20 @@ class CommitQueue {
   /// It may be run again after a rollback.
   Status Run(Sync sync, const std::function<Status()>& change) {
     Waiter self{.sync = sync, .change = &change};
-    std::unique_lock lock(mutex_);
+    const env::MutexLock lock(mutex_);
     waiting_.push_back(&self);
-    if (waiting_.size() == expected_) gathered_.notify_one();
-    self.wake.wait(lock,
-                   [&] { return self.is_done || (!is_committing_ && waiting_.front() == &self); });
+    if (waiting_.size() == expected_) gathered_.NotifyOne();
+    while (!self.is_done && (is_committing_ || waiting_.front() != &self)) self.wake.Wait(mutex_);
     if (self.is_done) return self.status;
 
     // Commits for others, too, for a while: waking one of them can take longer than its commit.
     is_committing_ = true;
     const Clock::time_point begin = Clock::now();
     do {
-      CommitFirst(lock);
+      CommitFirst();
     } while (!waiting_.empty() && Clock::now() - begin < kCommittingMax);
     is_committing_ = false;
-    if (!waiting_.empty()) waiting_.front()->wake.notify_one();
+    if (!waiting_.empty()) waiting_.front()->wake.NotifyOne();
     return self.status;
   }
 
@@ -65,33 +63,36 @@ class CommitQueue {
     const std::function<Status()>* change;
     Status status;
     bool is_done = false;
-    std::condition_variable wake;
+    env::CondVar wake;
   };
 
-  /// Commits the changes that wait. `lock` is held, but not during the transaction.
-  void CommitFirst(std::unique_lock<std::mutex>& lock) {
-    if (waiting_.front()->sync == Sync::kYes) Gather(lock);
+  /// Commits the waiting changes. Releases the lock during the transaction.
+  void CommitFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (waiting_.front()->sync == Sync::kYes) Gather();
     const std::size_t count = std::min(waiting_.size(), kChangesMax);
     const std::vector<Waiter*> batch(waiting_.begin(), At(count));
-    lock.unlock();
-    const Clock::time_point begin = Clock::now();
-    CommitOrSplit(batch);
-    const Clock::duration duration = Clock::now() - begin;
-    lock.lock();
+    Clock::duration duration{};
+    {
+      const env::MutexUnlock unlock(mutex_);
+      const Clock::time_point begin = Clock::now();
+      CommitOrSplit(batch);
+      duration = Clock::now() - begin;
+    }
     last_duration_ = duration;
     expected_ = waiting_.size();
     waiting_.erase(waiting_.begin(), At(count));
     for (Waiter* waiter : batch) {
       waiter->is_done = true;
-      waiter->wake.notify_one();
+      waiter->wake.NotifyOne();
     }
   }
 
   /// The threads of the last commit are about to bring their next changes. Without them, two groups
   /// would take turns, and each wait for two commits.
-  void Gather(std::unique_lock<std::mutex>& lock) {
-    gathered_.wait_for(lock, last_duration_ / kGatherShare,
-                       [this] { return waiting_.size() >= expected_; });
+  void Gather() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    gathered_.WaitUntil(
+        mutex_, Clock::now() + last_duration_ / kGatherShare,
+        [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return waiting_.size() >= expected_; });
   }
 
   /// A full disk may still have room for some of the changes, such as those that free space.
@@ -110,17 +111,18 @@ class CommitQueue {
     });
   }
 
-  std::deque<Waiter*>::iterator At(std::size_t place) {
+  std::deque<Waiter*>::iterator At(std::size_t place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return waiting_.begin() + static_cast<std::ptrdiff_t>(place);
   }
 
   const Transaction transaction_;
-  std::mutex mutex_;  // guards the rest; not held during a transaction
-  std::deque<Waiter*> waiting_;
-  bool is_committing_ = false;
-  std::condition_variable gathered_;
-  std::size_t expected_ = 0;  // how many threads changed something at the time of the last commit
-  Clock::duration last_duration_{};
+  env::Mutex mutex_;  // not held during a transaction
+  std::deque<Waiter*> waiting_ ABSL_GUARDED_BY(mutex_);
+  bool is_committing_ ABSL_GUARDED_BY(mutex_) = false;
+  env::CondVar gathered_;
+  std::size_t expected_ ABSL_GUARDED_BY(mutex_) =
+      0;  // how many threads changed something at the time of the last commit
+  Clock::duration last_duration_ ABSL_GUARDED_BY(mutex_){};
 };
 
 }  // namespace sluice::workqueue

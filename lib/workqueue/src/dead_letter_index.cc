@@ -11,7 +11,7 @@ namespace sluice::workqueue {
 Status DeadLetterIndex::Read() {
   absl::flat_hash_map<std::string, Time> completed;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     completed = std::exchange(completed_, {});
   }
   SLUICE_ASSIGN_OR_RETURN(
@@ -28,24 +28,24 @@ Status DeadLetterIndex::Read() {
     }
   }
   context_.metrics.Set("workqueue_dead_lettered_keys", static_cast<double>(keys.size()));
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_complete_ = !page.has_more;
   keys_ = std::move(keys);
   return absl::OkStatus();
 }
 
 void DeadLetterIndex::Invalidate() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   is_complete_ = false;
 }
 
 bool DeadLetterIndex::MayHave(const std::string& key) const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return !is_complete_ || completed_.size() >= kCompletedMax || keys_.contains(key);
 }
 
 void DeadLetterIndex::Completed(const std::string& key, Time now) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (completed_.size() < kCompletedMax) completed_[key] = now;
 }
 

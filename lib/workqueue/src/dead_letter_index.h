@@ -9,12 +9,12 @@
 //
 // Threading: any thread; one lock.
 
-#include <mutex>
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "context.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::workqueue {
 
@@ -32,11 +32,11 @@ class DeadLetterIndex {
   static constexpr std::size_t kCompletedMax = 10'000;
 
   Context& context_;
-  mutable std::mutex mutex_;  // guards all below
-  bool is_complete_ = false;
-  absl::flat_hash_set<std::string> keys_;
+  mutable env::Mutex mutex_;
+  bool is_complete_ ABSL_GUARDED_BY(mutex_) = false;
+  absl::flat_hash_set<std::string> keys_ ABSL_GUARDED_BY(mutex_);
   // Keys that succeeded since the last reading, and were thought to have no dead letter.
-  absl::flat_hash_map<std::string, Time> completed_;
+  absl::flat_hash_map<std::string, Time> completed_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::workqueue

@@ -2,10 +2,10 @@
 #include "folder_database.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -49,8 +49,8 @@ constexpr std::int64_t kShrinkUsedBytesMax = 16 << 20;
 /// closing any descriptor of it drops all POSIX locks that this process holds through SQLite. For
 /// the same reason no thread may pass while another has the new file open.
 Status CreatePrivateFile(const std::string& path) {
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  static env::Mutex mutex;
+  const env::MutexLock lock(mutex);
   Status created = env::PosixFileSystem().Open(path, env::OpenMode::kCreateNew).status();
   if (absl::IsResourceExhausted(created)) return StoreFull(path);
   return absl::IsAlreadyExists(created) ? absl::OkStatus() : created;

@@ -2,7 +2,6 @@
 #include "sluice/workqueue/folder_store.h"
 
 #include <algorithm>
-#include <mutex>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
@@ -11,6 +10,7 @@
 #include "env/posix/file_system.h"
 #include "folder_database.h"
 #include "object_rules.h"
+#include "sluice/env/mutex.h"
 #include "sqlite.h"
 #include "system_defaults.h"
 
@@ -60,6 +60,7 @@ class FolderStore::Reader {
 
   Status Prepare() {
     const std::string columns(kColumns);
+    const env::MutexLock lock(mutex_);
     SLUICE_ASSIGN_OR_RETURN(find_, connection_.Prepare(columns + "= ?"));
     SLUICE_ASSIGN_OR_RETURN(list_from_, connection_.Prepare(columns + ">= ? ORDER BY name"));
     SLUICE_ASSIGN_OR_RETURN(list_after_, connection_.Prepare(columns + "> ? ORDER BY name"));
@@ -67,12 +68,12 @@ class FolderStore::Reader {
   }
 
   StatusOr<Object> Get(const std::string& name) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return FindObject(find_, name);
   }
 
   StatusOr<ListPage> List(const ListRequest& request) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const bool is_first = request.after < request.prefix;
     SqliteStatement& rows = is_first ? list_from_ : list_after_;
     rows.Start(std::string_view(is_first ? request.prefix : request.after));
@@ -101,11 +102,11 @@ class FolderStore::Reader {
     }
   }
 
-  std::mutex mutex_;  // guards all below
-  SqliteConnection connection_;
-  SqliteStatement find_;
-  SqliteStatement list_from_;
-  SqliteStatement list_after_;
+  env::Mutex mutex_;
+  SqliteConnection connection_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement find_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement list_from_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement list_after_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// Changes objects. The public functions wait for the commit.

@@ -99,7 +99,7 @@ void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> resul
   constexpr std::size_t kNamesMax = 1000;
   bool is_due = false;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     for (std::size_t i = 0; i < keys.size(); ++i) {
       const auto& [key, options] = keys[i];
       // Others are last in the queue anyway, or must wait.
@@ -116,7 +116,7 @@ void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> resul
 void HintWriter::Flush() {
   std::vector<std::string> names;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (names_.empty()) return;
     names.swap(names_);
     next_ = context_.Elapsed() + kInterval;

@@ -12,13 +12,13 @@
 
 #include <deque>
 #include <map>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "candidates.h"
 #include "context.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::workqueue {
 
@@ -65,9 +65,9 @@ class HintWriter {
 
   Context& context_;
   const std::string slot_;
-  std::mutex mutex_;  // guards the two below
-  std::vector<std::string> names_;
-  Duration next_ = -absl::InfiniteDuration();
+  env::Mutex mutex_;
+  std::vector<std::string> names_ ABSL_GUARDED_BY(mutex_);
+  Duration next_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
 };
 
 }  // namespace sluice::workqueue

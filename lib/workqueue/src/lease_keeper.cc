@@ -66,35 +66,35 @@ std::shared_ptr<LeaseKeeper::Lease> LeaseKeeper::Keep(const Object& claimed, Dur
     lease->lost.request_stop();
     return lease;
   }
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   leases_.insert(lease);
   all_.insert(lease);
   return lease;
 }
 
 void LeaseKeeper::Release(const std::shared_ptr<Lease>& lease) {
-  std::unique_lock lock(mutex_);
+  const env::MutexLock lock(mutex_);
   lease->is_released = true;
-  refreshed_.wait(lock, [&] { return !lease->is_refreshing; });
+  refreshed_.Wait(mutex_, [&] { return !lease->is_refreshing; });
   leases_.erase(lease);
   all_.erase(lease);
 }
 
 Duration LeaseKeeper::RefreshDue() {
-  std::unique_lock lock(mutex_);
+  const env::MutexLock lock(mutex_);
   while (!leases_.empty()) {
     const std::shared_ptr<Lease> first = *leases_.begin();
     if (const Duration left = first->due - context_.Elapsed(); left > absl::ZeroDuration())
       return left;
     leases_.erase(leases_.begin());
-    if (!first->lost.stop_requested()) Refresh(first, lock);
+    if (!first->lost.stop_requested()) Refresh(first);
   }
   return absl::InfiniteDuration();
 }
 
-void LeaseKeeper::Refresh(const std::shared_ptr<Lease>& lease, std::unique_lock<std::mutex>& lock) {
+void LeaseKeeper::Refresh(const std::shared_ptr<Lease>& lease) {
   lease->is_refreshing = true;
-  lock.unlock();
+  mutex_.unlock();
   const Duration sent = context_.Elapsed();
   const Time end = LeaseExpiry(context_.store.Now(), context_.options.lease);
   // Only the generation: a refresh whose reply was lost has changed the metageneration.
@@ -108,19 +108,19 @@ void LeaseKeeper::Refresh(const std::shared_ptr<Lease>& lease, std::unique_lock<
                        (!status.ok() && now + retry_interval_ >= lease->end);
   // Runs the callbacks of the run, which may take locks of their own.
   if (is_lost) lease->lost.request_stop();
-  lock.lock();
+  mutex_.lock();
   lease->is_refreshing = false;
   if (status.ok()) lease->end = sent + usable_;
   lease->due = status.ok() ? sent + interval_ : now + retry_interval_;
   if (!is_lost && !lease->is_released) leases_.insert(lease);
-  refreshed_.notify_all();
+  refreshed_.NotifyAll();
 }
 
 Duration LeaseKeeper::EndExpired() {
   Duration next_end = absl::InfiniteDuration();
   std::vector<std::shared_ptr<Lease>> expired;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const Duration now = context_.Elapsed();
     for (const std::shared_ptr<Lease>& lease : all_) {
       if (now >= lease->end) {

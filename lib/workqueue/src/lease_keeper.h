@@ -10,15 +10,14 @@
 // elapsed time, so setting the wall clock neither ends nor prolongs a lease here.
 
 #include <atomic>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <stop_token>
 #include <thread>
 #include <vector>
 
 #include "context.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::workqueue {
 
@@ -65,17 +64,18 @@ class LeaseKeeper {
 
   void Run(const std::stop_token& stop);
   void Watch(const std::stop_token& stop);
-  /// `lock` is held, but not during the request.
-  void Refresh(const std::shared_ptr<Lease>& lease, std::unique_lock<std::mutex>& lock);
+  /// Releases the lock during the request.
+  void Refresh(const std::shared_ptr<Lease>& lease) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Context& context_;
   const Duration usable_;  // from sending a claim or refresh to Lease::end
   const Duration interval_;
   const Duration retry_interval_;
-  std::mutex mutex_;                                // guards the leases
-  std::condition_variable_any refreshed_;           // the end of a refresh
-  std::set<std::shared_ptr<Lease>, ByDue> leases_;  // without those that are being refreshed
-  std::set<std::shared_ptr<Lease>> all_;            // those, too
+  env::Mutex mutex_;
+  env::CondVar refreshed_;  // the end of a refresh
+  std::set<std::shared_ptr<Lease>, ByDue> leases_
+      ABSL_GUARDED_BY(mutex_);  // without those that are being refreshed
+  std::set<std::shared_ptr<Lease>> all_ ABSL_GUARDED_BY(mutex_);  // those, too
   std::vector<std::jthread> threads_;
 };
 

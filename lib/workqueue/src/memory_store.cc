@@ -11,7 +11,7 @@ namespace sluice::workqueue {
 MemoryStore::MemoryStore(const env::Clock* clock) : clock_(ClockOrSystem(clock)) {}
 
 StatusOr<ListPage> MemoryStore::List(const ListRequest& request) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   ListPage page;
   const std::size_t limit = std::min(request.limit, kPageMax);
   auto next = request.after < request.prefix ? objects_.lower_bound(request.prefix)
@@ -27,19 +27,19 @@ StatusOr<ListPage> MemoryStore::List(const ListRequest& request) {
 }
 
 StatusOr<Object> MemoryStore::Get(const std::string& name) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_ASSIGN_OR_RETURN(const Object* object, Find(name, {}));
   return *object;
 }
 
 StatusOr<Object> MemoryStore::Create(const std::string& name, const Metadata& metadata) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (objects_.contains(name)) return Taken(name);
   return Write(name, metadata);
 }
 
 StatusOr<Object> MemoryStore::Copy(const CopyRequest& request) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_ASSIGN_OR_RETURN(const Object* source, Find(request.source, {}));
   SLUICE_RETURN_IF_ERROR(CheckSource(request.source, source->version, request.source_version));
   if (request.must_be_new && objects_.contains(request.destination)) {
@@ -50,14 +50,14 @@ StatusOr<Object> MemoryStore::Copy(const CopyRequest& request) {
 
 StatusOr<Object> MemoryStore::Patch(const std::string& name, ObjectVersion version,
                                     const MetadataChange& change) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_ASSIGN_OR_RETURN(Object * object, Find(name, version));
   ApplyChange(change, object);
   return *object;
 }
 
 Status MemoryStore::Delete(const std::string& name, ObjectVersion version) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(Find(name, version).status());
   objects_.erase(name);
   return absl::OkStatus();

@@ -97,18 +97,18 @@ Metrics::Series& Metrics::Find(std::string_view name, const Labels& labels) {
 }
 
 void Metrics::Add(std::string_view counter, const Labels& labels) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Find(counter, labels).value += 1;
 }
 
 void Metrics::Set(std::string_view gauge, double value, const Labels& labels) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Find(gauge, labels).value = value;
 }
 
 void Metrics::Observe(std::string_view histogram, double value, const Labels& labels) {
   const std::span<const double> bounds = FamilyOf(histogram).bounds;
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Series& series = Find(histogram, labels);
   series.buckets.resize(bounds.size() + 1);
   const auto bucket = std::ranges::lower_bound(bounds, value) - bounds.begin();
@@ -118,13 +118,13 @@ void Metrics::Observe(std::string_view histogram, double value, const Labels& la
 }
 
 void Metrics::Clear(std::string_view gauge) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   families_.erase(FamilyOf(gauge).name);
 }
 
 void Metrics::Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
                       const std::map<std::string, double>& values) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::erase_if(families_[FamilyOf(gauge).name], [label, prefix](const auto& series) {
     const OwnedLabels& labels = series.first;
     return !labels.empty() && labels[0].first == label && labels[0].second.starts_with(prefix);
@@ -134,7 +134,7 @@ void Metrics::Replace(std::string_view gauge, std::string_view label, std::strin
 
 double Metrics::Value(std::string_view name, const Labels& labels) const {
   const Family& family = FamilyOf(name);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const auto found = families_.find(name);
   if (found == families_.end()) return 0;
   const auto series = found->second.find(OwnedLabels(labels.begin(), labels.end()));
@@ -144,7 +144,7 @@ double Metrics::Value(std::string_view name, const Labels& labels) const {
 }
 
 std::string Metrics::Text() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::string text;
   for (const auto& [name, all] : families_) {
     const Family& family = FamilyOf(name);

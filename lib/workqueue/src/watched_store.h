@@ -7,11 +7,11 @@
 // Threading: any thread. Ownership: the store and the clock must outlive it.
 
 #include <list>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -22,7 +22,7 @@ class WatchedStore final : public ObjectStore {
 
   /// Zero if no call is in flight.
   [[nodiscard]] Duration LongestWait() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return begins_.empty() ? absl::ZeroDuration() : clock_.Read().passed - begins_.front();
   }
 
@@ -67,11 +67,11 @@ class WatchedStore final : public ObjectStore {
    public:
     explicit InFlight(WatchedStore* store) : store_(*store) {
       const Duration now = store_.clock_.Read().passed;
-      const std::lock_guard lock(store_.mutex_);
+      const env::MutexLock lock(store_.mutex_);
       entry_ = store_.begins_.insert(store_.begins_.end(), now);
     }
     ~InFlight() {
-      const std::lock_guard lock(store_.mutex_);
+      const env::MutexLock lock(store_.mutex_);
       store_.begins_.erase(entry_);
     }
     InFlight(const InFlight&) = delete;
@@ -84,8 +84,8 @@ class WatchedStore final : public ObjectStore {
 
   ObjectStore& below_;
   const env::Clock& clock_;
-  mutable std::mutex mutex_;
-  std::list<Duration> begins_;  // of the calls in flight, oldest first; guarded by mutex_
+  mutable env::Mutex mutex_;
+  std::list<Duration> begins_ ABSL_GUARDED_BY(mutex_);  // of the calls in flight, oldest first
 };
 
 }  // namespace sluice::workqueue

@@ -14,7 +14,7 @@ EnqueueOptions Together(const EnqueueOptions& a, const EnqueueOptions& b) {
 
 void KeyGatherer::Enqueue(const std::string& key, const EnqueueOptions& options, Done done) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (requests_ < kRequestsMax) {
       ++requests_;
       const auto [found, is_new] = entries_.try_emplace(key);
@@ -31,7 +31,7 @@ void KeyGatherer::Enqueue(const std::string& key, const EnqueueOptions& options,
 void KeyGatherer::Write(const std::string& key) {
   Entry taken;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const auto found = entries_.find(key);
     if (found->second.waiting.empty()) {
       entries_.erase(found);
@@ -41,7 +41,7 @@ void KeyGatherer::Write(const std::string& key) {
   }
   const Status status = queue_.Enqueue(key, taken.options);
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     requests_ -= taken.waiting.size();
     const auto entry = entries_.find(key);
     if (entry->second.waiting.empty() && interval_ == absl::ZeroDuration()) {

@@ -12,12 +12,12 @@
 
 #include <cstddef>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "env/thread_pool.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/queue.h"
 
 namespace sluice::workqueue {
@@ -47,9 +47,9 @@ class KeyGatherer {
   WorkQueue& queue_;
   env::ThreadPool& pool_;
   const Duration interval_;
-  std::mutex mutex_;  // guards the two below
-  absl::flat_hash_map<std::string, Entry> entries_;
-  std::size_t requests_ = 0;
+  env::Mutex mutex_;
+  absl::flat_hash_map<std::string, Entry> entries_ ABSL_GUARDED_BY(mutex_);
+  std::size_t requests_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 /// One request that has the effect of both: the larger priority, and the earlier time.

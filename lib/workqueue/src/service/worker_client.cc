@@ -6,7 +6,6 @@
 #include <condition_variable>
 #include <cstdint>
 #include <limits>
-#include <mutex>
 #include <optional>
 #include <utility>
 
@@ -15,6 +14,7 @@
 #include "net/client/http_url.h"
 #include "net/grpc_message.h"
 #include "service/outcome_wire.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
 
@@ -45,35 +45,37 @@ struct CallResult {
 class PendingAnswer {
  public:
   void Set(const net::GrpcStatus& status, std::string_view response) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     answer_ = CallResult{.status = status, .response = std::string(response)};
     changed_.notify_all();
   }
   /// Returns when the call is over, or a stop is requested.
   void WaitOrStop(const std::stop_token& stop) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, stop, [this] { return answer_.has_value(); });
+    const env::MutexLock lock(mutex_);
+    changed_.wait(mutex_, stop,
+                  [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return answer_.has_value(); });
   }
   /// Returns when the call is over, a stop is requested, or `span` has passed.
   void WaitOrStop(const std::stop_token& stop, Duration span) {
-    std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, stop, absl::ToChronoNanoseconds(span),
-                      [this] { return answer_.has_value(); });
+    const env::MutexLock lock(mutex_);
+    changed_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(span),
+                      [this]()
+                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return answer_.has_value(); });
   }
   [[nodiscard]] bool IsSet() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return answer_.has_value();
   }
   CallResult Take() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return answer_.has_value(); });
+    const env::MutexLock lock(mutex_);
+    while (!answer_) changed_.wait(mutex_);
     return *std::move(answer_);
   }
 
  private:
-  std::mutex mutex_;
+  env::Mutex mutex_;
   std::condition_variable_any changed_;
-  std::optional<CallResult> answer_;
+  std::optional<CallResult> answer_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace

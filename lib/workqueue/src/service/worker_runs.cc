@@ -33,7 +33,7 @@ WorkerRuns::WorkerRuns(Handler handler, std::size_t concurrency)
 
 void WorkerRuns::Add(Method::Call* call) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (!drain_.stop_requested()) {
       auto pending = std::make_shared<Pending>(Pending{.call = call, .run = RunOf(*call)});
       pending_.insert(pending);
@@ -46,7 +46,7 @@ void WorkerRuns::Add(Method::Call* call) {
 }
 
 bool WorkerRuns::Begin(const std::shared_ptr<Pending>& pending) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   pending->has_begun = true;
   return pending_.contains(pending);
 }
@@ -77,16 +77,16 @@ Outcome WorkerRuns::CallHandler(const Run& run) const {
 
 void WorkerRuns::Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {
   WorkerAnswer answer = ToAnswer(outcome, clock_.Now());
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (pending_.erase(pending) == 0) return;
   pending->call->Reply(std::move(answer.status), std::move(answer.response));
-  answered_.notify_all();
+  answered_.NotifyAll();
 }
 
 void WorkerRuns::PutAllOff(bool is_begun_included) {
   std::vector<std::shared_ptr<Pending>> left;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::ranges::copy_if(pending_, std::back_inserter(left), [&](const auto& pending) {
       return is_begun_included || !pending->has_begun;
     });
@@ -98,8 +98,9 @@ void WorkerRuns::Drain(Duration limit) {
   drain_.request_stop();
   PutAllOff(false);
   {
-    std::unique_lock lock(mutex_);
-    answered_.wait_for(lock, absl::ToChronoNanoseconds(limit), [this] { return pending_.empty(); });
+    const env::MutexLock lock(mutex_);
+    answered_.WaitFor(mutex_, limit,
+                      [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return pending_.empty(); });
   }
   PutAllOff(true);
 }

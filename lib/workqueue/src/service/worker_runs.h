@@ -6,10 +6,8 @@
 //
 // Threading: any thread. Ownership: the destructor waits for the handlers.
 
-#include <condition_variable>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <stop_token>
 
@@ -17,6 +15,7 @@
 #include "key_backoff.h"
 #include "service/outcome_wire.h"
 #include "service/unary_method.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "sluice/workqueue/handler.h"
 #include "system_defaults.h"
@@ -57,9 +56,9 @@ class WorkerRuns {
   const env::SystemClock clock_;
   std::stop_source drain_;
   LockedRandom random_;
-  std::mutex mutex_;
-  std::set<std::shared_ptr<Pending>> pending_;
-  std::condition_variable answered_;
+  env::Mutex mutex_;
+  std::set<std::shared_ptr<Pending>> pending_ ABSL_GUARDED_BY(mutex_);
+  env::CondVar answered_;
   env::ThreadPool pool_;  // its jobs use the other members, so it must be destroyed first
 };
 

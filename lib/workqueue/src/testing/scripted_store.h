@@ -10,11 +10,11 @@
 #include <array>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 #include "testing/dropped_condition.h"
 
@@ -40,18 +40,18 @@ class ScriptedStore : public ObjectStore {
   void After(StoreCall call, std::function<void()> step) { Add(call, {.after = std::move(step)}); }
   /// After this many calls, all fail and do nothing, as if the process had been killed.
   void DieAfter(int calls) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     calls_left_ = calls;
   }
   [[nodiscard]] bool is_dead() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return calls_left_ && *calls_left_ < 0;
   }
   /// The next call gets no step, so that the one after it does.
   void Pass(StoreCall call) { Add(call, {}); }
 
   [[nodiscard]] int count(StoreCall call) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return counts_.at(static_cast<std::size_t>(call));
   }
   /// Of all calls but listings.
@@ -64,19 +64,19 @@ class ScriptedStore : public ObjectStore {
     return sum;
   }
   void ResetCounts() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     counts_ = {};
     listed_.clear();
   }
   /// The prefixes of all listings.
   [[nodiscard]] std::vector<std::string> listed() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return listed_;
   }
 
   StatusOr<ListPage> List(const ListRequest& request) override {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       listed_.push_back(request.prefix);
     }
     return Run<StatusOr<ListPage>>(StoreCall::kList, [&] { return below_.List(request); });
@@ -115,11 +115,11 @@ class ScriptedStore : public ObjectStore {
   };
 
   void Add(StoreCall call, Step step) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     steps_.at(static_cast<std::size_t>(call)).push_back(std::move(step));
   }
   Step Next(StoreCall call) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (calls_left_ && --*calls_left_ < 0) return {.error_before = Internal("killed")};
     ++counts_.at(static_cast<std::size_t>(call));
     std::deque<Step>& steps = steps_.at(static_cast<std::size_t>(call));
@@ -140,11 +140,11 @@ class ScriptedStore : public ObjectStore {
   }
 
   ObjectStore& below_;
-  std::mutex mutex_;  // guards all below
-  std::array<std::deque<Step>, 6> steps_;
-  std::array<int, 6> counts_{};
-  std::vector<std::string> listed_;
-  std::optional<int> calls_left_;  // none: for ever
+  env::Mutex mutex_;
+  std::array<std::deque<Step>, 6> steps_ ABSL_GUARDED_BY(mutex_);
+  std::array<int, 6> counts_ ABSL_GUARDED_BY(mutex_){};
+  std::vector<std::string> listed_ ABSL_GUARDED_BY(mutex_);
+  std::optional<int> calls_left_ ABSL_GUARDED_BY(mutex_);  // none: for ever
 };
 
 }  // namespace sluice::workqueue

@@ -87,12 +87,12 @@ int HttpStatusOf(const Status& status) {
 }  // namespace
 
 void StrictCloud::Add(CloudFault fault) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   faults_.push_back(std::move(fault));
 }
 
 std::optional<CloudFault> StrictCloud::TakeFault(const std::string& method) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const auto found = std::ranges::find_if(faults_, [&](const CloudFault& fault) {
     return fault.method.empty() || fault.method == method;
   });
@@ -146,7 +146,7 @@ StatusOr<std::string> StrictCloud::Run(const Call& call) {
   if (path.size() == root.size() - 1 && std::equal(path.begin(), path.end(), root.begin())) {
     SLUICE_RETURN_IF_ERROR(CheckParameters(call.parameters, {"fields"}));
     if (call.method != "GET") return Bad("unknown method");
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return bucket_;
   }
   if (path.size() < root.size() || !std::equal(root.begin(), root.end(), path.begin())) {

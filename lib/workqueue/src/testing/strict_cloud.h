@@ -10,10 +10,10 @@
 #include <atomic>
 #include <cstddef>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/memory_store.h"
 
@@ -38,7 +38,7 @@ class StrictCloud : public HttpTransport {
   void ShortenPages(std::size_t objects_max) { page_max_ = objects_max; }
   /// As the bucket's resource reports it.
   void SetBucket(std::string resource) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     bucket_ = std::move(resource);
   }
 
@@ -64,9 +64,9 @@ class StrictCloud : public HttpTransport {
   const env::Clock& clock_;
   MemoryStore objects_;
   std::atomic<std::size_t> page_max_ = kPageMax;
-  std::mutex mutex_;  // guards the two below
-  std::string bucket_ = "{}";
-  std::deque<CloudFault> faults_;
+  env::Mutex mutex_;
+  std::string bucket_ ABSL_GUARDED_BY(mutex_) = "{}";
+  std::deque<CloudFault> faults_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::workqueue

@@ -7,9 +7,9 @@
 // Failure: only the conditions of the calls.
 
 #include <map>
-#include <mutex>
 
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -30,14 +30,15 @@ class MemoryStore : public ObjectStore {
   [[nodiscard]] Time Now() const override { return clock_.Now(); }
 
  private:
-  // mutex_ is held.
-  Object Write(const std::string& name, const Metadata& metadata);
-  StatusOr<Object*> Find(const std::string& name, ObjectVersion version);
+  Object Write(const std::string& name, const Metadata& metadata)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  StatusOr<Object*> Find(const std::string& name, ObjectVersion version)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const env::Clock& clock_;
-  std::mutex mutex_;  // guards the two below
-  std::map<std::string, Object> objects_;
-  std::int64_t last_generation_ = 0;
+  env::Mutex mutex_;
+  std::map<std::string, Object> objects_ ABSL_GUARDED_BY(mutex_);
+  std::int64_t last_generation_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace sluice::workqueue

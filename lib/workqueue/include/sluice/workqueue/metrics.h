@@ -8,13 +8,13 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::workqueue {
@@ -53,7 +53,7 @@ class Metrics {
   Series& Find(std::string_view name, const Labels& labels) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   OwnedLabels common_;
-  mutable std::mutex mutex_;
+  mutable env::Mutex mutex_;
   std::map<std::string_view, std::map<OwnedLabels, Series>> families_ ABSL_GUARDED_BY(mutex_);
 };
 
