@@ -4,12 +4,11 @@
 #include <google/pubsub/v1/pubsub.pb.h>
 
 #include <algorithm>
-#include <condition_variable>
-#include <mutex>
 #include <utility>
 
 #include "lease_table.h"
 #include "pull_stream.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/unary_client.h"
 #include "subscriber_state.h"
@@ -44,27 +43,28 @@ class Subscriber::Impl final : private PullStream::Owner,
         client_(pool_),
         stream_(pool_.get(), &settings_, this),
         state_(&settings_, &random_) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     WakeBy(Deadline::min());
   }
 
   StatusOr<std::optional<Delivery>> Next(Duration timeout) {
-    std::unique_lock lock(mutex_);
-    arrived_.wait_until(lock, env::After(clock_.Now(), timeout),
-                        [this] { return !state_.inbox().empty() || !status_.ok(); });
+    const env::MutexLock lock(mutex_);
+    arrived_.WaitFor(mutex_, timeout, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return !state_.inbox().empty() || !status_.ok();
+    });
     if (!state_.inbox().empty()) return state_.inbox().TakeOne();
     if (!status_.ok()) return status_;
     return std::optional<Delivery>();
   }
 
   std::vector<Delivery> Take(std::size_t count_max) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return state_.inbox().Take(count_max);
   }
 
   void Acknowledge(std::uint64_t lease, Settled settled) {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (state_.leases().Acknowledge(lease, settled)) return WakeBy(state_.leases().next_time());
     }
     if (settled) {
@@ -73,35 +73,41 @@ class Subscriber::Impl final : private PullStream::Owner,
   }
 
   void Return(std::uint64_t lease, Duration delay, Settled settled) {
-    Status status;
-    Change([&] { status = state_.leases().Return(lease, delay, settled, clock_.Now()); });
+    env::MutexLock lock(mutex_);
+    Status status = state_.leases().Return(lease, delay, settled, clock_.Now());
+    WakeAfterChange();
+    lock.Unlock();
     if (!status.ok() && settled) settled(std::move(status));
   }
 
   bool Holds(std::uint64_t lease) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     // If this finds an expired lease, the timer of Work is due as well.
     return state_.leases().Holds(lease, clock_.Now());
   }
 
   void SuspendKey(std::uint64_t lease, LaterMessages later) {
     SLUICE_CHECK(settings_.flow.has_value(), "SuspendKey requires SubscriberSettings::flow");
-    Change([&] { state_.leases().SuspendKey(lease, later); });
+    const env::MutexLock lock(mutex_);
+    state_.leases().SuspendKey(lease, later);
+    WakeAfterChange();
   }
 
   void SetFlow(const FlowLimit& flow) {
     SLUICE_CHECK(settings_.flow.has_value(), "SetFlow requires SubscriberSettings::flow");
-    Change([&] { state_.SetFlow(flow); });
+    const env::MutexLock lock(mutex_);
+    state_.SetFlow(flow);
+    WakeAfterChange();
   }
 
   void Drain() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     state_.Drain();
     WakeBy(Deadline::min());
   }
 
   void Stop() {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     state_.Stop(clock_.Now());
     WakeBy(Deadline::min());
   }
@@ -110,17 +116,20 @@ class Subscriber::Impl final : private PullStream::Owner,
     Stop();
     LeaseTable::PendingCallbacks callbacks;
     {
-      std::unique_lock lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (is_closed_) return 0;
-      const auto has_ended = [this] { return !state_.has_stream(); };
-      changed_.wait_until(lock, env::After(clock_.Now(), limit), has_ended);
+      const auto has_ended = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+        return !state_.has_stream();
+      };
+      changed_.WaitFor(mutex_, limit, has_ended);
       is_cancelled_ = true;
       WakeBy(Deadline::min());
-      changed_.wait(lock, has_ended);
+      changed_.Wait(mutex_, has_ended);
       state_.leases().ReturnAll();
       WakeBy(Deadline::min());
-      changed_.wait_until(lock, env::After(clock_.Now(), limit),
-                          [this] { return state_.leases().is_empty(); });
+      changed_.WaitFor(mutex_, limit, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+        return state_.leases().is_empty();
+      });
       state_.leases().FailPending(Unavailable("the subscriber was closed before the response"),
                                   &callbacks);
       is_closed_ = true;
@@ -132,33 +141,30 @@ class Subscriber::Impl final : private PullStream::Owner,
   }
 
   bool is_drained() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return state_.is_drained();
   }
   Status status() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return status_;
   }
   std::optional<SubscriptionProperties> properties() const {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return state_.properties();
   }
 
  private:
   // --- Any thread ---
 
-  /// Lets Work run at this time or earlier. Requires the lock.
-  void WakeBy(Deadline when) {
+  /// Lets Work run at this time or earlier.
+  void WakeBy(Deadline when) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (when >= wake_at_ || is_closed_) return;
     wake_at_ = Deadline::min();
     pool_->loop().Post(this);
   }
 
-  /// Changes the state in a way that may call for another stream.
-  template <typename F>
-  void Change(const F& change) {
-    const std::lock_guard lock(mutex_);
-    change();
+  /// After a change of the state that may call for another stream.
+  void WakeAfterChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     WakeBy(state_.has_stream() ? state_.next_time() : Deadline::min());
   }
 
@@ -171,7 +177,7 @@ class Subscriber::Impl final : private PullStream::Owner,
     std::vector<LeaseTable::Call> calls;
     SubscriberState::Events events;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       const Deadline now = clock_.Now();
       calls = state_.Advance(now);
       if (state_.is_draining()) stream_.Stop();
@@ -182,17 +188,16 @@ class Subscriber::Impl final : private PullStream::Owner,
       const Deadline stream_time = stream_.Run(limit);
       if (limit && stream_.is_open()) state_.OnStreamOpen(*limit, now);
       events = TakeEvents();
-      changed_.notify_all();
+      changed_.NotifyAll();
       SetTimer(std::min(stream_time, state_.next_time()), now);
     }
     for (LeaseTable::Call& call : calls) Send(std::move(call));
     Report(events);
   }
 
-  /// Requires the lock.
-  SubscriberState::Events TakeEvents() {
+  SubscriberState::Events TakeEvents() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     const SubscriberState::Events events = state_.TakeEvents();
-    if (events.has_changed) arrived_.notify_all();
+    if (events.has_changed) arrived_.NotifyAll();
     return events;
   }
 
@@ -201,30 +206,29 @@ class Subscriber::Impl final : private PullStream::Owner,
     if (events.has_changed && settings_.on_change) settings_.on_change();
   }
 
-  void SetTimer(Deadline next, Deadline now) {
+  void SetTimer(Deadline next, Deadline now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     wake_at_ = next;
     if (next == Deadline::max() || is_closed_) return pool_->loop().timers().Clear(this);
     pool_->loop().timers().Set(this, std::max(next, now));
   }
 
   bool OnResponse(pubsub::StreamingPullResponse* response) override {
-    SubscriberState::Events events;
-    bool has_room = false;
-    Change([&] {
-      state_.OnStreamResponse(response, clock_.Now());
-      events = TakeEvents();
-      has_room = state_.HasRoom();
-    });
+    env::MutexLock lock(mutex_);
+    state_.OnStreamResponse(response, clock_.Now());
+    const SubscriberState::Events events = TakeEvents();
+    const bool has_room = state_.HasRoom();
+    WakeAfterChange();
+    lock.Unlock();
     Report(events);
     return has_room;
   }
 
   void OnEnd(const Status& error) override {
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       if (!error.ok()) status_ = error;
       state_.OnStreamEnd();
-      arrived_.notify_all();
+      arrived_.NotifyAll();
       WakeBy(Deadline::min());
     }
     if (!error.ok() && settings_.on_change) settings_.on_change();
@@ -253,7 +257,7 @@ class Subscriber::Impl final : private PullStream::Owner,
   void Answered(const LeaseTable::Call& call, const Status& status) {
     LeaseTable::PendingCallbacks callbacks;
     {
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       state_.leases().OnResponse(call, status, clock_.Now(), &callbacks);
     }
     for (auto& [settled, outcome] : callbacks) settled(std::move(outcome));
@@ -265,29 +269,30 @@ class Subscriber::Impl final : private PullStream::Owner,
     bool has_left = false;
     pool_->loop().Post([this, &has_left] {
       pool_->loop().timers().Clear(this);
-      const std::lock_guard lock(mutex_);
+      const env::MutexLock lock(mutex_);
       has_left = true;
-      changed_.notify_all();
+      changed_.NotifyAll();
     });
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&has_left] { return has_left; });
+    const env::MutexLock lock(mutex_);
+    changed_.Wait(mutex_, [&has_left] { return has_left; });
   }
 
   const SubscriberSettings settings_;
   const env::SteadyClock clock_;
-  env::SystemRandom random_;
+  env::SystemRandom random_ ABSL_GUARDED_BY(mutex_);
   const std::shared_ptr<ChannelPool> pool_;
   UnaryClient client_;
   PullStream stream_;  // the loop's thread
 
-  mutable std::mutex mutex_;         // guards the rest
-  std::condition_variable arrived_;  // for Next: a message or an error
-  std::condition_variable changed_;  // for Close
-  SubscriberState state_;
-  Status status_;
-  Deadline wake_at_ = Deadline::max();  // when Work runs; in the past: it is about to
-  bool is_cancelled_ = false;           // the stream ends at once
-  bool is_closed_ = false;
+  mutable env::Mutex mutex_;
+  env::CondVar arrived_;  // for Next: a message or an error
+  env::CondVar changed_;  // for Close
+  SubscriberState state_ ABSL_GUARDED_BY(mutex_);
+  Status status_ ABSL_GUARDED_BY(mutex_);
+  Deadline wake_at_ ABSL_GUARDED_BY(mutex_) =
+      Deadline::max();  // when Work runs; in the past: it is about to
+  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;  // the stream ends at once
+  bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 Subscriber::Subscriber(std::shared_ptr<ChannelPool> pool, SubscriberSettings settings)

@@ -4,9 +4,7 @@
 #include <google/protobuf/message_lite.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <future>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,6 +14,7 @@
 #include "net/grpc_message.h"
 #include "request_headers.h"
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "wire.h"
 
 namespace sluice::gcp {
@@ -43,14 +42,14 @@ struct UnaryClient::State final : net::LoopTask {
   const std::shared_ptr<ChannelPool> pool;
   std::vector<std::shared_ptr<Call>> ended;  // the loop's thread
 
-  std::mutex mutex;  // guards the rest
-  std::condition_variable idle;
-  RequestHeaders headers;
-  absl::flat_hash_set<Call*> calls;
-  bool is_closed = false;
-  bool is_corked = false;
-  std::vector<Request> kept;
-  env::MonotonicTime kept_since;  // when the first of them came
+  env::Mutex mutex;
+  env::CondVar idle;
+  RequestHeaders headers ABSL_GUARDED_BY(mutex);
+  absl::flat_hash_set<Call*> calls ABSL_GUARDED_BY(mutex);
+  bool is_closed ABSL_GUARDED_BY(mutex) = false;
+  bool is_corked ABSL_GUARDED_BY(mutex) = false;
+  std::vector<Request> kept ABSL_GUARDED_BY(mutex);
+  env::MonotonicTime kept_since ABSL_GUARDED_BY(mutex);  // when the first of them came
 };
 
 // Shared with the caller, who may keep it longer than the client exists, and with the transport's
@@ -65,14 +64,14 @@ class UnaryClient::Call final : public PendingCall {
   [[nodiscard]] std::size_t channel() const { return channel_; }
 
   void Cancel() override {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_cancelled_ = true;
     if (sent_ != nullptr) sent_->Cancel();
   }
 
   /// The call was sent, and may have ended already.
   void OnSent(std::shared_ptr<net::GrpcClientCall> sent) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (is_over_) return;
     sent_ = std::move(sent);
     if (is_cancelled_) sent_->Cancel();
@@ -81,7 +80,7 @@ class UnaryClient::Call final : public PendingCall {
   void SetOutcome(const net::GrpcStatus& status) {
     outcome_ = ToStatus(status);
     std::shared_ptr<net::GrpcClientCall> sent;
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_over_ = true;
     sent.swap(sent_);
     // Servers of gRPC end calls that arrive during their shutdown in this way.
@@ -101,10 +100,10 @@ class UnaryClient::Call final : public PendingCall {
   Done done_;
   Status outcome_;
 
-  std::mutex mutex_;  // guards the rest
-  std::shared_ptr<net::GrpcClientCall> sent_;
-  bool is_cancelled_ = false;
-  bool is_over_ = false;
+  env::Mutex mutex_;
+  std::shared_ptr<net::GrpcClientCall> sent_ ABSL_GUARDED_BY(mutex_);
+  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_over_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 void UnaryClient::Request::Send() {
@@ -138,9 +137,9 @@ void UnaryClient::State::OnEnd(std::shared_ptr<Call> call) {
 void UnaryClient::State::Run() {
   const std::vector<std::shared_ptr<Call>> finished = std::exchange(ended, {});
   for (const auto& call : finished) call->RunCallback();
-  const std::lock_guard lock(mutex);
+  const env::MutexLock lock(mutex);
   for (const auto& call : finished) calls.erase(call.get());
-  if (calls.empty()) idle.notify_all();  // Close may go on, and the client go
+  if (calls.empty()) idle.NotifyAll();  // Close may go on, and the client go
 }
 
 UnaryClient::UnaryClient(std::shared_ptr<ChannelPool> pool)
@@ -188,7 +187,7 @@ std::shared_ptr<PendingCall> UnaryClient::Start(const Method& method, std::strin
   const auto call = std::make_shared<Call>(&state, state.pool->Acquire(), std::move(done));
   std::shared_ptr<const net::GrpcRequestHeader> header;
   {
-    const std::lock_guard lock(state.mutex);
+    const env::MutexLock lock(state.mutex);
     if (!state.is_closed) {
       state.calls.insert(call.get());
       header = state.headers.Of(method, resource);
@@ -211,7 +210,7 @@ std::shared_ptr<PendingCall> UnaryClient::Start(const Method& method, std::strin
 }
 
 void UnaryClient::Cork() {
-  const std::lock_guard lock(state_->mutex);
+  const env::MutexLock lock(state_->mutex);
   state_->is_corked = !state_->is_closed;
 }
 
@@ -219,7 +218,7 @@ void UnaryClient::Uncork() {
   std::vector<Request> kept;
   env::MonotonicTime since;
   {
-    const std::lock_guard lock(state_->mutex);
+    const env::MutexLock lock(state_->mutex);
     state_->is_corked = false;
     kept.swap(state_->kept);
     since = state_->kept_since;
@@ -237,17 +236,19 @@ void UnaryClient::Uncork() {
 
 std::size_t UnaryClient::Close(Duration limit) {
   {
-    const std::lock_guard lock(state_->mutex);
+    const env::MutexLock lock(state_->mutex);
     state_->is_closed = true;
   }
   Uncork();  // from now on it cannot be corked
-  std::unique_lock lock(state_->mutex);
-  const auto is_idle = [this] { return state_->calls.empty(); };
-  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), limit);
-  if (state_->idle.wait_until(lock, end, is_idle)) return 0;
-  const std::size_t left = state_->calls.size();
-  for (Call* call : state_->calls) call->Cancel();
-  state_->idle.wait(lock, is_idle);
+  State& state = *state_;
+  const env::MutexLock lock(state.mutex);
+  const auto is_idle = [&state]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex) {
+    return state.calls.empty();
+  };
+  if (state.idle.WaitFor(state.mutex, limit, is_idle)) return 0;
+  const std::size_t left = state.calls.size();
+  for (Call* call : state.calls) call->Cancel();
+  state.idle.Wait(state.mutex, is_idle);
   return left;
 }
 

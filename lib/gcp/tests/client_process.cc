@@ -77,7 +77,7 @@ class ClientProcessTest::Method final : public net::GrpcMethod {
   explicit Method(ClientProcessTest* test) : test_(test) {}
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
     const net::HeaderBlock& headers = call->request_headers();
-    const std::lock_guard lock(test_->mutex_);
+    const env::MutexLock lock(test_->mutex_);
     test_->calls_.push_back({std::string(headers.Find("authorization")),
                              std::string(headers.Find("x-goog-user-project"))});
     return new net::testing::TestCall(call, &work_);
@@ -114,7 +114,7 @@ std::string ClientProcessTest::Target(const std::string& host) const {
 }
 
 std::vector<ClientProcessTest::Call> ClientProcessTest::calls() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return calls_;
 }
 

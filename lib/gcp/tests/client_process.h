@@ -10,13 +10,13 @@
 #include <gtest/gtest.h>
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "net/testing/http_endpoint.h"
 #include "net/testing/test_issuer.h"
 #include "net/testing/test_server.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::gcp {
 
@@ -59,8 +59,8 @@ class ClientProcessTest : public ::testing::Test {
   class Method;
 
   const std::string folder_;
-  mutable std::mutex mutex_;
-  std::vector<Call> calls_;
+  mutable env::Mutex mutex_;
+  std::vector<Call> calls_ ABSL_GUARDED_BY(mutex_);
   net::testing::TestServer service_;
 };
 

@@ -42,13 +42,13 @@ void CredentialsFixture::Save(const std::string& path, const std::string& conten
 }
 
 void CredentialsFixture::AnswerWith(std::vector<std::string> answers) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   answers_ = std::move(answers);
   answered_ = 0;
 }
 
 std::string CredentialsFixture::NextAnswer() {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (answers_.empty()) return HttpAnswer(500, "the test expects no request");
   return answers_[std::min(answered_++, answers_.size() - 1)];
 }

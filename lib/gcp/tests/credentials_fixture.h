@@ -11,7 +11,6 @@
 #include <future>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <thread>
@@ -22,6 +21,7 @@
 #include "env/virtual_clock.h"
 #include "net/testing/http_endpoint.h"
 #include "net/testing/loopback_connector.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::gcp {
 
@@ -61,9 +61,9 @@ class CredentialsFixture : public testing::Test {
  private:
   std::string NextAnswer();
 
-  std::mutex mutex_;
-  std::vector<std::string> answers_;
-  std::size_t answered_ = 0;
+  env::Mutex mutex_;
+  std::vector<std::string> answers_ ABSL_GUARDED_BY(mutex_);
+  std::size_t answered_ ABSL_GUARDED_BY(mutex_) = 0;
 
   net::MemoryBudget budget_{std::size_t{1} << 24};
   net::testing::LoopbackConnector connector_;

@@ -80,7 +80,7 @@ class StrictService::Stream final : public net::GrpcHandler, private net::Timer 
 
   void OnTime() override {
     {
-      const std::lock_guard lock(service_->mutex_);
+      const env::MutexLock lock(service_->mutex_);
       ++service_->seen_.silent_ends;
     }
     End({StatusCode::kUnavailable, "the stream was silent"});
@@ -118,7 +118,7 @@ class StrictService::TaskMethod final : public net::GrpcMethod {
  public:
   explicit TaskMethod(StrictService* service) : service_(service) {}
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
-    const std::lock_guard lock(service_->mutex_);
+    const env::MutexLock lock(service_->mutex_);
     ++service_->seen_.tasks[call->peer().address];
     return new TestCall(call, &work_);
   }
@@ -142,13 +142,13 @@ std::shared_ptr<ChannelPool> StrictService::MakePool() const {
 }
 
 StrictService::Seen StrictService::seen() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return seen_;
 }
 
 net::GrpcStatus StrictService::Check(std::string_view request) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     seen_.largest_request_bytes = std::max(seen_.largest_request_bytes, request.size());
   }
   if (request.size() <= kServiceAckBytesMax) return {};
@@ -157,7 +157,7 @@ net::GrpcStatus StrictService::Check(std::string_view request) {
 }
 
 net::GrpcStatus StrictService::Refuse(std::string reason) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   seen_.refusals.push_back(reason);
   return {StatusCode::kInvalidArgument, std::move(reason)};
 }
@@ -173,7 +173,7 @@ void StrictService::Acknowledge(TestCall& call) {
   }
   if (status.code != StatusCode::kOk) return call.Fail(std::move(status));
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     seen_.acknowledged += request.ack_ids_size();
   }
   outstanding_ = outstanding;
@@ -186,7 +186,7 @@ void StrictService::Extend(TestCall& call) {
   if (status.code != StatusCode::kOk) return call.Fail(std::move(status));
   pubsub::ModifyAckDeadlineRequest request;
   request.ParseFromString(call.request());
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (request.ack_deadline_seconds() == 0) seen_.returned += request.ack_ids_size();
   seen_.longest_deadline = std::max(seen_.longest_deadline, request.ack_deadline_seconds());
   call.Reply("");

@@ -12,12 +12,12 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "net/testing/test_server.h"
+#include "sluice/env/mutex.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/time.h"
 
@@ -70,8 +70,8 @@ class StrictService {
   int outstanding_ = 0;
   std::vector<net::testing::TestCall*> held_;
 
-  mutable std::mutex mutex_;
-  Seen seen_;
+  mutable env::Mutex mutex_;
+  Seen seen_ ABSL_GUARDED_BY(mutex_);
 
   net::testing::TestServer server_;
 };

@@ -29,7 +29,7 @@ TokenCache::TokenCache(net::EventLoop* loop, std::shared_ptr<TokenProvider> prov
 void TokenCache::Get(Done done) {
   StatusOr<std::string> result;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const env::ClockReading now = clock_->Read();
     const Duration left = TimeLeft(now);
     // A short-lived token is renewed after half of its life.
@@ -53,7 +53,7 @@ void TokenCache::Get(Done done) {
 }
 
 void TokenCache::Reject(std::string_view token) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (token_.value == token) token_ = {};
 }
 
@@ -74,7 +74,7 @@ void TokenCache::OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken>
   std::vector<Done> waiting;
   StatusOr<std::string> result;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_renewing_ = false;
     waiting.swap(waiting_);
     if (token.ok()) {

@@ -14,7 +14,6 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +21,7 @@
 #include "env/backoff.h"
 #include "net/event_loop.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/random.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
@@ -47,21 +47,23 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
   void Renew();
   void OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken> token);
   /// How long the token is still valid at `now`; zero or less without one.
-  [[nodiscard]] Duration TimeLeft(const env::ClockReading& now) const;
+  [[nodiscard]] Duration TimeLeft(const env::ClockReading& now) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   net::EventLoop* const loop_;
   const std::shared_ptr<TokenProvider> provider_;
   const env::Clock* const clock_;
 
-  std::mutex mutex_;  // guards the rest
-  std::unique_ptr<env::Random> random_;
-  AccessToken token_;                                  // empty before the first
-  env::ClockReading asked_;                            // when the token was asked for
-  Status error_;                                       // of the last renewal
-  Duration next_renewal_ = -absl::InfiniteDuration();  // in ClockReading::passed
-  env::Backoff backoff_;
-  bool is_renewing_ = false;
-  std::vector<Done> waiting_;  // for the renewal
+  env::Mutex mutex_;
+  std::unique_ptr<env::Random> random_ ABSL_GUARDED_BY(mutex_);
+  AccessToken token_ ABSL_GUARDED_BY(mutex_);        // empty before the first
+  env::ClockReading asked_ ABSL_GUARDED_BY(mutex_);  // when the token was asked for
+  Status error_ ABSL_GUARDED_BY(mutex_);             // of the last renewal
+  Duration next_renewal_ ABSL_GUARDED_BY(mutex_) =
+      -absl::InfiniteDuration();  // in ClockReading::passed
+  env::Backoff backoff_ ABSL_GUARDED_BY(mutex_);
+  bool is_renewing_ ABSL_GUARDED_BY(mutex_) = false;
+  std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // for the renewal
 };
 
 }  // namespace sluice::gcp
