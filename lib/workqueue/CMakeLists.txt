@@ -28,7 +28,7 @@ sluice_package_libraries(sluice_workqueue_cloud)
 if(TARGET sluice_front_net)  # not in a build of parts
   sluice_library(sluice_workqueue_service
     SOURCES
-      src/service/failure_events.cc src/service/key_gatherer.cc src/service/outcome_wire.cc
+      src/service/failure_events.cc src/service/key_coalescer.cc src/service/outcome_wire.cc
       src/service/receiver.cc src/service/service_server.cc
       src/service/worker.cc src/service/worker_client.cc src/service/worker_runs.cc
     DEPS sluice_workqueue sluice_front_net sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
@@ -39,7 +39,7 @@ if(TARGET sluice_front_net)  # not in a build of parts
 
   set(more_tests
     SOURCES
-      src/service/failure_events_test.cc src/service/key_gatherer_test.cc src/service/outcome_wire_test.cc
+      src/service/failure_events_test.cc src/service/key_coalescer_test.cc src/service/outcome_wire_test.cc
       src/service/receiver_test.cc src/service/worker_client_test.cc
       src/service/worker_test.cc
     DEPS sluice_workqueue_service sluice_net_testing)

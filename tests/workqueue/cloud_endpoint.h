@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A strict Cloud Storage on a loopback port. Each answer has a connection of its own.
+// A strict Cloud Storage on a loopback port. Each response has a connection of its own.
 //
-// Threading: any thread; requests are answered one after the other.
+// Threading: any thread; requests are served one at a time.
 
 #include <functional>
 #include <string>
@@ -21,7 +21,7 @@ class CloudEndpoint {
   explicit CloudEndpoint(const env::Clock* clock, std::function<void()> before_each = nullptr)
       : cloud_(clock),
         before_each_(std::move(before_each)),
-        endpoint_([this](const std::string& request) { return AnswerTo(request); }) {}
+        endpoint_([this](const std::string& request) { return RespondTo(request); }) {}
 
   [[nodiscard]] StrictCloud& cloud() { return cloud_; }
   [[nodiscard]] int port() const { return endpoint_.port(); }
@@ -35,20 +35,20 @@ class CloudEndpoint {
     return head.substr(value, head.find("\r\n", value) - value);
   }
 
-  std::string AnswerTo(const std::string& request) {
+  std::string RespondTo(const std::string& request) {
     if (before_each_) before_each_();
     const std::size_t method_end = request.find(' ');
     const std::size_t target_end = request.find(' ', method_end + 1);
     const std::size_t head_end = request.find("\r\n\r\n");
-    const HttpTransport::Response answer =
-        cloud_.Answer({.method = request.substr(0, method_end),
-                       .target = request.substr(method_end + 1, target_end - method_end - 1),
-                       .content_type = HeaderOf(request.substr(0, head_end + 2), "Content-Type"),
-                       .body = request.substr(head_end + 4)});
+    const HttpTransport::Response response =
+        cloud_.Respond({.method = request.substr(0, method_end),
+                        .target = request.substr(method_end + 1, target_end - method_end - 1),
+                        .content_type = HeaderOf(request.substr(0, head_end + 2), "Content-Type"),
+                        .body = request.substr(head_end + 4)});
     const std::string length =
-        answer.status == 204 ? "" : fmt::format("Content-Length: {}\r\n", answer.body.size());
+        response.status == 204 ? "" : fmt::format("Content-Length: {}\r\n", response.body.size());
     return fmt::format("HTTP/1.1 {} Status\r\nConnection: close\r\nDate: {}\r\n{}\r\n{}",
-                       answer.status, answer.date, length, answer.body);
+                       response.status, response.date, length, response.body);
   }
 
   StrictCloud cloud_;

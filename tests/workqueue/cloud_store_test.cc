@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Cloud Storage as a store over real sockets: the contract of all stores, against a server on a
-// loopback port that answers only requests that are formed as documented.
+// loopback port that accepts only requests that are formed as documented.
 
 #include "sluice/workqueue/cloud_store.h"
 

@@ -129,7 +129,7 @@ class FakeGcsServerTest(Commands):
                     return True
             except urllib.error.URLError:
                 return False
-        wait_until(is_created, READY_SECONDS, lambda: "fake-gcs-server does not answer")
+        wait_until(is_created, READY_SECONDS, lambda: "fake-gcs-server does not respond")
 
     def test_life_of_keys(self) -> None:
         self.check_the_life_of_keys()

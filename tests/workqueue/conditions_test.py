@@ -20,7 +20,7 @@ NOTICED_BY = {
     "patch-generation": ["LeaseKeeperTest.RunOfALostKeyIsToldAtOnce"],
     "patch-metageneration": ["RacesTest.ConcurrentMergesBothSurvive"],
     "delete-generation": ["RacesTest.KeyReplacedDuringARequeueStays",
-                          "RacesTest.RepeatedDeleteOfAClaimSparesANewRequest"],
+                          "RacesTest.RetriedDeleteOfAClaimSparesANewRequest"],
     "delete-metageneration": ["RacesTest.RequestForALaterTimeIsNotCoveredByTheRun",
                               "RacesTest.RefreshDuringARecoveryKeepsTheRunAndTheQueuedKey"],
 }

@@ -28,7 +28,7 @@ ATTEMPTS_MAX = 4
 FAULTS = 3  # of 1000 requests to the bucket
 END_SECONDS = 120
 
-# The lock ends with the process. Its sleep may go on for a moment, but not until the lease has ended.
+# The lock ends with the process. Its sleep may continue for a moment, but not until the lease has ended.
 SCRIPT = """#!/bin/sh
 exec 9>"{folder}/locks/$1"
 flock -n 9 || echo "$1" >>"{folder}/overlaps"

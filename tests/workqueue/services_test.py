@@ -46,18 +46,18 @@ def page(address, path):
 
 
 class JsonEndpoint:
-    """Answers each POST request with the same JSON."""
+    """Responds to each POST request with the same JSON."""
 
-    def __init__(self, answer):
+    def __init__(self, response):
         self.bodies = bodies = []
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):  # noqa: N802: the name of the base class
                 bodies.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
                 self.send_response(200)
-                self.send_header("Content-Length", str(len(answer)))
+                self.send_header("Content-Length", str(len(response)))
                 self.end_headers()
-                self.wfile.write(answer.encode())
+                self.wfile.write(response.encode())
 
             def log_message(self, *_):
                 pass
@@ -214,18 +214,18 @@ class ServicesTest(unittest.TestCase):
                                                      domain="workqueue.driftlessaf.chainguard.dev"))
         details = {"drop": [no_retry], "dead": [no_retry, dead_letter], "fail": []}
         next_key = producer.message("QueueKeyRequest", key="next", delay_seconds=600)
-        answers = {"fan-out": producer.message("ProcessResponse", queue_keys=[next_key]),
+        responses = {"fan-out": producer.message("ProcessResponse", queue_keys=[next_key]),
                    "later": producer.message("ProcessResponse", requeue_after_seconds=600)}
 
         def process(data, context):
             key = request.FromString(data).key
-            if key in answers:
-                return answers[key].SerializeToString()
+            if key in responses:
+                return responses[key].SerializeToString()
             context.abort_with_status(rpc_status.to_status(
                 status_pb2.Status(code=grpc.StatusCode.INTERNAL.value[0], message="broken", details=details[key])))
 
         target = f"http://127.0.0.1:{self.serve_python_worker(process)}"
-        for key in [*answers, *details]:
+        for key in [*responses, *details]:
             producer.call("Process", key=key)
         subprocess.run([OPTIONS.server, "work", "dispatch", "--store", self.deployment.store, "--max", "5",
                         "--target", target], check=True, stderr=subprocess.DEVNULL, timeout=SOON)

@@ -51,7 +51,7 @@ def main():
         wait_until(lambda: all(attempts(key) == [1, 2] for key in keys), limit,
                    lambda: f"after {limit} s: {deployment.runs()}\n{deployment.errors.read_text()}")
         seconds = time.monotonic() - begin
-        assert seconds > args.lease / 2, f"after {seconds:.1f} s the first runs could still go on"
+        assert seconds > args.lease / 2, f"after {seconds:.1f} s the first runs could still be in progress"
         tokens = {key: [token for other, _, token in deployment.runs() if other == key] for key in keys}
         assert all(first < second for first, second in tokens.values()), tokens
         assert not (deployment.folder / "overlaps").read_text()

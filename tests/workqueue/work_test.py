@@ -203,7 +203,7 @@ class WorkTest(unittest.TestCase):
         process = self.start("--lease", "5s", "--", self.script("echo $$; exec sleep 60"))
         pid = int(process.stdout.readline())
         process.kill()
-        wait_until(lambda: not is_alive(pid), 10, lambda: "the command goes on without its process")
+        wait_until(lambda: not is_alive(pid), 10, lambda: "the command keeps running without its process")
         self.work("requeue", "k", code=1)
         self.assertIn("--force", self.errors)
         output = self.work("run", "--max", "1", "--lease", "5s", "--", self.script("echo $SLUICE_ATTEMPT"),

@@ -43,7 +43,7 @@ class Candidates {
 
   /// Takes the best key, which counts as running from now on. While other processes run keys, it is
   /// one of the first kWindow of its priority, chosen by `random` in [0, 1): otherwise all
-  /// processes would claim the same key, and all but one in vain.
+  /// processes would claim the same key, and all but one would fail.
   [[nodiscard]] std::optional<Object> Take(Time now, double random);
   /// The run of a key from Take has ended.
   void End(const std::string& queued_name, Time now);
@@ -51,7 +51,7 @@ class Candidates {
   void Return(const std::string& queued_name, Time now);
 
   /// A listing of in-progress/ tells which keys other processes run. Runs that end while it is made
-  /// are not taken for theirs.
+  /// are not mistaken for theirs.
   void BeginListing();
   void EndListing(const std::vector<RunningKey>& running, Time now);
 

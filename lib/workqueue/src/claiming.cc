@@ -14,7 +14,7 @@ Status ReasonOfLoss(Context& context, const Object& queued) {
   const StatusOr<Object> current = context.store.Get(queued.name);
   if (!current.ok()) return current.status();
   if (current->version == queued.version) {
-    return AlreadyExists("{} runs already", KeyOf(queued.name));
+    return AlreadyExists("{} is already in progress", KeyOf(queued.name));
   }
   return FailedPrecondition("{} was changed", queued.name);
 }

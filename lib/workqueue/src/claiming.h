@@ -2,7 +2,7 @@
 #pragma once
 
 // Takes a queued key: copies its object to in-progress/, where only one can exist, then deletes the
-// queued one. Two requests, and a third only when something came in between.
+// queued one. Two requests, and a third only after a conflict.
 //
 // Threading: any thread; blocks.
 

@@ -11,11 +11,13 @@ namespace {
 
 using Json = nlohmann::json;
 
-Status NotOfTheApi() { return Unavailable("the answer is not one of Cloud Storage"); }
+Status InvalidResponse() {
+  return Unavailable("the response is not a valid Cloud Storage response");
+}
 
 StatusOr<Json> ParseObjectJson(std::string_view text) {
   Json json = Json::parse(text, nullptr, false);
-  if (!json.is_object()) return NotOfTheApi();
+  if (!json.is_object()) return InvalidResponse();
   return json;
 }
 
@@ -33,13 +35,13 @@ StatusOr<Object> ObjectIn(const Json& json) {
   const std::string created(TextIn(json, "timeCreated"));
   if (object.name.empty() || !generation || !metageneration ||
       !absl::ParseTime(absl::RFC3339_full, created, &object.created, &error)) {
-    return NotOfTheApi();
+    return InvalidResponse();
   }
   object.version = {.generation = *generation, .metageneration = *metageneration};
   const auto metadata = json.find("metadata");
   if (metadata == json.end()) return object;
   for (const auto& [name, value] : metadata->items()) {
-    if (!value.is_string()) return NotOfTheApi();
+    if (!value.is_string()) return InvalidResponse();
     object.metadata[name] = value.get<std::string>();
   }
   return object;
@@ -62,7 +64,7 @@ StatusOr<Listed> ParseListing(std::string_view json, bool has_names_only) {
   const auto items = listing.find("items");
   if (items == listing.end()) return page;
   for (const Json& item : *items) {
-    if (!item.is_object()) return NotOfTheApi();
+    if (!item.is_object()) return InvalidResponse();
     if (has_names_only) {
       page.objects.push_back({.name = std::string(TextIn(item, "name"))});
       continue;
@@ -74,19 +76,19 @@ StatusOr<Listed> ParseListing(std::string_view json, bool has_names_only) {
 }
 
 StatusOr<std::string> ParseRewriteToken(std::string_view json) {
-  SLUICE_ASSIGN_OR_RETURN(const Json answer, ParseObjectJson(json));
-  const auto done = answer.find("done");
-  if (done == answer.end() || !done->is_boolean()) return NotOfTheApi();
+  SLUICE_ASSIGN_OR_RETURN(const Json response, ParseObjectJson(json));
+  const auto done = response.find("done");
+  if (done == response.end() || !done->is_boolean()) return InvalidResponse();
   if (done->get<bool>()) return std::string();
-  std::string token(TextIn(answer, "rewriteToken"));
-  if (token.empty()) return NotOfTheApi();
+  std::string token(TextIn(response, "rewriteToken"));
+  if (token.empty()) return InvalidResponse();
   return token;
 }
 
 StatusOr<Object> ParseRewritten(std::string_view json) {
-  SLUICE_ASSIGN_OR_RETURN(const Json answer, ParseObjectJson(json));
-  const auto resource = answer.find("resource");
-  if (resource == answer.end() || !resource->is_object()) return NotOfTheApi();
+  SLUICE_ASSIGN_OR_RETURN(const Json response, ParseObjectJson(json));
+  const auto resource = response.find("resource");
+  if (resource == response.end() || !resource->is_object()) return InvalidResponse();
   return ObjectIn(*resource);
 }
 

@@ -3,8 +3,8 @@
 
 // Bodies of Cloud Storage's JSON API.
 //
-// Pure functions; any thread. Failure: UNAVAILABLE for an answer that is not one of the API, for
-// example from a proxy.
+// Pure functions; any thread. Failure: UNAVAILABLE for a response that does not come from the API,
+// for example from a proxy.
 
 #include <string>
 #include <string_view>
@@ -26,7 +26,7 @@ struct Listed {
 [[nodiscard]] StatusOr<Listed> ParseListing(std::string_view json, bool has_names_only);
 /// The token with which an unfinished copy continues; empty when it is done.
 [[nodiscard]] StatusOr<std::string> ParseRewriteToken(std::string_view json);
-/// The object in the answer to a finished copy.
+/// The object in the response to a finished copy.
 [[nodiscard]] StatusOr<Object> ParseRewritten(std::string_view json);
 
 /// A resource with metadata, and with a name unless that is empty.

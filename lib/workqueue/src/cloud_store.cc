@@ -13,7 +13,7 @@ namespace sluice::workqueue {
 namespace {
 
 constexpr std::string_view kJsonType = "application/json";
-// Dates have whole seconds, and answers take their time.
+// Dates have whole seconds, and responses have latency.
 constexpr Duration kSkewIgnored = absl::Seconds(3);
 // Of one copy that the service does in parts.
 constexpr int kContinuationsMax = 10;
@@ -108,7 +108,7 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
     // A page may have fewer objects than there are, even none.
     if (!page.objects.empty() || !page.has_more) return page;
     if (listed.next_page_token == earlier_token) {
-      return Unavailable("{}: the listing repeats a page token", request.prefix);
+      return Unavailable("{}: the listing returned the same page token twice", request.prefix);
     }
     if (std::has_single_bit(pages)) earlier_token = listed.next_page_token;
     next = target;
@@ -133,14 +133,14 @@ StatusOr<Object> CloudStore::Create(const std::string& name, const Metadata& met
   std::string target = "/upload" + bucket_path_ + "/o";
   AddParameter("uploadType", "multipart", &target);
   AddParameter("ifGenerationMatch", 0, &target);
-  const StatusOr<std::string> answer =
+  const StatusOr<std::string> response =
       Send({.method = "POST",
             .target = target,
             .content_type = fmt::format("multipart/related; boundary={}", kBoundary),
             .body = body});
-  if (absl::IsFailedPrecondition(answer.status())) return AlreadyExists("{} exists", name);
-  if (!answer.ok()) return answer.status();
-  return ParseObject(*answer);
+  if (absl::IsFailedPrecondition(response.status())) return AlreadyExists("{} exists", name);
+  if (!response.ok()) return response.status();
+  return ParseObject(*response);
 }
 
 StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
@@ -164,7 +164,7 @@ StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
     next = target;
     AddParameter("rewriteToken", Encoded(token), &next);
   }
-  return Unavailable("{}: the copy did not end", request.source);
+  return Unavailable("{}: the copy did not complete", request.source);
 }
 
 StatusOr<Object> CloudStore::Patch(const std::string& name, ObjectVersion version,
@@ -176,7 +176,7 @@ StatusOr<Object> CloudStore::Patch(const std::string& name, ObjectVersion versio
                                                         .content_type = std::string(kJsonType),
                                                         .body = ChangeJson(change)}));
   StatusOr<Object> patched = ParseObject(body);
-  // fake-gcs-server answers without some of the fields.
+  // fake-gcs-server omits some of the fields.
   return patched.ok() ? patched : Get(name);
 }
 

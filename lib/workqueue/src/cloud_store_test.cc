@@ -17,23 +17,23 @@ namespace {
 
 using testing::HasSubstr;
 
-/// Gives one answer to all requests, and keeps the last.
+/// Gives one response to all requests, and keeps the last.
 class CannedTransport : public HttpTransport {
  public:
   StatusOr<Response> Send(const Request& request) override {
     last = request;
     if (on_request) on_request();
-    return answer;
+    return response;
   }
   Request last;
   std::function<void()> on_request;
-  StatusOr<Response> answer = Response{.status = 200, .body = "{}"};
+  StatusOr<Response> response = Response{.status = 200, .body = "{}"};
 };
 
 class CloudStoreTest : public testing::Test {
  protected:
   absl::StatusCode CodeFor(int status, const std::string& reason = "") {
-    transport_.answer = HttpTransport::Response{
+    transport_.response = HttpTransport::Response{
         .status = status,
         .body = fmt::format(R"({{"error": {{"message": "text", "errors": [{{"reason": "{}"}}]}}}})",
                             reason)};
@@ -59,7 +59,7 @@ TEST_F(CloudStoreTest, RequestsHaveTheConditionsOfTheirCalls) {
     return transport_.last.target;
   };
   // Otherwise the patched object is read.
-  transport_.answer->body =
+  transport_.response->body =
       R"({"name":"a","generation":"7","metageneration":"2","timeCreated":"2026-01-01T00:00:00Z"})";
   EXPECT_EQ(target_of(store_.Patch("a", {.generation = 7}, {{"k", "v"}, {"gone", {}}}).status()),
             objects + "/a?ifGenerationMatch=7");
@@ -92,16 +92,16 @@ TEST_F(CloudStoreTest, ErrorsHaveTheCodesOfTheContract) {
   EXPECT_THAT(std::string(Message(store_.Get("a").status())), HasSubstr("text"));
 }
 
-TEST_F(CloudStoreTest, AnswersThatAreNotOfTheApiAreNoResult) {
+TEST_F(CloudStoreTest, InvalidResponsesAreErrors) {
   for (const char* body : {"", "<html>", "[]", "{}", R"({"name": "a", "generation": 1})",
                            R"({"name": "a", "generation": "x", "metageneration": "1"})"}) {
-    transport_.answer = HttpTransport::Response{.status = 200, .body = body};
+    transport_.response = HttpTransport::Response{.status = 200, .body = body};
     EXPECT_TRUE(absl::IsUnavailable(store_.Get("a").status())) << body;
     EXPECT_TRUE(absl::IsUnavailable(store_.Copy({.source = "a", .destination = "b"}).status()));
   }
 }
 
-TEST_F(CloudStoreTest, ListingGoesOnWhenAPageIsShortOrEmpty) {
+TEST_F(CloudStoreTest, ListingContinuesWhenAPageIsShortOrEmpty) {
   StrictCloud cloud(&clock_);
   CloudStore store(std::string(StrictCloud::kBucket), &cloud, &clock_);
   for (const char* name : {"p/a", "p/b", "p/c"}) ASSERT_TRUE(store.Create(name, {}).ok());
@@ -121,16 +121,16 @@ TEST_F(CloudStoreTest, ListingFollowsAnyNumberOfEmptyPagesButNoCycle) {
     if (pages > 0) {
       EXPECT_TRUE(transport_.last.target.ends_with(fmt::format("&pageToken={}", pages)));
     }
-    transport_.answer->body = ++pages <= kEmptyPages
-                                  ? fmt::format(R"({{"nextPageToken": "{}"}})", pages)
-                                  : R"({"items": [{"name": "p/a"}]})";
+    transport_.response->body = ++pages <= kEmptyPages
+                                    ? fmt::format(R"({{"nextPageToken": "{}"}})", pages)
+                                    : R"({"items": [{"name": "p/a"}]})";
   };
   const StatusOr<ListPage> page = store_.List({.prefix = "p/", .has_names_only = true});
   ASSERT_TRUE(page.ok()) << page.status();
   EXPECT_EQ(page->objects.size(), 1U);
   for (const int cycle : {1, 7}) {
     transport_.on_request = [&] {
-      transport_.answer->body = fmt::format(R"({{"nextPageToken": "{}"}})", ++pages % cycle);
+      transport_.response->body = fmt::format(R"({{"nextPageToken": "{}"}})", ++pages % cycle);
     };
     EXPECT_TRUE(absl::IsUnavailable(store_.List({.prefix = "p/"}).status()));
   }
@@ -140,7 +140,7 @@ TEST_F(CloudStoreTest, ListingFollowsAnyNumberOfEmptyPagesButNoCycle) {
 TEST_F(CloudStoreTest, SlowResponseIsNotTakenForClockSkew) {
   transport_.on_request = [&] {
     clock_.Advance(absl::Seconds(9));
-    transport_.answer->date =
+    transport_.response->date =
         absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", clock_.Now(), absl::UTCTimeZone());
   };
   EXPECT_TRUE(store_.List({}).ok());
@@ -149,13 +149,13 @@ TEST_F(CloudStoreTest, SlowResponseIsNotTakenForClockSkew) {
 
 TEST_F(CloudStoreTest, TimeIsThatOfTheStore) {
   const Time server = absl::FromUnixSeconds(1'800'000'600);
-  transport_.answer = HttpTransport::Response{
+  transport_.response = HttpTransport::Response{
       .status = 404,
       .date = absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", server, absl::UTCTimeZone())};
   EXPECT_EQ(store_.Now(), clock_.Now());
   EXPECT_TRUE(absl::IsNotFound(store_.Get("a").status()));
   EXPECT_EQ(store_.Now(), server);
-  clock_.Set(server + absl::Seconds(2));  // no more than the time of an answer
+  clock_.Set(server + absl::Seconds(2));  // within the latency of a response
   EXPECT_TRUE(absl::IsNotFound(store_.Get("a").status()));
   EXPECT_EQ(store_.Now(), clock_.Now());
 }

@@ -12,7 +12,7 @@ namespace {
 
 // A page of 1000 objects whose metadata is as large as it may be, and escaped.
 constexpr std::size_t kResponseBytesMax = std::size_t{32} << 20;
-// Short enough for a second try, on a new connection, before a lease or the retry budget runs out.
+// Short enough for a retry, on a new connection, before a lease or the retry budget runs out.
 constexpr Duration kRequestDeadline = absl::Seconds(10);
 
 /// The scheme, host and port of an emulator. Unlike ServerAddress, and like Google's clients, this

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs the changes of many threads in few transactions. A thread that finds no commit under way
-// commits the changes of all threads that wait by then, since most of a commit's time is a sync of
-// the disk, which costs the same for one change as for a hundred.
+// Runs the changes of many threads in few transactions. A thread that finds no commit in progress
+// commits the changes of all waiting threads, since most of a commit's time is a sync of the disk,
+// which costs the same for one change as for a hundred.
 //
 // Threading: any thread. The transaction and the changes run on one thread at a time.
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the parts of one queue share: its store, options and metrics, random numbers and pauses.
+// What the parts of one queue share: its store, options and metrics, random source and sleep.
 //
 // Threading: any thread. Ownership: outlived by the store, the metrics and the random source.
 
@@ -45,17 +45,16 @@ template <typename T>
   return result.status();
 }
 
-/// Whether nothing happened and the call should be repeated.
+/// Whether nothing happened and the call should be retried.
 [[nodiscard]] inline bool IsBusy(const Status& status) {
   return (absl::IsResourceExhausted(status) && !IsStoreFull(status)) || absl::IsAborted(status);
 }
-/// The result of an operation that was repeated kConflictAttemptsMax times, the last time because
-/// of `last`.
+/// The result of an operation whose last attempt failed with `last`.
 [[nodiscard]] inline Status RetriesExhausted(const std::string& name, const Status& last) {
   if (absl::IsResourceExhausted(last)) return last;
-  return Aborted("{}: other calls were in the way {} times", name, kConflictAttemptsMax);
+  return Aborted("{}: conflicted with other calls in all {} attempts", name, kConflictAttemptsMax);
 }
-/// Whether the object is another one by now, or none. No other error means that.
+/// Whether the object has been replaced or deleted. No other error means that.
 [[nodiscard]] inline bool IsLost(const Status& status) {
   return absl::IsNotFound(status) || absl::IsFailedPrecondition(status);
 }

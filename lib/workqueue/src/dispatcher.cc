@@ -187,7 +187,7 @@ Status Dispatcher::Parts::Recover(const Object& orphan) {
     SLUICE_ASSIGN_OR_RETURN(const bool is_done, queue_.DeadLetter(orphan));
     if (is_done && options_.on_failure) {
       options_.on_failure({.key = std::string(KeyOf(orphan.name)),
-                           .error = "its process ended during the last attempt",
+                           .error = "its process exited during the last attempt",
                            .attempts = attempts,
                            .action = FailureEvent::Action::kDeadLettered,
                            .is_infrastructure = true});
@@ -217,7 +217,7 @@ bool Dispatcher::Parts::RunNext(const std::stop_token& stop) {
     candidates_.Return(queued->name, Now());
     if (!IsLostClaim(claim.status())) {
       Report(claim.status());
-      return false;  // the next pass tries again
+      return false;  // the next pass retries
     }
     if (absl::IsFailedPrecondition(claim.status())) OfferAgain(queued->name);
   }

@@ -27,7 +27,7 @@ class DispatcherLimitsTest : public DispatcherTestBase {
   std::size_t StartedTogether(DispatcherOptions options) {
     const auto dispatcher = MakeDispatcher(std::move(options));
     std::size_t started = 0;
-    answer_ = [&](const workqueue::Run&) {
+    handler_ = [&](const workqueue::Run&) {
       ++started;
       dispatcher->RunNext({});
       return Outcome::Done();
@@ -65,7 +65,7 @@ TEST(DispatcherOptionsTest, OwnerConcurrencyNeedsAnIdentity) {
   EXPECT_TRUE(Validate({.owner_concurrency = 1}, {.identity = "a"}).ok());
 }
 
-TEST_F(DispatcherLimitsTest, BatchLimitsThePassAndTheNextGoesOn) {
+TEST_F(DispatcherLimitsTest, BatchLimitsThePassAndTheNextContinues) {
   EnqueueAll({"1", "2", "3"});
   const auto dispatcher = MakeDispatcher({.batch_size = 2});
   ASSERT_TRUE(dispatcher->Pass().ok());
@@ -78,7 +78,7 @@ TEST_F(DispatcherLimitsTest, BatchLimitsThePassAndTheNextGoesOn) {
   EXPECT_THAT(runs_, SizeIs(3));
 }
 
-TEST_F(DispatcherLimitsTest, LostClaimIsNoPartOfTheBatch) {
+TEST_F(DispatcherLimitsTest, LostClaimIsNotPartOfTheBatch) {
   EnqueueAll({"1", "2"});
   const auto dispatcher = MakeDispatcher({.batch_size = 1});
   ASSERT_TRUE(dispatcher->Pass().ok());
@@ -90,7 +90,7 @@ TEST_F(DispatcherLimitsTest, LostClaimIsNoPartOfTheBatch) {
 
 TEST_F(DispatcherLimitsTest, CallerMayChooseTheBackoff) {
   EnqueueAll({"a"});
-  answer_ = [](const workqueue::Run&) { return Outcome::Failed("x"); };
+  handler_ = [](const workqueue::Run&) { return Outcome::Failed("x"); };
   std::vector<std::int64_t> asked;
   const auto dispatcher = MakeDispatcher({.backoff = [&](std::int64_t attempt) {
     asked.push_back(attempt);
@@ -107,7 +107,7 @@ TEST_F(DispatcherLimitsTest, CallerMayChooseTheBackoff) {
 
 TEST_F(DispatcherLimitsTest, KeyWithAnUnknownOutcomeIsLeftUntilItsLeaseHasEnded) {
   EnqueueAll({"a"});
-  answer_ = [](const workqueue::Run&) { return Outcome::Unknown("the connection was lost"); };
+  handler_ = [](const workqueue::Run&) { return Outcome::Unknown("the connection was lost"); };
   const auto dispatcher = MakeDispatcher();
   EXPECT_THAT(RunAll(*dispatcher), ElementsAre("a"));
   EXPECT_THAT(Names(), ElementsAre("in-progress/a"));
@@ -115,7 +115,7 @@ TEST_F(DispatcherLimitsTest, KeyWithAnUnknownOutcomeIsLeftUntilItsLeaseHasEnded)
   EXPECT_EQ(failures_[0].action, FailureEvent::Action::kUnknown);
   EXPECT_THAT(RunAll(*dispatcher), IsEmpty());
   clock_.Advance(kLease + absl::Seconds(10));
-  answer_ = [](const workqueue::Run&) { return Outcome::Done(); };
+  handler_ = [](const workqueue::Run&) { return Outcome::Done(); };
   EXPECT_THAT(RunAll(*dispatcher), ElementsAre("a"));
   EXPECT_EQ(runs_.back().attempt, 2);
 }

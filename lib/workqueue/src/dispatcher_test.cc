@@ -125,7 +125,7 @@ TEST_F(DispatcherTest, NewDispatcherBeginsWithTheBestKeysOfTheLast) {
   EXPECT_EQ(runs_.back().key, "key-000000");
 }
 
-TEST_F(DispatcherTest, LostClaimGoesOnToTheNextKey) {
+TEST_F(DispatcherTest, LostClaimContinuesWithTheNextKey) {
   for (const char* key : {"a", "b", "c"}) MustEnqueue(key);
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
@@ -142,7 +142,7 @@ TEST_F(DispatcherTest, KeyQueuedWhileItRunsRunsAfterThatRun) {
   MustEnqueue("a");
   const auto dispatcher = MakeDispatcher();
   bool is_first = true;
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     if (std::exchange(is_first, false)) {
       EXPECT_TRUE(queue_->Enqueue("a").ok());
       EXPECT_TRUE(dispatcher->ReadPage().ok());
@@ -216,7 +216,7 @@ TEST_F(DispatcherTest, DroppedAndDeadLetteredKeysDoNotRunAgain) {
   EXPECT_EQ(failures_.back().error, "look at it");
 }
 
-TEST_F(DispatcherTest, KeyForLaterIsNoFailure) {
+TEST_F(DispatcherTest, KeyForLaterIsNotAFailure) {
   MustEnqueue("a", {.priority = 3});
   RunOnce(Outcome::Later(absl::Hours(3)));
   EXPECT_THAT(Delay("a"), AllOf(Ge(absl::Hours(3) - absl::Seconds(1)), Le(absl::Hours(3))));
@@ -249,7 +249,7 @@ TEST_F(DispatcherTest, InterruptedRunCostsNoAttempt) {
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
   std::stop_source stop;
-  answer_ = [&](const workqueue::Run& run) {
+  handler_ = [&](const workqueue::Run& run) {
     EXPECT_FALSE(run.stop.stop_requested());
     stop.request_stop();
     EXPECT_TRUE(run.stop.stop_requested());
@@ -267,7 +267,7 @@ TEST_F(DispatcherTest, FailureThatTheShutdownDidNotCauseCounts) {
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
   std::stop_source stop;
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     stop.request_stop();
     Outcome outcome = Outcome::Failed("timed out");
     outcome.is_unrelated_to_stop = true;
@@ -289,7 +289,7 @@ TEST_F(DispatcherTest, KeyWhoseClaimTookItsLeaseDoesNotRun) {
 
 TEST_F(DispatcherTest, ExpiredLeaseIsReportedBeforeTheStoreIsCalledAgain) {
   MustEnqueue("a");
-  answer_ = [&](const workqueue::Run& run) {
+  handler_ = [&](const workqueue::Run& run) {
     store_.Fail(StoreCall::kPatch, Unavailable("503"));
     clock_.Advance(kLease - absl::Seconds(10));
     queue_->RefreshLeases();
@@ -304,7 +304,7 @@ TEST_F(DispatcherTest, ExpiredLeaseIsReportedBeforeTheStoreIsCalledAgain) {
 
 TEST_F(DispatcherTest, TakenKeyIsReportedEvenIfItsRunSucceeds) {
   MustEnqueue("a");
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     EXPECT_TRUE(queue_->Requeue(Held("a")).ok());
     clock_.Advance(kLease / 2);
     queue_->RefreshLeases();
@@ -326,14 +326,14 @@ TEST_F(DispatcherTest, SilentStoreIsReportedWhileTheCallHangs) {
     EXPECT_THAT(std::string(Message(error)), testing::HasSubstr("has not responded"));
     reported.request_stop();
   };
-  Dispatcher(queue_.get(), answer_, {.pass_interval = absl::Milliseconds(1), .on_error = on_error})
+  Dispatcher(queue_.get(), handler_, {.pass_interval = absl::Milliseconds(1), .on_error = on_error})
       .Run(reported.get_token());
 }
 
-TEST_F(DispatcherTest, SettlementIsRepeatedWhileTheStoreIsDown) {
+TEST_F(DispatcherTest, SettlementIsRetriedWhileTheStoreIsDown) {
   MustEnqueue("a");
   const auto dispatcher = MakeDispatcher();
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     for (int i = 0; i < 3; ++i) store_.Fail(StoreCall::kDelete, Unavailable("503"));
     return Outcome::Done();
   };

@@ -10,7 +10,7 @@ namespace {
 Status ValidateNewKey(const NewKey& key, KeyValidator validate) {
   SLUICE_RETURN_IF_ERROR(validate(key.key));
   if (key.options.is_floor && !key.options.not_before) {
-    return InvalidArgument("key {}: a floor needs a time", key.key);
+    return InvalidArgument("key {}: is_floor requires not_before", key.key);
   }
   return absl::OkStatus();
 }
@@ -18,8 +18,8 @@ Status ValidateNewKey(const NewKey& key, KeyValidator validate) {
 /// Continues an enqueue whose first attempt to create the object ended with `created`.
 Status Finish(Context& context, const NewObject& object, Status created) {
   bool is_counted = false;
-  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
-    if (tries > 0) created = context.store.Create(object.name, object.metadata).status();
+  for (int retries = 0; retries < kConflictAttemptsMax; ++retries) {
+    if (retries > 0) created = context.store.Create(object.name, object.metadata).status();
     if (absl::IsAlreadyExists(created)) {
       if (!std::exchange(is_counted, true)) context.metrics.Add("workqueue_deduped_keys");
       const auto merged =
@@ -29,7 +29,7 @@ Status Finish(Context& context, const NewObject& object, Status created) {
       continue;  // a dispatcher took it; this request needs a run after that one
     }
     if (!IsBusy(created)) return created;
-    context.BackOffAfterConflict(tries);
+    context.BackOffAfterConflict(retries);
   }
   return RetriesExhausted(object.name, created);
 }
@@ -63,7 +63,7 @@ std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys,
 StatusOr<std::optional<Object>> MergeIntoQueued(Context& context, const std::string& name,
                                                 const Metadata& incoming, MergeSource source) {
   Status status;
-  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
+  for (int retries = 0; retries < kConflictAttemptsMax; ++retries) {
     StatusOr<Object> object = context.store.Get(name);
     if (object.ok()) {
       const MetadataChange change =
@@ -75,7 +75,7 @@ StatusOr<std::optional<Object>> MergeIntoQueued(Context& context, const std::str
     status = object.status();
     if (absl::IsNotFound(status)) return std::nullopt;
     if (!absl::IsFailedPrecondition(status) && !IsBusy(status)) return status;
-    context.BackOffAfterConflict(tries);
+    context.BackOffAfterConflict(retries);
   }
   return RetriesExhausted(name, status);
 }

@@ -3,8 +3,8 @@
 
 // Queues keys: a new object, or a merge into the one that the key has.
 //
-// Threading: any thread; blocks. Failure: INVALID_ARGUMENT; ABORTED when other calls were in the
-// way each time; errors of the store. After UNAVAILABLE the key may be queued; repeating is safe.
+// Threading: any thread; blocks. Failure: INVALID_ARGUMENT; ABORTED when every attempt conflicted
+// with other calls; errors of the store. After UNAVAILABLE the key may be queued; a retry is safe.
 
 #include <span>
 #include <string>

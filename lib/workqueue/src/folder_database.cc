@@ -95,7 +95,7 @@ FolderDatabase::~FolderDatabase() {
   freelist_count_ = {};
   writer_.reset();
   checkpointer_.reset();
-  IgnoreError(reserve_.Hold(kReserveBytes), "the next process tries again");
+  IgnoreError(reserve_.Hold(kReserveBytes), "the next process retries");
 }
 
 Status FolderDatabase::Connect() {
@@ -126,7 +126,7 @@ Status FolderDatabase::CreateOrCheckSchema() {
   }
   SLUICE_ASSIGN_OR_RETURN(const auto application, writer_->Query("PRAGMA application_id"));
   if (application != kApplicationId) {
-    return InvalidArgument("{} is not the file of a work queue", path_);
+    return InvalidArgument("{} is not a work queue database", path_);
   }
   SLUICE_ASSIGN_OR_RETURN(const auto format, writer_->Query("PRAGMA user_version"));
   if (format != kFormat) {
@@ -175,7 +175,7 @@ Status FolderDatabase::Transact(CommitQueue::Sync sync, const std::function<Stat
     if (freed == Freed::kNothing) return status;
   }
   if (log_frames_ >= kCheckpointFrames) {
-    IgnoreError(Checkpoint().status(), "the log keeps the changes; the next commit tries again");
+    IgnoreError(Checkpoint().status(), "the log keeps the changes; the next commit retries");
   }
   ShrinkIfSparse();
   return absl::OkStatus();
@@ -256,7 +256,7 @@ void FolderDatabase::ShrinkIfSparse() {
     used_at_failed_shrink_ = used;
     return;
   }
-  for (int tries = 0; tries < kOtherRetries; ++tries) {
+  for (int retries = 0; retries < kOtherRetries; ++retries) {
     const StatusOr<bool> is_complete = Checkpoint();  // shortens the file
     if (!is_complete.ok()) return;
     if (*is_complete) return TruncateLog();

@@ -7,7 +7,7 @@
 // Checkpoints. SQLite before 3.51.3 can lose commits if one connection restarts the write-ahead log
 // while another begins a checkpoint (the WAL-reset bug). Only a writer restarts the log, so every
 // checkpoint here runs on a second connection while the first holds the write lock. SQLite's own
-// blocking modes would not do: they go on without that lock when it is busy.
+// blocking modes would not do: they continue without that lock when it is busy.
 //
 // Space. A commit first reserves what its checkpoint will add to the database file, so the log can
 // always be emptied and reused. Commits that add objects must leave a further reserve. Moves may

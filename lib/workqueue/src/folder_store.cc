@@ -35,9 +35,9 @@ StatusOr<Object> ObjectInRow(const SqliteStatement& row) {
                 .version = {.generation = row.Number(1), .metageneration = row.Number(2)},
                 .created = FromMicros(row.Number(3))};
   const Json json = Json::parse(row.Text(4), nullptr, false);
-  if (!json.is_object()) return DataLoss("{}: the metadata is no JSON object", object.name);
+  if (!json.is_object()) return DataLoss("{}: the metadata is not a JSON object", object.name);
   for (const auto& [name, value] : json.items()) {
-    if (!value.is_string()) return DataLoss("{}: metadata {} is no string", object.name, name);
+    if (!value.is_string()) return DataLoss("{}: metadata {} is not a string", object.name, name);
     object.metadata[name] = value.get<std::string>();
   }
   return object;
@@ -137,14 +137,14 @@ class FolderStore::Writer {
     decltype(change()) result = Aborted("not run");
     Status status = commits_.Run(sync, [&]() -> Status {
       result = change();
-      return IsOfDatabase(StatusIn(result)) ? StatusIn(result) : absl::OkStatus();
+      return IsDatabaseError(StatusIn(result)) ? StatusIn(result) : absl::OkStatus();
     });
     if (!status.ok()) return status;
     return result;
   }
 
-  /// Whether the error is not one of the conditions of an operation.
-  static bool IsOfDatabase(const Status& status) {
+  /// Whether the error comes from the database, and not from a condition of the operation.
+  static bool IsDatabaseError(const Status& status) {
     return !status.ok() && !absl::IsNotFound(status) && !absl::IsAlreadyExists(status) &&
            !absl::IsFailedPrecondition(status) && !absl::IsInvalidArgument(status);
   }
@@ -244,7 +244,7 @@ std::vector<StatusOr<Object>> FolderStore::CreateAll(std::span<const NewObject> 
     results.clear();
     for (const NewObject& object : objects) {
       results.push_back(writer_->Create(object.name, object.metadata));
-      if (Writer::IsOfDatabase(results.back().status())) return results.back().status();
+      if (Writer::IsDatabaseError(results.back().status())) return results.back().status();
     }
     return absl::OkStatus();
   });

@@ -14,7 +14,7 @@ struct HeldLease {
   LeaseKeeper& keeper;
   const Object object;  // in in-progress/, as it was claimed
   const std::shared_ptr<LeaseKeeper::Lease> lease;
-  bool is_counted = false;  // the outcome, in the metrics; a settlement may be repeated
+  bool is_counted = false;  // the outcome, in the metrics; a settlement may be retried
 };
 
 }  // namespace sluice::workqueue

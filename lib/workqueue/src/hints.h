@@ -7,7 +7,7 @@
 // Hints may be lost, overwritten or wrong: a dispatcher reads the queued object of each. They are
 // in the metadata of a fixed number of objects, since other programs list the whole bucket.
 //
-// Threading: one thread at a time, if not said otherwise. Failure: errors of the store are
+// Threading: one thread at a time, unless stated otherwise. Failure: errors of the store are
 // returned, and harmless.
 
 #include <deque>

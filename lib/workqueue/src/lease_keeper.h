@@ -47,7 +47,7 @@ class LeaseKeeper {
   /// `claimed_at` is the elapsed time before the claim was sent. If the claim took too long, the
   /// lease is already lost.
   [[nodiscard]] std::shared_ptr<Lease> Keep(const Object& claimed, Duration claimed_at);
-  /// Returns when no refresh of this lease is under way, and none will follow.
+  /// Returns when no refresh of this lease is in flight, and none will follow.
   void Release(const std::shared_ptr<Lease>& lease);
 
   /// Sends the refreshes that are due. Returns the time until the next one.

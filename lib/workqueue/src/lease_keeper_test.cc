@@ -90,7 +90,7 @@ TEST_F(LeaseKeeperTest, SettingTheClockBackDoesNotDelayRefreshes) {
   EXPECT_EQ(store_.count(StoreCall::kPatch), 1);
 }
 
-TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshUnderWay) {
+TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshInFlight) {
   Claim claim = MustStart("a");
   std::mutex mutex;
   std::condition_variable changed;
@@ -117,7 +117,7 @@ TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshUnderWay) {
   EXPECT_TRUE(Names().empty());
 }
 
-TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
+TEST_F(LeaseKeeperTest, RunIsStoppedWhileTheStoreDoesNotRespond) {
   Context context{.store = store_,
                   .clock = clock_,
                   .options = {.lease = kLease},
@@ -136,7 +136,7 @@ TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
     EXPECT_TRUE(lease->lost.stop_requested());
   });
   keeper.RefreshDue();
-  EXPECT_EQ(keeper.RefreshDue(), absl::InfiniteDuration());  // a late answer does not undo it
+  EXPECT_EQ(keeper.RefreshDue(), absl::InfiniteDuration());  // a late response does not undo it
   keeper.Release(lease);
 }
 

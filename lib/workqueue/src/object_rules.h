@@ -24,8 +24,9 @@ inline void ApplyChange(const MetadataChange& change, Object* object) {
 /// The error for an object that exists in `version` but not as `wanted`.
 inline Status CheckVersion(const std::string& name, ObjectVersion version, ObjectVersion wanted) {
   if (Matches(version, wanted)) return absl::OkStatus();
-  return FailedPrecondition("{}: it is at generation {}.{}, not {}.{}", name, version.generation,
-                            version.metageneration, wanted.generation, wanted.metageneration);
+  return FailedPrecondition("{}: the object is at generation {}.{}, not {}.{}", name,
+                            version.generation, version.metageneration, wanted.generation,
+                            wanted.metageneration);
 }
 
 /// CheckVersion for the source of a copy, where a generation that was replaced does not exist.

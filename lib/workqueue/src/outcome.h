@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Settles a run as its handler answered. Calls that the store did not answer are repeated for a few
-// seconds; then the key stays in progress, and runs again when its lease has ended.
+// Settles a run according to its outcome. Transient errors of the store are retried for a few
+// seconds; then the key stays in progress, and runs again when its lease has expired.
 //
 // Threading: any thread; blocks.
 

@@ -80,8 +80,8 @@ std::vector<Object> TakeFirst(Shortlist& best, Shortlist::Counts live, std::size
 StatusOr<std::unique_ptr<WorkQueue>> WorkQueue::Make(const Environment& environment,
                                                      const QueueOptions& options) {
   if (options.lease < kLeaseMin) {
-    return InvalidArgument("the lease is {}; the least is {}", absl::FormatDuration(options.lease),
-                           absl::FormatDuration(kLeaseMin));
+    return InvalidArgument("the lease is {}; the minimum is {}",
+                           absl::FormatDuration(options.lease), absl::FormatDuration(kLeaseMin));
   }
   if (options.scheduled_wait_warning_threshold > absl::ZeroDuration() &&
       !options.on_scheduled_wait_warning) {

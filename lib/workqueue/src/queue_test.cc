@@ -288,7 +288,7 @@ TEST_F(QueueTest, KeyClaimedLongAfterItBecameDueIsWarnedOf) {
   clock_.Advance(due + absl::Minutes(30) - clock_.Now());
   const Object late = Queued("acme/late");
   MustStart("acme/late");
-  EXPECT_FALSE(queue_->Start(late).ok());  // a lost claim is no warning
+  EXPECT_FALSE(queue_->Start(late).ok());  // a lost claim causes no warning
   MustStart("acme/in-time");
   MustEnqueue("acme/new", {.not_before = due});  // cannot be due before it exists
   MustStart("acme/new");

@@ -38,7 +38,7 @@ TEST_F(RacesTest, ProducersOfOneKeyMerge) {
   EXPECT_EQ(PriorityOf(Queued("a").metadata), 5);
 }
 
-TEST_F(RacesTest, RequestThatMeetsAClaimIsQueuedAnew) {
+TEST_F(RacesTest, RequestThatMeetsAClaimIsQueuedAgain) {
   for (const StoreCall call : {StoreCall::kGet, StoreCall::kPatch}) {
     MustEnqueue("a");
     StatusOr<Claim> claim = absl::CancelledError();
@@ -107,7 +107,7 @@ TEST_F(RacesTest, ListedKeyThatWasDelayedMeanwhileIsNotStarted) {
   EXPECT_THAT(Names(), ElementsAre("queued/a", "queued/b"));
 }
 
-TEST_F(RacesTest, RepeatedDeleteOfAClaimSparesANewRequest) {
+TEST_F(RacesTest, RetriedDeleteOfAClaimSparesANewRequest) {
   const Time later = clock_.Now() + absl::Hours(1);
   MustEnqueue("a");
   store_.LoseReply(StoreCall::kDelete, ResourceExhausted("429"),
@@ -261,7 +261,7 @@ TEST_F(RacesTest, KeyReplacedDuringARequeueStays) {
   EXPECT_THAT(Names(), ElementsAre("in-progress/a", "queued/a"));
 }
 
-TEST_F(RacesTest, RequeueRepeatsWhenTheQueuedKeyVanishes) {
+TEST_F(RacesTest, RequeueRetriesWhenTheQueuedKeyVanishes) {
   MustEnqueue("a");
   Claim claim = MustStart("a");
   MustEnqueue("a");
@@ -305,20 +305,20 @@ TEST_F(RacesTest, LeaseEndsForOthersAfterAGrace) {
   }
 }
 
-TEST_F(RacesTest, RefusedCallsAreRepeatedWithLongerPauses) {
+TEST_F(RacesTest, RefusedCallsAreRetriedWithBackoff) {
   for (int i = 0; i < 3; ++i) store_.Fail(StoreCall::kCreate, ResourceExhausted("429"));
   MustEnqueue("a");
   EXPECT_EQ(store_.count(StoreCall::kCreate), 4);
-  pauses_.clear();
+  delays_.clear();
   Claim claim = MustStart("a");
   store_.Fail(StoreCall::kDelete, ResourceExhausted("429"));
   store_.Fail(StoreCall::kDelete, Aborted("409"));
   EXPECT_TRUE(claim.Complete(false).ok());
-  ASSERT_EQ(pauses_.size(), 2u);
-  EXPECT_GE(pauses_[0], absl::Milliseconds(500));
-  EXPECT_LT(pauses_[0], absl::Seconds(1));
-  EXPECT_GE(pauses_[1], absl::Seconds(1));
-  EXPECT_LT(pauses_[1], absl::Seconds(2));
+  ASSERT_EQ(delays_.size(), 2u);
+  EXPECT_GE(delays_[0], absl::Milliseconds(500));
+  EXPECT_LT(delays_[0], absl::Seconds(1));
+  EXPECT_GE(delays_[1], absl::Seconds(1));
+  EXPECT_LT(delays_[1], absl::Seconds(2));
 }
 
 TEST_F(RacesTest, StoreThatIsDownLeavesTheKeyInProgress) {
@@ -327,7 +327,7 @@ TEST_F(RacesTest, StoreThatIsDownLeavesTheKeyInProgress) {
   store_.Fail(StoreCall::kCopy, Unavailable("503"));
   EXPECT_TRUE(absl::IsUnavailable(claim.Requeue().status()));
   EXPECT_THAT(Names(), ElementsAre("in-progress/a"));
-  EXPECT_TRUE(claim.Requeue().ok());  // repeating is safe
+  EXPECT_TRUE(claim.Requeue().ok());  // a retry is safe
   EXPECT_THAT(Names(), ElementsAre("queued/a"));
 }
 

@@ -76,7 +76,7 @@ std::vector<StatusOr<Object>> RetryingStore::CreateAll(std::span<const NewObject
   std::atomic<bool> is_unreachable = false;
   InParallel(objects.size(), calls_max(), [&](std::size_t i) {
     if (is_unreachable) {
-      results[i] = Unavailable("not sent, since the store does not answer");
+      results[i] = Unavailable("not sent, because the store is not responding");
       return;
     }
     results[i] = Create(objects[i].name, objects[i].metadata);

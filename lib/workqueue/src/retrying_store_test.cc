@@ -20,7 +20,7 @@ class RetryingStoreTest : public testing::Test {
     auto scripted = std::make_unique<ScriptedStore>(&bucket_);
     below_ = scripted.get();
     store_ = std::make_unique<RetryingStore>(std::move(scripted), &random_,
-                                             [this](Duration span) { pauses_.push_back(span); });
+                                             [this](Duration span) { delays_.push_back(span); });
   }
   Object MustCreate(const std::string& name) { return *bucket_.Create(name, {}); }
   void FailFor(StoreCall call, int times) {
@@ -30,22 +30,22 @@ class RetryingStoreTest : public testing::Test {
   env::VirtualClock clock_{absl::FromUnixSeconds(1'800'000'000)};
   MemoryStore bucket_{&clock_};
   SeededRandom random_;
-  std::vector<Duration> pauses_;
+  std::vector<Duration> delays_;
   ScriptedStore* below_ = nullptr;
   std::unique_ptr<RetryingStore> store_;
 };
 
-TEST_F(RetryingStoreTest, CallsWithoutAnAnswerAreRepeatedAfterGrowingPauses) {
+TEST_F(RetryingStoreTest, CallsWithoutAResponseAreRetriedWithBackoff) {
   FailFor(StoreCall::kCreate, 2);
   EXPECT_TRUE(store_->Create("a", {}).ok());
-  ASSERT_EQ(pauses_.size(), 2U);
-  EXPECT_GE(pauses_[0], absl::Milliseconds(500));
-  EXPECT_LT(pauses_[0], absl::Milliseconds(1500));
-  EXPECT_GE(pauses_[1], absl::Seconds(1));
-  EXPECT_LT(pauses_[1], absl::Seconds(3));
+  ASSERT_EQ(delays_.size(), 2U);
+  EXPECT_GE(delays_[0], absl::Milliseconds(500));
+  EXPECT_LT(delays_[0], absl::Milliseconds(1500));
+  EXPECT_GE(delays_[1], absl::Seconds(1));
+  EXPECT_LT(delays_[1], absl::Seconds(3));
 }
 
-TEST_F(RetryingStoreTest, ReadsAreAlsoRepeatedWhenTheyWereTooFrequent) {
+TEST_F(RetryingStoreTest, RateLimitedReadsAreRetried) {
   MustCreate("a");
   below_->Fail(StoreCall::kGet, ResourceExhausted("429"));
   EXPECT_TRUE(store_->Get("a").ok());
@@ -59,10 +59,10 @@ TEST_F(RetryingStoreTest, ReadsAreAlsoRepeatedWhenTheyWereTooFrequent) {
   EXPECT_EQ(calls, 3);
 }
 
-TEST_F(RetryingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
+TEST_F(RetryingStoreTest, AnOutageDisablesRetriesUntilThereIsAResponse) {
   FailFor(StoreCall::kGet, 100);
   EXPECT_TRUE(absl::IsUnavailable(store_->Get("a").status()));
-  const Duration waited = std::accumulate(pauses_.begin(), pauses_.end(), absl::ZeroDuration());
+  const Duration waited = std::accumulate(delays_.begin(), delays_.end(), absl::ZeroDuration());
   EXPECT_GT(waited, absl::Seconds(10));
   EXPECT_LE(waited, absl::Seconds(30));
   below_->ResetCounts();
@@ -73,7 +73,7 @@ TEST_F(RetryingStoreTest, AnOutageEndsTheRepetitionsUntilThereIsAnAnswer) {
   EXPECT_GT(below_->count(StoreCall::kGet), 2);
 }
 
-TEST_F(RetryingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
+TEST_F(RetryingStoreTest, AttemptsThatHangCountAgainstTheRetryBudget) {
   constexpr Duration kDeadline = absl::Seconds(10);
   for (int i = 0; i < 10; ++i) {
     below_->LoseReply(StoreCall::kList, absl::DeadlineExceededError("no response"),
@@ -82,11 +82,11 @@ TEST_F(RetryingStoreTest, TriesThatHangCountAgainstTheRetryBudget) {
   const Time begin = clock_.Now();
   EXPECT_TRUE(absl::IsDeadlineExceeded(store_->List({}).status()));
   EXPECT_EQ(below_->count(StoreCall::kList), 2);
-  EXPECT_LE(std::accumulate(pauses_.begin(), pauses_.end(), clock_.Now() - begin),
+  EXPECT_LE(std::accumulate(delays_.begin(), delays_.end(), clock_.Now() - begin),
             absl::Seconds(25));
 }
 
-TEST_F(RetryingStoreTest, OneUnansweredCreateStandsForThoseAfterIt) {
+TEST_F(RetryingStoreTest, ACreateWithoutAResponseFailsTheLaterOnes) {
   FailFor(StoreCall::kCreate, 100);
   const std::vector<NewObject> objects(50, {"a", {}});
   for (const auto& created : store_->CreateAll(objects)) {
@@ -111,7 +111,7 @@ TEST_F(RetryingStoreTest, ADeletionWhoseReplyWasLostSucceeds) {
   EXPECT_TRUE(absl::IsNotFound(store_->Delete("a", object.version)));
 }
 
-TEST_F(RetryingStoreTest, CallsThatASecondOneCouldHarmAreSentOnce) {
+TEST_F(RetryingStoreTest, CallsThatAreNotIdempotentAreSentOnce) {
   const Object object = MustCreate("a");
   FailFor(StoreCall::kPatch, 1);
   const ObjectVersion refreshed = {.generation = object.version.generation};
@@ -121,7 +121,7 @@ TEST_F(RetryingStoreTest, CallsThatASecondOneCouldHarmAreSentOnce) {
   FailFor(StoreCall::kCopy, 1);
   EXPECT_TRUE(absl::IsUnavailable(
       store_->Copy({.source = "a", .destination = "b", .must_be_new = false}).status()));
-  EXPECT_TRUE(pauses_.empty());
+  EXPECT_TRUE(delays_.empty());
   FailFor(StoreCall::kPatch, 1);
   EXPECT_TRUE(store_->Patch("a", object.version, {{"k", "v"}}).ok());
 }

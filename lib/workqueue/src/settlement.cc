@@ -30,7 +30,7 @@ StatusOr<std::optional<Object>> CopyOrMerge(Context& context, const HeldKey& hel
                                             const Metadata& metadata) {
   const std::string queued = NameIn(KeyState::kQueued, held);
   Status copied;
-  for (int tries = 0; tries < kConflictAttemptsMax; ++tries) {
+  for (int retries = 0; retries < kConflictAttemptsMax; ++retries) {
     StatusOr<Object> object = context.store.Copy({.source = held.object.name,
                                                   .source_version = held.pin,
                                                   .destination = queued,
@@ -39,7 +39,7 @@ StatusOr<std::optional<Object>> CopyOrMerge(Context& context, const HeldKey& hel
     copied = object.status();
     if (absl::IsNotFound(copied)) return std::nullopt;
     if (IsBusy(copied)) {
-      context.BackOffAfterConflict(tries);
+      context.BackOffAfterConflict(retries);
       continue;
     }
     if (!absl::IsFailedPrecondition(copied)) return copied;

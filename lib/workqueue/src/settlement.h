@@ -8,7 +8,7 @@
 // it runs once more, and none is lost.
 //
 // Threading: any thread; blocks. Failure: errors of the store; the key then stays in progress, and
-// another process takes it when its lease has ended. Repeating an operation is safe.
+// another process takes it when its lease has expired. Retrying an operation is safe.
 
 #include "context.h"
 #include "sluice/workqueue/requeued.h"
@@ -32,7 +32,7 @@ enum class Settled : std::uint8_t { kDone, kLost };
                                                   const Metadata& metadata);
 [[nodiscard]] StatusOr<Settled> Delete(Context& context, const HeldKey& held);
 
-/// Deletes an object; repeated with pauses while the store refuses calls as too frequent.
+/// Deletes an object. Retries with backoff after conflicts and rate limits.
 [[nodiscard]] Status DeleteWithRetries(Context& context, const std::string& name,
                                        ObjectVersion version);
 

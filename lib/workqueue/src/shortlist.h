@@ -39,7 +39,7 @@ class Shortlist {
   void Remove(const std::string& name);
 
   /// Removes and returns the best key that may run at `now`. `live` has the number of running keys
-  /// of each tenant. Passes over `skipped` keys of the same tenant and priority if it has more.
+  /// of each tenant. Skips `skipped` keys of the same tenant and priority if it has more.
   [[nodiscard]] std::optional<Object> Take(const Counts& live, Time now, std::size_t skipped = 0);
 
   /// The keys that may run.

@@ -12,22 +12,22 @@ namespace sluice::workqueue {
 namespace {
 
 // A transaction takes a fraction of a millisecond, and a sync of the disk some more.
-constexpr Duration kFirstLockPause = absl::Microseconds(100);
-constexpr Duration kLongestLockPause = absl::Milliseconds(2);
+constexpr Duration kLockPollStep = absl::Microseconds(100);
+constexpr Duration kLockPollMax = absl::Milliseconds(2);
 
-/// Sleeps before the next try to get a lock. False once kLockWaitMax has passed since `begin`.
-bool PauseForLock(std::chrono::steady_clock::time_point begin, int tries) {
+/// Sleeps before the next attempt to get a lock. False once kLockWaitMax has passed since `begin`.
+bool SleepForLock(std::chrono::steady_clock::time_point begin, int retries) {
   if (absl::FromChrono(std::chrono::steady_clock::now() - begin) >= kLockWaitMax) return false;
-  env::SleepFor(std::min(kFirstLockPause * (tries + 1), kLongestLockPause));
+  env::SleepFor(std::min(kLockPollStep * (retries + 1), kLockPollMax));
   return true;
 }
 
 /// Waits for another process's transaction. SQLite's own handler sleeps up to 100 ms, which is long
 /// for a lock that is held for less than one.
-int WaitForLock(void* /*unused*/, int tries) {
+int WaitForLock(void* /*unused*/, int retries) {
   thread_local std::chrono::steady_clock::time_point begin;
-  if (tries == 0) begin = std::chrono::steady_clock::now();
-  return PauseForLock(begin, tries) ? 1 : 0;
+  if (retries == 0) begin = std::chrono::steady_clock::now();
+  return SleepForLock(begin, retries) ? 1 : 0;
 }
 
 /// SQLite reports only a failed write to the database or its log as SQLITE_FULL, and only for
@@ -131,9 +131,9 @@ Status SqliteConnection::Execute(const char* sql) {
 
 Status SqliteConnection::ExecuteWithRetries(const char* sql) {
   const auto begin = std::chrono::steady_clock::now();
-  for (int tries = 0;; ++tries) {
+  for (int retries = 0;; ++retries) {
     Status status = Execute(sql);
-    if (!absl::IsAborted(status) || !PauseForLock(begin, tries)) return status;
+    if (!absl::IsAborted(status) || !SleepForLock(begin, retries)) return status;
   }
 }
 

@@ -71,7 +71,7 @@ TEST_F(FailureEventsTest, ReasonsAndFaultsOfTheInfrastructureAreMarked) {
   EXPECT_EQ(events[0]["data"]["infrastructure"], true);
 }
 
-TEST_F(FailureEventsTest, RefusedEventIsSentAgainThreeTimes) {
+TEST_F(FailureEventsTest, RefusedEventIsRetriedThreeTimes) {
   failures_ = 2;
   EXPECT_EQ(Send({.key = "a"}).size(), 3u);
   EXPECT_EQ(bodies_[0]["id"], bodies_[2]["id"]);

@@ -73,48 +73,49 @@ Outcome OutcomeOfFailure(const net::GrpcStatus& status) {
 
 }  // namespace
 
-WorkerAnswer ToAnswer(const Outcome& outcome, Time now) {
-  WorkerAnswer answer;
+WorkerReply ToReply(const Outcome& outcome, Time now) {
+  WorkerReply reply;
   if (outcome.kind == Outcome::Kind::kLater) {
     // Without a positive number the key would be complete.
-    answer.response.set_requeue_after_seconds(
+    reply.response.set_requeue_after_seconds(
         std::max<std::int64_t>(1, WholeSeconds(outcome.delay)));
-    answer.response.set_requeue_floor(outcome.is_floor);
-    return answer;
+    reply.response.set_requeue_floor(outcome.is_floor);
+    return reply;
   }
   if (outcome.kind != Outcome::Kind::kDone) {
-    answer.status = FailureStatus(outcome);
-    return answer;
+    reply.status = FailureStatus(outcome);
+    return reply;
   }
   for (const NewKey& next : outcome.next_keys) {
     if (next.options.is_floor) {
-      answer.status = {StatusCode::kInternal, "the protocol has no floor for next keys"};
-      return answer;
+      reply.status = {StatusCode::kInternal,
+                      "the protocol does not support is_floor for next keys"};
+      return reply;
     }
-    wire::QueueKeyRequest* const key = answer.response.add_queue_keys();
+    wire::QueueKeyRequest* const key = reply.response.add_queue_keys();
     key->set_key(next.key);
     key->set_priority(next.options.priority);
     if (next.options.not_before)
       key->set_delay_seconds(WholeSeconds(*next.options.not_before - now));
   }
-  return answer;
+  return reply;
 }
 
 Outcome ToOutcome(const net::GrpcStatus& status, std::string_view response, Time now) {
   if (status.code != StatusCode::kOk) return OutcomeOfFailure(status);
-  wire::ProcessResponse answer;
+  wire::ProcessResponse parsed;
   if (response.size() > INT_MAX ||
-      !answer.ParseFromArray(response.data(), static_cast<int>(response.size()))) {
-    return Outcome::Failed("the worker's response is no ProcessResponse");
+      !parsed.ParseFromArray(response.data(), static_cast<int>(response.size()))) {
+    return Outcome::Failed("the worker's response is not a valid ProcessResponse");
   }
-  if (answer.requeue_after_seconds() > 0) {
+  if (parsed.requeue_after_seconds() > 0) {
     Outcome later =
-        Outcome::Later(absl::Seconds(std::min(answer.requeue_after_seconds(), kDelaySecondsMax)));
-    later.is_floor = answer.requeue_floor();
+        Outcome::Later(absl::Seconds(std::min(parsed.requeue_after_seconds(), kDelaySecondsMax)));
+    later.is_floor = parsed.requeue_floor();
     return later;
   }
   Outcome done = Outcome::Done();
-  for (const wire::QueueKeyRequest& next : answer.queue_keys()) {
+  for (const wire::QueueKeyRequest& next : parsed.queue_keys()) {
     done.next_keys.push_back(
         {next.key(), ToEnqueueOptions(next.priority(), next.delay_seconds(), now)});
   }

@@ -5,7 +5,7 @@
 // (proto/chainguard/workqueue), for workers and dispatchers.
 //
 // Threading: pure functions, any thread.
-// Failure: whatever is no valid answer is a failed run. Numbers of the other side are bounded.
+// Failure: an invalid response is a failed run. Numbers from the peer are clamped.
 
 #include <chainguard/workqueue/workqueue.pb.h>
 
@@ -27,15 +27,16 @@ inline constexpr const char* kGetKeyStatePath =
 /// The metadata of a call to a worker that has Run::fencing_token.
 inline constexpr const char* kFencingTokenHeader = "workqueue-fencing-token";
 
-struct WorkerAnswer {
+struct WorkerReply {
   net::GrpcStatus status;
   wire::ProcessResponse response;  // with the status OK
 };
 
-/// What a worker answers. `now` is the time from which the delays of next keys are counted.
-[[nodiscard]] WorkerAnswer ToAnswer(const Outcome& outcome, Time now);
+/// A worker's response for an outcome. `now` is the time from which the delays of next keys are
+/// counted.
+[[nodiscard]] WorkerReply ToReply(const Outcome& outcome, Time now);
 
-/// What the answer of a worker means.
+/// The outcome that a worker's response stands for.
 [[nodiscard]] Outcome ToOutcome(const net::GrpcStatus& status, std::string_view response, Time now);
 
 /// A delay of zero or less is none.

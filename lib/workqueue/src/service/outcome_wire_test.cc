@@ -17,10 +17,10 @@ using testing::HasSubstr;
 
 const Time kNow = absl::FromUnixSeconds(1'800'000'000);
 
-/// What a dispatcher understands when a worker answers with this outcome.
+/// What a dispatcher understands when a worker responds with this outcome.
 Outcome RoundTrip(const Outcome& outcome) {
-  const WorkerAnswer answer = ToAnswer(outcome, kNow);
-  return ToOutcome(answer.status, answer.response.SerializeAsString(), kNow);
+  const WorkerReply reply = ToReply(outcome, kNow);
+  return ToOutcome(reply.status, reply.response.SerializeAsString(), kNow);
 }
 
 Outcome DecodedOutcome(const wire::ProcessResponse& response) {
@@ -40,13 +40,13 @@ TEST(OutcomeWire, OnlyUnavailableIsAFailureOfTheInfrastructure) {
   Outcome outcome = Outcome::Failed("no network");
   EXPECT_FALSE(RoundTrip(outcome).is_infrastructure);
   outcome.is_infrastructure = true;
-  EXPECT_EQ(ToAnswer(outcome, kNow).status.code, StatusCode::kUnavailable);
+  EXPECT_EQ(ToReply(outcome, kNow).status.code, StatusCode::kUnavailable);
   EXPECT_TRUE(RoundTrip(outcome).is_infrastructure);
 }
 
 TEST(OutcomeWire, DeadLetterIsDroppedByDispatchersThatDoNotKnowIt) {
   google::rpc::Status status;
-  ASSERT_TRUE(status.ParseFromString(ToAnswer(Outcome::DeadLetter("look"), kNow).status.details));
+  ASSERT_TRUE(status.ParseFromString(ToReply(Outcome::DeadLetter("look"), kNow).status.details));
   ASSERT_EQ(status.details_size(), 2);
   EXPECT_EQ(status.details(0).type_url(),
             "type.googleapis.com/chainguard.workqueue.NoRetryDetails");
@@ -62,8 +62,8 @@ TEST(OutcomeWire, ErrorInfoOfOthersIsAnOrdinaryFailure) {
   info.set_reason("DEAD_LETTER");
   info.set_domain("example.com");
   status.add_details()->PackFrom(info);
-  const net::GrpcStatus answer{StatusCode::kInternal, "x", status.SerializeAsString()};
-  EXPECT_EQ(ToOutcome(answer, "", kNow).kind, Outcome::Kind::kFailed);
+  const net::GrpcStatus reply{StatusCode::kInternal, "x", status.SerializeAsString()};
+  EXPECT_EQ(ToOutcome(reply, "", kNow).kind, Outcome::Kind::kFailed);
   EXPECT_EQ(ToOutcome({StatusCode::kInternal, "x", "\xff"}, "", kNow).kind, Outcome::Kind::kFailed);
 }
 

@@ -8,7 +8,7 @@
 
 #include "context.h"
 #include "env/thread_pool.h"
-#include "service/key_gatherer.h"
+#include "service/key_coalescer.h"
 #include "service/outcome_wire.h"
 #include "service/service_server.h"
 #include "service/unary_method.h"
@@ -23,7 +23,7 @@ using KeyStateMethod = UnaryMethod<wire::GetKeyStateRequest, wire::KeyState>;
 
 constexpr Duration kHintDelay = absl::Seconds(1);
 
-/// The code tells the client what to do: change the request, repeat it, or neither.
+/// The code tells the client what to do: change the request, retry it, or neither.
 StatusCode CodeFor(const Status& status) {
   switch (status.code()) {
     case StatusCode::kOk:
@@ -111,19 +111,19 @@ class Receiver::Service {
     call->Reply({}, ToWire(key, *info));
   }
 
-  /// The queue gathers hints, and would keep the last ones until the next urgent key.
+  /// The queue buffers hints, and would keep the last ones until the next urgent key.
   void LeaveHintsSoon() {
-    if (is_hint_planned_.exchange(true)) return;
+    if (is_hint_scheduled_.exchange(true)) return;
     pool_.PostAfter(kHintDelay, [this] {
-      is_hint_planned_ = false;
+      is_hint_scheduled_ = false;
       queue_.FlushHints();
     });
   }
 
   WorkQueue& queue_;
   env::ThreadPool pool_;
-  KeyGatherer keys_;
-  std::atomic<bool> is_hint_planned_ = false;
+  KeyCoalescer keys_;
+  std::atomic<bool> is_hint_scheduled_ = false;
   std::unique_ptr<ServiceServer> server_;
 };
 

@@ -94,7 +94,7 @@ TEST_F(ReceiverTest, StateOfAKeyFromQueueToDeadLetter) {
   EXPECT_EQ(state->attempts(), 1);
 }
 
-TEST_F(ReceiverTest, OutageOfTheStoreIsNoMissingKey) {
+TEST_F(ReceiverTest, OutageOfTheStoreIsNotAMissingKey) {
   MustEnqueue("a");
   store_.Fail(StoreCall::kGet, Unavailable("503"));
   const StatusOr<wire::KeyState> state = StateOf("a");
@@ -102,7 +102,7 @@ TEST_F(ReceiverTest, OutageOfTheStoreIsNoMissingKey) {
   EXPECT_THAT(std::string(Message(state.status())), HasSubstr("503"));
 }
 
-TEST_F(ReceiverTest, OpenCallsAreAnsweredBeforeTheEnd) {
+TEST_F(ReceiverTest, CallsInFlightCompleteBeforeTheStop) {
   std::promise<void> begun;
   std::promise<void> go_on;
   store_.Before(StoreCall::kCreate, [&] {

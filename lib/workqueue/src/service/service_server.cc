@@ -16,8 +16,8 @@ using front::net::HttpResponse;
 
 // A handler must end soon when the machine of its dispatcher is gone, since the key runs elsewhere
 // after its lease.
-constexpr Duration kSilenceMax = absl::Seconds(20);
-constexpr Duration kAnswerWithin = absl::Seconds(10);
+constexpr Duration kKeepaliveTime = absl::Seconds(20);
+constexpr Duration kKeepaliveTimeout = absl::Seconds(10);
 
 HttpResponse Text(int status, std::string body) {
   return {.status = status,
@@ -66,8 +66,8 @@ StatusOr<std::unique_ptr<ServiceServer>> ServiceServer::Start(
   front::net::ServerOptions server;
   server.listen = {options.address};
   server.is_remote_plaintext_allowed = options.allow_plaintext_remote;
-  server.grpc.keepalive_time = kSilenceMax;
-  server.grpc.keepalive_timeout = kAnswerWithin;
+  server.grpc.keepalive_time = kKeepaliveTime;
+  server.grpc.keepalive_timeout = kKeepaliveTimeout;
   if (!options.tls_cert.empty()) server.tls = {options.tls_cert, options.tls_key};
   std::unique_ptr<ServiceServer> started(new ServiceServer(std::move(metrics)));
   SLUICE_ASSIGN_OR_RETURN(started->server_, front::net::Server::Start(server, std::move(methods),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A unary method that is answered later, and from any thread.
+// A unary method that responds asynchronously, from any thread.
 //
 // Threading: the function runs on the threads of the server's loops, concurrently, and must not
 // block. Reply and the constant parts of a call from any thread.
-// Ownership: a call belongs to itself, and may be gone as soon as Reply is called.
+// Ownership: a call owns itself, and may be destroyed as soon as Reply is called.
 
 #include <functional>
 #include <stop_token>

@@ -23,7 +23,7 @@ namespace {
 
 using absl::StatusCode;
 
-constexpr Duration kReconnectPause = absl::Milliseconds(500);
+constexpr Duration kReconnectDelay = absl::Milliseconds(500);
 constexpr Duration kTimerTolerance = absl::Milliseconds(5);  // deadlines are rounded on the wire
 
 std::int32_t Bounded(std::int64_t number) {
@@ -35,47 +35,47 @@ std::int32_t Bounded(std::int64_t number) {
 struct CallResult {
   net::GrpcStatus status;
   std::string response;
-  bool was_sent = false;       // a worker may have begun
-  bool was_cut_off = false;    // by the end of the connection
+  bool was_sent = false;       // a worker may have started the run
+  bool was_cut_off = false;    // the connection closed
   bool was_cancelled = false;  // because the run had to stop
   bool is_timed_out = false;
 };
 
 /// Waits for the end of a call. Shared with its callback.
-class PendingAnswer {
+class PendingResult {
  public:
   void Set(const net::GrpcStatus& status, std::string_view response) {
     const env::MutexLock lock(mutex_);
-    answer_ = CallResult{.status = status, .response = std::string(response)};
+    result_ = CallResult{.status = status, .response = std::string(response)};
     changed_.notify_all();
   }
   /// Returns when the call is over, or a stop is requested.
   void WaitOrStop(const std::stop_token& stop) {
     const env::MutexLock lock(mutex_);
     changed_.wait(mutex_, stop,
-                  [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return answer_.has_value(); });
+                  [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return result_.has_value(); });
   }
   /// Returns when the call is over, a stop is requested, or `span` has passed.
   void WaitOrStop(const std::stop_token& stop, Duration span) {
     const env::MutexLock lock(mutex_);
     changed_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(span),
                       [this]()
-                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return answer_.has_value(); });
+                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return result_.has_value(); });
   }
   [[nodiscard]] bool IsSet() {
     const env::MutexLock lock(mutex_);
-    return answer_.has_value();
+    return result_.has_value();
   }
   CallResult Take() {
     const env::MutexLock lock(mutex_);
-    while (!answer_) changed_.wait(mutex_);
-    return *std::move(answer_);
+    while (!result_) changed_.wait(mutex_);
+    return *std::move(result_);
   }
 
  private:
   env::Mutex mutex_;
   std::condition_variable_any changed_;
-  std::optional<CallResult> answer_ ABSL_GUARDED_BY(mutex_);
+  std::optional<CallResult> result_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
@@ -90,7 +90,7 @@ class WorkerClient::Channel {
     request.set_priority(run.priority);
     request.set_attempts(Bounded(run.attempt));
     request.set_max_attempts(Bounded(run.attempts_max));
-    const auto pending = std::make_shared<PendingAnswer>();
+    const auto pending = std::make_shared<PendingResult>();
     const env::MonotonicTime begin = std::chrono::steady_clock::now();
     const std::shared_ptr<net::GrpcClientCall> call = pool_->transport(0).Call(
         {kProcessPath, options.timeout, {{kFencingTokenHeader, std::to_string(run.fencing_token)}}},
@@ -100,15 +100,15 @@ class WorkerClient::Channel {
     if (!pending->IsSet()) pending->WaitOrStop(run.lost, options.grace);
     const bool is_cancelled = !pending->IsSet();
     if (is_cancelled) call->Cancel();
-    CallResult answer = pending->Take();
-    answer.was_cancelled = is_cancelled;
+    CallResult result = pending->Take();
+    result.was_cancelled = is_cancelled;
     // The worker knows the deadline, too, and may respond with an error of its own when it passes.
     const Duration latency = absl::FromChrono(std::chrono::steady_clock::now() - begin);
-    answer.is_timed_out = !is_cancelled && answer.status.code != StatusCode::kOk &&
+    result.is_timed_out = !is_cancelled && result.status.code != StatusCode::kOk &&
                           latency + kTimerTolerance >= options.timeout;
-    answer.was_sent = call->was_sent();
-    answer.was_cut_off = call->was_cut_off();
-    return answer;
+    result.was_sent = call->was_sent();
+    result.was_cut_off = call->was_cut_off();
+    return result;
   }
 
  private:
@@ -144,22 +144,22 @@ StatusOr<std::unique_ptr<WorkerClient>> WorkerClient::Make(const WorkerClientOpt
 Outcome WorkerClient::Process(const Run& run) {
   const env::MonotonicTime begin = std::chrono::steady_clock::now();
   for (;;) {
-    const CallResult answer = channel_->Call(run, options_);
-    if (answer.was_cut_off) return Outcome::Unknown(answer.status.message);
-    const bool was_reached = answer.was_sent || answer.status.code != StatusCode::kUnavailable;
+    const CallResult result = channel_->Call(run, options_);
+    if (result.was_cut_off) return Outcome::Unknown(result.status.message);
+    const bool was_reached = result.was_sent || result.status.code != StatusCode::kUnavailable;
     const Duration waited = absl::FromChrono(std::chrono::steady_clock::now() - begin);
     if (was_reached || run.stop.stop_requested() || waited >= options_.unreachable_max) {
       const Time now = options_.now ? options_.now() : env::SystemClock().Now();
-      Outcome outcome = ToOutcome(answer.status, answer.response, now);
-      if (answer.is_timed_out) {
+      Outcome outcome = ToOutcome(result.status, result.response, now);
+      if (result.is_timed_out) {
         outcome = Outcome::Failed(fmt::format("timed out after {} (DEADLINE_EXCEEDED)",
                                               absl::FormatDuration(options_.timeout)));
       }
       // A worker that is unavailable may be shutting down together with this process.
-      outcome.is_unrelated_to_stop = !answer.was_cancelled && !outcome.is_infrastructure;
+      outcome.is_unrelated_to_stop = !result.was_cancelled && !outcome.is_infrastructure;
       return outcome;
     }
-    env::SleepFor(kReconnectPause, run.stop);
+    env::SleepFor(kReconnectDelay, run.stop);
   }
 }
 

@@ -41,8 +41,8 @@ void WorkerRuns::Add(Method::Call* call) {
       return;
     }
   }
-  WorkerAnswer answer = ToAnswer(PutOff(), clock_.Now());
-  call->Reply(std::move(answer.status), std::move(answer.response));
+  WorkerReply reply = ToReply(Postpone(), clock_.Now());
+  call->Reply(std::move(reply.status), std::move(reply.response));
 }
 
 bool WorkerRuns::Begin(const std::shared_ptr<Pending>& pending) {
@@ -54,7 +54,8 @@ bool WorkerRuns::Begin(const std::shared_ptr<Pending>& pending) {
 void WorkerRuns::Process(const std::shared_ptr<Pending>& pending) {
   if (!Begin(pending)) return;
   Run run = pending->run;
-  if (run.lost.stop_requested()) return Answer(pending, Outcome::Failed("the caller has left"));
+  if (run.lost.stop_requested())
+    return Respond(pending, Outcome::Failed("the caller cancelled the call"));
   std::stop_source ending;
   const auto end = [&ending] { ending.request_stop(); };
   const std::stop_callback on_loss(run.lost, end);
@@ -62,7 +63,7 @@ void WorkerRuns::Process(const std::shared_ptr<Pending>& pending) {
   run.stop = ending.get_token();
   const Outcome outcome = CallHandler(run);
   const bool is_interrupted = IsFailure(outcome) && drain_.stop_requested();
-  Answer(pending, is_interrupted ? PutOff() : outcome);
+  Respond(pending, is_interrupted ? Postpone() : outcome);
 }
 
 Outcome WorkerRuns::CallHandler(const Run& run) const {
@@ -75,15 +76,15 @@ Outcome WorkerRuns::CallHandler(const Run& run) const {
   }
 }
 
-void WorkerRuns::Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {
-  WorkerAnswer answer = ToAnswer(outcome, clock_.Now());
+void WorkerRuns::Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {
+  WorkerReply reply = ToReply(outcome, clock_.Now());
   const env::MutexLock lock(mutex_);
   if (pending_.erase(pending) == 0) return;
-  pending->call->Reply(std::move(answer.status), std::move(answer.response));
-  answered_.NotifyAll();
+  pending->call->Reply(std::move(reply.status), std::move(reply.response));
+  responded_.NotifyAll();
 }
 
-void WorkerRuns::PutAllOff(bool is_begun_included) {
+void WorkerRuns::PostponeAll(bool is_begun_included) {
   std::vector<std::shared_ptr<Pending>> left;
   {
     const env::MutexLock lock(mutex_);
@@ -91,18 +92,18 @@ void WorkerRuns::PutAllOff(bool is_begun_included) {
       return is_begun_included || !pending->has_begun;
     });
   }
-  for (const std::shared_ptr<Pending>& pending : left) Answer(pending, PutOff());
+  for (const std::shared_ptr<Pending>& pending : left) Respond(pending, Postpone());
 }
 
 void WorkerRuns::Drain(Duration limit) {
   drain_.request_stop();
-  PutAllOff(false);
+  PostponeAll(false);
   {
     const env::MutexLock lock(mutex_);
-    answered_.WaitFor(mutex_, limit,
-                      [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return pending_.empty(); });
+    responded_.WaitFor(mutex_, limit,
+                       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return pending_.empty(); });
   }
-  PutAllOff(true);
+  PostponeAll(true);
 }
 
 }  // namespace sluice::workqueue

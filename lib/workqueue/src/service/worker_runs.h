@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The calls that a worker has to answer, and the threads of its handler. Each call is answered
-// once: with what its handler returned, or by Drain if the handler goes on.
+// A worker's calls in flight, and the threads of its handler. Each call gets one response: from its
+// handler, or from Drain if the handler is still running.
 //
 // Threading: any thread. Ownership: the destructor waits for the handlers.
 
@@ -30,27 +30,27 @@ class WorkerRuns {
 
   /// Runs the key of a call as soon as a thread is free.
   void Add(Method::Call* call);
-  /// Tells the handlers to stop, waits for them at most for `limit`, and answers what is left then.
-  /// Calls whose handler has not begun, and later ones, are answered at once.
+  /// Tells the handlers to stop, waits for them at most for `limit`, and postpones the remaining
+  /// calls. Calls whose handler has not started, and later ones, are postponed immediately.
   void Drain(Duration limit);
 
  private:
   struct Pending {
-    Method::Call* call;      // gone when it has been answered
+    Method::Call* call;      // destroyed after the response
     const Run run;           // without `stop`
     bool has_begun = false;  // guarded by the mutex
   };
 
   void Process(const std::shared_ptr<Pending>& pending);
-  /// False if the call has been answered already.
+  /// False if the call already has a response.
   [[nodiscard]] bool Begin(const std::shared_ptr<Pending>& pending);
-  /// Answers all calls that have no answer yet, or only those whose handler has not begun.
-  void PutAllOff(bool is_begun_included);
+  /// Postpones all calls without a response, or only those whose handler has not begun.
+  void PostponeAll(bool is_begun_included);
   [[nodiscard]] Outcome CallHandler(const Run& run) const;
-  /// Answers a call unless it has been answered.
-  void Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
+  /// No effect if the call already has a response.
+  void Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
   /// Responds that the key must run again after this process has exited.
-  Outcome PutOff() { return Outcome::Later(InterruptedDelay(random_)); }
+  Outcome Postpone() { return Outcome::Later(InterruptedDelay(random_)); }
 
   const Handler handler_;
   const env::SystemClock clock_;
@@ -58,7 +58,7 @@ class WorkerRuns {
   LockedRandom random_;
   env::Mutex mutex_;
   std::set<std::shared_ptr<Pending>> pending_ ABSL_GUARDED_BY(mutex_);
-  env::CondVar answered_;
+  env::CondVar responded_;
   env::ThreadPool pool_;  // its jobs use the other members, so it must be destroyed first
 };
 

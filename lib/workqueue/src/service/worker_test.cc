@@ -58,7 +58,7 @@ class WorkerTest : public testing::Test {
   static Outcome OutcomeOf(const Response& response) {
     return ToOutcome(response.status, response.response, absl::UnixEpoch());
   }
-  static void ExpectPutOff(const Response& response) {
+  static void ExpectPostponed(const Response& response) {
     const Outcome outcome = OutcomeOf(response);
     EXPECT_EQ(outcome.kind, Outcome::Kind::kLater) << outcome.reason;
     EXPECT_GE(outcome.delay, absl::Seconds(15));
@@ -84,7 +84,7 @@ TEST_F(WorkerTest, HandlerKnowsItsKeyAndAttempt) {
   EXPECT_EQ(seen.fencing_token, 77);
 }
 
-TEST_F(WorkerTest, ExceptionIsAFailureAndTheWorkerGoesOn) {
+TEST_F(WorkerTest, ExceptionIsAFailureAndTheWorkerContinues) {
   Start([](const workqueue::Run& run) -> Outcome {
     if (run.key == "bad") throw std::runtime_error("no such thing");
     return Outcome::Done();
@@ -110,7 +110,7 @@ TEST_F(WorkerTest, RunIsLostWhenItsCallerLeaves) {
   EXPECT_EQ(response.get().status.code, StatusCode::kCancelled);
 }
 
-TEST_F(WorkerTest, RunThatFailsDuringADrainIsPutOff) {
+TEST_F(WorkerTest, RunThatFailsDuringADrainIsPostponed) {
   StartWith([](const workqueue::Run& run) {
     WaitForStop(run);
     EXPECT_FALSE(run.lost.stop_requested());
@@ -119,10 +119,10 @@ TEST_F(WorkerTest, RunThatFailsDuringADrainIsPutOff) {
   auto response = Send("a");
   begun_.wait();
   worker_->Drain();
-  ExpectPutOff(response.get());
+  ExpectPostponed(response.get());
 }
 
-TEST_F(WorkerTest, RunThatSucceedsDuringADrainKeepsItsAnswer) {
+TEST_F(WorkerTest, RunThatSucceedsDuringADrainKeepsItsResponse) {
   StartWith([](const workqueue::Run& run) {
     WaitForStop(run);
     return Outcome::Done();
@@ -133,7 +133,7 @@ TEST_F(WorkerTest, RunThatSucceedsDuringADrainKeepsItsAnswer) {
   EXPECT_EQ(OutcomeOf(response.get()).kind, Outcome::Kind::kDone);
 }
 
-TEST_F(WorkerTest, RunThatIgnoresADrainIsPutOffAfterTheLimit) {
+TEST_F(WorkerTest, RunThatIgnoresADrainIsPostponedAfterTheLimit) {
   std::promise<void> end;
   StartWith(
       [&](const workqueue::Run& /*run*/) -> Outcome {
@@ -144,7 +144,7 @@ TEST_F(WorkerTest, RunThatIgnoresADrainIsPutOffAfterTheLimit) {
   auto response = Send("a");
   begun_.wait();
   worker_->Drain();
-  ExpectPutOff(response.get());
+  ExpectPostponed(response.get());
   end.set_value();
   worker_.reset();  // waits for the handler
 }
@@ -167,14 +167,14 @@ TEST_F(WorkerTest, CallsDuringADrainDoNotReachTheHandler) {
   auto waiting = Send("b");  // for the only thread
   std::jthread draining([this] { worker_->Drain(); });
   stopping.get_future().wait();
-  ExpectPutOff(waiting.get());
-  ExpectPutOff(Send("c").get());
+  ExpectPostponed(waiting.get());
+  ExpectPostponed(Send("c").get());
   end.set_value();
   EXPECT_EQ(OutcomeOf(first.get()).kind, Outcome::Kind::kDone);
   EXPECT_EQ(runs, 1);
 }
 
-TEST_F(WorkerTest, FailureBeforeADrainKeepsItsAnswer) {
+TEST_F(WorkerTest, FailureBeforeADrainKeepsItsResponse) {
   Start([](const workqueue::Run& /*run*/) { return Outcome::Failed("broken"); });
   EXPECT_EQ(Send("a").get().status.message, "broken");
   worker_->Drain();

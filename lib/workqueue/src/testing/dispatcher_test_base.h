@@ -20,7 +20,7 @@ class DispatcherTestBase : public QueueTestBase {
         queue_.get(),
         [this](const workqueue::Run& run) {
           runs_.push_back(run);
-          return answer_(run);
+          return handler_(run);
         },
         options);
   }
@@ -35,10 +35,10 @@ class DispatcherTestBase : public QueueTestBase {
     for (const workqueue::Run& run : runs_) keys.push_back(run.key);
     return keys;
   }
-  /// Runs the key "a" once, with this answer.
+  /// Runs the key "a" once, with this outcome.
   void RunOnce(const Outcome& outcome,
                const DispatcherOptions& options = {.attempts_max = kAttemptsMax}) {
-    answer_ = [&](const workqueue::Run&) { return outcome; };
+    handler_ = [&](const workqueue::Run&) { return outcome; };
     ASSERT_THAT(RunAll(*MakeDispatcher(options)), testing::ElementsAre("a"));
   }
   /// Queues key-000000 and so on, up to `end`, beginning with number `begin`.
@@ -52,7 +52,7 @@ class DispatcherTestBase : public QueueTestBase {
     return NotBeforeOf(Queued(key).metadata) - clock_.Now();
   }
 
-  std::function<Outcome(const workqueue::Run&)> answer_ = [](const workqueue::Run&) {
+  std::function<Outcome(const workqueue::Run&)> handler_ = [](const workqueue::Run&) {
     return Outcome::Done();
   };
   std::vector<workqueue::Run> runs_;

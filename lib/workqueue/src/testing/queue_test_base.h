@@ -2,7 +2,7 @@
 #pragma once
 
 // A queue on a scripted store in memory, with a clock that tests move. Leases are refreshed only by
-// RefreshLeases, and pauses take no time.
+// RefreshLeases, and backoff takes no time.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ class QueueTestBase : public testing::Test {
                                   .clock = &clock_,
                                   .random = &random_,
                                   .metrics = &metrics_,
-                                  .pause = [this](Duration span) { pauses_.push_back(span); },
+                                  .pause = [this](Duration span) { delays_.push_back(span); },
                                   .refresh_threads = 0},
                                  options);
     SLUICE_CHECK(queue.ok(), Message(queue.status()));
@@ -82,7 +82,7 @@ class QueueTestBase : public testing::Test {
   env::VirtualClock clock_{absl::FromUnixSeconds(1'800'000'000)};
   SeededRandom random_;
   Metrics metrics_{{}};
-  std::vector<Duration> pauses_;
+  std::vector<Duration> delays_;
   MemoryStore bucket_{&clock_};
   ScriptedStore store_{&bucket_};
   std::unique_ptr<WorkQueue> queue_ = MakeQueue();

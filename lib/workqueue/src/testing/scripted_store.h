@@ -28,7 +28,7 @@ class ScriptedStore : public ObjectStore {
 
   /// The next call fails with `error` and does nothing.
   void Fail(StoreCall call, Status error) { Add(call, {.error_before = std::move(error)}); }
-  /// The next call is done, but its reply is lost. `then` runs before the caller goes on.
+  /// The next call is done, but its reply is lost. `then` runs before the caller continues.
   void LoseReply(StoreCall call, Status error = Unavailable("no reply"),
                  std::function<void()> then = {}) {
     Add(call, {.after = std::move(then), .error_after = std::move(error)});

@@ -53,7 +53,7 @@ Json Masked(const Object& object, std::string_view fields) {
 
 StatusOr<Json> Resource(std::string_view text) {
   Json json = Json::parse(text, nullptr, false);
-  if (!json.is_object()) return Bad("the body is no JSON object");
+  if (!json.is_object()) return Bad("the body is not a JSON object");
   if (!json.contains("metadata")) return Bad("the resource has no metadata");
   std::size_t metadata_bytes = 0;
   for (const auto& [name, value] : json["metadata"].items()) {
@@ -102,7 +102,7 @@ std::optional<CloudFault> StrictCloud::TakeFault(const std::string& method) {
   return fault;
 }
 
-HttpTransport::Response StrictCloud::Answer(const Request& request) {
+HttpTransport::Response StrictCloud::Respond(const Request& request) {
   Call call{.method = request.method, .request = &request};
   const std::size_t question = request.target.find('?');
   const std::vector<std::string> segments = absl::StrSplit(request.target.substr(0, question), '/');
@@ -201,12 +201,12 @@ StatusOr<std::string> StrictCloud::List(const Call& call) {
   }
   SLUICE_ASSIGN_OR_RETURN(const ListPage page, objects_.List(request));
   for (const Object& object : page.objects) items.push_back(Masked(object, fields));
-  Json answer = Json::object();
-  if (!items.empty()) answer["items"] = items;
+  Json response = Json::object();
+  if (!items.empty()) response["items"] = items;
   if (page.has_more) {
-    answer["nextPageToken"] = page.objects.empty() ? request.after : page.objects.back().name;
+    response["nextPageToken"] = page.objects.empty() ? request.after : page.objects.back().name;
   }
-  return answer.dump();
+  return response.dump();
 }
 
 StatusOr<std::string> StrictCloud::Insert(const Call& call) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Cloud Storage's JSON API for tests, over objects in memory. Answers only requests that are formed
+// Cloud Storage's JSON API for tests, over objects in memory. Accepts only requests that are formed
 // as documented: an unknown parameter, a missing condition or a wrong body is an error. All
 // conditions are exact, and a page may be shorter than its limit, as in the real service.
 //
@@ -19,11 +19,11 @@
 
 namespace sluice::workqueue {
 
-/// What happens to a request instead of its usual answer.
+/// What happens to a request instead of its usual response.
 struct CloudFault {
   std::string method;    // of the next request that it applies to; empty: any
-  int status = 503;      // of the answer
-  bool is_done = false;  // the request has its effect all the same; only its reply is lost
+  int status = 503;      // of the response
+  bool is_done = false;  // the request still takes effect; only its reply is lost
 };
 
 class StrictCloud : public HttpTransport {
@@ -42,8 +42,8 @@ class StrictCloud : public HttpTransport {
     bucket_ = std::move(resource);
   }
 
-  StatusOr<Response> Send(const Request& request) override { return Answer(request); }
-  Response Answer(const Request& request);
+  StatusOr<Response> Send(const Request& request) override { return Respond(request); }
+  Response Respond(const Request& request);
 
  private:
   /// A request whose target is split and decoded.

@@ -3,11 +3,11 @@
 
 // A key that this process runs. The lease is refreshed until the run is settled by exactly one of
 // Complete, Requeue and DeadLetter. A claim that is destroyed without one leaves the key in
-// progress; it runs again when its lease has ended.
+// progress; it runs again when its lease has expired.
 //
 // Threading: one thread; `ownership` may be used from any. Ownership: the queue must outlive it.
-// Failure: OK if another process has the key by now: that is then the one that settles it. After an
-// error of the store the call may be repeated.
+// Failure: OK if another process has taken the key, and will settle it. After an
+// error of the store the call may be retried.
 
 #include <cstdint>
 #include <memory>
@@ -44,7 +44,8 @@ class Claim {
   /// not be refreshed in time. OK while it is held.
   [[nodiscard]] Status LeaseStatus() const;
 
-  /// Removes the key, and its dead letter if `may_have_dead_letter`: without, it is one request.
+  /// Removes the key, and its dead letter if `may_have_dead_letter`: otherwise it takes one
+  /// request.
   [[nodiscard]] Status Complete(bool may_have_dead_letter = true);
   [[nodiscard]] StatusOr<Requeued> Requeue(const RequeueOptions& options = {});
   [[nodiscard]] Status DeadLetter();

@@ -4,11 +4,11 @@
 // A bucket of Cloud Storage as an object store, by its JSON API. The bucket must have neither
 // object versioning nor a retention policy: a deleted generation must be gone.
 //
-// Requests are sent once; RetryingStore repeats those that may be.
+// Requests are sent once; RetryingStore retries those that are idempotent.
 //
 // Threading: any thread, if the transport allows it. Ownership: transport and clock must outlive
 // the store. Failure: as ObjectStore; UNAUTHENTICATED and PERMISSION_DENIED; UNAVAILABLE also for
-// answers that are not those of the API.
+// responses that do not come from the API.
 
 #include <atomic>
 #include <string>
@@ -19,7 +19,7 @@
 
 namespace sluice::workqueue {
 
-/// Sends requests and waits for their answers. Adds the authorization.
+/// Sends requests and waits for their responses. Adds the authorization.
 class HttpTransport {
  public:
   struct Request {
@@ -44,8 +44,8 @@ class CloudStore : public ObjectStore {
   /// A null `clock` is the system's.
   CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock = nullptr);
 
-  /// Errors: NOT_FOUND without the bucket; FAILED_PRECONDITION if it has versions or a retention
-  /// policy, as far as the account may know.
+  /// Errors: NOT_FOUND if the bucket does not exist; FAILED_PRECONDITION if it has versions or a
+  /// retention policy, and the account may read these settings.
   [[nodiscard]] Status CheckBucket();
 
   StatusOr<ListPage> List(const ListRequest& request) override;
@@ -59,7 +59,8 @@ class CloudStore : public ObjectStore {
   [[nodiscard]] std::size_t calls_max() const override { return 16; }
   /// An object can be changed about once a second.
   [[nodiscard]] Duration ConflictPause() const override { return absl::Milliseconds(250); }
-  /// By the dates of the answers, so that a wrong clock here does not end leases of others.
+  /// Follows the Date header of responses, so that a wrong local clock does not expire others'
+  /// leases.
   [[nodiscard]] Time Now() const override;
 
  private:
@@ -70,7 +71,7 @@ class CloudStore : public ObjectStore {
   const std::string bucket_path_;
   HttpTransport& transport_;
   const env::Clock& clock_;
-  std::atomic<std::int64_t> ahead_us_ = 0;  // the store's clock, of ours
+  std::atomic<std::int64_t> ahead_us_ = 0;  // how far the store's clock is ahead of ours
 };
 
 }  // namespace sluice::workqueue

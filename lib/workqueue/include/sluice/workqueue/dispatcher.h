@@ -3,7 +3,7 @@
 
 // Runs the keys of a queue in this process, with a limited number at the same time.
 //
-// A pass lists in-progress/ to recover the keys of processes that ended, reads hints, and looks at
+// A pass lists in-progress/ to recover the keys of processes that died, reads hints, and looks at
 // the dead letters: three listings, whatever the backlog. Keys are claimed from a shortlist that
 // one page of queued/ after the other keeps up to date; the pages of a large queue are spread over
 // `sweep_round`, and are read at once when the shortlist runs low. A key of high priority that was
@@ -13,7 +13,7 @@
 // dispatcher then reads one page and makes one of the three listings at a time.
 //
 // Threading: Run on one thread; it starts the threads of the runs. Ownership: the queue must
-// outlive it. Failure: errors of the store are reported to `on_error`, and tried again in the next
+// outlive it. Failure: errors of the store are reported to `on_error`, and retried in the next
 // pass. So are lost leases, and calls that the store has not responded to for 10 seconds.
 
 #include <cstddef>
@@ -38,7 +38,7 @@ struct DispatcherOptions {
   Duration pass_interval = absl::Seconds(1);
   Duration sweep_round = absl::Seconds(60);
   std::size_t shortlist_capacity = 2000;
-  /// The wait after a failed run, by its attempt. Unset or zero: the backoff of the queue's
+  /// The backoff after a failed run, by its attempt. Unset or zero: the backoff of the queue's
   /// options.
   std::function<Duration(std::int64_t attempt)> backoff;
   std::function<void(const FailureEvent&)> on_failure;  // called from any thread

@@ -5,10 +5,10 @@
 // are those of the Go work queue (docs/reference/workqueue.md).
 //
 // Events never delay a dispatcher: at most kPendingMax wait or are being sent, others are
-// discarded. An event that is refused is sent again a few times.
+// discarded. A failed request is retried a few times.
 //
 // Threading: any thread; Report does not block.
-// Ownership: the destructor sends what is left, for kDrainLimit at most and the last request.
+// Ownership: the destructor sends the remaining events, but starts no request after kDrainLimit.
 
 #include <cstddef>
 #include <functional>
@@ -25,8 +25,7 @@ class FailureEvents {
   static constexpr std::size_t kPendingMax = 100;
   static constexpr Duration kDrainLimit = absl::Seconds(5);
 
-  /// Sends the body of a request to the endpoint, and blocks until it has answered. Errors: for
-  /// what should be sent again.
+  /// Sends the body of a request to the endpoint, and waits for the response. Any error is retried.
   using Post = std::function<Status(const std::string& body)>;
 
   /// `source`: the name of the queue; empty: "workqueue".

@@ -16,7 +16,7 @@
 //
 // Threading: any thread; processes wait for each other's commits, and a process may open a folder
 // several times. Ownership: the clock must outlive the store. Failure: beside those of ObjectStore,
-// DATA_LOSS for a damaged file. A killed process leaves the file valid; no step is needed after it.
+// DATA_LOSS for a damaged file. A killed process leaves the file valid; no recovery is needed.
 
 #include <memory>
 #include <string>

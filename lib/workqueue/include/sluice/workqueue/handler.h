@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What runs a key, and what it answers.
+// The function that runs a key, and its result.
 //
 // Threading: a handler is called from several threads at once, one for each run.
 
@@ -32,11 +32,11 @@ struct Run {
 struct Outcome {
   enum class Kind : std::uint8_t {
     kDone,        // the key is complete
-    kLater,       // nothing failed; the key runs again after `delay`, and its attempts count anew
+    kLater,       // nothing failed; the key runs again after `delay`, and its attempts are reset
     kFailed,      // the key runs again after a backoff, or becomes a dead letter after its last run
-    kDropped,     // failed, and another run would not help: the key is removed
-    kDeadLetter,  // failed, and somebody must look at it
-    kUnknown,     // nobody knows whether the run goes on: the key is left until its lease has ended
+    kDropped,     // failed permanently: the key is removed
+    kDeadLetter,  // failed, and needs an operator's attention
+    kUnknown,     // the run may still be in progress: the key is left until its lease expires
   };
 
   static Outcome Done() { return {}; }
@@ -83,7 +83,7 @@ struct FailureEvent {
   std::string error;
   std::int64_t attempts = 0;
   Action action = Action::kRequeued;
-  bool is_no_retry = false;        // the handler said that another run would not help
+  bool is_no_retry = false;        // the handler reported a permanent failure
   bool is_infrastructure = false;  // Outcome::is_infrastructure
 };
 

@@ -14,9 +14,9 @@
 //   ALREADY_EXISTS       Create: the name is taken
 //   FAILED_PRECONDITION  another condition of the call does not hold
 //   RESOURCE_EXHAUSTED   calls are too frequent, or the disk is full (IsStoreFull); nothing changed
-//   ABORTED              another call was in the way; nothing changed
-//   UNAVAILABLE, DEADLINE_EXCEEDED  no answer: the operation may have happened, or may still happen
-//   others               nothing changed, and repeating the call does not help
+//   ABORTED              the call conflicted with another; nothing changed
+//   UNAVAILABLE, DEADLINE_EXCEEDED  no response: the operation may have happened, or still happen
+//   others               nothing changed, and a retry does not help
 
 #include <cstddef>
 #include <cstdint>
@@ -105,10 +105,10 @@ class ObjectStore {
   /// Errors: NOT_FOUND, FAILED_PRECONDITION for another version.
   [[nodiscard]] virtual Status Delete(const std::string& name, ObjectVersion version) = 0;
 
-  /// How many calls it pays to have under way for one operation on many keys.
+  /// The useful number of concurrent calls for one operation on many keys.
   [[nodiscard]] virtual std::size_t calls_max() const { return 1; }
 
-  /// The pause before a call is repeated that other calls for the same object were in the way of.
+  /// The base of the backoff after a call conflicted with others for the same object.
   [[nodiscard]] virtual Duration ConflictPause() const = 0;
 
   /// How many billed requests one listing takes. An idle dispatcher polls less often unless it is
@@ -119,8 +119,8 @@ class ObjectStore {
   [[nodiscard]] virtual Time Now() const = 0;
 };
 
-/// The RESOURCE_EXHAUSTED of a store that is out of space. Unlike a rate limit, it does not go away
-/// with a retry. `where` begins the message.
+/// The RESOURCE_EXHAUSTED of a store that is out of space. Unlike a rate limit, it is not fixed by
+/// a retry. `where` begins the message.
 [[nodiscard]] Status StoreFull(std::string_view where);
 [[nodiscard]] bool IsStoreFull(const Status& status);
 

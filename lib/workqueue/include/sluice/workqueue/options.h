@@ -29,7 +29,7 @@ struct NewKey {
 
 struct RequeueOptions {
   std::int64_t priority = 0;  // 0: unchanged
-  /// If positive: nothing failed. The key runs again after this time, and its attempts count anew.
+  /// If positive: nothing failed. The key runs again after this time, and its attempts are reset.
   Duration delay = absl::ZeroDuration();
   /// If positive: the key runs again after this time, and its attempts are kept. Wins over `delay`.
   Duration backoff_delay = absl::ZeroDuration();
@@ -71,7 +71,7 @@ struct QueueOptions {
   std::int64_t task_attempts_threshold = 20;
 };
 
-/// Leases end at whole seconds, so shorter ones would mostly be over at once.
+/// Leases end at whole seconds, so shorter ones could expire almost immediately.
 inline constexpr Duration kLeaseMin = absl::Seconds(3);
 
 }  // namespace sluice::workqueue

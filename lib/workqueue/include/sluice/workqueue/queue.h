@@ -5,8 +5,8 @@
 // has no payload. Producers queue keys, dispatchers (sluice/workqueue/dispatcher.h) run them.
 //
 // An accepted key runs at least once after it was accepted. Runs of one key do not overlap while
-// the clocks of all processes agree and a run ends when it is told so. Any run may be repeated. A
-// key that is queued again while it waits stays one key; while it runs, it runs once more.
+// the clocks of all processes agree and a run ends when it is told so. A key may run more than
+// once. A key that is queued again while it waits stays one key; while it runs, it runs once more.
 //
 // Threading: any thread; calls block. Ownership: the environment must outlive the queue, and the
 // queue its claims. Failure: those of ObjectStore; INVALID_ARGUMENT for bad keys and options.
@@ -73,7 +73,7 @@ class WorkQueue {
   /// need only pass ValidateStoredKey and not be empty.
   [[nodiscard]] std::vector<Status> EnqueueNextKeys(std::span<const NewKey> keys);
 
-  /// Leaves the hints that wait for more keys. The destructor does so, too.
+  /// Writes the buffered hints. The destructor does so, too.
   void FlushHints();
 
   /// In progress wins over queued, and queued over dead-lettered. Errors: NOT_FOUND.
@@ -91,7 +91,7 @@ class WorkQueue {
   /// any more, ALREADY_EXISTS when it runs, FAILED_PRECONDITION when its object has changed.
   [[nodiscard]] StatusOr<Claim> Start(const Object& queued);
 
-  /// Whether the lease of an object in in-progress/ has ended for certain.
+  /// Whether the lease of an object in in-progress/ has certainly expired.
   [[nodiscard]] bool IsOrphaned(const Object& in_progress) const;
   /// Both take a listed key in progress from its owner, which ends its run at the next refresh.
   /// They change nothing if the owner has refreshed the lease or settled the run since it was

@@ -2,9 +2,9 @@
 #pragma once
 
 // Takes keys for a queue over gRPC: Process of chainguard.workqueue.WorkqueueService queues a key,
-// and GetKeyState says what became of it. A key is in the store when its call returns OK.
+// and GetKeyState returns its state. A key is in the store when its call returns OK.
 //
-// Clients should repeat a call after UNAVAILABLE and RESOURCE_EXHAUSTED: repeating is safe. The
+// Clients should retry after UNAVAILABLE and RESOURCE_EXHAUSTED: calls are idempotent. The
 // address also has gRPC health checks, and `/healthz` and `/metrics` over HTTP.
 //
 // Threading: any thread. Ownership: the queue must outlive the receiver.
@@ -38,7 +38,7 @@ class Receiver {
 
   /// With the port that the system chose for port 0.
   [[nodiscard]] const std::string& address() const;
-  /// Accepts no more calls, and returns when those that are open have been answered.
+  /// Accepts no more calls, and returns when those in flight have completed.
   void Stop();
 
  private:

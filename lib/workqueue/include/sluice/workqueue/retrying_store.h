@@ -41,8 +41,7 @@ class RetryingStore : public ObjectStore {
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;
   StatusOr<Object> Create(const std::string& name, const Metadata& metadata) override;
-  /// As many at once as the store below takes. Without an answer for one object, those after it are
-  /// not sent.
+  /// Up to calls_max at once. If one object gets no response, the later ones are not sent.
   std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects) override;
   StatusOr<Object> Copy(const CopyRequest& request) override;
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,

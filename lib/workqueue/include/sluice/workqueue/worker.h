@@ -8,9 +8,9 @@
 //   ...                   // until SIGTERM
 //   (*worker)->Drain();
 //
-// Run::stop and Run::lost are requested when nobody waits for the answer any more: the dispatcher
-// has lost the key, or given up, or its connection ended. The key may run elsewhere soon, so the
-// handler must end. An exception that leaves the handler is a failure.
+// Run::stop and Run::lost are requested when the call is cancelled: the dispatcher has lost the key
+// or timed out, or its connection closed. The key may run elsewhere soon, so the handler must end.
+// An exception that leaves the handler is a failure.
 //
 // The address also has gRPC health checks, and `/healthz` over HTTP.
 //
@@ -31,22 +31,22 @@ namespace sluice::workqueue {
 struct WorkerOptions {
   ListenOptions listen;
   std::size_t concurrency = 16;  // runs at the same time; others wait
-  /// How long Drain waits for handlers before it answers in their place.
+  /// How long Drain waits for handlers before it responds in their place.
   Duration drain_limit = absl::Seconds(3);
 };
 
 class Worker {
  public:
   static StatusOr<std::unique_ptr<Worker>> Start(Handler handler, const WorkerOptions& options);
-  /// Waits for handlers that go on after Drain.
+  /// Waits for handlers that are still running after Drain.
   ~Worker();
 
   /// With the port that the system chose for port 0.
   [[nodiscard]] const std::string& address() const;
 
-  /// Ends the work without the loss of an attempt: tells the handlers to stop, and returns when all
-  /// calls have an answer. Keys whose handler failed meanwhile, goes on, or had not begun run again
-  /// after 15 to 45 seconds. Idempotent.
+  /// Shuts down without costing any key an attempt: tells the handlers to stop, and returns when
+  /// all calls have a response. Keys whose handler failed meanwhile, is still running, or had not
+  /// started run again after 15 to 45 seconds. Idempotent.
   void Drain();
 
  private:

@@ -4,12 +4,12 @@
 // A handler for dispatchers that runs keys on another machine: it calls Process of a worker (see
 // worker.h), which may be behind a load balancer.
 //
-// What a worker answers is the outcome. Otherwise:
+// The worker's response is the outcome. Without one:
 //
 // - No worker can be reached: the key waits here until one can, since it has not run yet; after
 //   `unreachable_max` the run has failed.
-// - The connection ends during the run: the worker may still be at it, so the outcome is unknown.
-// - The run must stop: the call goes on for `grace`, and is cancelled then; at once if the key is
+// - The connection closes during the run, which may continue: the outcome is unknown.
+// - The run must stop: the call is cancelled after `grace`, or immediately if the key is
 //   lost. The worker tells its handler.
 //
 // Threading: any thread; Process blocks. Ownership: the client outlives its runs.
@@ -31,7 +31,7 @@ struct WorkerClientOptions {
   std::string audience;                         // of the ID tokens; empty: the URL
   bool has_id_tokens = true;                    // over https
   std::string tls_root_file;                    // trusted certificates, PEM; empty: the system's
-  Duration timeout = absl::InfiniteDuration();  // of one run, which has failed then
+  Duration timeout = absl::InfiniteDuration();  // a run that takes longer has failed
   Duration grace = absl::Seconds(5);
   Duration unreachable_max = absl::Minutes(1);
   /// The store's time, from which the delays of next keys are counted. Unset: the system's.

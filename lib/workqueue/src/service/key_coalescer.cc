@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "service/key_gatherer.h"
+#include "service/key_coalescer.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace sluice::workqueue {
 
-EnqueueOptions Together(const EnqueueOptions& a, const EnqueueOptions& b) {
+EnqueueOptions Coalesce(const EnqueueOptions& a, const EnqueueOptions& b) {
   EnqueueOptions both{.priority = std::max(a.priority, b.priority)};
   if (a.not_before && b.not_before) both.not_before = std::min(*a.not_before, *b.not_before);
   return both;
 }
 
-void KeyGatherer::Enqueue(const std::string& key, const EnqueueOptions& options, Done done) {
+void KeyCoalescer::Enqueue(const std::string& key, const EnqueueOptions& options, Done done) {
   {
     const env::MutexLock lock(mutex_);
     if (requests_ < kRequestsMax) {
       ++requests_;
       const auto [found, is_new] = entries_.try_emplace(key);
       Entry& entry = found->second;
-      entry.options = entry.waiting.empty() ? options : Together(entry.options, options);
+      entry.options = entry.waiting.empty() ? options : Coalesce(entry.options, options);
       entry.waiting.push_back(std::move(done));
       if (is_new) pool_.Post([this, key] { Write(key); });
       return;
     }
   }
-  done(ResourceExhausted("{} requests wait for the store", kRequestsMax));
+  done(
+      ResourceExhausted("{} requests are waiting for the store, which is the limit", kRequestsMax));
 }
 
-void KeyGatherer::Write(const std::string& key) {
+void KeyCoalescer::Write(const std::string& key) {
   Entry taken;
   {
     const env::MutexLock lock(mutex_);

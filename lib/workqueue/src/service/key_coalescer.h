@@ -4,10 +4,12 @@
 // Queues keys for many callers. Requests for a key that was written just before wait for a moment,
 // and are then one write: Cloud Storage takes one change of an object a second.
 //
-// A request never joins a write that is under way: the key may run before the request came.
+// A request never joins a write that is in flight: the key might then run before the request
+// arrived.
 //
-// Threading: any thread; callbacks run on the given threads.
-// Ownership: queue and threads outlive it. Each request is answered before the threads have ended.
+// Threading: any thread; callbacks run on the pool.
+// Ownership: queue and pool outlive it. A pool with Leftovers::kRun completes each request before
+// it stops.
 // Failure: RESOURCE_EXHAUSTED at once while too many requests wait; otherwise that of the queue.
 
 #include <cstddef>
@@ -22,13 +24,13 @@
 
 namespace sluice::workqueue {
 
-class KeyGatherer {
+class KeyCoalescer {
  public:
   using Done = std::function<void(const Status&)>;
 
   /// `interval`: from one write of a key to the next; zero: only requests that come during a write
-  /// are gathered.
-  KeyGatherer(WorkQueue* queue, env::ThreadPool* pool, Duration interval)
+  /// are coalesced.
+  KeyCoalescer(WorkQueue* queue, env::ThreadPool* pool, Duration interval)
       : queue_(*queue), pool_(*pool), interval_(interval) {}
 
   void Enqueue(const std::string& key, const EnqueueOptions& options, Done done);
@@ -36,9 +38,9 @@ class KeyGatherer {
  private:
   static constexpr std::size_t kRequestsMax = 20'000;
 
-  /// A key whose next write is planned, or under way.
+  /// A key whose next write is scheduled or in flight.
   struct Entry {
-    EnqueueOptions options;  // what all that wait ask for
+    EnqueueOptions options;  // of all waiting requests
     std::vector<Done> waiting;
   };
 
@@ -53,6 +55,6 @@ class KeyGatherer {
 };
 
 /// One request that has the effect of both: the larger priority, and the earlier time.
-[[nodiscard]] EnqueueOptions Together(const EnqueueOptions& a, const EnqueueOptions& b);
+[[nodiscard]] EnqueueOptions Coalesce(const EnqueueOptions& a, const EnqueueOptions& b);
 
 }  // namespace sluice::workqueue
