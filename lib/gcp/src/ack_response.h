@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The service's answer to a request with acknowledgement ids. With exactly-once delivery it names
+// The service's response to a request with acknowledgement ids. With exactly-once delivery it names
 // the ids that failed.
 //
 // Threading: values.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Messages that have arrived and were not taken, in their order. Who takes all at once gets them
-// without a copy.
+// Messages that have arrived and were not taken, in their order. Taking all at once does not copy
+// them.
 //
 // Threading: requires the lock of the caller.
 
@@ -18,7 +18,7 @@ namespace sluice::gcp {
 
 class Inbox {
  public:
-  /// Makes room for so many more.
+  /// Makes room for `count` more.
   void Reserve(std::size_t count) { messages_.reserve(messages_.size() + count); }
   void Add(Delivery delivery) { messages_.push_back(std::move(delivery)); }
 

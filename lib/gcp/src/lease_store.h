@@ -60,7 +60,7 @@ struct Lease {
     bool is_expired = false;     // lost, past `ends_at`, or behind such a message of its key
     bool is_suspending = false;  // has suspended its ordering key
     bool has_deadline = false;   // kDelayed: the service has accepted the long deadline
-    bool is_under_way = false;   // kDelayed: a request for that is in flight
+    bool is_in_flight = false;   // kDelayed: a request for that is in flight
   };
 
   std::uint64_t id = 0;  // 0: not used

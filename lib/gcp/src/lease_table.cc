@@ -21,9 +21,9 @@ constexpr Duration kDelayStep = absl::Seconds(10);
 
 constexpr Duration kReturnRetry = absl::Milliseconds(500);
 
-// So many requests acknowledge messages without ordering keys at the same time...
+// Up to this many concurrent requests acknowledge messages without ordering keys...
 constexpr int kAckRequestsMax = 10;
-// ...if so many messages wait for each that follows the first.
+// ...but each after the first needs this many waiting messages.
 constexpr std::size_t kManyAcks = 250;
 
 using env::After;
@@ -174,7 +174,7 @@ void LeaseTable::EndDelays(When now) {
     Lease* const lease = leases_.Find(delays_.begin()->second);
     delays_.erase(delays_.begin());
     // The service might get both requests in the wrong order. OnDelayed returns it.
-    if (!lease->progress.is_under_way) ReturnNow(lease);
+    if (!lease->progress.is_in_flight) ReturnNow(lease);
   }
 }
 
@@ -206,21 +206,21 @@ void LeaseTable::BeginStream() {
 std::optional<LeaseTable::Call> LeaseTable::NextCall(When now) {
   EndDelays(now);
   FindExpired(now);  // first: without exactly-once delivery, extending an expired lease succeeds
-  if (now >= retry_at_) RepeatAcknowledgements();
+  if (now >= retry_at_) RetryAcknowledgements();
   for (const bool has_keys : {true, false}) {
     AckQueue& queue = QueueOf(has_keys);
     if (now < acknowledge_at_ || !IsReady(queue)) continue;
-    ++queue.under_way;
+    ++queue.in_flight;
     Call call = Take(Kind::kAcknowledge, &queue.waiting, now);
     call.has_keys = has_keys;
     return call;
   }
   if (AreReturnsReady() && now >= return_at_) return Take(Kind::kReturn, &to_return_, now);
-  if (!IsUnderWay(Kind::kExtend) && now >= extend_at_) {
+  if (!IsInFlight(Kind::kExtend) && now >= extend_at_) {
     if (std::optional<Call> call = Extend(now)) return call;
   }
   // An extension that arrives after a longer deadline would shorten it.
-  if (!IsUnderWay(Kind::kDelay) && !IsUnderWay(Kind::kExtend) && now >= delay_at_) {
+  if (!IsInFlight(Kind::kDelay) && !IsInFlight(Kind::kExtend) && now >= delay_at_) {
     return TakeDelayed(now);
   }
   return std::nullopt;
@@ -228,16 +228,16 @@ std::optional<LeaseTable::Call> LeaseTable::NextCall(When now) {
 
 bool LeaseTable::IsReady(const AckQueue& queue) const {
   if (queue.waiting.empty()) return false;
-  if (queue.under_way == 0) return true;
-  return &queue == &without_keys_ && queue.under_way < kAckRequestsMax &&
+  if (queue.in_flight == 0) return true;
+  return &queue == &without_keys_ && queue.in_flight < kAckRequestsMax &&
          queue.waiting.size() >= kManyAcks;
 }
 
 bool LeaseTable::AreReturnsReady() const {
-  return !to_return_.empty() && !IsUnderWay(Kind::kReturn) && !are_returns_deferred_;
+  return !to_return_.empty() && !IsInFlight(Kind::kReturn) && !are_returns_deferred_;
 }
 
-void LeaseTable::RepeatAcknowledgements() {
+void LeaseTable::RetryAcknowledgements() {
   for (auto at = retries_.rbegin(); at != retries_.rend(); ++at) {
     const Id id = *at;
     QueueOf(!leases_.Find(id)->key.empty()).waiting.push_front(id);
@@ -249,10 +249,10 @@ LeaseTable::When LeaseTable::next_time() const {
   if (has_expiry_) return When::min();
   When next = expire_at_;
   if (AreReturnsReady()) next = std::min(next, return_at_);
-  if (!IsUnderWay(Kind::kExtend)) next = std::min(next, extend_at_);
+  if (!IsInFlight(Kind::kExtend)) next = std::min(next, extend_at_);
   if (!retries_.empty()) next = std::min(next, retry_at_);
   if (IsReady(with_keys_) || IsReady(without_keys_)) next = std::min(next, acknowledge_at_);
-  if (!IsUnderWay(Kind::kDelay) && !IsUnderWay(Kind::kExtend) && !to_delay_.empty()) {
+  if (!IsInFlight(Kind::kDelay) && !IsInFlight(Kind::kExtend) && !to_delay_.empty()) {
     next = std::min(next, delay_at_);
   }
   if (!delays_.empty()) next = std::min(next, delays_.begin()->first);
@@ -276,7 +276,7 @@ LeaseTable::Call LeaseTable::Take(Kind kind, std::deque<Id>* from, When now) {
     call.leases.push_back(from->front());
     from->pop_front();
   }
-  under_way_[static_cast<int>(kind)] = true;
+  in_flight_[static_cast<int>(kind)] = true;
   return call;
 }
 
@@ -297,12 +297,12 @@ std::optional<LeaseTable::Call> LeaseTable::TakeDelayed(When now) {
       continue;
     }
     if (!call.ack_ids.Add(lease->ack_id)) break;
-    lease->progress.is_under_way = true;
+    lease->progress.is_in_flight = true;
     call.leases.push_back(*at);
     at = to_delay_.erase(at);
   }
   if (call.leases.empty()) return std::nullopt;
-  under_way_[static_cast<int>(Kind::kDelay)] = true;
+  in_flight_[static_cast<int>(Kind::kDelay)] = true;
   return call;
 }
 
@@ -332,7 +332,7 @@ std::optional<LeaseTable::Call> LeaseTable::Extend(When now) {
   });
   std::optional<Call> call;
   if (!due.empty()) call = Take(Kind::kExtend, &due, now);
-  // With some due, checks again immediately for the rest. First extensions are gathered.
+  // With some due, checks again immediately for the rest. First extensions are batched.
   if (due.empty()) extend_at_ = std::max(next, After(now, kConfirmAfter / 4));
   return call;
 }
@@ -343,54 +343,55 @@ bool LeaseTable::IsHeldTooLong(const Lease& lease, When now) const {
 
 void LeaseTable::OnResponse(const Call& call, const Status& status, When now,
                             PendingCallbacks* callbacks) {
-  under_way_[static_cast<int>(call.kind)] = false;
-  if (call.kind == Kind::kAcknowledge) --QueueOf(call.has_keys).under_way;
-  const AckResponse answer(status);
+  in_flight_[static_cast<int>(call.kind)] = false;
+  if (call.kind == Kind::kAcknowledge) --QueueOf(call.has_keys).in_flight;
+  const AckResponse response(status);
   for (std::size_t i = 0; i < call.leases.size(); ++i) {
     Lease* const lease = leases_.Find(call.leases[i]);
     if (lease == nullptr) continue;
-    LeaseResult result{.lease = lease, .result = answer.Of(call.ack_ids[i]), .has_newer_id = false};
+    LeaseResult result{
+        .lease = lease, .result = response.Of(call.ack_ids[i]), .has_newer_id = false};
     // A message that the service has forgotten needs no id: this saves reading it.
     if (call.kind != Kind::kAcknowledge || result.result != AckResult::kDone) {
       result.has_newer_id = lease->ack_id != call.ack_ids[i];
     }
     switch (call.kind) {
       case Kind::kAcknowledge:
-        OnAcknowledged(result, answer, now, callbacks);
+        OnAcknowledged(result, response, now, callbacks);
         break;
       case Kind::kReturn:
-        OnReturned(result, answer, now, callbacks);
+        OnReturned(result, response, now, callbacks);
         break;
       case Kind::kExtend:
         OnExtended(result, call, now);
         break;
       case Kind::kDelay:
-        OnDelayed(result, call, answer, now, callbacks);
+        OnDelayed(result, call, response, now, callbacks);
         break;
     }
   }
-  if (call.kind == Kind::kAcknowledge) PlanRetries(answer, now);
+  if (call.kind == Kind::kAcknowledge) ScheduleRetries(response, now);
   if (return_at_ > now) std::ranges::sort(to_return_);  // retries go before later messages
 }
 
-void LeaseTable::OnAcknowledged(const LeaseResult& result, const AckResponse& answer, When now,
+void LeaseTable::OnAcknowledged(const LeaseResult& result, const AckResponse& response, When now,
                                 PendingCallbacks* callbacks) {
   Lease* const lease = result.lease;
-  if ((result.result == AckResult::kNever && answer.is_about_ids() && result.has_newer_id) ||
+  if ((result.result == AckResult::kNever && response.is_about_ids() && result.has_newer_id) ||
       (result.result == AckResult::kLater && now < lease->progress.ends_at)) {
     retries_.push_back(lease->id);
     return;
   }
   if (result.result != AckResult::kDone && options_.tracks_expiry) MarkExpired(lease);
-  Settle(lease, answer.StatusOf(result.result), callbacks);
+  Settle(lease, response.StatusOf(result.result), callbacks);
   Remove(lease);
 }
 
-void LeaseTable::PlanRetries(const AckResponse& answer, When now) {
-  if (!answer.has_failed()) backoff_.Reset();
-  if (!answer.has_failed() && retries_.empty()) return;
+void LeaseTable::ScheduleRetries(const AckResponse& response, When now) {
+  if (!response.has_failed()) backoff_.Reset();
+  if (!response.has_failed() && retries_.empty()) return;
   retry_at_ = After(now, backoff_.Next(*random_));
-  if (answer.has_failed()) {
+  if (response.has_failed()) {
     acknowledge_at_ = retry_at_;
   } else {
     backoff_.Reset();  // only single ids have failed
@@ -399,7 +400,7 @@ void LeaseTable::PlanRetries(const AckResponse& answer, When now) {
 
 // After a failed return the lease expires by itself. That would let the messages behind a
 // suspending one expire first, so its return is retried.
-void LeaseTable::OnReturned(const LeaseResult& result, const AckResponse& answer, When now,
+void LeaseTable::OnReturned(const LeaseResult& result, const AckResponse& response, When now,
                             PendingCallbacks* callbacks) {
   Lease* const lease = result.lease;
   if (lease->progress.is_suspending && result.result == AckResult::kLater &&
@@ -408,7 +409,7 @@ void LeaseTable::OnReturned(const LeaseResult& result, const AckResponse& answer
     return_at_ = After(now, kReturnRetry);
     return;
   }
-  Settle(lease, answer.StatusOf(result.result), callbacks);
+  Settle(lease, response.StatusOf(result.result), callbacks);
   Remove(lease);
 }
 
@@ -430,17 +431,17 @@ void LeaseTable::OnExtended(const LeaseResult& result, const Call& call, When no
   extend_at_ = extend_at_ <= now ? retry_at : std::min(extend_at_, retry_at);
 }
 
-void LeaseTable::OnDelayed(const LeaseResult& result, const Call& call, const AckResponse& answer,
+void LeaseTable::OnDelayed(const LeaseResult& result, const Call& call, const AckResponse& response,
                            When now, PendingCallbacks* callbacks) {
   Lease* const lease = result.lease;
   Lease::Progress& progress = lease->progress;
-  progress.is_under_way = false;
-  const bool is_repeated = result.result == AckResult::kLater && now < progress.ends_at;
-  if (!result.has_newer_id && is_repeated) {
+  progress.is_in_flight = false;
+  const bool is_retried = result.result == AckResult::kLater && now < progress.ends_at;
+  if (!result.has_newer_id && is_retried) {
     to_delay_.insert(lease->id);
     delay_at_ = After(now, options_.lease / 16);
   } else if (!result.has_newer_id) {  // with a newer id, another request is due
-    Settle(lease, answer.StatusOf(result.result), callbacks);
+    Settle(lease, response.StatusOf(result.result), callbacks);
     progress.has_deadline = result.result == AckResult::kDone;
     if (!progress.has_deadline && progress.is_suspending) {
       progress.is_expired = true;

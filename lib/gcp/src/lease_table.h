@@ -4,8 +4,8 @@
 // The messages that a subscriber holds, and the requests that are due for them: acknowledgements,
 // returns and lease extensions. The table decides what to send; the subscriber sends it.
 //
-// One request of each kind is in flight, and meanwhile others gather for the next one. When many
-// acknowledgements wait, more requests follow, but not for messages with ordering keys, whose
+// One request of each kind is in flight, and meanwhile more ids accumulate for the next one. When
+// many acknowledgements wait, more requests follow, but not for messages with ordering keys, whose
 // acknowledgements must arrive in their order. Requests stay within the limits of Google's service.
 // Transient failures are retried until the lease expires. When a held message is redelivered, its
 // new acknowledgement id replaces the old one.
@@ -151,7 +151,7 @@ class LeaseTable {
   using State = Lease::State;
 
   [[nodiscard]] Lease* FindHeld(Id id);
-  [[nodiscard]] bool IsUnderWay(Kind kind) const { return under_way_[static_cast<int>(kind)]; }
+  [[nodiscard]] bool IsInFlight(Kind kind) const { return in_flight_[static_cast<int>(kind)]; }
   [[nodiscard]] bool IsHeldTooLong(const Lease& lease, When now) const;
   /// Ends the lease if a redelivery of its message is to be handed out. Returns whether it did.
   bool Supersede(Lease* lease, When now);
@@ -189,38 +189,39 @@ class LeaseTable {
   void PutBehind(Lease* lease, SuspendedKey* key);
   /// Ends the suspension that the lease has begun. Returns the messages behind it.
   std::vector<Lease*> ResumeKey(const Lease& first);
-  /// Keeps the messages behind a delayed one from expiring before it, once this table is gone.
+  /// Keeps the messages behind a delayed one from expiring before it, after this table is
+  /// destroyed.
   void DelayBehind(Lease* first);
 
   /// Acknowledgements that are due.
   struct AckQueue {
     std::deque<Id> waiting;
-    int under_way = 0;  // requests
+    int in_flight = 0;  // requests
   };
   AckQueue& QueueOf(bool has_keys) { return has_keys ? with_keys_ : without_keys_; }
-  /// Whether the next request may leave, if it is time.
+  /// Whether the next request may be sent once it is due.
   [[nodiscard]] bool IsReady(const AckQueue& queue) const;
   [[nodiscard]] bool AreReturnsReady() const;
-  void RepeatAcknowledgements();
+  void RetryAcknowledgements();
 
   [[nodiscard]] Call MakeCall(Kind kind, When now) const;
   Call Take(Kind kind, std::deque<Id>* from, When now);
   std::optional<Call> TakeDelayed(When now);
   std::optional<Call> Extend(When now);
 
-  /// The answer for one lease of a call.
+  /// The result for one lease of a call.
   struct LeaseResult {
     Lease* lease = nullptr;
     AckResult result = AckResult::kDone;
     bool has_newer_id = false;  // it was redelivered since the call
   };
-  void OnAcknowledged(const LeaseResult& result, const AckResponse& answer, When now,
+  void OnAcknowledged(const LeaseResult& result, const AckResponse& response, When now,
                       PendingCallbacks* callbacks);
-  void PlanRetries(const AckResponse& answer, When now);
-  void OnReturned(const LeaseResult& result, const AckResponse& answer, When now,
+  void ScheduleRetries(const AckResponse& response, When now);
+  void OnReturned(const LeaseResult& result, const AckResponse& response, When now,
                   PendingCallbacks* callbacks);
   void OnExtended(const LeaseResult& result, const Call& call, When now);
-  void OnDelayed(const LeaseResult& result, const Call& call, const AckResponse& answer, When now,
+  void OnDelayed(const LeaseResult& result, const Call& call, const AckResponse& response, When now,
                  PendingCallbacks* callbacks);
   static void Settle(Lease* lease, const Status& status, PendingCallbacks* callbacks);
 
@@ -242,7 +243,7 @@ class LeaseTable {
   std::vector<Id> to_release_;  // may contain leases that are no longer kReleasing
   std::size_t releasing_ = 0;   // returns of suspending messages without a response
 
-  bool under_way_[4] = {false, false, false, false};  // by Kind
+  bool in_flight_[4] = {false, false, false, false};  // by Kind
   AckQueue without_keys_;
   AckQueue with_keys_;
   When acknowledge_at_;     // earliest time of the next request

@@ -122,8 +122,8 @@ void PullStream::OnEnd(const Status& end) {
   if (is_half_closed_) {
     schedule_.OpenNow(clock_.Now());
   } else if (is_to_warn && !is_stopping_ && settings_->warn) {
-    settings_->warn(fmt::format("{} cannot be read for now, trying again: {}",
-                                settings_->subscription, Message(end)));
+    settings_->warn(
+        fmt::format("{} cannot be read; retrying: {}", settings_->subscription, Message(end)));
   }
   owner_->OnEnd(absl::OkStatus());
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The streaming pull of a subscriber. It is opened again when it ends, and replaced on request.
+// The streaming pull of a subscriber. It is reopened when it ends, and replaced on request.
 //
 // Threading: the thread of the pool's loop; so are the calls of its owner.
 // Ownership: pool, settings and owner outlive it. Must not be destroyed while `is_open`.

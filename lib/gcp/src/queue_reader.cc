@@ -20,12 +20,12 @@ StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duratio
   v2beta3::GetQueueRequest request;
   request.set_name(std::string(queue));
   UnaryClient client(std::shared_ptr<ChannelPool>(std::shared_ptr<void>(), &pool));  // not owned
-  SLUICE_ASSIGN_OR_RETURN(const v2beta3::Queue answer,
+  SLUICE_ASSIGN_OR_RETURN(const v2beta3::Queue response,
                           client.Ask<v2beta3::Queue>(kGetQueue, queue, request, timeout));
   QueueInfo info;
-  if (answer.has_tombstone_ttl()) {
-    info.tombstone_ttl = absl::Seconds(answer.tombstone_ttl().seconds()) +
-                         absl::Nanoseconds(answer.tombstone_ttl().nanos());
+  if (response.has_tombstone_ttl()) {
+    info.tombstone_ttl = absl::Seconds(response.tombstone_ttl().seconds()) +
+                         absl::Nanoseconds(response.tombstone_ttl().nanos());
   }
   return info;
 }

@@ -19,7 +19,7 @@ namespace sluice::gcp {
 
 class RequestHeaders {
  public:
-  /// Above so many, all are forgotten.
+  /// The cache is cleared when it reaches this size.
   static constexpr std::size_t kHeadersMax = 256;
 
   /// `quota_project`: as ChannelPool::quota_project, which outlives this.

@@ -15,7 +15,7 @@ namespace {
 constexpr int kUnauthorized = 401;
 
 /// Waits for the result of a call with a callback. The callback keeps the promise, since this
-/// thread may go on before set_value has returned.
+/// thread may continue before set_value has returned.
 template <typename Result, typename Call>
 StatusOr<Result> Await(const Call& call) {
   const auto promise = std::make_shared<std::promise<StatusOr<Result>>>();
@@ -46,7 +46,7 @@ StatusOr<net::HttpClientResponse> SendIdentified(const IdentifiedClient& client,
   request.headers.push_back({"Authorization", token});
   StatusOr<net::HttpClientResponse> response = SendOnce(client, request);
   if (!response.ok() || response->status != kUnauthorized) return response;
-  // The service may have forgotten a token before its time.
+  // The service may have revoked a token before its expiry.
   identity->Reject(token);
   SLUICE_ASSIGN_OR_RETURN(request.headers.back().value, authorization());
   return SendOnce(client, request);

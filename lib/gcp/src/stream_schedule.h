@@ -4,7 +4,7 @@
 // When a subscriber opens its stream, and when it sends a request without content on it.
 //
 // Services end a stream whose client was silent for a minute, and sometimes one without messages.
-// Neither is a failure: the next stream follows soon, and nobody is warned.
+// Neither is a failure: the next stream follows soon, without a warning.
 //
 // Threading: requires the lock of the caller. Times are arguments and must not decrease.
 
@@ -31,14 +31,14 @@ class StreamSchedule {
 
   void OnOpen(When now) {
     opened_at_ = now;
-    has_answered_ = false;
+    has_response_ = false;
     OnRequest(now);
   }
   void OnRequest(When now) { heartbeat_at_ = env::After(now, heartbeat_); }
-  void OnResponse() { has_answered_ = true; }
+  void OnResponse() { has_response_ = true; }
   /// Returns whether to warn: once for each series of streams that failed.
   [[nodiscard]] bool OnEnd(When now, env::Random& random) {
-    const bool has_worked = has_answered_ || absl::FromChrono(now - opened_at_) >= kWorks;
+    const bool has_worked = has_response_ || absl::FromChrono(now - opened_at_) >= kWorks;
     if (has_worked) {
       failures_ = 0;
       backoff_.Reset();
@@ -62,7 +62,7 @@ class StreamSchedule {
   When open_at_;
   When opened_at_;
   When heartbeat_at_;
-  bool has_answered_ = false;
+  bool has_response_ = false;
   int failures_ = 0;  // consecutive streams that did not work
   env::Backoff backoff_{{.initial = absl::Milliseconds(100), .max = absl::Seconds(10)}};
 };

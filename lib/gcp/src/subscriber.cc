@@ -250,11 +250,12 @@ class Subscriber::Impl final : private PullStream::Owner,
         call.kind == LeaseTable::Kind::kAcknowledge ? kAcknowledge : kModifyAckDeadline;
     auto sent = std::make_unique<LeaseTable::Call>(std::move(call));
     const std::string_view parts[] = {head, sent->ack_ids.encoded()};
-    client_.Send(method, settings_.subscription, parts, kCallTimeout,
-                 [this, sent = std::move(sent)](const Status& status) { Answered(*sent, status); });
+    client_.Send(
+        method, settings_.subscription, parts, kCallTimeout,
+        [this, sent = std::move(sent)](const Status& status) { OnCallDone(*sent, status); });
   }
 
-  void Answered(const LeaseTable::Call& call, const Status& status) {
+  void OnCallDone(const LeaseTable::Call& call, const Status& status) {
     LeaseTable::PendingCallbacks callbacks;
     {
       const env::MutexLock lock(mutex_);

@@ -130,8 +130,8 @@ SubscriberState::When SubscriberState::ReplaceAt() const {
   if (leases_.has_keys_to_release() || flow_.messages != stream_->flow_messages ||
       (is_crowded && wants_more)) {
     // A series of replacements must leave the service time to deliver something.
-    const bool is_patient = was_stream_empty_ && !stream_->has_delivered;
-    return is_patient ? env::After(stream_->opened_at, kStreamWarmUp) : stream_->opened_at;
+    const bool is_warming_up = was_stream_empty_ && !stream_->has_delivered;
+    return is_warming_up ? env::After(stream_->opened_at, kStreamWarmUp) : stream_->opened_at;
   }
   const bool is_starving = leases_.on_stream() >= stream_->limit &&
                            Active() < std::max(flow_.messages_min, MostOf(flow_.messages));

@@ -74,7 +74,8 @@ class SubscriberState {
   [[nodiscard]] bool has_stream() const { return stream_.has_value(); }
   /// The stream is to be half-closed, and read to its end.
   [[nodiscard]] bool is_stream_closing() const { return stream_ && stream_->is_closing; }
-  /// Whether to read on. The messages of earlier streams count towards the limits of the settings.
+  /// Whether to continue reading. The messages of earlier streams count towards the limits of the
+  /// settings.
   [[nodiscard]] bool HasRoom() const;
 
  private:

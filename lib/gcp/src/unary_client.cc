@@ -29,8 +29,8 @@ struct UnaryClient::Request {
   void Send();
 };
 
-// What calls use until they end. Their callbacks run at the end of the loop's round: whoever waits
-// for several calls wakes up once for all that ended in it.
+// What calls use until they end. Their callbacks run at the end of the loop's round: a thread that
+// waits for several calls wakes up once for all that ended in it.
 struct UnaryClient::State final : net::LoopTask {
   explicit State(std::shared_ptr<ChannelPool> used)
       : pool(std::move(used)), headers(&pool->quota_project()) {}
@@ -139,7 +139,7 @@ void UnaryClient::State::Run() {
   for (const auto& call : finished) call->RunCallback();
   const env::MutexLock lock(mutex);
   for (const auto& call : finished) calls.erase(call.get());
-  if (calls.empty()) idle.NotifyAll();  // Close may go on, and the client go
+  if (calls.empty()) idle.NotifyAll();  // Close may return, and the client be destroyed
 }
 
 UnaryClient::UnaryClient(std::shared_ptr<ChannelPool> pool)
@@ -172,7 +172,7 @@ std::shared_ptr<PendingCall> UnaryClient::Ask(const Method& method, std::string_
 Status UnaryClient::AskAndWait(const Method& method, std::string_view resource,
                                const google::protobuf::MessageLite& request, Duration timeout,
                                google::protobuf::MessageLite* response) {
-  // Shared, since this thread may go on before set_value has returned.
+  // Shared, since this thread may continue before set_value has returned.
   const auto ended = std::make_shared<std::promise<Status>>();
   Ask(method, resource, request, timeout, response,
       [ended](Status status) { ended->set_value(std::move(status)); });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Services that answer slowly, half or with garbage, and those whose certificate or clock does not
-// fit: each call ends, and its status names the cause.
+// Services that respond slowly, partially or with garbage, and those whose certificate or clock
+// does not fit: each call ends, and its status names the cause.
 
 #include <gmock/gmock.h>
 #include <google/cloud/tasks/v2/cloudtasks.pb.h>
@@ -29,7 +29,7 @@ using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 constexpr const char* kQueue = "projects/p/locations/l/queues/q";
-constexpr Duration kPatience = absl::Seconds(30);
+constexpr Duration kBadServerTimeout = absl::Seconds(30);
 
 Status CreateTask(UnaryClient& client, Duration timeout) {
   google::cloud::tasks::v2::CreateTaskRequest request;
@@ -45,13 +45,14 @@ std::shared_ptr<ChannelPool> MakePool(int port, const Credentials& credentials =
 }
 
 /// What a task comes to there.
-Status CreateTaskAt(int port, const Credentials& credentials, Duration timeout = kPatience) {
+Status CreateTaskAt(int port, const Credentials& credentials,
+                    Duration timeout = kBadServerTimeout) {
   UnaryClient client(MakePool(port, credentials));
   return CreateTask(client, timeout);
 }
 
 /// The same for a service that serves each connection like this.
-Status CreateTaskAt(const RawServer::Serve& serve, Duration timeout = kPatience) {
+Status CreateTaskAt(const RawServer::Serve& serve, Duration timeout = kBadServerTimeout) {
   const RawServer server(serve);
   return CreateTaskAt(server.port(), {}, timeout);
 }
@@ -61,24 +62,24 @@ void WaitForEnd(RawConnection& connection) {
   }
 }
 
-TEST(BadServer, OneThatNeverAnswersIsLeftAtTheDeadline) {
+TEST(BadServer, OneThatNeverRespondsTimesOut) {
   const Status unheard = CreateTaskAt(WaitForEnd, absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsDeadlineExceeded(unheard));
   EXPECT_THAT(Message(unheard), AllOf(HasSubstr("127.0.0.1:"), HasSubstr("for a connection")));
 
-  const RawServer answers_once([](RawConnection& connection) {
+  const RawServer responds_once([](RawConnection& connection) {
     connection.Begin();
     connection.Answer(connection.ReadRequest(), "");
     WaitForEnd(connection);
   });
-  UnaryClient client(MakePool(answers_once.port()));
-  EXPECT_EQ(CreateTask(client, kPatience), Status());
-  const Status unanswered = CreateTask(client, absl::Milliseconds(50));
-  EXPECT_TRUE(absl::IsDeadlineExceeded(unanswered));
-  EXPECT_THAT(Message(unanswered), HasSubstr("the server did not answer"));
+  UnaryClient client(MakePool(responds_once.port()));
+  EXPECT_EQ(CreateTask(client, kBadServerTimeout), Status());
+  const Status timed_out = CreateTask(client, absl::Milliseconds(50));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(timed_out));
+  EXPECT_THAT(Message(timed_out), HasSubstr("the server did not answer"));
 }
 
-TEST(BadServer, HalfAnAnswerIsNone) {
+TEST(BadServer, APartialResponseIsAnError) {
   const Status status = CreateTaskAt([](RawConnection& connection) {
     connection.Begin();
     const std::int32_t stream = connection.ReadRequest();

@@ -31,18 +31,18 @@ std::string MakeFolder() {
   return path;
 }
 
-std::string TokenAnswer(const std::string& token) {
+std::string TokenResponse(const std::string& token) {
   return HttpAnswer(200, fmt::format(R"({{"access_token": "{}", "expires_in": 3600}})", token));
 }
 
 /// The metadata server, OAuth, the Security Token Service and the IAM Credentials API.
-std::string AnswerOf(const std::string& request) {
+std::string ResponseTo(const std::string& request) {
   const std::string path = request.substr(request.find(' ') + 1);
-  if (path.starts_with("/computeMetadata/")) return TokenAnswer("of-machine");
-  if (path.starts_with("/oauth")) return TokenAnswer("of-user");
+  if (path.starts_with("/computeMetadata/")) return TokenResponse("of-machine");
+  if (path.starts_with("/oauth")) return TokenResponse("of-user");
   if (path.starts_with("/identity")) return HttpAnswer(200, "subject");
   if (path.starts_with("/sts")) {
-    return TokenAnswer("for-" + request.substr(request.rfind('=') + 1, 7));
+    return TokenResponse("for-" + request.substr(request.rfind('=') + 1, 7));
   }
   const std::string bearer = "\r\nAuthorization: Bearer ";
   const std::size_t source = request.find(bearer);
@@ -59,7 +59,7 @@ std::string AnswerOf(const std::string& request) {
 /// In the new process, where only system calls are allowed.
 [[noreturn]] void Execute(int program, const char* root, int output, char* const* arguments,
                           char* const* variables) {
-  // Whoever is not root may be it in a namespace of its own.
+  // An unprivileged user can be root in a user namespace.
   const bool is_in_root = *root == '\0' || ::chroot(root) == 0 ||
                           (::unshare(CLONE_NEWUSER) == 0 && ::chroot(root) == 0);
   if (!is_in_root || ::chdir("/") != 0) ::_exit(kNotPermitted);
@@ -90,7 +90,7 @@ class ClientProcessTest::Method final : public net::GrpcMethod {
   };
 };
 
-ClientProcessTest::ClientProcessTest() : tokens_(AnswerOf), folder_(MakeFolder()) {
+ClientProcessTest::ClientProcessTest() : tokens_(ResponseTo), folder_(MakeFolder()) {
   // Nothing of this machine is found, and no other metadata server is asked.
   variables_ = {{"HOME", folder_},
                 {"GCE_METADATA_HOST", fmt::format("127.0.0.1:{}", tokens_.port())},

@@ -47,7 +47,7 @@ class ClientProcessTest : public ::testing::Test {
   /// The same with this folder as its root. Skips the test where that is not permitted.
   Outcome RunIn(const std::string& root, const std::vector<std::string>& arguments);
 
-  /// A file in a folder that goes with the test. Returns its path.
+  /// A file in a folder that is removed after the test. Returns its path.
   std::string Save(const std::string& name, const std::string& content);
   [[nodiscard]] const std::string& folder() const { return folder_; }
 

@@ -22,7 +22,7 @@ std::string MakePrivateKey() {
 }
 
 CredentialsFixture::CredentialsFixture()
-    : endpoint_([this](const std::string&) { return NextAnswer(); }),
+    : endpoint_([this](const std::string&) { return NextResponse(); }),
       loop_(*net::EventLoop::Make()),
       http_(std::make_unique<net::HttpClient>(loop_.get(), &budget_, &connector_)),
       programs_(std::make_unique<ProgramRunner>(loop_.get())),
@@ -41,22 +41,22 @@ void CredentialsFixture::Save(const std::string& path, const std::string& conten
   EXPECT_TRUE(env::WriteFileAtomically(files_, path, content).ok());
 }
 
-void CredentialsFixture::AnswerWith(std::vector<std::string> answers) {
+void CredentialsFixture::RespondWith(std::vector<std::string> responses) {
   const env::MutexLock lock(mutex_);
-  answers_ = std::move(answers);
-  answered_ = 0;
+  responses_ = std::move(responses);
+  served_ = 0;
 }
 
-std::string CredentialsFixture::NextAnswer() {
+std::string CredentialsFixture::NextResponse() {
   const env::MutexLock lock(mutex_);
-  if (answers_.empty()) return HttpAnswer(500, "the test expects no request");
-  return answers_[std::min(answered_++, answers_.size() - 1)];
+  if (responses_.empty()) return HttpAnswer(500, "the test expects no request");
+  return responses_[std::min(served_++, responses_.size() - 1)];
 }
 
 std::string CredentialsFixture::Token(const std::string& token, int seconds) {
-  const nlohmann::json answer = {
+  const nlohmann::json response = {
       {"access_token", token}, {"expires_in", seconds}, {"token_type", "Bearer"}};
-  return HttpAnswer(200, answer.dump());
+  return HttpAnswer(200, response.dump());
 }
 
 StatusOr<std::shared_ptr<GoogleCredentials>> CredentialsFixture::Make(

@@ -38,9 +38,9 @@ class CredentialsFixture : public testing::Test {
 
   /// Saves a file, with its folders.
   void Save(const std::string& path, const std::string& content);
-  /// The endpoint's next answers, the last of them for good.
-  void AnswerWith(std::vector<std::string> answers);
-  /// What an endpoint of OAuth answers.
+  /// The endpoint's next responses; the last one is used for all further requests.
+  void RespondWith(std::vector<std::string> responses);
+  /// The response of an OAuth endpoint.
   [[nodiscard]] static std::string Token(const std::string& token, int seconds = 3600);
 
   StatusOr<std::shared_ptr<GoogleCredentials>> Make(const Credentials& credentials);
@@ -59,11 +59,11 @@ class CredentialsFixture : public testing::Test {
   const std::unique_ptr<net::EventLoop> loop_;
 
  private:
-  std::string NextAnswer();
+  std::string NextResponse();
 
   env::Mutex mutex_;
-  std::vector<std::string> answers_ ABSL_GUARDED_BY(mutex_);
-  std::size_t answered_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::vector<std::string> responses_ ABSL_GUARDED_BY(mutex_);
+  std::size_t served_ ABSL_GUARDED_BY(mutex_) = 0;
 
   net::MemoryBudget budget_{std::size_t{1} << 24};
   net::testing::LoopbackConnector connector_;

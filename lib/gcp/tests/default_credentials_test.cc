@@ -47,7 +47,7 @@ class DefaultCredentialsTest : public CredentialsFixture {
 };
 
 TEST_F(DefaultCredentialsTest, AreSearchedInTheDocumentedOrder) {
-  AnswerWith({Token("t")});
+  RespondWith({Token("t")});
   Save("/named.json", Login("/named"));
   Save("/home/.config/gcloud/application_default_credentials.json", Login("/gcloud"));
   const std::string host = fmt::format("127.0.0.1:{}", endpoint_.port());
@@ -102,13 +102,13 @@ TEST_F(DefaultCredentialsTest, FilesWorkAsEditorsSaveThem) {
 
 TEST_F(DefaultCredentialsTest, DamagedFilesAreRefusedWithPathAndCauseButNoContent) {
   EXPECT_EQ(Refusal("{\n\"private_key\": \"hidden\n"),
-            "the credentials file /home/credentials.json: it is no valid JSON from line 2 on");
+            "the credentials file /home/credentials.json: invalid JSON at line 2");
   EXPECT_THAT(Refusal("[]"), HasSubstr("no JSON object"));
   EXPECT_THAT(Refusal("{}"), HasSubstr("the field type is missing"));
   EXPECT_THAT(Refusal(R"({"type": "gdch_service_account"})"),
               HasSubstr("credentials of the type gdch_service_account are not supported"));
   EXPECT_THAT(Refusal(R"({"type": "authorized_user", "client_id": "c", "client_secret": 1})"),
-              HasSubstr("the field client_secret is no text"));
+              HasSubstr("the field client_secret is not a string"));
   EXPECT_THAT(Refusal(R"({"type": "service_account", "client_email": "e", "private_key_id": "i",
                           "private_key": "hidden"})"),
               AllOf(HasSubstr("the field private_key: no private key"), Not(HasSubstr("hidden"))));

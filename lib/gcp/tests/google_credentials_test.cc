@@ -29,7 +29,7 @@ using ::testing::HasSubstr;
 using GoogleCredentialsTest = CredentialsFixture;
 
 TEST_F(GoogleCredentialsTest, CallsOfAChannelCarryTheToken) {
-  AnswerWith({Token("of-machine")});
+  RespondWith({Token("of-machine")});
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
   std::vector<std::string> seen;
   RawServer server([&](RawConnection& connection) {
@@ -68,19 +68,19 @@ TEST_F(GoogleCredentialsTest, AReplacedTokenFileCountsWithinAMinute) {
 
 TEST_F(GoogleCredentialsTest, ACallWithoutATokenFailsWithTheCause) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  AnswerWith({net::testing::HttpAnswer(404, "")});
+  RespondWith({net::testing::HttpAnswer(404, "")});
   ChannelClient client(endpoint_.port(),
                        {.credentials = *Make({.kind = Credentials::Kind::kMetadataServer})});
   const Outcome outcome = client.Call("/google.pubsub.v1.Publisher/Publish", "");
   EXPECT_EQ(outcome.status.code, absl::StatusCode::kUnavailable);
   EXPECT_THAT(outcome.status.message,
-              HasSubstr(fmt::format("127.0.0.1:{} answered with status 404", endpoint_.port())));
+              HasSubstr(fmt::format("127.0.0.1:{} responded with status 404", endpoint_.port())));
 }
 
 TEST_F(GoogleCredentialsTest, ATokenThatCannotBeFetchedForAMomentEndsNothing) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  AnswerWith({net::testing::HttpAnswer(503, ""), Token("late", 300),
-              net::testing::HttpAnswer(503, ""), Token("renewed")});
+  RespondWith({net::testing::HttpAnswer(503, ""), Token("late", 300),
+               net::testing::HttpAnswer(503, ""), Token("renewed")});
   net::testing::TestServer server;
   server.Start();
   ChannelClient client(server.port(),
@@ -100,21 +100,21 @@ TEST_F(GoogleCredentialsTest, ATokenThatCannotBeFetchedForAMomentEndsNothing) {
   EXPECT_EQ(endpoint_.requests().size(), 4U);
 }
 
-TEST_F(GoogleCredentialsTest, BadAnswersOfATokenEndpointAreNamed) {
+TEST_F(GoogleCredentialsTest, BadResponsesOfATokenEndpointAreNamed) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  const auto outcome = [this](const std::string& answer, Duration timeout) {
-    AnswerWith({answer});
+  const auto outcome = [this](const std::string& response, Duration timeout) {
+    RespondWith({response});
     ChannelClient client(endpoint_.port(),
                          {.credentials = *Make({.kind = Credentials::Kind::kMetadataServer})});
     return client.Call("/test/Echo", "", timeout).status.message;
   };
-  const Duration patience = absl::Seconds(30);
+  const Duration long_timeout = absl::Seconds(30);
   EXPECT_THAT(outcome("", absl::Milliseconds(50)), HasSubstr("still waiting for an access token"));
-  EXPECT_THAT(outcome("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc", patience),
+  EXPECT_THAT(outcome("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc", long_timeout),
               HasSubstr("closed before the response was complete"));
-  EXPECT_THAT(outcome("SSH-2.0-OpenSSH_9.2\r\n", patience), HasSubstr("no valid HTTP"));
-  EXPECT_THAT(outcome(net::testing::HttpAnswer(200, "<html>"), patience),
-              HasSubstr("answered with no JSON object"));
+  EXPECT_THAT(outcome("SSH-2.0-OpenSSH_9.2\r\n", long_timeout), HasSubstr("no valid HTTP"));
+  EXPECT_THAT(outcome(net::testing::HttpAnswer(200, "<html>"), long_timeout),
+              HasSubstr("is not a JSON object"));
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ class IdTokenTest : public CredentialsFixture {
 
 TEST_F(IdTokenTest, MetadataServerGivesATokenForTheAudience) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  AnswerWith({HttpAnswer(200, IdToken())});
+  RespondWith({HttpAnswer(200, IdToken())});
   const auto credentials =
       Make({.kind = Credentials::Kind::kMetadataServer, .id_token_audience = kAudience});
   ASSERT_TRUE(credentials.ok()) << credentials.status();
@@ -64,7 +64,7 @@ TEST_F(IdTokenTest, MetadataServerGivesATokenForTheAudience) {
 }
 
 TEST_F(IdTokenTest, KeyOfAServiceAccountIsExchangedForAToken) {
-  AnswerWith({HttpAnswer(200, Object("id_token"))});
+  RespondWith({HttpAnswer(200, Object("id_token"))});
   const StatusOr<std::string> header = AuthorizationOf(Key());
   ASSERT_TRUE(header.ok()) << header.status();
   EXPECT_EQ(*header, "Bearer " + IdToken());
@@ -82,7 +82,7 @@ TEST_F(IdTokenTest, KeyOfAServiceAccountIsExchangedForAToken) {
 
 TEST_F(IdTokenTest, ImpersonatedAccountHasATokenOfItsOwn) {
   const std::string account = endpoint_.Url("/v1/projects/-/serviceAccounts/b@example.com");
-  AnswerWith({HttpAnswer(200, Object("token"))});
+  RespondWith({HttpAnswer(200, Object("token"))});
   const StatusOr<std::string> header =
       AuthorizationOf({{"type", "impersonated_service_account"},
                        {"service_account_impersonation_url", account + ":generateAccessToken"},

@@ -57,7 +57,7 @@ class LeaseTableTest : public testing::Test {
   }
   LeaseTable::Call Next() { return table.NextCall(now).value(); }
   bool IsQuiet() { return !table.NextCall(now).has_value(); }
-  void Answer(const LeaseTable::Call& call, const Status& status) {
+  void Respond(const LeaseTable::Call& call, const Status& status) {
     LeaseTable::PendingCallbacks callbacks;
     table.OnResponse(call, status, now, &callbacks);
     for (auto& [settled, outcome] : callbacks) settled(std::move(outcome));
@@ -83,7 +83,7 @@ TEST_F(LeaseTableTest, BatchesAcknowledgementsWhileACallIsInFlight) {
   Acknowledge(c);
   Acknowledge(b);
   EXPECT_TRUE(IsQuiet());
-  Answer(first, Status());
+  Respond(first, Status());
   EXPECT_THAT(Ids(Next()), ElementsAre("ack-c", "ack-b")) << "in the order they were asked for";
   EXPECT_THAT(outcomes, ElementsAre(Status()));
   EXPECT_EQ(table.held().messages, 2);
@@ -98,8 +98,8 @@ TEST_F(LeaseTableTest, ManyAcknowledgementsDoNotWaitForTheFirstResponse) {
   Acknowledge(Add("last"));
   const auto second = Next();
   EXPECT_EQ(second.ack_ids.size(), 250);
-  Answer(second, Status());
-  Answer(first, Status());
+  Respond(second, Status());
+  Respond(first, Status());
   EXPECT_EQ(outcomes.size(), 251);
   EXPECT_TRUE(table.is_empty());
 }
@@ -119,8 +119,8 @@ TEST_F(LeaseTableTest, MessagesWithOrderingKeysAreAcknowledgedInTheirOrder) {
   Acknowledge(Add("without a key"));
   const auto other = Next();
   EXPECT_THAT(Ids(other), ElementsAre("ack-without a key"));
-  Answer(other, Status());
-  Answer(first, Unavailable("down"));
+  Respond(other, Status());
+  Respond(first, Unavailable("down"));
   EXPECT_TRUE(IsQuiet());
   now += 1s;
   const auto again = Next();
@@ -136,12 +136,12 @@ TEST_F(LeaseTableTest, ARedeliveryReplacesTheAckId) {
   const auto call = Next();
   EXPECT_THAT(Ids(call), ElementsAre("newer"));
   EXPECT_EQ(Add("a", "newest"), std::nullopt) << "not before it is settled";
-  Answer(call, FailedIds({{"newer", "PERMANENT_FAILURE_INVALID_ACK_ID"}}));
+  Respond(call, FailedIds({{"newer", "PERMANENT_FAILURE_INVALID_ACK_ID"}}));
   EXPECT_TRUE(outcomes.empty());
   now += 1s;
   const auto again = Next();
   EXPECT_THAT(Ids(again), ElementsAre("newest"));
-  Answer(again, Status());
+  Respond(again, Status());
   EXPECT_THAT(outcomes, ElementsAre(Status()));
   EXPECT_TRUE(Add("a", "after").has_value()) << "settled: it is another delivery";
 }
@@ -155,7 +155,7 @@ TEST_F(LeaseTableTest, ExtendsOnlyLeasesThatAreAboutToExpire) {
     while (auto call = table.NextCall(now)) {
       ASSERT_EQ(call->kind, Kind::kExtend);
       std::ranges::move(Ids(*call), std::back_inserter(extended));
-      Answer(*call, Status());
+      Respond(*call, Status());
     }
   }
   const auto count = std::count(extended.begin(), extended.end(), "ack-early");
@@ -168,13 +168,13 @@ TEST_F(LeaseTableTest, ExtendsOnlyLeasesThatAreAboutToExpire) {
 TEST_F(LeaseTableTest, TheFirstExtensionFollowsSoonUnlessTheMessageIsSettled) {
   Add("held");
   Acknowledge(Add("done"));
-  Answer(Next(), Status());
+  Respond(Next(), Status());
   EXPECT_TRUE(IsQuiet());
   now = table.next_time();
   const auto first = Next();
   EXPECT_EQ(first.kind, Kind::kExtend);
   EXPECT_THAT(Ids(first), ElementsAre("ack-held"));
-  Answer(first, Status());
+  Respond(first, Status());
   now += 2s;
   EXPECT_TRUE(IsQuiet()) << "once for each delivery";
 }
@@ -187,7 +187,7 @@ TEST_F(LeaseTableTest, FailedExtensionsAreRetriedWithBackoff) {
     const auto call = table.NextCall(now);
     if (!call) break;
     ++calls;
-    Answer(*call, Status(absl::StatusCode::kUnavailable, "the service is away"));
+    Respond(*call, Status(absl::StatusCode::kUnavailable, "the service is away"));
   }
   EXPECT_EQ(calls, 1);
   EXPECT_GT(table.next_time(), now);
@@ -209,7 +209,7 @@ TEST_F(LeaseTableTest, RequestsStayWithinTheLimitsOfTheService) {
         EXPECT_EQ(call->kind, kind);
         EXPECT_LE(call->ack_ids.encoded().size() + kRequestBytes, 524'288U);
         counts.push_back(call->ack_ids.size());
-        Answer(*call, Status());
+        Respond(*call, Status());
       }
       return counts;
     };
@@ -239,7 +239,7 @@ TEST_F(LeaseTableTest, AResponseThatNamesEachFailureStaysReadable) {
     const Status failed = FailedIds(all);
     EXPECT_LT(failed.GetPayload(kDetailsPayload)->size() * 4 / 3, 64 * 1024);
     acknowledged += call.ack_ids.size();
-    Answer(call, failed);
+    Respond(call, failed);
   }
   EXPECT_EQ(outcomes.size(), 500);
 }
@@ -282,19 +282,19 @@ TEST_F(LeaseTableTest, RetriesTransientAckFailuresUntilTheLeaseExpires) {
     now += 100ms;
     while (auto call = table.NextCall(now)) {
       if (call->kind == Kind::kAcknowledge) ++calls;
-      Answer(*call, Unavailable("down"));
+      Respond(*call, Unavailable("down"));
     }
   }
   EXPECT_TRUE(absl::IsUnavailable(outcomes[0]));
   EXPECT_GT(calls, 10);
-  EXPECT_LT(calls, 30) << "with pauses that grow";
+  EXPECT_LT(calls, 30) << "with exponential backoff";
   EXPECT_EQ(table.held().messages, 0);
 }
 
 TEST_F(LeaseTableTest, EachIdOfACallHasItsOwnResult) {
   for (const char* name : {"done", "lost", "later"}) Acknowledge(Add(name));
-  Answer(Next(), FailedIds({{"ack-lost", "PERMANENT_FAILURE_INVALID_ACK_ID"},
-                            {"ack-later", "TRANSIENT_FAILURE_UNORDERED_ACK_ID"}}));
+  Respond(Next(), FailedIds({{"ack-lost", "PERMANENT_FAILURE_INVALID_ACK_ID"},
+                             {"ack-later", "TRANSIENT_FAILURE_UNORDERED_ACK_ID"}}));
   ASSERT_EQ(outcomes.size(), 2);
   EXPECT_TRUE(outcomes[0].ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(outcomes[1]));
@@ -308,7 +308,7 @@ TEST_F(LeaseTableTest, EachIdOfACallHasItsOwnResult) {
 TEST_F(LeaseTableTest, AnErrorWithoutIdsAppliesToAllIds) {
   Acknowledge(Add("a"));
   Acknowledge(Add("b"));
-  Answer(Next(), NotFound("no such subscription"));
+  Respond(Next(), NotFound("no such subscription"));
   EXPECT_THAT(outcomes,
               ElementsAre(NotFound("no such subscription"), NotFound("no such subscription")));
 }
@@ -319,7 +319,7 @@ TEST_F(LeaseTableTest, AReturnedMessageCanBeRedeliveredBeforeTheResponse) {
   EXPECT_EQ(call.kind, Kind::kReturn);
   const auto again = Add("a", "again");
   ASSERT_TRUE(again.has_value());
-  Answer(call, Unavailable("")) /* its lease runs out */;
+  Respond(call, Unavailable("")) /* its lease runs out */;
   EXPECT_EQ(table.held().messages, 1);
   Acknowledge(*again);
   EXPECT_THAT(Ids(Next()), ElementsAre("again"));
@@ -343,7 +343,7 @@ TEST_F(LeaseTableTest, AReturnIsConfirmed) {
   Return(Add("a"));
   Return(Add("b"));
   EXPECT_TRUE(outcomes.empty());
-  Answer(Next(), FailedIds({{"ack-b", "PERMANENT_FAILURE_INVALID_ACK_ID"}}));
+  Respond(Next(), FailedIds({{"ack-b", "PERMANENT_FAILURE_INVALID_ACK_ID"}}));
   ASSERT_EQ(outcomes.size(), 2);
   EXPECT_EQ(outcomes[0], Status());
   EXPECT_TRUE(absl::IsFailedPrecondition(outcomes[1]));
@@ -358,12 +358,12 @@ TEST_F(LeaseTableTest, ADelayedMessageIsNotHeldAndReturnsAfterItsDelay) {
   const auto delay = Next();
   EXPECT_EQ(delay.kind, Kind::kDelay);
   EXPECT_EQ(delay.deadline, absl::Seconds(10)) << "beyond the delay";
-  Answer(delay, Status());
+  Respond(delay, Status());
   EXPECT_THAT(outcomes, ElementsAre(Status())) << "the service has it";
   now += 1499ms;
   for (auto call = table.NextCall(now); call; call = table.NextCall(now)) {
     EXPECT_EQ(call->kind, Kind::kExtend);
-    Answer(*call, Status());
+    Respond(*call, Status());
   }
   EXPECT_LE(table.next_time(), now + 1ms);
   now += 1ms;
@@ -371,7 +371,7 @@ TEST_F(LeaseTableTest, ADelayedMessageIsNotHeldAndReturnsAfterItsDelay) {
   EXPECT_EQ(call.kind, Kind::kReturn);
   EXPECT_THAT(Ids(call), ElementsAre("ack-a"));
   EXPECT_TRUE(Add("a", "again").has_value());
-  Answer(call, Status());
+  Respond(call, Status());
   EXPECT_EQ(outcomes.size(), 1);
   EXPECT_EQ(table.delayed_on_stream().messages, 0);
 }
@@ -388,7 +388,7 @@ TEST_F(LeaseTableTest, ALongDelayIsKeptByDeadlinesThatTheServiceAccepts) {
       ASSERT_LE(call->deadline, absl::Seconds(600));
       deadline = env::After(now, call->deadline);
       ++calls;
-      Answer(*call, Status());
+      Respond(*call, Status());
     }
   }
   EXPECT_LE(calls, 8);
@@ -402,7 +402,7 @@ TEST_F(LeaseTableTest, EqualDelaysShareARequest) {
   Return(Add("c"), absl::Seconds(5));
   const auto first = Next();
   EXPECT_THAT(Ids(first), ElementsAre("ack-a", "ack-c"));
-  Answer(first, Status());
+  Respond(first, Status());
   const auto second = Next();
   EXPECT_THAT(Ids(second), ElementsAre("ack-b"));
   EXPECT_EQ(second.deadline, absl::Seconds(110));
@@ -410,7 +410,7 @@ TEST_F(LeaseTableTest, EqualDelaysShareARequest) {
 
 TEST_F(LeaseTableTest, ADelayedMessageThatComesEarlyIsDelayedAgain) {
   Return(Add("a"), absl::Seconds(30));
-  Answer(Next(), Status());
+  Respond(Next(), Status());
   now += 10s;
   EXPECT_EQ(Add("a", "early"), std::nullopt);
   const auto again = Next();
@@ -424,7 +424,7 @@ TEST_F(LeaseTableTest, ADelayThatEndsDuringItsRequestIsReturnedAfterIt) {
   const auto delay = Next();
   now += 2ms;
   EXPECT_TRUE(IsQuiet()) << "the service could get both in the wrong order";
-  Answer(delay, Status());
+  Respond(delay, Status());
   EXPECT_EQ(Next().kind, Kind::kReturn);
 }
 
@@ -432,10 +432,10 @@ TEST_F(LeaseTableTest, AMessageIsReturnedOnceWhenItsDelayEndsWithTheResponse) {
   Return(Add("a"), absl::Milliseconds(1));
   const auto delay = Next();
   now += 2ms;
-  Answer(delay, Status());
+  Respond(delay, Status());
   const auto returned = Next();
   EXPECT_THAT(Ids(returned), ElementsAre("ack-a"));
-  Answer(returned, Status());
+  Respond(returned, Status());
   EXPECT_TRUE(table.is_empty());
   EXPECT_TRUE(IsQuiet());
 }
@@ -445,7 +445,7 @@ TEST_F(LeaseTableTest, AFailedDelayIsTriedUntilTheLeaseExpires) {
   while (outcomes.empty()) {
     while (auto call = table.NextCall(now)) {
       EXPECT_EQ(call->kind, Kind::kDelay);
-      Answer(*call, Unavailable("down"));
+      Respond(*call, Unavailable("down"));
     }
     now += 1s;
   }
@@ -470,7 +470,7 @@ TEST_F(LeaseTableTest, AtTheEndDelayedMessagesKeepTheirDelay) {
   const auto call = Next();
   EXPECT_EQ(call.kind, Kind::kDelay);
   EXPECT_FALSE(table.is_empty()) << "the service does not have it yet";
-  Answer(call, Status());
+  Respond(call, Status());
   EXPECT_TRUE(table.is_empty());
   EXPECT_TRUE(IsQuiet());
 }
@@ -485,14 +485,14 @@ TEST_F(LeaseTableTest, DelayedMessagesOfEarlierStreamsDoNotCount) {
 }
 
 TEST_F(LeaseTableTest, AFailureAfterASuccessWaitsAsLongAsTheFirst) {
-  // The pauses vary by a fifth around 100 ms, 160 ms and more.
+  // The delays vary by a fifth around 100 ms, 160 ms and more.
   const auto wait_after_failure = [this] {
     EXPECT_TRUE(IsQuiet());
     Acknowledge(Add(std::to_string(++names)));
-    Answer(Next(), Unavailable("down"));
+    Respond(Next(), Unavailable("down"));
     const auto wait = table.next_time() - now;
     now = table.next_time();
-    while (auto call = table.NextCall(now)) Answer(*call, Status());
+    while (auto call = table.NextCall(now)) Respond(*call, Status());
     return wait;
   };
   for (int i = 0; i < 5; ++i) EXPECT_LE(wait_after_failure(), 120ms);

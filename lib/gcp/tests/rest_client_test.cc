@@ -21,7 +21,8 @@ namespace {
 
 using ::testing::HasSubstr;
 
-/// Answers with the given statuses in turn, the last one for good, and keeps the tokens it saw.
+/// Responds with the given statuses in turn, then always with the last, and keeps the tokens it
+/// saw.
 class Service final : public net::HttpHandler {
  public:
   explicit Service(std::vector<int> statuses) : statuses_(std::move(statuses)) {}

@@ -20,28 +20,28 @@ class StreamScheduleTest : public testing::Test {
     now += lasts;
     return schedule.OnEnd(now, random);
   }
-  [[nodiscard]] env::MonotonicTime::duration pause() const { return schedule.open_at() - now; }
+  [[nodiscard]] env::MonotonicTime::duration backoff() const { return schedule.open_at() - now; }
 
   env::SystemRandom random;
   env::MonotonicTime now{1h};
   StreamSchedule schedule{now, absl::Seconds(30)};
 };
 
-TEST_F(StreamScheduleTest, AStreamThatEndsForSilenceIsNoFailure) {
+TEST_F(StreamScheduleTest, AStreamThatEndsForSilenceIsNotAFailure) {
   for (int i = 0; i < 20; ++i) {
     EXPECT_FALSE(RunStream(60s));
-    EXPECT_LT(pause(), 200ms);
+    EXPECT_LT(backoff(), 200ms);
   }
 }
 
-TEST_F(StreamScheduleTest, FailuresAreReportedOnceAndTheirPausesGrow) {
+TEST_F(StreamScheduleTest, FailuresAreReportedOnceAndTheBackoffGrows) {
   int warnings = 0;
   for (int i = 0; i < 20; ++i) warnings += RunStream(1s) ? 1 : 0;
   EXPECT_EQ(warnings, 1);
-  EXPECT_GT(pause(), 5s);
-  EXPECT_LE(pause(), 12s);
+  EXPECT_GT(backoff(), 5s);
+  EXPECT_LE(backoff(), 12s);
   EXPECT_FALSE(RunStream(1s, true));
-  EXPECT_LT(pause(), 200ms) << "after a stream with messages";
+  EXPECT_LT(backoff(), 200ms) << "after a stream with messages";
 }
 
 TEST_F(StreamScheduleTest, ARequestIsDueAfterSilence) {

@@ -29,7 +29,7 @@ class StrictService {
     int messages = 0;
     int silent_streams = 0;  ///< So many streams end in silence before one gets messages.
     Duration silence_max = absl::Seconds(60);
-    int held_tasks = 0;  ///< Calls of CreateTask are answered when there are so many.
+    int held_tasks = 0;  ///< Calls of CreateTask complete when this many are in flight.
   };
   struct Seen {
     int silent_ends = 0;   // streams that were ended for silence

@@ -24,7 +24,7 @@ using ::testing::IsEmpty;
 
 constexpr const char* kSubscription = "projects/p/subscriptions/s";
 constexpr const char* kStrictQueue = "projects/p/locations/l/queues/q";
-constexpr Duration kStrictPatience = absl::Seconds(60);
+constexpr Duration kStrictTimeout = absl::Seconds(60);
 
 TEST(StrictService, ThousandsOfMessagesAreSettledInRequestsThatFit) {
   constexpr int kHalf = 3000;
@@ -32,14 +32,14 @@ TEST(StrictService, ThousandsOfMessagesAreSettledInRequestsThatFit) {
   Subscriber subscriber(service.MakePool(), {.subscription = kSubscription, .messages_max = kHalf});
   std::atomic<int> failures = 0;
   for (int i = 0; i < 2 * kHalf; ++i) {
-    const auto delivery = subscriber.Next(kStrictPatience);
+    const auto delivery = subscriber.Next(kStrictTimeout);
     ASSERT_TRUE(delivery.ok() && delivery->has_value()) << delivery.status();
     if (i >= kHalf) continue;
     subscriber.Acknowledge((*delivery)->lease,
                            [&](const Status& status) { failures += status.ok() ? 0 : 1; });
   }
   // Returns the others, all of them at the same time.
-  EXPECT_EQ(subscriber.Close(kStrictPatience), 0U);
+  EXPECT_EQ(subscriber.Close(kStrictTimeout), 0U);
   EXPECT_EQ(failures, 0);
   const StrictService::Seen seen = service.seen();
   EXPECT_EQ(seen.acknowledged, kHalf);
@@ -54,24 +54,24 @@ TEST(StrictService, DelayedMessagesDoNotBlockTheOthers) {
   Subscriber subscriber(service.MakePool(), {.subscription = kSubscription, .messages_max = 4});
   std::atomic<int> failures = 0;
   for (int i = 0; i < kMessages; ++i) {
-    const auto delivery = subscriber.Next(kStrictPatience);
+    const auto delivery = subscriber.Next(kStrictTimeout);
     ASSERT_TRUE(delivery.ok() && delivery->has_value()) << delivery.status();
     subscriber.Return((*delivery)->lease, absl::Minutes(5),
                       [&](const Status& status) { failures += status.ok() ? 0 : 1; });
   }
-  EXPECT_EQ(subscriber.Close(kStrictPatience), 0U);
+  EXPECT_EQ(subscriber.Close(kStrictTimeout), 0U);
   EXPECT_EQ(failures, 0);
   EXPECT_EQ(service.seen().returned, 0) << "they keep their delay";
   EXPECT_EQ(service.seen().longest_deadline, 310);
 }
 
-TEST(StrictService, StreamsThatEndForSilenceAreNoFailures) {
+TEST(StrictService, StreamsThatEndForSilenceAreNotFailures) {
   StrictService service(
       {.messages = 1, .silent_streams = 4, .silence_max = absl::Milliseconds(20)});
   std::atomic<int> warnings = 0;
   Subscriber subscriber(service.MakePool(), {.subscription = kSubscription,
                                              .warn = [&](std::string_view) { ++warnings; }});
-  const auto delivery = subscriber.Next(kStrictPatience);
+  const auto delivery = subscriber.Next(kStrictTimeout);
   ASSERT_TRUE(delivery.ok() && delivery->has_value()) << delivery.status();
   EXPECT_EQ((*delivery)->message.message_id(), "1");
   EXPECT_GE(service.seen().silent_ends, 4);
@@ -86,7 +86,7 @@ TEST(StrictService, CallsTakeAsManyConnectionsAsTheyNeed) {
   request.set_parent(kStrictQueue);
   std::vector<std::promise<Status>> outcomes(kCalls);
   for (std::promise<Status>& outcome : outcomes) {
-    client.Send(kCreateTask, kStrictQueue, request, kStrictPatience,
+    client.Send(kCreateTask, kStrictQueue, request, kStrictTimeout,
                 [&](Status status) { outcome.set_value(std::move(status)); });
   }
   for (std::promise<Status>& outcome : outcomes) EXPECT_EQ(outcome.get_future().get(), Status());

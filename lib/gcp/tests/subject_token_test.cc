@@ -67,7 +67,7 @@ class SubjectTokenTest : public CredentialsFixture {
 
 TEST_F(SubjectTokenTest, AProgramPrintsIt) {
   variables_[kAllowed] = "1";
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   json account = Printing(
       R"({"version": 1, "success": true, "token_type": "urn:ietf:params:oauth:token-type:id_token",)"
       R"( "id_token": "$GOOGLE_EXTERNAL_ACCOUNT_AUDIENCE $GOOGLE_EXTERNAL_ACCOUNT_TOKEN_TYPE"})");
@@ -109,7 +109,7 @@ TEST_F(SubjectTokenTest, ResponsesOfProgramsAreChecked) {
 
 TEST_F(SubjectTokenTest, AKeptResponseIsUsedUntilItExpires) {
   variables_[kAllowed] = "1";
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   json account = Printing("{}");
   account["credential_source"]["executable"]["output_file"] = "/run/response";
   Save("/run/response", kKeptResponse);
@@ -118,14 +118,15 @@ TEST_F(SubjectTokenTest, AKeptResponseIsUsedUntilItExpires) {
   clock_.Advance(absl::Seconds(61));
   EXPECT_THAT(Failure(account), HasSubstr("the response of /bin/sh"));
   Save("/run/response", "broken");
-  EXPECT_THAT(Failure(account), HasSubstr("the response in /run/response: it is no JSON object"));
+  EXPECT_THAT(Failure(account),
+              HasSubstr("the response in /run/response: it is not a JSON object"));
 }
 
 TEST_F(SubjectTokenTest, AnInstanceOfAwsSignsARequest) {
-  AnswerWith({HttpAnswer(200, "session"), HttpAnswer(200, "us-east-2b\n"),
-              HttpAnswer(200, "role x"),
-              HttpAnswer(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
-              Token("federated")});
+  RespondWith({HttpAnswer(200, "session"), HttpAnswer(200, "us-east-2b\n"),
+               HttpAnswer(200, "role x"),
+               HttpAnswer(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
+               Token("federated")});
   EXPECT_EQ(*AuthorizationFromFile(OnAws()), "Bearer federated");
   const std::vector<std::string> requests = endpoint_.requests();
   ASSERT_EQ(requests.size(), 5U);
@@ -146,7 +147,7 @@ TEST_F(SubjectTokenTest, AnInstanceOfAwsSignsARequest) {
 }
 
 TEST_F(SubjectTokenTest, TheVariablesOfAwsComeBeforeItsMetadataServer) {
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   variables_ = {{"AWS_DEFAULT_REGION", "eu-west-1"},
                 {"AWS_ACCESS_KEY_ID", "of-variable"},
                 {"AWS_SECRET_ACCESS_KEY", "key"}};
@@ -155,14 +156,14 @@ TEST_F(SubjectTokenTest, TheVariablesOfAwsComeBeforeItsMetadataServer) {
   EXPECT_THAT(*DecodePercent(SubjectToken()), HasSubstr("Credential=of-variable/"));
 }
 
-TEST_F(SubjectTokenTest, AnswersOfTheMetadataServerOfAwsAreChecked) {
-  AnswerWith({HttpAnswer(403, "")});
-  EXPECT_THAT(Failure(OnAws()), HasSubstr("metadata server that answers with status 403"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "evil.example/x")});
-  EXPECT_THAT(Failure(OnAws()), HasSubstr("answers with no zone"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "")});
+TEST_F(SubjectTokenTest, ResponsesOfTheMetadataServerOfAwsAreChecked) {
+  RespondWith({HttpAnswer(403, "")});
+  EXPECT_THAT(Failure(OnAws()), HasSubstr("metadata server that responded with status 403"));
+  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "evil.example/x")});
+  EXPECT_THAT(Failure(OnAws()), HasSubstr("returned no zone"));
+  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("instance without a role"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "{}")});
+  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "{}")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("incomplete keys"));
 }
 
@@ -170,7 +171,7 @@ TEST_F(SubjectTokenTest, KeysOfAwsAreOnlyAskedForWhereAwsHasThem) {
   json account = OnAws();
   account["credential_source"]["url"] = "http://keys.example/";
   EXPECT_THAT(Refusal(account),
-              HasSubstr("the field url names keys.example, which is no metadata server of AWS"));
+              HasSubstr("the field url names keys.example, which is not an AWS metadata server"));
   account["credential_source"]["environment_id"] = "aws2";
   EXPECT_THAT(Refusal(account), HasSubstr("the environment_id aws2 is not supported, only aws1"));
 }

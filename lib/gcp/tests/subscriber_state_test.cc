@@ -47,7 +47,7 @@ class SubscriberStateTest : public ::testing::Test {
     }
     return names;
   }
-  /// Lets time pass, and answers the calls that are due then. Returns them.
+  /// Lets time pass, and responds to the calls that are due then. Returns them.
   std::vector<std::string> Pass(Duration span = absl::ZeroDuration(), const Status& status = {}) {
     now = env::After(now, span);
     std::vector<std::string> texts;

@@ -260,7 +260,7 @@ TEST_F(SubscriberTest, AnUnavailableServiceIsReportedOnceAndRetried) {
   EXPECT_THAT(warnings[0], testing::HasSubstr("not now"));
 }
 
-TEST_F(SubscriberTest, CloseIsBoundedAndCountsUnansweredAcknowledgements) {
+TEST_F(SubscriberTest, CloseIsBoundedAndCountsUnconfirmedAcknowledgements) {
   Open();
   service.Deliver("1");
   const Delivery one = Next();

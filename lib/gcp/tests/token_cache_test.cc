@@ -16,7 +16,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-/// Keeps requests until the test answers them.
+/// Keeps requests until the test responds.
 class ManualProvider final : public TokenProvider {
  public:
   void Fetch(Done done) override {
@@ -24,7 +24,7 @@ class ManualProvider final : public TokenProvider {
     pending_ = std::move(done);
     ++requests_;
   }
-  void Answer(StatusOr<AccessToken> token) {
+  void Respond(StatusOr<AccessToken> token) {
     Done done = std::move(pending_);
     pending_ = nullptr;
     done(std::move(token));
@@ -66,7 +66,7 @@ TEST_F(TokenCacheTest, AllCallsWaitForOneRequest) {
     loop_->RunPosted();
   }
   EXPECT_TRUE(tokens.empty());
-  provider_->Answer(AccessToken{"a", absl::Hours(1)});
+  provider_->Respond(AccessToken{"a", absl::Hours(1)});
   EXPECT_THAT(tokens, ElementsAre("a", "a", "a"));
   EXPECT_EQ(**Get(), "a");
   EXPECT_EQ(provider_->requests(), 1);
@@ -74,7 +74,7 @@ TEST_F(TokenCacheTest, AllCallsWaitForOneRequest) {
 
 TEST_F(TokenCacheTest, ATokenIsRenewedAheadWhileItIsStillGivenOut) {
   Get();
-  provider_->Answer(AccessToken{"old", absl::Hours(1)});
+  provider_->Respond(AccessToken{"old", absl::Hours(1)});
   clock_.Advance(absl::Hours(1) - absl::Seconds(226));
   EXPECT_EQ(**Get(), "old");
   EXPECT_EQ(provider_->requests(), 1);
@@ -82,26 +82,26 @@ TEST_F(TokenCacheTest, ATokenIsRenewedAheadWhileItIsStillGivenOut) {
   EXPECT_EQ(**Get(), "old");
   EXPECT_EQ(**Get(), "old");
   EXPECT_EQ(provider_->requests(), 2);
-  provider_->Answer(AccessToken{"new", absl::Hours(1)});
+  provider_->Respond(AccessToken{"new", absl::Hours(1)});
   EXPECT_EQ(**Get(), "new");
 }
 
 TEST_F(TokenCacheTest, AFailedRenewalMattersOnlyAfterTheExpiry) {
   Get();
-  provider_->Answer(AccessToken{"old", absl::Hours(1)});
+  provider_->Respond(AccessToken{"old", absl::Hours(1)});
   clock_.Advance(absl::Minutes(58));
   Get();
-  provider_->Answer(Unavailable("the endpoint is down"));
+  provider_->Respond(Unavailable("the endpoint is down"));
   EXPECT_EQ(**Get(), "old");
   EXPECT_EQ(provider_->requests(), 2);
   clock_.Advance(absl::Seconds(1));
-  EXPECT_EQ(**Get(), "old");  // and tries again
+  EXPECT_EQ(**Get(), "old");  // and retries
   EXPECT_EQ(provider_->requests(), 3);
-  provider_->Answer(Unavailable("the endpoint is still down"));
+  provider_->Respond(Unavailable("the endpoint is still down"));
   clock_.Advance(absl::Minutes(2));
   EXPECT_FALSE(Get().has_value());
   EXPECT_EQ(provider_->requests(), 4);
-  provider_->Answer(AccessToken{"new", absl::Hours(1)});
+  provider_->Respond(AccessToken{"new", absl::Hours(1)});
   EXPECT_EQ(**Get(), "new");
 }
 
@@ -110,7 +110,7 @@ TEST_F(TokenCacheTest, WithoutATokenCallsGetTheCauseUntilTheNextAttempt) {
   for (int i = 1; i <= 12; ++i) {
     ASSERT_FALSE(Get().has_value());
     EXPECT_EQ(provider_->requests(), i);
-    provider_->Answer(InvalidArgument("the key was deleted"));
+    provider_->Respond(InvalidArgument("the key was deleted"));
     clock_.Advance(backoff - absl::Milliseconds(1));
     const auto refused = Get();
     ASSERT_TRUE(refused.has_value());
@@ -122,12 +122,12 @@ TEST_F(TokenCacheTest, WithoutATokenCallsGetTheCauseUntilTheNextAttempt) {
 
 TEST_F(TokenCacheTest, ATokenFromTheFutureIsReplaced) {
   Get();
-  provider_->Answer(AccessToken{"old", absl::Hours(1)});
+  provider_->Respond(AccessToken{"old", absl::Hours(1)});
   clock_.Set(clock_.Now() - absl::Seconds(59));
   EXPECT_EQ(**Get(), "old");
   clock_.Set(clock_.Now() - absl::Seconds(2));
   EXPECT_FALSE(Get().has_value());
-  provider_->Answer(AccessToken{"new", absl::Hours(1)});
+  provider_->Respond(AccessToken{"new", absl::Hours(1)});
 }
 
 }  // namespace

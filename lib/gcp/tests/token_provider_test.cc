@@ -69,8 +69,8 @@ json ExternalAccount(const std::string& token_url, const json& source) {
 }
 
 std::string Impersonated(const std::string& token) {
-  const json answer = {{"accessToken", token}, {"expireTime", "2027-01-15T09:00:00Z"}};
-  return HttpAnswer(200, answer.dump());
+  const json response = {{"accessToken", token}, {"expireTime", "2027-01-15T09:00:00Z"}};
+  return HttpAnswer(200, response.dump());
 }
 
 TEST_F(TokenProviderTest, AServiceAccountSignsATokenForAllServices) {
@@ -102,7 +102,7 @@ TEST_F(TokenProviderTest, AServiceAccountSignsATokenForAllServices) {
 }
 
 TEST_F(TokenProviderTest, TheMetadataServerIsAskedWithItsHeader) {
-  AnswerWith({Token("of-machine")});
+  RespondWith({Token("of-machine")});
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
   const auto credentials = Make({.kind = Credentials::Kind::kMetadataServer});
   ASSERT_TRUE(credentials.ok()) << credentials.status();
@@ -115,7 +115,7 @@ TEST_F(TokenProviderTest, TheMetadataServerIsAskedWithItsHeader) {
 }
 
 TEST_F(TokenProviderTest, AUserSendsTheRefreshTokenAndNamesTheBilledProject) {
-  AnswerWith({Token("of-user")});
+  RespondWith({Token("of-user")});
   const auto credentials = MakeFromFile(User(endpoint_.Url("/token")).dump());
   ASSERT_TRUE(credentials.ok()) << credentials.status();
   EXPECT_EQ(*Authorization(**credentials), "Bearer of-user");
@@ -128,8 +128,9 @@ TEST_F(TokenProviderTest, AUserSendsTheRefreshTokenAndNamesTheBilledProject) {
 }
 
 TEST_F(TokenProviderTest, AWorkforceUserAuthenticatesItsClientAndFollowsRotation) {
-  AnswerWith({HttpAnswer(200, R"({"access_token":"a","expires_in":3600,"refresh_token":"second"})"),
-              Token("b")});
+  RespondWith(
+      {HttpAnswer(200, R"({"access_token":"a","expires_in":3600,"refresh_token":"second"})"),
+       Token("b")});
   const auto credentials = MakeFromFile(WorkforceUser(endpoint_.Url("/v1/oauthtoken")).dump());
   ASSERT_TRUE(credentials.ok()) << credentials.status();
   EXPECT_EQ((*credentials)->quota_project(), "billed");
@@ -147,7 +148,7 @@ TEST_F(TokenProviderTest, AWorkforceUserAuthenticatesItsClientAndFollowsRotation
 }
 
 TEST_F(TokenProviderTest, AWorkforceUserImpersonatesAnAccount) {
-  AnswerWith({Token("of-user"), Impersonated("account")});
+  RespondWith({Token("of-user"), Impersonated("account")});
   EXPECT_EQ(AuthorizationFromFile(
                 Impersonating(WorkforceUser(endpoint_.Url("/sts")), endpoint_.Url("/iam"))),
             StatusOr<std::string>("Bearer account"));
@@ -174,7 +175,7 @@ TEST_F(TokenProviderTest, TokensOfAnotherUniverseAreNotSentToThePublicCloud) {
 }
 
 TEST_F(TokenProviderTest, AWorkloadExchangesTheTokenInAFile) {
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   Save("/run/token", "\xef\xbb\xbfsubject\r\n");
   EXPECT_EQ(
       *AuthorizationFromFile(ExternalAccount(endpoint_.Url("/v1/token"), {{"file", "/run/token"}})),
@@ -190,7 +191,7 @@ TEST_F(TokenProviderTest, AWorkloadExchangesTheTokenInAFile) {
 }
 
 TEST_F(TokenProviderTest, AWorkloadReadsItsTokenFromAUrlAndImpersonatesAnAccount) {
-  AnswerWith(
+  RespondWith(
       {HttpAnswer(200, R"({"id_token": "subject"})"), Token("federated"), Impersonated("account")});
   json account =
       ExternalAccount(endpoint_.Url("/sts"),
@@ -211,7 +212,7 @@ TEST_F(TokenProviderTest, AWorkloadReadsItsTokenFromAUrlAndImpersonatesAnAccount
 }
 
 TEST_F(TokenProviderTest, AWorkforcePoolNamesItsClientOrItsProject) {
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   Save("/run/token", "subject");
   json account = ExternalAccount(endpoint_.Url("/sts"), {{"file", "/run/token"}});
   account["workforce_pool_user_project"] = "project";
@@ -227,7 +228,7 @@ TEST_F(TokenProviderTest, AWorkforcePoolNamesItsClientOrItsProject) {
 }
 
 TEST_F(TokenProviderTest, AnImpersonatedAccountUsesTheTokenOfItsSource) {
-  AnswerWith({Token("of-user"), Impersonated("account")});
+  RespondWith({Token("of-user"), Impersonated("account")});
   EXPECT_EQ(*AuthorizationFromFile(
                 {{"type", "impersonated_service_account"},
                  {"service_account_impersonation_url", endpoint_.Url("/a:generateAccessToken")},
@@ -242,21 +243,21 @@ TEST_F(TokenProviderTest, AnImpersonatedAccountUsesTheTokenOfItsSource) {
 }
 
 TEST_F(TokenProviderTest, ErrorsOfTheEndpointArriveWithoutSecrets) {
-  AnswerWith({HttpAnswer(
+  RespondWith({HttpAnswer(
       400, R"({"error": "invalid_grant", "error_description": "1//refresh was revoked"})")});
   const auto header = AuthorizationFromFile(User(endpoint_.Url("/token")));
   EXPECT_TRUE(absl::IsUnavailable(header.status()));
-  EXPECT_EQ(Message(header.status()), fmt::format("127.0.0.1:{} answered with status 400 "
+  EXPECT_EQ(Message(header.status()), fmt::format("127.0.0.1:{} responded with status 400 "
                                                   "(invalid_grant: *** was revoked)",
                                                   endpoint_.port()));
 }
 
-TEST_F(TokenProviderTest, AnswersWithoutAUsableTokenAreErrors) {
+TEST_F(TokenProviderTest, ResponsesWithoutAUsableTokenAreErrors) {
   for (const char* const body :
        {"", "[]", "{}", R"({"access_token": "a"})", R"({"access_token": "a", "expires_in": "x"})",
         R"({"access_token": "", "expires_in": 60})", R"({"access_token": "a", "expires_in": 0})",
         R"({"access_token": "a\r\nx: y", "expires_in": 60})"}) {
-    AnswerWith({HttpAnswer(200, body)});
+    RespondWith({HttpAnswer(200, body)});
     const auto header = AuthorizationFromFile(User(endpoint_.Url("/token")));
     EXPECT_TRUE(absl::IsUnavailable(header.status())) << body;
   }

@@ -40,7 +40,7 @@ class TasksService : public v2::CloudTasks::CallbackService {
     if (is_holding) {
       held.push_back(reactor);
     } else {
-      reactor->Finish(answer);
+      reactor->Finish(result);
     }
     return reactor;
   }
@@ -51,7 +51,7 @@ class TasksService : public v2::CloudTasks::CallbackService {
   std::set<std::string> routed;
   std::vector<grpc::ServerUnaryReactor*> held;
   bool is_holding = false;
-  grpc::Status answer;
+  grpc::Status result;
 };
 
 class Queues : public v2beta3::CloudTasks::Service {
@@ -138,7 +138,7 @@ TEST_F(UnaryClientTest, SendsARequestInPartsAsOneMessage) {
 }
 
 TEST_F(UnaryClientTest, FailuresAreReturnedWithoutARetry) {
-  service_.answer = grpc::Status(grpc::StatusCode::UNAVAILABLE, "try later");
+  service_.result = grpc::Status(grpc::StatusCode::UNAVAILABLE, "try later");
   UnaryClient client(Pool(1));
   Waiting call;
   client.Send(kCreateTask, kQueue, Request(), kCreateTimeoutDefault, call.Done());
@@ -151,7 +151,7 @@ TEST_F(UnaryClientTest, FailuresAreReturnedWithoutARetry) {
 TEST_F(UnaryClientTest, EachStatusKeepsItsName) {
   UnaryClient client(Pool(1));
   for (int code = 1; code <= 16; ++code) {
-    service_.answer = grpc::Status(static_cast<grpc::StatusCode>(code), "");
+    service_.result = grpc::Status(static_cast<grpc::StatusCode>(code), "");
     Waiting call;
     client.Send(kCreateTask, kQueue, Request(), kCreateTimeoutDefault, call.Done());
     const int wanted = code == 1 ? 14 : code;  // not cancelled by us: unavailable

@@ -23,7 +23,7 @@ struct AwsKeys {
 struct AwsRequest {
   std::string method;
   net::HttpUrl url;                            // its path needs no further encoding
-  std::map<std::string, std::string> headers;  // names in small letters
+  std::map<std::string, std::string> headers;  // names in lower case
 };
 
 /// Returns the headers of the request, which has no body, with those that AWS needs: `host`,

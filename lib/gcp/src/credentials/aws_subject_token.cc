@@ -40,7 +40,7 @@ StatusOr<std::string> MetadataUrl(const json& source, const char* name) {
   const StatusOr<net::HttpUrl> url = net::HttpUrl::Parse(text);
   if (!url.ok()) return InvalidArgument("the field {}: {}", name, Message(url.status()));
   if (IsAwsMetadataServer(*url)) return text;
-  return InvalidArgument("the field {} names {}, which is no metadata server of AWS", name,
+  return InvalidArgument("the field {} names {}, which is not an AWS metadata server", name,
                          url->host);
 }
 
@@ -62,24 +62,24 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
   void Start() {
     const bool is_complete = !region_.empty() && !keys_.id.empty();
     if (is_complete || settings_->session_token_url.empty()) return FindRegion();
-    Ask({.method = "PUT",
-         .url = settings_->session_token_url,
-         .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", kSessionSeconds}}},
-        [this](std::string answer) {
-          session_ = std::move(answer);
-          FindRegion();
-        });
+    Send({.method = "PUT",
+          .url = settings_->session_token_url,
+          .headers = {{"X-aws-ec2-metadata-token-ttl-seconds", kSessionSeconds}}},
+         [this](std::string body) {
+           session_ = std::move(body);
+           FindRegion();
+         });
   }
 
  private:
-  using Next = absl::AnyInvocable<void(std::string answer)>;
+  using Next = absl::AnyInvocable<void(std::string body)>;
 
   void FindRegion() {
     if (!region_.empty()) return FindRole();
     if (settings_->region_url.empty()) return Fail("has neither AWS_REGION nor a region_url");
     Get(settings_->region_url, [this](std::string zone) {
       if (!zone.empty()) zone.pop_back();  // "us-east-1d" lies in "us-east-1"
-      if (!IsRegion(zone)) return Fail("has a region_url that answers with no zone");
+      if (!IsRegion(zone)) return Fail("has a region_url that returned no zone");
       region_ = std::move(zone);
       FindRole();
     });
@@ -92,18 +92,18 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
       if (role.empty()) return Fail("runs on an instance without a role");
       std::string url = settings_->role_url + "/";
       AppendPercentEncoded(role, kUnreservedMarks, &url);
-      Get(url, [this](const std::string& answer) { ReadKeys(answer); });
+      Get(url, [this](const std::string& body) { ReadKeys(body); });
     });
   }
 
-  void ReadKeys(const std::string& answer) {
-    const json object = json::parse(answer, nullptr, false);
-    if (!object.is_object()) return Fail("has a url that answers with no keys");
+  void ReadKeys(const std::string& body) {
+    const json object = json::parse(body, nullptr, false);
+    if (!object.is_object()) return Fail("has a url that returned no keys");
     JsonFields fields(object);
     keys_ = {.id = fields.Text("AccessKeyId"),
              .secret = fields.Text("SecretAccessKey"),
              .session_token = fields.OptionalText("Token")};
-    if (!fields.status().ok()) return Fail("has a url that answers with incomplete keys");
+    if (!fields.status().ok()) return Fail("has a url that returned incomplete keys");
     Sign();
   }
 
@@ -126,16 +126,16 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
   void Get(const std::string& url, Next next) {
     net::HttpClientRequest request{.method = "GET", .url = url};
     if (!session_.empty()) request.headers.push_back({"X-aws-ec2-metadata-token", session_});
-    Ask(request, std::move(next));
+    Send(request, std::move(next));
   }
 
-  void Ask(const net::HttpClientRequest& request, Next next) {
+  void Send(const net::HttpClientRequest& request, Next next) {
     settings_->http->Send(
         request, [self = shared_from_this(), next = std::move(next)](auto response) mutable {
           if (!response.ok()) return self->done_(response.status());
           if (response->status != kHttpOk) {
-            return self->Fail(
-                fmt::format("has a metadata server that answers with status {}", response->status));
+            return self->Fail(fmt::format("has a metadata server that responded with status {}",
+                                          response->status));
           }
           absl::StripAsciiWhitespace(&response->body);
           next(std::move(response->body));
@@ -165,7 +165,7 @@ StatusOr<std::unique_ptr<SubjectTokenSource>> AwsSubjectToken::Make(
   const StatusOr<net::HttpUrl> identity_url =
       net::HttpUrl::Parse(InRegion(settings.identity_url, "region"));
   if (!identity_url.ok() || !identity_url->is_tls) {
-    return InvalidArgument("the field regional_cred_verification_url is no https URL");
+    return InvalidArgument("the field regional_cred_verification_url is not an https URL");
   }
   SLUICE_ASSIGN_OR_RETURN(settings.session_token_url,
                           MetadataUrl(source, "imdsv2_session_token_url"));
@@ -176,7 +176,7 @@ StatusOr<std::unique_ptr<SubjectTokenSource>> AwsSubjectToken::Make(
   settings.region = variables("AWS_REGION");
   if (settings.region.empty()) settings.region = variables("AWS_DEFAULT_REGION");
   if (!settings.region.empty() && !IsRegion(settings.region)) {
-    return InvalidArgument("the variable AWS_REGION names no region");
+    return InvalidArgument("the variable AWS_REGION is not a valid region");
   }
   AwsKeys keys{.id = variables("AWS_ACCESS_KEY_ID"),
                .secret = variables("AWS_SECRET_ACCESS_KEY"),

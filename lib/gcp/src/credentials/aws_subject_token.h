@@ -20,7 +20,7 @@
 
 namespace sluice::gcp {
 
-/// Whether keys may be asked for there: an instance metadata server, or a server of this machine.
+/// Whether keys may be requested there: an instance metadata server, or a server of this machine.
 [[nodiscard]] bool IsAwsMetadataServer(const net::HttpUrl& url);
 
 class AwsSubjectToken final : public SubjectTokenSource {
@@ -49,7 +49,7 @@ class AwsSubjectToken final : public SubjectTokenSource {
   explicit AwsSubjectToken(Settings settings)
       : settings_(std::make_shared<const Settings>(std::move(settings))) {}
 
-  const std::shared_ptr<const Settings> settings_;  // shared with requests under way
+  const std::shared_ptr<const Settings> settings_;  // shared with requests in flight
 };
 
 }  // namespace sluice::gcp

@@ -37,9 +37,9 @@ StatusOr<json> ParseFile(const std::string& content) {
     // The library's message quotes the text, which may be a secret.
     const auto before = text.substr(0, error.byte == 0 ? 0 : error.byte - 1);
     const auto line = 1 + std::count(before.begin(), before.end(), '\n');
-    return InvalidArgument("it is no valid JSON from line {} on", line);
+    return InvalidArgument("invalid JSON at line {}", line);
   }
-  if (!object.is_object()) return InvalidArgument("it has no JSON object");
+  if (!object.is_object()) return InvalidArgument("it is not a JSON object");
   return object;
 }
 
@@ -106,7 +106,7 @@ StatusOr<FoundCredentials> Make(const std::string& content, bool is_key_only,
   }
   SLUICE_RETURN_IF_ERROR(fields.status());
   if (is_key_only && type != kServiceAccount) {
-    return InvalidArgument("it is no key of a service account");
+    return InvalidArgument("it is not a service account key");
   }
   SLUICE_ASSIGN_OR_RETURN(found.provider, type == kImpersonatedAccount
                                               ? MakeImpersonated(object, context)

@@ -35,10 +35,10 @@ struct Response {
   Time expires = absl::InfiniteFuture();
 };
 
-/// `needs_expiry`: where responses are kept, they must tell how long they are valid.
+/// `needs_expiry`: cached responses must state how long they are valid.
 StatusOr<Response> ReadOutput(const std::string& text, bool needs_expiry) {
   const json object = json::parse(text, nullptr, false);
-  if (!object.is_object()) return InvalidArgument("it is no JSON object");
+  if (!object.is_object()) return InvalidArgument("it is not a JSON object");
   JsonFields fields(object);
   Response response;
   if (fields.OptionalNumber("version", 0, 1, 1) == 0) {
@@ -55,7 +55,7 @@ StatusOr<Response> ReadOutput(const std::string& text, bool needs_expiry) {
   const bool is_saml = type == "urn:ietf:params:oauth:token-type:saml2";
   if (!is_saml && type != "urn:ietf:params:oauth:token-type:jwt" &&
       type != "urn:ietf:params:oauth:token-type:id_token") {
-    return InvalidArgument("the token_type is none of jwt, id_token and saml2");
+    return InvalidArgument("the token_type must be jwt, id_token or saml2");
   }
   response.token = fields.Text(is_saml ? "saml_response" : "id_token");
   const std::int64_t expires = fields.OptionalNumber("expiration_time", 0, 1, kUnixSecondsMax);
@@ -73,7 +73,7 @@ StatusOr<std::unique_ptr<SubjectTokenSource>> ExecutableSubjectToken::Make(
     return InvalidArgument("a credential_source with executable needs the variable {}=1", kAllowed);
   }
   const json& executable = account["credential_source"]["executable"];
-  if (!executable.is_object()) return InvalidArgument("the field executable is no object");
+  if (!executable.is_object()) return InvalidArgument("the field executable is not an object");
   JsonFields fields(executable);
   const std::string command = fields.Text("command");
   const std::string output_file = fields.OptionalText("output_file");

@@ -2,7 +2,7 @@
 #pragma once
 
 // The token of a workload from a program that prints it. Programs run only if the variable
-// GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES is 1, since whoever wrote the credentials file chooses
+// GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES is 1, since the author of the credentials file chooses
 // them. A program may keep its last response in a file, which is then read first.
 //
 // Threading: the thread of the HTTP client's loop.

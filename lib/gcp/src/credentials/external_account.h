@@ -42,7 +42,7 @@ class ExternalAccountTokens final : public TokenProvider {
   ExternalAccountTokens(std::unique_ptr<SubjectTokenSource> source, Exchange exchange);
 
   const std::unique_ptr<SubjectTokenSource> source_;
-  const std::shared_ptr<const Exchange> exchange_;  // shared with requests under way
+  const std::shared_ptr<const Exchange> exchange_;  // shared with requests in flight
 };
 
 }  // namespace sluice::gcp

@@ -16,7 +16,7 @@ using nlohmann::json;
 
 constexpr const char* kJwtGrant = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 
-/// The claims of a JWT; no object if it is none.
+/// The claims of a JWT; not an object if the token is malformed.
 json ClaimsOf(std::string_view token) {
   const std::size_t begin = token.find('.');
   const std::size_t end = token.find('.', begin + 1);
@@ -30,7 +30,7 @@ StatusOr<AccessToken> ReadField(const StatusOr<json>& response, const char* fiel
   if (!response.ok()) return response.status();
   const auto token = response->find(field);
   if (token == response->end() || !token->is_string()) {
-    return Unavailable("the token endpoint's answer has no {}", field);
+    return Unavailable("the token endpoint's response has no {}", field);
   }
   return ReadIdToken(token->get<std::string>(), now);
 }
@@ -41,11 +41,11 @@ StatusOr<AccessToken> ReadIdToken(const std::string& token, Time now) {
   const json claims = ClaimsOf(token);
   if (!claims.is_object() || !claims.contains("exp") || !claims["exp"].is_number_integer() ||
       !IsValidHeaderValue(token)) {
-    return Unavailable("the token endpoint's answer has no valid ID token");
+    return Unavailable("the token endpoint's response has no valid ID token");
   }
   const Duration lifetime = absl::FromUnixSeconds(claims["exp"].get<std::int64_t>()) - now;
   if (lifetime <= absl::ZeroDuration()) {
-    return Unavailable("the token endpoint's answer has an expired ID token");
+    return Unavailable("the token endpoint's response has an expired ID token");
   }
   return AccessToken{token, lifetime};
 }
@@ -65,7 +65,7 @@ void MetadataIdTokens::Fetch(Done done) {
     if (!response.ok()) return done(response.status());
     if (response->status != 200) {
       return done(
-          Unavailable("the metadata server answered with status {} to the request for an "
+          Unavailable("the metadata server responded with status {} to the request for an "
                       "ID token",
                       response->status));
     }

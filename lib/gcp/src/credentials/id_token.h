@@ -77,7 +77,7 @@ class ImpersonatedIdTokens final : public TokenProvider {
 
  private:
   const std::shared_ptr<TokenProvider> source_;
-  const std::shared_ptr<const Target> target_;  // shared with requests under way
+  const std::shared_ptr<const Target> target_;  // shared with requests in flight
 };
 
 }  // namespace sluice::gcp

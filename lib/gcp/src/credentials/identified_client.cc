@@ -44,7 +44,7 @@ StatusOr<std::unique_ptr<IdentifiedClient>> IdentifiedClient::Make(
 }
 
 IdentifiedClient::~IdentifiedClient() {
-  // Shared, since this thread may go on before set_value has returned.
+  // Shared, since this thread may continue before set_value has returned.
   const auto destroyed = std::make_shared<std::promise<void>>();
   loop()->Post([this, destroyed] {
     parts_.reset();

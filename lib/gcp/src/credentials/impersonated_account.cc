@@ -21,7 +21,8 @@ StatusOr<AccessToken> ReadResponse(const StatusOr<json>& response, Time now) {
   std::string error;
   if (!fields.status().ok() ||
       !absl::ParseTime(absl::RFC3339_full, expires_text, &expires, &error)) {
-    return Unavailable("the answer of generateAccessToken has no valid accessToken or expireTime");
+    return Unavailable(
+        "the response of generateAccessToken has no valid accessToken or expireTime");
   }
   return CheckedToken(std::move(token), expires - now);
 }

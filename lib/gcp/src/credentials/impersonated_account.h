@@ -44,7 +44,7 @@ class ImpersonatedAccountTokens final : public TokenProvider {
   };
 
   const std::shared_ptr<TokenProvider> source_;
-  const std::shared_ptr<const Target> target_;  // shared with requests under way
+  const std::shared_ptr<const Target> target_;  // shared with requests in flight
 };
 
 }  // namespace sluice::gcp

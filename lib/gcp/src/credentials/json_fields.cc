@@ -28,7 +28,7 @@ std::string JsonFields::OptionalText(const char* name) {
   const json* const value = Find(name);
   if (value == nullptr) return {};
   if (value->is_string()) return value->get<std::string>();
-  Fail(InvalidArgument("the field {} is no text", name));
+  Fail(InvalidArgument("the field {} is not a string", name));
   return {};
 }
 
@@ -48,12 +48,12 @@ std::vector<std::string> JsonFields::OptionalTexts(const char* name) {
   std::vector<std::string> texts;
   const json* const list = Find(name);
   if (list == nullptr) return texts;
-  if (!list->is_array()) Fail(InvalidArgument("the field {} is no list", name));
+  if (!list->is_array()) Fail(InvalidArgument("the field {} is not an array", name));
   for (const json& item : *list) {
     if (item.is_string()) {
       texts.push_back(item.get<std::string>());
     } else {
-      Fail(InvalidArgument("the field {} has an element that is no text", name));
+      Fail(InvalidArgument("the field {} has an element that is not a string", name));
     }
   }
   return texts;
@@ -65,7 +65,7 @@ std::int64_t JsonFields::OptionalNumber(const char* name, std::int64_t otherwise
   if (value == nullptr) return otherwise;
   const std::int64_t number = value->is_number_integer() ? value->get<std::int64_t>() : min - 1;
   if (number >= min && number <= max) return number;
-  Fail(InvalidArgument("the field {} is no whole number from {} to {}", name, min, max));
+  Fail(InvalidArgument("the field {} is not an integer from {} to {}", name, min, max));
   return otherwise;
 }
 
@@ -80,7 +80,7 @@ json JsonFields::OptionalObject(const char* name) {
   const json* const value = Find(name);
   if (value == nullptr) return json::object();
   if (value->is_object()) return *value;
-  Fail(InvalidArgument("the field {} is no object", name));
+  Fail(InvalidArgument("the field {} is not an object", name));
   return json::object();
 }
 

@@ -21,7 +21,7 @@ class JsonFields {
  public:
   explicit JsonFields(const nlohmann::json& object) : object_(object) {}
 
-  /// A text that is required and not empty.
+  /// A string that is required and not empty.
   std::string Text(const char* name);
   /// Empty if the field is missing or null.
   std::string OptionalText(const char* name);

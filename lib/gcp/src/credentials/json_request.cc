@@ -22,16 +22,16 @@ std::string TextAt(const json& object, const char* field) {
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-/// The error in the answer: `{"error": "code", "error_description": "..."}` of OAuth endpoints or
+/// The error in the response: `{"error": "code", "error_description": "..."}` of OAuth endpoints or
 /// `{"error": {"status": "CODE", "message": "..."}}` of Google's APIs.
 std::string ReasonOf(const std::string& body, const std::vector<std::string>& secrets) {
-  const json answer = json::parse(body, nullptr, false);
-  if (!answer.is_object()) return {};
-  const auto error = answer.find("error");
-  if (error == answer.end()) return {};
+  const json object = json::parse(body, nullptr, false);
+  if (!object.is_object()) return {};
+  const auto error = object.find("error");
+  if (error == object.end()) return {};
   const bool is_api = error->is_object();
-  std::string reason = is_api ? TextAt(*error, "status") : TextAt(answer, "error");
-  const std::string text = is_api ? TextAt(*error, "message") : TextAt(answer, "error_description");
+  std::string reason = is_api ? TextAt(*error, "status") : TextAt(object, "error");
+  const std::string text = is_api ? TextAt(*error, "message") : TextAt(object, "error_description");
   if (!text.empty()) reason.append(reason.empty() ? "" : ": ").append(text);
   for (const std::string& secret : secrets) {
     if (!secret.empty()) reason = absl::StrReplaceAll(reason, {{secret, "***"}});
@@ -51,13 +51,14 @@ void SendForJson(net::HttpClient* http, const net::HttpClientRequest& request,
     if (!response.ok()) return done(response.status());
     if (response->status != kHttpOk) {
       return done(Unavailable(
-          "{} answered with status {}{}{}", address, response->status,
+          "{} responded with status {}{}{}", address, response->status,
           ReasonOf(response->body, secrets),
           net::ClockDifference(response->FindHeader("date"), env::SystemClock().Now())));
     }
-    json answer = json::parse(response->body, nullptr, false);
-    if (!answer.is_object()) return done(Unavailable("{} answered with no JSON object", address));
-    done(std::move(answer));
+    json object = json::parse(response->body, nullptr, false);
+    if (!object.is_object())
+      return done(Unavailable("the response of {} is not a JSON object", address));
+    done(std::move(object));
   });
 }
 
@@ -79,7 +80,7 @@ StatusOr<AccessToken> ReadTokenResponse(const StatusOr<json>& response) {
   if (!response.ok()) return response.status();
   const auto lifetime = response->find("expires_in");
   if (lifetime == response->end() || !lifetime->is_number_integer()) {
-    return Unavailable("the token endpoint's answer has no expires_in");
+    return Unavailable("the token endpoint's response has no expires_in");
   }
   return CheckedToken(TextAt(*response, "access_token"),
                       absl::Seconds(lifetime->get<std::int64_t>()));
@@ -87,10 +88,10 @@ StatusOr<AccessToken> ReadTokenResponse(const StatusOr<json>& response) {
 
 StatusOr<AccessToken> CheckedToken(std::string value, Duration lifetime) {
   if (value.empty() || !IsValidHeaderValue(value)) {
-    return Unavailable("the token endpoint's answer has no valid access token");
+    return Unavailable("the token endpoint's response has no valid access token");
   }
   if (lifetime <= absl::ZeroDuration()) {
-    return Unavailable("the token endpoint's answer has an expired access token");
+    return Unavailable("the token endpoint's response has an expired access token");
   }
   return AccessToken{std::move(value), lifetime};
 }

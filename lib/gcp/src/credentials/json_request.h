@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests to token endpoints, whose answers are JSON objects, and the common form of such answers
-// (RFC 6749, section 5).
+// Requests to token endpoints, whose responses are JSON objects, and the common form of such
+// responses (RFC 6749, section 5).
 //
 // Threading: the thread of the HTTP client's loop.
 // Failure: messages name the host, the HTTP status and the error of the endpoint. Secrets of the
-// request are cut out, in case that the endpoint repeats them.
+// request are redacted, in case the endpoint echoes them.
 
 #include <nlohmann/json.hpp>
 #include <string>
@@ -27,8 +27,8 @@ inline constexpr const char* kTokenUrl = "https://oauth2.googleapis.com/token";
 
 using JsonDone = absl::AnyInvocable<void(StatusOr<nlohmann::json>)>;
 
-/// Errors: those of HttpClient::Send; UNAVAILABLE for a status other than 200 and for an answer
-/// that is no JSON object.
+/// Errors: those of HttpClient::Send; UNAVAILABLE for a status other than 200 and for a response
+/// that is not a JSON object.
 void SendForJson(net::HttpClient* http, const net::HttpClientRequest& request,
                  std::vector<std::string> secrets, JsonDone done);
 

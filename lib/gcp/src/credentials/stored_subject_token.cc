@@ -23,7 +23,7 @@ StatusOr<std::string> Extract(const std::string& content, const std::string& fie
   if (!text.ok()) return Unavailable("{}: {}", place, Message(text.status()));
   if (!field.empty()) {
     const json object = json::parse(*text, nullptr, false);
-    if (!object.is_object()) return Unavailable("{} has no JSON object", place);
+    if (!object.is_object()) return Unavailable("{} is not a JSON object", place);
     JsonFields fields(object);
     *text = fields.Text(field.c_str());
     if (!fields.status().ok()) return Unavailable("{}: {}", place, Message(fields.status()));
@@ -69,7 +69,7 @@ void StoredSubjectToken::Fetch(Done done) {
   }
   const StatusOr<net::HttpUrl> url = net::HttpUrl::Parse(request_.url);
   if (!url.ok()) return done(url.status());
-  http_->Send(request_, [field = field_, place = "the answer of " + url->Address(),
+  http_->Send(request_, [field = field_, place = "the response of " + url->Address(),
                          done = std::move(done)](const auto& response) mutable {
     if (!response.ok()) return done(response.status());
     if (response->status != kHttpOk) {

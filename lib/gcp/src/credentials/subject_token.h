@@ -5,7 +5,7 @@
 // (https://google.aip.dev/auth/4117). Each place that it can come from has a class.
 //
 // Threading: the thread of the HTTP client's loop.
-// Ownership: a request that is under way keeps what it needs of its source.
+// Ownership: a request that is in flight keeps what it needs of its source.
 // Failure: messages name the file, program or host, but no content.
 
 #include <string>

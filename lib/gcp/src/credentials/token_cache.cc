@@ -8,11 +8,11 @@ namespace sluice::gcp {
 namespace {
 
 // The metadata server returns the same token until five minutes before its expiry. An earlier
-// renewal would be in vain.
+// renewal would be useless.
 constexpr Duration kRenewAhead = absl::Seconds(225);
 constexpr env::BackoffPolicy kBackoff{.initial = absl::Seconds(1), .max = absl::Seconds(60)};
 constexpr std::size_t kWaitingMax = 100'000;
-// Corrections of the wall clock that are no reason for a new token.
+// Corrections of the wall clock that do not require a new token.
 constexpr Duration kClockStep = absl::Minutes(1);
 
 }  // namespace
@@ -23,7 +23,7 @@ TokenCache::TokenCache(net::EventLoop* loop, std::shared_ptr<TokenProvider> prov
       provider_(std::move(provider)),
       clock_(clock),
       random_(std::move(random)),
-      asked_(clock->Read()),
+      requested_(clock->Read()),
       backoff_(kBackoff) {}
 
 void TokenCache::Get(Done done) {
@@ -46,7 +46,8 @@ void TokenCache::Get(Done done) {
       waiting_.push_back(std::move(done));
       return;
     } else {
-      result = Unavailable("{} calls wait for an access token, the maximum", waiting_.size());
+      result = Unavailable("{} calls are waiting for an access token, which is the limit",
+                           waiting_.size());
     }
   }
   done(std::move(result));
@@ -58,19 +59,19 @@ void TokenCache::Reject(std::string_view token) {
 }
 
 Duration TokenCache::TimeLeft(const env::ClockReading& now) const {
-  const Duration wall_age = now.wall - asked_.wall;
+  const Duration wall_age = now.wall - requested_.wall;
   // Signed tokens have times. With the clock set back, they would come from the future.
   if (token_.value.empty() || wall_age < -kClockStep) return absl::ZeroDuration();
-  return token_.lifetime - std::max(wall_age, now.passed - asked_.passed);
+  return token_.lifetime - std::max(wall_age, now.passed - requested_.passed);
 }
 
 void TokenCache::Renew() {
-  provider_->Fetch([self = shared_from_this(), asked = clock_->Read()](auto token) {
-    self->OnRenewed(asked, std::move(token));
+  provider_->Fetch([self = shared_from_this(), requested = clock_->Read()](auto token) {
+    self->OnRenewed(requested, std::move(token));
   });
 }
 
-void TokenCache::OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken> token) {
+void TokenCache::OnRenewed(const env::ClockReading& requested, StatusOr<AccessToken> token) {
   std::vector<Done> waiting;
   StatusOr<std::string> result;
   {
@@ -79,12 +80,12 @@ void TokenCache::OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken>
     waiting.swap(waiting_);
     if (token.ok()) {
       token_ = *std::move(token);
-      asked_ = asked;
+      requested_ = requested;
       backoff_.Reset();
       next_renewal_ = -absl::InfiniteDuration();
       result = token_.value;
     } else {
-      // Calls may be tried again, whatever the cause.
+      // Calls may be retried, whatever the cause.
       error_ = Unavailable("{}", Message(token.status()));
       next_renewal_ = clock_->Read().passed + backoff_.Next(*random_);
       result = error_;

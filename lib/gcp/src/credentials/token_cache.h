@@ -4,12 +4,12 @@
 // Keeps the access token of one provider and renews it ahead of its expiry, by one request at a
 // time. While the old token is valid, calls get it at once, and a failed renewal has no effect on
 // them. Without a valid token, calls wait for the renewal; after a failure, they get its cause
-// until the next attempt, which follows with a growing distance.
+// until the next attempt, which follows after an exponential backoff.
 //
-// Nothing happens without calls: a client that rests requests no tokens.
+// Nothing happens without calls: an idle client requests no tokens.
 //
 // Threading: Get from any thread.
-// Ownership: shared; a renewal under way keeps the cache. Loop and clock outlive it.
+// Ownership: shared; a renewal in flight keeps the cache alive. Loop and clock outlive it.
 
 #include <cstddef>
 #include <functional>
@@ -45,7 +45,7 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
 
  private:
   void Renew();
-  void OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken> token);
+  void OnRenewed(const env::ClockReading& requested, StatusOr<AccessToken> token);
   /// How long the token is still valid at `now`; zero or less without one.
   [[nodiscard]] Duration TimeLeft(const env::ClockReading& now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -56,9 +56,9 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
 
   env::Mutex mutex_;
   std::unique_ptr<env::Random> random_ ABSL_GUARDED_BY(mutex_);
-  AccessToken token_ ABSL_GUARDED_BY(mutex_);        // empty before the first
-  env::ClockReading asked_ ABSL_GUARDED_BY(mutex_);  // when the token was asked for
-  Status error_ ABSL_GUARDED_BY(mutex_);             // of the last renewal
+  AccessToken token_ ABSL_GUARDED_BY(mutex_);            // empty before the first
+  env::ClockReading requested_ ABSL_GUARDED_BY(mutex_);  // when the token was requested
+  Status error_ ABSL_GUARDED_BY(mutex_);                 // of the last renewal
   Duration next_renewal_ ABSL_GUARDED_BY(mutex_) =
       -absl::InfiniteDuration();  // in ClockReading::passed
   env::Backoff backoff_ ABSL_GUARDED_BY(mutex_);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A bearer token that others keep in a file, as secrets are mounted in containers. The file is read
-// again every minute in which there are calls, so that a replaced token needs no restart.
+// A bearer token that another program maintains in a file, as secrets are mounted in containers.
+// The file is read again every minute in which there are calls, so that a replaced token needs no
+// restart.
 //
 // Threading: the thread of the HTTP client's loop. The file is read there: it is small and local.
 

@@ -8,7 +8,7 @@
 // regional endpoints.
 //
 // Threading: the thread of the HTTP client's loop.
-// Ownership: shared. A request that is under way keeps what it needs of its provider.
+// Ownership: shared. A request that is in flight keeps what it needs of its provider.
 
 #include <memory>
 #include <string>

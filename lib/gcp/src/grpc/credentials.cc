@@ -76,7 +76,7 @@ Result Tls(const std::string& root_file, const ClientIdentity& identity) {
 
 Result MakeChannelCredentials(const Credentials& credentials) {
   if (!credentials.id_token_audience.empty()) {
-    return InvalidArgument("channels of gRPC C++ have no ID tokens here");
+    return InvalidArgument("ID tokens are not supported for gRPC C++ channels");
   }
   switch (credentials.kind) {
     case Credentials::Kind::kPlaintext:

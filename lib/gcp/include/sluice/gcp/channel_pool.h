@@ -44,8 +44,8 @@ class ChannelPool {
   ~ChannelPool();
 
   [[nodiscard]] std::size_t size() const { return slots_.size(); }
-  /// A channel of gRPC C++ to the same service, for generated stubs. It is made when it is first
-  /// asked for. Requires the library `sluice_gcp_grpc`, the only one here that needs gRPC C++.
+  /// A channel of gRPC C++ to the same service, for generated stubs. It is created on first use.
+  /// Requires the library `sluice_gcp_grpc`, the only one here that needs gRPC C++.
   [[nodiscard]] const std::shared_ptr<grpc::Channel>& channel(std::size_t index) const;
 
   /// Selects a channel for one call, which counts towards its load until `Release`.

@@ -20,10 +20,10 @@ class ChannelCredentials;
 
 namespace sluice::gcp {
 
-/// Who a client is for a Sluice server with access control. Used over TLS. The library's own gRPC
-/// channels also send the token in plaintext, but only to a loopback address.
+/// A client's identity for a Sluice server with access control. Used over TLS. The library's own
+/// gRPC channels also send the token in plaintext, but only to a loopback address.
 struct ClientIdentity {
-  std::string token_file = {};        // a bearer token; changes count within a minute
+  std::string token_file = {};        // a bearer token; changes take effect within a minute
   std::string certificate_file = {};  // PEM, with its chain; read once
   std::string certificate_key_file = {};
 

@@ -16,7 +16,7 @@ struct Delivery {
   int attempt = 0;  // delivery attempt; 0 when the subscription does not count them
 };
 
-/// What the service says of a subscription on its stream. Both can change at any time.
+/// The properties that the service reports on the stream. Both can change at any time.
 struct SubscriptionProperties {
   bool is_exactly_once = false;
   bool is_ordered = false;

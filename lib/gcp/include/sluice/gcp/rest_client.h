@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests to a REST API of a Google service, with the identity of the caller. Connections are kept
-// and used again. A token that the service refuses is renewed once; nothing else is retried.
+// Requests to a REST API of a Google service, with the identity of the caller. Connections are
+// reused. A token that the service refuses is renewed once; nothing else is retried.
 //
-// Threading: any thread; calls block until the response has come. One thread of its own runs all
+// Threading: any thread; calls block until the response arrives. One thread of its own runs all
 // connections.
 // Failure: every response of the service is a result, whatever its status. UNAVAILABLE and
 // DEADLINE_EXCEEDED if the request may have arrived without a response.
@@ -26,7 +26,7 @@ struct RestClientOptions {
   std::string origin;  // scheme, host and port: https://storage.googleapis.com
   Credentials credentials = {};
   std::size_t requests_max = 64;          // at the same time, each with a connection; others wait
-  Duration deadline = absl::Seconds(30);  // for a request, without the wait for its turn
+  Duration deadline = absl::Seconds(30);  // for a request, not counting the wait for a connection
   std::size_t response_bytes_max = std::size_t{1} << 20;
 };
 
@@ -49,7 +49,7 @@ class RestClient {
   static StatusOr<std::unique_ptr<RestClient>> Make(const RestClientOptions& options);
   RestClient(const RestClient&) = delete;
   RestClient& operator=(const RestClient&) = delete;
-  /// Requires: no call is under way.
+  /// Requires: no call is in flight.
   ~RestClient();
 
   [[nodiscard]] StatusOr<Response> Send(const Request& request);

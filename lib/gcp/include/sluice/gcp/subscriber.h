@@ -70,8 +70,8 @@ class Subscriber {
   void Return(std::uint64_t lease) { Return(lease, absl::ZeroDuration(), nullptr); }
   /// Returns a message for redelivery after `delay`. `settled` as in Acknowledge; besides,
   /// RESOURCE_EXHAUSTED means that there are `delayed_max` delayed messages, and this one was
-  /// returned without a delay. A delay of more than 10 minutes ends earlier if the subscriber does,
-  /// but not before these.
+  /// returned without a delay. A delay of more than 10 minutes ends early if the subscriber closes,
+  /// but lasts at least 10 minutes.
   void Return(std::uint64_t lease, Duration delay, Settled settled);
 
   /// Whether the message is neither settled nor behind a suspended one, and its lease has not
@@ -94,7 +94,7 @@ class Subscriber {
   void Stop();
 
   /// Stops, returns all unacknowledged messages, and waits up to `limit` for pending
-  /// settlements. Returns the number of those that got no answer; their callbacks received
+  /// settlements. Returns the number of those that got no response; their callbacks received
   /// UNAVAILABLE.
   std::size_t Close(Duration limit);
 

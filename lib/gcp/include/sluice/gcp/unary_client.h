@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Unary calls. Each call is sent once: retries are up to the caller. Those who need only the status
-// save the parsing of the response.
+// Unary calls. Each call is sent once: retries are up to the caller. Callers that need only the
+// status avoid parsing the response.
 //
 // Threading: any thread; callbacks run on the pool's thread and must not block. Those of calls that
 // end at about the same time run one after the other, so that their waiters can take them together.
 // Ownership: shares its pool. Call `Close` before destruction; otherwise the destructor closes with
 // a limit of zero. Never destroy the client, or the last reference to the pool, in a callback.
 // Failure: each call ends exactly once, with the status of the service or of the
-// transport. CANCELLED occurs only after Cancel or Close: a call that the server breaks off is
+// transport. CANCELLED occurs only after Cancel or Close: a call that the server aborts is
 // UNAVAILABLE.
 
 #include <memory>
