@@ -290,9 +290,8 @@ class Subscriber::Impl final : private PullStream::Owner,
   env::CondVar changed_;  // for Close
   SubscriberState state_ ABSL_GUARDED_BY(mutex_);
   Status status_ ABSL_GUARDED_BY(mutex_);
-  Deadline wake_at_ ABSL_GUARDED_BY(mutex_) =
-      Deadline::max();  // when Work runs; in the past: it is about to
-  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;  // the stream ends at once
+  Deadline wake_at_ ABSL_GUARDED_BY(mutex_) = Deadline::max();  // of Work; in the past: posted
+  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;           // the stream ends at once
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

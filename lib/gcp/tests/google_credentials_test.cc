@@ -114,7 +114,7 @@ TEST_F(GoogleCredentialsTest, BadResponsesOfATokenEndpointAreNamed) {
               HasSubstr("closed before the response was complete"));
   EXPECT_THAT(outcome("SSH-2.0-OpenSSH_9.2\r\n", long_timeout), HasSubstr("no valid HTTP"));
   EXPECT_THAT(outcome(net::testing::HttpAnswer(200, "<html>"), long_timeout),
-              HasSubstr("is not a JSON object"));
+              HasSubstr("did not return a JSON object"));
 }
 
 }  // namespace

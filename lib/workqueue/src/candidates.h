@@ -99,10 +99,9 @@ class Candidates {
   absl::flat_hash_set<std::string> own_ ABSL_GUARDED_BY(mutex_);
   absl::flat_hash_set<std::string> others_ ABSL_GUARDED_BY(mutex_);
   std::size_t others_of_owner_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::size_t begun_ ABSL_GUARDED_BY(mutex_) = 0;                   // since EndListing
-  absl::flat_hash_set<std::string> ended_ ABSL_GUARDED_BY(mutex_);  // since BeginListing
-  absl::flat_hash_map<std::string, Object> twins_
-      ABSL_GUARDED_BY(mutex_);                      // queued again while they run
+  std::size_t begun_ ABSL_GUARDED_BY(mutex_) = 0;                           // since EndListing
+  absl::flat_hash_set<std::string> ended_ ABSL_GUARDED_BY(mutex_);          // since BeginListing
+  absl::flat_hash_map<std::string, Object> twins_ ABSL_GUARDED_BY(mutex_);  // queued while running
   Shortlist::Counts live_ ABSL_GUARDED_BY(mutex_);  // running keys of each tenant
 };
 

@@ -15,8 +15,7 @@ constexpr std::size_t kResponseBytesMax = std::size_t{32} << 20;
 // Short enough for a retry, on a new connection, before a lease or the retry budget runs out.
 constexpr Duration kRequestDeadline = absl::Seconds(10);
 
-/// The scheme, host and port of an emulator. Unlike ServerAddress, and like Google's clients, this
-/// accepts a path and a host without a port.
+/// The scheme, host and port of an emulator. A ServerAddress could have no path, and needs a port.
 std::string OriginOf(std::string_view emulator) {
   constexpr std::string_view kSchemeEnd = "://";
   const std::size_t scheme = emulator.find(kSchemeEnd);

@@ -120,9 +120,8 @@ class CommitQueue {
   std::deque<Waiter*> waiting_ ABSL_GUARDED_BY(mutex_);
   bool is_committing_ ABSL_GUARDED_BY(mutex_) = false;
   env::CondVar gathered_;
-  std::size_t expected_ ABSL_GUARDED_BY(mutex_) =
-      0;  // how many threads changed something at the time of the last commit
-  Clock::duration last_duration_ ABSL_GUARDED_BY(mutex_){};
+  std::size_t expected_ ABSL_GUARDED_BY(mutex_) = 0;  // threads waiting at the last commit
+  Clock::duration last_duration_ ABSL_GUARDED_BY(mutex_) = {};
 };
 
 }  // namespace sluice::workqueue

@@ -22,7 +22,7 @@ struct Context {
   const env::Clock& clock;  // for elapsed time; the store has the time of leases and delays
   const QueueOptions options;
   Metrics& metrics;
-  const std::function<void(Duration)> sleep;
+  const std::function<void(Duration)> wait;  // blocks the calling thread
   LockedRandom random;
 
   [[nodiscard]] Duration Elapsed() const { return clock.Read().passed; }
@@ -31,7 +31,7 @@ struct Context {
   /// Linear backoff with jitter, so that conflicting callers do not collide again. The first retry
   /// is immediate.
   void BackOffAfterConflict(int retries) {
-    if (retries > 0) sleep(env::Jitter{1, 2}.Apply(store.ConflictPause() * retries, random));
+    if (retries > 0) wait(env::Jitter{1, 2}.Apply(store.ConflictPause() * retries, random));
   }
 };
 

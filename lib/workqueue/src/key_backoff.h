@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How long a key waits before its next run (docs/reference/workqueue.md#backoff). The formulas are
-// those of the Go queue.
+// How long a key waits before its next run (docs/reference/workqueue.md#backoff).
 //
 // Threading: any thread, if the random source allows it.
 

@@ -72,10 +72,9 @@ class LeaseKeeper {
   const Duration interval_;
   const Duration retry_interval_;
   env::Mutex mutex_;
-  env::CondVar refreshed_;  // the end of a refresh
-  std::set<std::shared_ptr<Lease>, ByDue> leases_
-      ABSL_GUARDED_BY(mutex_);  // without those that are being refreshed
-  std::set<std::shared_ptr<Lease>> all_ ABSL_GUARDED_BY(mutex_);  // those, too
+  env::CondVar refreshed_;                                                  // the end of a refresh
+  std::set<std::shared_ptr<Lease>, ByDue> leases_ ABSL_GUARDED_BY(mutex_);  // no refresh in flight
+  std::set<std::shared_ptr<Lease>> all_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::jthread> threads_;
 };
 

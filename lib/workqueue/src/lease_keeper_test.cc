@@ -122,7 +122,7 @@ TEST_F(LeaseKeeperTest, RunIsStoppedWhileTheStoreDoesNotRespond) {
                   .clock = clock_,
                   .options = {.lease = kLease},
                   .metrics = metrics_,
-                  .sleep = {},
+                  .wait = {},
                   .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 0);
   const Object created = *bucket_.Create("in-progress/b", {});
@@ -190,7 +190,7 @@ TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
                   .clock = frozen,
                   .options = {.lease = kShortLease},
                   .metrics = metrics_,
-                  .sleep = {},
+                  .wait = {},
                   .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 2);
   const Object created = *bucket_.Create("in-progress/b", {});

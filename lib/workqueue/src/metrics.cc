@@ -33,6 +33,8 @@ constexpr std::array kListings = {.1, .25, .5, 1., 2.5, 5., 10., 20., 30., 45., 
 constexpr std::array kDepths = {.01, .025, .05, .1, .25, .5, 1., 2.5, 5., 10.};
 constexpr std::array kAttemptCounts = {1., 2., 4., 8., 16., 32., 64., 128., 256., 512., 1024.};
 
+using enum MetricType;
+
 struct Family {
   std::string_view name;
   MetricType type;
@@ -41,44 +43,34 @@ struct Family {
 };
 
 constexpr std::array kFamilies = {
-    Family{"workqueue_added_keys", MetricType::kCounter, "Requests to enqueue a key."},
-    Family{"workqueue_attempts_at_completion", MetricType::kHistogram,
-           "Attempts that completed keys needed.", kAttemptCounts},
-    Family{"workqueue_dead_lettered_keys", MetricType::kGauge, "Dead letters at the last listing."},
-    Family{"workqueue_deduped_keys", MetricType::kCounter,
-           "Requests for keys that were already queued."},
-    Family{"workqueue_enumerate_latency_seconds", MetricType::kHistogram, "Duration of listings.",
-           kListings},
-    Family{"workqueue_expired_leases_total", MetricType::kCounter,
-           "Keys recovered after their lease expired."},
-    Family{"workqueue_in_progress_keys", MetricType::kGauge,
-           "Keys in progress at the last listing."},
-    Family{"workqueue_in_progress_keys_by_owner", MetricType::kGauge,
-           "Keys in progress, by owner."},
-    Family{"workqueue_lease_age_seconds", MetricType::kHistogram, "Age of unexpired leases.",
-           kLeaseAges},
-    Family{"workqueue_lost_start_races_total", MetricType::kCounter,
-           "Claims lost to another process."},
-    Family{"workqueue_max_attempts", MetricType::kGauge, "Most attempts of any queued key."},
-    Family{"workqueue_notbefore_keys", MetricType::kGauge, "Delayed keys at the last listing."},
-    Family{"workqueue_process_latency_seconds", MetricType::kHistogram,
-           "Duration of successful runs.", kWaits},
-    Family{"workqueue_queued_depth_errors_total", MetricType::kCounter,
-           "Failed queue depth queries."},
-    Family{"workqueue_queued_depth_latency_seconds", MetricType::kHistogram,
-           "Duration of queue depth queries.", kDepths},
-    Family{"workqueue_queued_keys", MetricType::kGauge, "Keys that were due at the last listing."},
-    Family{"workqueue_queued_keys_by_tenant", MetricType::kGauge,
+    Family{"workqueue_added_keys", kCounter, "Requests to enqueue a key."},
+    Family{"workqueue_attempts_at_completion", kHistogram, "Attempts that completed keys needed.",
+           kAttemptCounts},
+    Family{"workqueue_dead_lettered_keys", kGauge, "Dead letters at the last listing."},
+    Family{"workqueue_deduped_keys", kCounter, "Requests for keys that were already queued."},
+    Family{"workqueue_enumerate_latency_seconds", kHistogram, "Duration of listings.", kListings},
+    Family{"workqueue_expired_leases_total", kCounter, "Keys recovered after their lease expired."},
+    Family{"workqueue_in_progress_keys", kGauge, "Keys in progress at the last listing."},
+    Family{"workqueue_in_progress_keys_by_owner", kGauge, "Keys in progress, by owner."},
+    Family{"workqueue_lease_age_seconds", kHistogram, "Age of unexpired leases.", kLeaseAges},
+    Family{"workqueue_lost_start_races_total", kCounter, "Claims lost to another process."},
+    Family{"workqueue_max_attempts", kGauge, "Most attempts of any queued key."},
+    Family{"workqueue_notbefore_keys", kGauge, "Delayed keys at the last listing."},
+    Family{"workqueue_process_latency_seconds", kHistogram, "Duration of successful runs.", kWaits},
+    Family{"workqueue_queued_depth_errors_total", kCounter, "Failed queue depth queries."},
+    Family{"workqueue_queued_depth_latency_seconds", kHistogram, "Duration of queue depth queries.",
+           kDepths},
+    Family{"workqueue_queued_keys", kGauge, "Keys that were due at the last listing."},
+    Family{"workqueue_queued_keys_by_tenant", kGauge,
            "Keys that were due, for the largest tenants."},
-    Family{"workqueue_task_max_attempts", MetricType::kGauge,
-           "Attempts of each key above the threshold."},
-    Family{"workqueue_time_to_completion_seconds", MetricType::kHistogram,
+    Family{"workqueue_task_max_attempts", kGauge, "Attempts of each key above the threshold."},
+    Family{"workqueue_time_to_completion_seconds", kHistogram,
            "Time from the start of a run to success or dead letter.", kCompletions},
-    Family{"workqueue_time_until_eligible_seconds", MetricType::kHistogram,
+    Family{"workqueue_time_until_eligible_seconds", kHistogram,
            "Time until queued keys are due; negative if overdue.", kUntilEligible},
-    Family{"workqueue_wait_latency_from_scheduled_seconds", MetricType::kHistogram,
+    Family{"workqueue_wait_latency_from_scheduled_seconds", kHistogram,
            "Time from when a key was due to the start of its run.", kScheduledWaits},
-    Family{"workqueue_wait_latency_seconds", MetricType::kHistogram,
+    Family{"workqueue_wait_latency_seconds", kHistogram,
            "Time from enqueueing a key to the start of its run.", kWaits},
 };
 
@@ -139,8 +131,8 @@ double Metrics::Value(std::string_view name, const Labels& labels) const {
   if (found == families_.end()) return 0;
   const auto series = found->second.find(OwnedLabels(labels.begin(), labels.end()));
   if (series == found->second.end()) return 0;
-  return family.type == MetricType::kHistogram ? static_cast<double>(series->second.count)
-                                               : series->second.value;
+  return family.type == kHistogram ? static_cast<double>(series->second.count)
+                                   : series->second.value;
 }
 
 std::string Metrics::Text() const {
@@ -152,7 +144,7 @@ std::string Metrics::Text() const {
     for (const auto& [own_labels, series] : all) {
       MetricLabels labels(common_.begin(), common_.end());
       labels.insert(labels.end(), own_labels.begin(), own_labels.end());
-      if (family.type == MetricType::kHistogram) {
+      if (family.type == kHistogram) {
         AppendMetricHistogram(&text, name, labels, family.bounds, series.buckets, series.value);
       } else {
         AppendMetricSample(&text, name, labels, series.value);

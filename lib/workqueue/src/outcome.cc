@@ -24,7 +24,7 @@ auto WithRetries(Context& context, const Call& call) {
     const Status& status = StatusIn(result);
     const bool is_transient = IsAmbiguous(status) || IsBusy(status) || IsStoreFull(status);
     if (!is_transient || failures > kSettlementRetriesMax) return result;
-    context.sleep(kSettlementBackoff.Delay(failures, context.random));
+    context.wait(kSettlementBackoff.Delay(failures, context.random));
   }
 }
 

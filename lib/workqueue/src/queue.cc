@@ -96,7 +96,7 @@ WorkQueue::WorkQueue(const Environment& environment, const QueueOptions& options
                            .clock = ClockOrSystem(environment.clock),
                            .options = options,
                            .metrics = *environment.metrics,
-                           .sleep = SleepOrSystem(environment.pause),
+                           .wait = SleepOrSystem(environment.pause),
                            .random = LockedRandom(environment.random)}),
       hints_(std::make_unique<HintWriter>(context_.get())),
       leases_(std::make_unique<LeaseKeeper>(context_.get(), environment.refresh_threads)) {}

@@ -90,7 +90,7 @@ Status DeleteWithRetries(Context& context, const std::string& name, ObjectVersio
   for (int failures = 1;; ++failures) {
     Status deleted = context.store.Delete(name, version);
     if (!IsBusy(deleted) || failures > kConflictAttemptsMax) return deleted;
-    context.sleep(kDeleteBackoff.Delay(failures, context.random));
+    context.wait(kDeleteBackoff.Delay(failures, context.random));
   }
 }
 

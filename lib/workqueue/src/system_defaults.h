@@ -15,8 +15,8 @@
 namespace sluice::workqueue {
 
 [[nodiscard]] inline const env::Clock& ClockOrSystem(const env::Clock* clock) {
-  static const auto* const system = new env::SystemClock;  // outlives static destructors
-  return clock != nullptr ? *clock : *system;
+  static const auto* const fallback = new env::SystemClock;  // outlives static destructors
+  return clock != nullptr ? *clock : *fallback;
 }
 
 [[nodiscard]] inline std::function<void(Duration)> SleepOrSystem(

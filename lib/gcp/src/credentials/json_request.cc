@@ -56,8 +56,7 @@ void SendForJson(net::HttpClient* http, const net::HttpClientRequest& request,
           net::ClockDifference(response->FindHeader("date"), env::SystemClock().Now())));
     }
     json object = json::parse(response->body, nullptr, false);
-    if (!object.is_object())
-      return done(Unavailable("the response of {} is not a JSON object", address));
+    if (!object.is_object()) return done(Unavailable("{} did not return a JSON object", address));
     done(std::move(object));
   });
 }

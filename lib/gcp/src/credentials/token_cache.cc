@@ -46,8 +46,7 @@ void TokenCache::Get(Done done) {
       waiting_.push_back(std::move(done));
       return;
     } else {
-      result = Unavailable("{} calls are waiting for an access token, which is the limit",
-                           waiting_.size());
+      result = Unavailable("too many calls ({}) are waiting for an access token", waiting_.size());
     }
   }
   done(std::move(result));

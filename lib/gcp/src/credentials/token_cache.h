@@ -59,8 +59,8 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
   AccessToken token_ ABSL_GUARDED_BY(mutex_);            // empty before the first
   env::ClockReading requested_ ABSL_GUARDED_BY(mutex_);  // when the token was requested
   Status error_ ABSL_GUARDED_BY(mutex_);                 // of the last renewal
-  Duration next_renewal_ ABSL_GUARDED_BY(mutex_) =
-      -absl::InfiniteDuration();  // in ClockReading::passed
+  // In ClockReading::passed.
+  Duration next_renewal_ ABSL_GUARDED_BY(mutex_) = -absl::InfiniteDuration();
   env::Backoff backoff_ ABSL_GUARDED_BY(mutex_);
   bool is_renewing_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // for the renewal

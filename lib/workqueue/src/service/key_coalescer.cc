@@ -25,8 +25,7 @@ void KeyCoalescer::Enqueue(const std::string& key, const EnqueueOptions& options
       return;
     }
   }
-  done(
-      ResourceExhausted("{} requests are waiting for the store, which is the limit", kRequestsMax));
+  done(ResourceExhausted("too many requests ({}) are waiting for the store", kRequestsMax));
 }
 
 void KeyCoalescer::Write(const std::string& key) {

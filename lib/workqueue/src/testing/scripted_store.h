@@ -142,7 +142,7 @@ class ScriptedStore : public ObjectStore {
   ObjectStore& below_;
   env::Mutex mutex_;
   std::array<std::deque<Step>, 6> steps_ ABSL_GUARDED_BY(mutex_);
-  std::array<int, 6> counts_ ABSL_GUARDED_BY(mutex_){};
+  std::array<int, 6> counts_ ABSL_GUARDED_BY(mutex_) = {};
   std::vector<std::string> listed_ ABSL_GUARDED_BY(mutex_);
   std::optional<int> calls_left_ ABSL_GUARDED_BY(mutex_);  // none: for ever
 };
