@@ -103,7 +103,7 @@ TEST_F(DefaultCredentialsTest, FilesWorkAsEditorsSaveThem) {
 TEST_F(DefaultCredentialsTest, DamagedFilesAreRefusedWithPathAndCauseButNoContent) {
   EXPECT_EQ(Refusal("{\n\"private_key\": \"hidden\n"),
             "the credentials file /home/credentials.json: invalid JSON at line 2");
-  EXPECT_THAT(Refusal("[]"), HasSubstr("no JSON object"));
+  EXPECT_THAT(Refusal("[]"), HasSubstr("not a JSON object"));
   EXPECT_THAT(Refusal("{}"), HasSubstr("the field type is missing"));
   EXPECT_THAT(Refusal(R"({"type": "gdch_service_account"})"),
               HasSubstr("credentials of the type gdch_service_account are not supported"));

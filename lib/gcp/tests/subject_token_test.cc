@@ -95,7 +95,7 @@ TEST_F(SubjectTokenTest, ProgramsRunOnlyWhereTheyAreAllowed) {
 TEST_F(SubjectTokenTest, ResponsesOfProgramsAreChecked) {
   variables_[kAllowed] = "1";
   EXPECT_THAT(Failure(Printing("secret")),
-              AllOf(HasSubstr("no JSON object"), Not(HasSubstr("secret"))));
+              AllOf(HasSubstr("not a JSON object"), Not(HasSubstr("secret"))));
   EXPECT_THAT(Failure(Printing(R"({"version": 2, "success": true})")), HasSubstr("field version"));
   EXPECT_THAT(Failure(Printing(
                   R"({"version": 1, "success": false, "code": "401", "message": "no \\u001b"})")),
