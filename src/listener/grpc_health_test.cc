@@ -19,6 +19,7 @@ namespace {
 
 namespace health = grpc::health::v1;
 using health::HealthCheckResponse;
+using net::kGrpcPrefixBytes;
 using net::testing::Frame;
 using net::testing::RawAnswer;
 using net::testing::RawClient;

@@ -46,7 +46,7 @@ StatusOr<std::unique_ptr<Listener>> Listener::Start(std::vector<ListenSocket> so
     return InvalidArgument("listener: connections_max {} and pending_max {} must be at least 1",
                            options.connections_max, options.pending_max);
   }
-  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<EventLoop> loop, EventLoop::Make());
+  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<net::EventLoop> loop, net::EventLoop::Make());
   std::unique_ptr<Listener> listener(new Listener(std::move(loop), options, sink));
   for (ListenSocket& socket : sockets) {
     SLUICE_RETURN_IF_ERROR(listener->Add(std::move(socket)));
@@ -55,7 +55,7 @@ StatusOr<std::unique_ptr<Listener>> Listener::Start(std::vector<ListenSocket> so
   return listener;
 }
 
-Listener::Listener(std::unique_ptr<EventLoop> loop, const ListenerOptions& options,
+Listener::Listener(std::unique_ptr<net::EventLoop> loop, const ListenerOptions& options,
                    ConnectionSink* sink)
     : loop_(std::move(loop)),
       places_(std::make_shared<ConnectionPlaces>(options.connections_max,
@@ -65,7 +65,7 @@ Listener::Listener(std::unique_ptr<EventLoop> loop, const ListenerOptions& optio
 
 Status Listener::Add(ListenSocket socket) {
   const PendingConnections::Rules rules{socket.is_cleartext_allowed, socket.is_tls_allowed};
-  acceptors_.push_back(std::make_unique<Acceptor>(
+  acceptors_.push_back(std::make_unique<net::Acceptor>(
       loop_.get(), std::move(socket.fd),
       [this, rules, is_loopback = socket.is_loopback](net::UniqueFd fd) {
         Take(std::move(fd), rules, is_loopback);

@@ -32,11 +32,11 @@ StatusOr<std::vector<ListenSocket>> Bind(const PortServerOptions& options) {
   return sockets;
 }
 
-StatusOr<std::shared_ptr<const TlsServerContext>> LoadTls(const TlsFiles& files) {
+StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& files) {
   SLUICE_ASSIGN_OR_RETURN(
       const TlsMaterial material,
       TlsMaterial::Load(files.certificate_file, files.key_file, files.client_authorities_file));
-  return TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
+  return net::TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
                                 material.client_authorities_pem);
 }
 
@@ -63,7 +63,7 @@ net::ServerOptions TransportOptions(const PortServerOptions& options) {
 }  // namespace
 
 StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions& options,
-                                                        GrpcMethods methods,
+                                                        net::GrpcMethods methods,
                                                         net::HttpHandler* handler) {
   std::unique_ptr<PortServer> server(new PortServer(options));
   if (options.tls) {
@@ -97,7 +97,7 @@ Status PortServer::ReloadTls() {
   return absl::OkStatus();
 }
 
-std::shared_ptr<const TlsServerContext> PortServer::tls_context() {
+std::shared_ptr<const net::TlsServerContext> PortServer::tls_context() {
   const env::MutexLock lock(tls_mutex_);
   return tls_;
 }
@@ -112,7 +112,7 @@ void PortServer::Take(AcceptedConnection connection) {
   if (incoming.peer.is_tls) {
     incoming.stream = tls_context()->Accept(std::move(connection.fd));
   } else {
-    incoming.stream = std::make_unique<SocketStream>(std::move(connection.fd));
+    incoming.stream = std::make_unique<net::SocketStream>(std::move(connection.fd));
   }
   transport_->Serve(std::move(incoming));
 }

@@ -31,6 +31,13 @@
 namespace net::server_test {
 namespace {
 
+using net::GrpcCall;
+using net::GrpcHandler;
+using net::GrpcMethod;
+using net::GrpcMethods;
+using net::GrpcStatus;
+using net::GrpcUnaryCall;
+using net::ToGrpcPayload;
 using net::testing::HttpReply;
 using net::testing::kPatience;
 using net::testing::ParseReply;

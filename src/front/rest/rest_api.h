@@ -26,6 +26,7 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
 #include "net/http.h"
+#include "net/http_options.h"
 
 namespace sluice::front {
 
