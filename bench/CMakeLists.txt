@@ -30,7 +30,7 @@ if(NOT SLUICE_CORE_ONLY)
   sluice_executable(sluice_bench_rest_load
     SOURCES rest_load.cc DEPS CLI11::CLI11 fmt::fmt absl::strings absl::time)
   sluice_executable(sluice_bench_echo SOURCES echo_server.cc DEPS sluice_proto CLI11::CLI11)
-  sluice_link_archives(sluice_bench_echo)  # linked like the server, for comparable results
+  sluice_link_archives(sluice_bench_echo GRPC)  # linked like the server, for comparable results
   sluice_executable(sluice_bench_net_echo
     SOURCES net_echo_server.cc DEPS sluice_net sluice_net_testing sluice_proto_messages CLI11::CLI11)
   sluice_link_archives(sluice_bench_net_echo)

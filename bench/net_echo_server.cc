@@ -36,7 +36,7 @@ class EchoCall final : public net::GrpcUnaryCall {
     response_ = request_.task();
     Done();
   }
-  void Answer(net::GrpcCall* call) override {
+  void Respond(net::GrpcCall* call) override {
     call->Send(net::ToGrpcPayload(response_));
     call->Finish({});
   }

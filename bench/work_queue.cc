@@ -16,8 +16,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "env/sleep.h"
-#include "sluice/env/system.h"
 #include "sluice/workqueue/dispatcher.h"
 #include "sluice/workqueue/folder_store.h"
 
@@ -46,17 +44,10 @@ void RunKeys(WorkQueue& queue, std::size_t concurrency, std::uint64_t keys) {
 
 /// Returns the number of operations.
 std::uint64_t Work(std::string_view what, const std::string& dir, std::uint64_t keys) {
-  const env::SystemClock clock;
-  env::SystemRandom random;
   Metrics metrics({});
-  const auto store = FolderStore::Open(dir, FolderStore::Missing::kCreate, &clock);
+  const auto store = FolderStore::Open(dir, FolderStore::Missing::kCreate);
   SLUICE_CHECK(store.ok(), Message(store.status()));
-  const auto queue = WorkQueue::Make({.store = store->get(),
-                                      .clock = &clock,
-                                      .random = &random,
-                                      .metrics = &metrics,
-                                      .pause = &env::Pause},
-                                     {});
+  const auto queue = WorkQueue::Make({.store = store->get(), .metrics = &metrics}, {});
   SLUICE_CHECK(queue.ok(), Message(queue.status()));
   if (what == "first") {
     RunKeys(**queue, 1, 1);

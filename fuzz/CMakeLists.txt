@@ -8,7 +8,7 @@ set(sources corpus_text.cc targets.cc core_targets.cc net_targets.cc)
 set(deps sluice_base sluice_log sluice_engine sluice_net sluice_net_testing absl::strings)
 if(NOT SLUICE_CORE_ONLY)
   list(APPEND sources consumer_targets.cc front_targets.cc)
-  list(APPEND deps sluice_admin sluice_avro sluice_consumer sluice_front_pubsub sluice_front_testing
+  list(APPEND deps sluice_config sluice_avro sluice_consumer sluice_front_pubsub sluice_front_testing
        GTest::gmock GTest::gtest)
 endif()
 add_library(sluice_fuzz_targets STATIC ${sources})

@@ -12,10 +12,10 @@
 #include "access/key_set.h"
 #include "access/token_table.h"
 #include "access/web_token.h"
-#include "admin/config.h"
 #include "api/field_mask.h"
 #include "base/codec.h"
 #include "base/text.h"
+#include "config/config.h"
 #include "front/json/testing.h"
 #include "front/pubsub/rest.h"
 #include "front/pubsub/testing/message_engine.h"
@@ -40,7 +40,7 @@ namespace v2 = google::cloud::tasks::v2;
 
 class Answered final : public net::HttpResponder::Target {
  public:
-  void Answer(net::HttpResponse response) override { answer = std::move(response); }
+  void Respond(net::HttpResponse response) override { answer = std::move(response); }
   std::optional<net::HttpResponse> answer;
 };
 
@@ -248,14 +248,14 @@ void FuzzAccess(std::string_view input) {
 }
 
 void FuzzConfig(std::string_view input) {
-  const auto config = admin::ParseConfig(input, "fuzz.yaml");
+  const auto config = config::ParseConfig(input, "fuzz.yaml");
   if (!config.ok()) {
     SLUICE_CHECK(!Message(config.status()).empty(), "errors must have a message");
     return;
   }
-  admin::ServerOptions options;
-  static_cast<void>(admin::ApplySettings(*config, &options));
-  static_cast<void>(admin::CheckQueues(*config, core::TaskLimits{}));
+  config::ServerOptions options;
+  static_cast<void>(config::ApplySettings(*config, &options));
+  static_cast<void>(config::CheckQueues(*config, core::TaskLimits{}));
 }
 
 }  // namespace sluice::fuzz

@@ -36,7 +36,7 @@ class EchoStream final : public net::GrpcHandler {
     call_->Finish({});
     delete this;
   }
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
 
   net::GrpcCall* const call_;
 };

@@ -43,11 +43,6 @@ class TidyTest(unittest.TestCase):
                           "core may not include env")
         self.assert_clean({"src/core/a.cc": '#include "base/text.h"\n'}, "include-direction")
 
-    def test_a_file_includes_what_it_uses(self):
-        self.assert_found({"src/core/a.cc": "std::vector<int> a;\n"}, "missing-include", "<vector>")
-        self.assert_clean({"src/core/a.cc": '#include "core/b.h"\nstd::vector<int> a;  // std::map\n',
-                           "src/core/b.h": "#include <vector>\n"}, "missing-include")
-
     def test_a_public_header_belongs_to_its_module(self):
         self.assert_found({"src/core/a.cc": '#include "sluice/env/clock.h"\n'}, "include-direction",
                           "core may not include env")

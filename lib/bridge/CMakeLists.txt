@@ -2,7 +2,6 @@
 if(SLUICE_CORE_ONLY)
   return()
 endif()
-include(SluiceArchives)
 
 sluice_executable(sluice_sink_bridge
   SOURCES
@@ -17,10 +16,7 @@ sluice_link_static(sluice_sink_bridge)
 # relatives keep them where they are found.
 find_program(SLUICE_DPKG dpkg)
 if(SLUICE_DPKG)
-  set(more_packages node-llhttp)
-  if(LLHTTP_FOUND)
-    set(more_packages libllhttp-dev)
-  endif()
+  set(more_packages "")
   find_package(OpenSSL REQUIRED)
   if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2)
     list(APPEND more_packages libzstd-dev)

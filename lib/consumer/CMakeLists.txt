@@ -13,7 +13,7 @@ set(codec_sources
 set(consumer_sources
   src/consumer.cc src/dead_letter.cc src/handler_pool.cc src/key_queues.cc src/message.cc
   src/middleware_chain.cc src/prefetch.cc src/retry_backoff.cc src/runner.cc src/runner_calls.cc src/settings.cc
-  src/settler.cc src/stats.cc src/stop_signals.cc)
+  src/settler.cc src/stats.cc)
 
 sluice_library(sluice_consumer
   SOURCES ${broker_sources} ${codec_sources} ${consumer_sources}
@@ -30,10 +30,10 @@ sluice_library(sluice_consumer_testing
     src/conformance/settlement_checks.cc src/conformance/trial.cc
     src/local/callback_thread.cc src/local/local_receiver.cc src/local/local_service.cc src/local/local_timers.cc
     src/local_broker.cc
-  DEPS sluice_consumer sluice_pubsub_codecs sluice_core sluice_env Threads::Threads)
+  DEPS sluice_consumer sluice_api_pubsub sluice_core sluice_env Threads::Threads)
 target_include_directories(sluice_consumer_testing PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
 
-sluice_package_libraries(sluice_consumer_testing sluice_core sluice_front_fields sluice_pubsub_codecs sluice_schemas)
+sluice_package_libraries(sluice_consumer_testing sluice_core sluice_api sluice_api_pubsub sluice_schemas)
 
 sluice_test(consumer_test
   SOURCES

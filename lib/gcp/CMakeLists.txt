@@ -25,8 +25,8 @@ target_include_directories(sluice_gcp_rest PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/
 # Channels to a service of Google's kind, its credentials and calls, and the Pub/Sub subscriber.
 sluice_library(sluice_gcp
   SOURCES
-    src/ack_response.cc src/channel_pool.cc src/lease_expiry.cc src/lease_keys.cc src/lease_store.cc
-    src/lease_table.cc src/pull_stream.cc src/subscriber_state.cc
+    src/ack_response.cc src/batch_publisher.cc src/channel_pool.cc src/lease_expiry.cc src/lease_keys.cc src/lease_store.cc
+    src/lease_table.cc src/publish_queue.cc src/pull_stream.cc src/subscriber_state.cc
     src/queue_reader.cc src/request_headers.cc src/service_address.cc src/service_connection.cc src/subscriber.cc
     src/transient.cc src/unary_client.cc src/wire.cc
   DEPS
@@ -49,7 +49,6 @@ endif()
 
 if(SLUICE_TESTS AND NOT SLUICE_CORE_ONLY)
   # A client for tests in a process of its own.
-  include(SluiceArchives)
   sluice_executable(gcp_create_task SOURCES tests/program/create_task.cc DEPS sluice_gcp)
   sluice_link_static(gcp_create_task)
 

@@ -25,16 +25,16 @@ sluice_library(sluice_workqueue_cloud
 sluice_package_libraries(sluice_workqueue_cloud)
 
 # Receiver, worker and the client of workers, with the network server.
-if(TARGET sluice_front_net)  # not in a build of parts
+if(TARGET sluice_listener)  # not in a build of parts
   sluice_library(sluice_workqueue_service
     SOURCES
       src/service/failure_events.cc src/service/key_coalescer.cc src/service/outcome_wire.cc
       src/service/receiver.cc src/service/service_server.cc
       src/service/worker.cc src/service/worker_client.cc src/service/worker_runs.cc
-    DEPS sluice_workqueue sluice_front_net sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
+    DEPS sluice_workqueue sluice_listener sluice_gcp nlohmann_json::nlohmann_json sluice_proto_messages
       sluice_proto_workqueue_messages)
   target_include_directories(sluice_workqueue_service PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
-  sluice_package_libraries(sluice_workqueue_service sluice_front_net sluice_front_net_services
+  sluice_package_libraries(sluice_workqueue_service sluice_listener sluice_listener_services
     sluice_proto_reflection_messages sluice_proto_workqueue_messages)
 
   set(more_tests

@@ -12,7 +12,7 @@ sluice_library(sluice_admin
     json_response.cc overview.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
   DEPS
     sluice_access sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
-    sluice_front_net sluice_telemetry nlohmann_json::nlohmann_json)
+    sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 
 sluice_test(admin_test
   SOURCES

@@ -13,7 +13,7 @@ namespace {
 
 using front::cluster::NodeInfo;
 using front::cluster::Standby;
-using front::net::HttpResponse;
+using net::HttpResponse;
 using Json = nlohmann::json;
 
 /// Operators call this during incidents, and should not wait for a frozen owner.
@@ -92,7 +92,7 @@ Json ClusterApi::OwnView() const {
           {"format", view.format}, {"view_of", self.address}, {"nodes", std::move(nodes)}};
 }
 
-void ClusterApi::Show(const front::net::HttpRequest& request, const Respond& respond) const {
+void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) const {
   if (parts_.router->is_serving()) return respond(ViewWithProblem(OwnView(), CheckReady()));
   const front::cluster::RouteOr route = parts_.router->link().Find();
   if (!route.ok()) return respond(ViewWithProblem(OwnView(), route.status()));

@@ -14,7 +14,7 @@
 
 #include "admin/json_response.h"
 #include "env/executor.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/status.h"
 #include "telemetry/metrics.h"
 
@@ -47,7 +47,7 @@ class ClusterApi {
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
   /// A standby queries the owner, and falls back to its own view.
-  void Show(const front::net::HttpRequest& request, const Respond& respond) const;
+  void Show(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds when the hand-over begins.
   void HandOver(std::string_view body, const Respond& respond) const;
   /// `worker` waits for the journal.

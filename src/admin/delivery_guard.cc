@@ -7,12 +7,12 @@
 #include "admin/json_response.h"
 #include "base/text.h"
 #include "dispatch/delivery_marks.h"
-#include "front/net/authority.h"
+#include "listener/authority.h"
 
 namespace sluice::admin {
 namespace {
 
-bool IsDelivery(const front::net::HttpRequest& request) {
+bool IsDelivery(const net::HttpRequest& request) {
   const std::string* const agent = request.FindHeader("User-Agent");
   return (agent != nullptr && *agent == dispatch::kPushUserAgent) ||
          request.FindHeader(dispatch::kHttpQueueHeader) != nullptr ||
@@ -21,10 +21,9 @@ bool IsDelivery(const front::net::HttpRequest& request) {
 
 /// The host and port of the URL that the sender requested. Without a port in it, a proxy in front
 /// may have terminated TLS, so the scheme is not known.
-dispatch::Destination Requested(const front::net::HttpRequest& request,
-                                std::uint16_t default_port) {
+dispatch::Destination Requested(const net::HttpRequest& request, std::uint16_t default_port) {
   const std::string* const host = request.FindHeader("Host");
-  const auto authority = front::net::Authority::Parse(host != nullptr ? *host : request.authority);
+  const auto authority = listener::Authority::Parse(host != nullptr ? *host : request.authority);
   if (!authority.has_value()) return {};
   return dispatch::Destination::Of(
       authority->host, ParseNumber<std::uint16_t>(authority->port).value_or(default_port));
@@ -32,14 +31,14 @@ dispatch::Destination Requested(const front::net::HttpRequest& request,
 
 }  // namespace
 
-std::optional<front::net::HttpResponse> DenyDelivery(const front::net::HttpRequest& request,
-                                                     const dispatch::OutboundPolicy& policy) {
+std::optional<net::HttpResponse> DenyDelivery(const net::HttpRequest& request,
+                                              const dispatch::OutboundPolicy& policy) {
   if (!request.path.starts_with("/admin/") || !IsDelivery(request)) return std::nullopt;
   const dispatch::Destination over_http = Requested(request, 80);
   if (policy.AllowsAdminApi(over_http) || policy.AllowsAdminApi(Requested(request, 443))) {
     return std::nullopt;
   }
-  front::net::HttpResponse response = ErrorResponse(
+  net::HttpResponse response = ErrorResponse(
       Status(absl::StatusCode::kPermissionDenied, dispatch::AdminApiDenial(over_http)));
   response.headers.push_back({dispatch::kDeliveryDeniedHeader, "admin-api"});
   return response;

@@ -12,12 +12,12 @@
 #include <optional>
 
 #include "dispatch/outbound_policy.h"
-#include "front/net/http.h"
+#include "net/http.h"
 
 namespace sluice::admin {
 
 /// The response to a delivery that `policy` denies; nothing for other requests.
-[[nodiscard]] std::optional<front::net::HttpResponse> DenyDelivery(
-    const front::net::HttpRequest& request, const dispatch::OutboundPolicy& policy);
+[[nodiscard]] std::optional<net::HttpResponse> DenyDelivery(const net::HttpRequest& request,
+                                                            const dispatch::OutboundPolicy& policy);
 
 }  // namespace sluice::admin

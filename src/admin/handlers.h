@@ -18,7 +18,7 @@
 #include "dispatch/outbound_policy.h"
 #include "engine/engine.h"
 #include "env/executor.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/status.h"
 #include "telemetry/metrics.h"
 
@@ -65,8 +65,8 @@ struct Context {
   std::atomic<bool> is_backup_running = false;
 };
 
-using Request = front::net::HttpRequest;
-using Response = front::net::HttpResponse;
+using Request = net::HttpRequest;
+using Response = net::HttpResponse;
 
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);

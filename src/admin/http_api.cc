@@ -17,8 +17,8 @@
 namespace sluice::admin {
 namespace {
 
-using front::net::HttpRequest;
-using front::net::HttpResponse;
+using net::HttpRequest;
+using net::HttpResponse;
 
 struct RouteMatch {
   const Route* route = nullptr;         // for the verb and the path
@@ -62,7 +62,7 @@ bool HttpApi::IsAboutNode(std::string_view path) {
   });
 }
 
-void HttpApi::Handle(HttpRequest request, front::net::HttpResponder responder) {
+void HttpApi::Handle(HttpRequest request, net::HttpResponder responder) {
   const RouteMatch match = MatchRoute(request);
   std::optional<HttpResponse> response = CheckRequest(context_, request, match);
   if (!response.has_value()) {
@@ -81,8 +81,8 @@ void HttpApi::Handle(HttpRequest request, front::net::HttpResponder responder) {
 }
 
 void HttpApi::Defer(handlers::Deferred handler, const HttpRequest& request,
-                    front::net::HttpResponder responder) {
-  const auto shared = std::make_shared<front::net::HttpResponder>(std::move(responder));
+                    net::HttpResponder responder) {
+  const auto shared = std::make_shared<net::HttpResponder>(std::move(responder));
   const Respond respond = [this, shared](HttpResponse response) {
     open_.fetch_sub(1);
     shared->Send(std::move(response));

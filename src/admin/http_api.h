@@ -12,14 +12,14 @@
 #include <utility>
 
 #include "admin/handlers.h"
-#include "front/net/http.h"
+#include "net/http.h"
 
 namespace sluice::admin {
 
 /// Requests with a deferred handler that may be in flight.
 inline constexpr int kAdminRequestsOpenMax = 64;
 
-class HttpApi final : public front::net::HttpHandler {
+class HttpApi final : public net::HttpHandler {
  public:
   using Phase = handlers::Phase;
   using Dependencies = handlers::Dependencies;
@@ -34,7 +34,7 @@ class HttpApi final : public front::net::HttpHandler {
   /// Whether `path` concerns one node of a cluster, so that no other can serve it.
   [[nodiscard]] static bool IsAboutNode(std::string_view path);
 
-  void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override;
+  void Handle(net::HttpRequest request, net::HttpResponder responder) override;
 
   /// The result of /healthz. Before kReady and after it, other paths return 503.
   void SetPhase(Phase phase) { context_.phase = phase; }
@@ -42,8 +42,8 @@ class HttpApi final : public front::net::HttpHandler {
   void SetSpaceLow(bool is_low) { context_.is_space_low = is_low; }
 
  private:
-  void Defer(handlers::Deferred handler, const front::net::HttpRequest& request,
-             front::net::HttpResponder responder);
+  void Defer(handlers::Deferred handler, const net::HttpRequest& request,
+             net::HttpResponder responder);
 
   handlers::Context context_;
   std::atomic<int> open_ = 0;

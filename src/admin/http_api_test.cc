@@ -32,10 +32,10 @@ constexpr std::string_view kTask = "projects/p/locations/l/queues/q/tasks/t";
 constexpr std::int64_t kNowSeconds = 1896084000;  // 2030-01-31T10:00:00Z
 
 /// Keeps the response of one request.
-class ResponseCatcher final : public front::net::HttpResponder::Target {
+class ResponseCatcher final : public net::HttpResponder::Target {
  public:
-  void Answer(front::net::HttpResponse response) override { response_ = std::move(response); }
-  std::optional<front::net::HttpResponse> response_;
+  void Respond(net::HttpResponse response) override { response_ = std::move(response); }
+  std::optional<net::HttpResponse> response_;
 };
 
 struct AdminResponse {
@@ -69,8 +69,8 @@ class HttpApiTest : public ::testing::Test {
     engine_.time = clock_.Now();
   }
 
-  front::net::HttpRequest Request(std::string method, std::string path, std::string body = "") {
-    front::net::HttpRequest request;
+  net::HttpRequest Request(std::string method, std::string path, std::string body = "") {
+    net::HttpRequest request;
     request.method = std::move(method);
     request.path = std::move(path);
     request.body = std::move(body);
@@ -81,9 +81,9 @@ class HttpApiTest : public ::testing::Test {
     return request;
   }
 
-  AdminResponse Call(front::net::HttpRequest request) {
+  AdminResponse Call(net::HttpRequest request) {
     const auto target = std::make_shared<ResponseCatcher>();
-    api_->Handle(std::move(request), front::net::HttpResponder(target));
+    api_->Handle(std::move(request), net::HttpResponder(target));
     if (!target->response_.has_value()) return {};
     return {target->response_->status, target->response_->body};
   }
@@ -277,7 +277,7 @@ TEST_F(HttpApiTest, FaultsAndVirtualTimeAreForbiddenUnlessEnabled) {
   EXPECT_THAT(faults.message(), HasSubstr("--enable-fault-injection"));
   EXPECT_EQ(Call(Request("DELETE", "/admin/v1/faults/1")).status, 403);
   EXPECT_EQ(Post("/admin/v1/faults:disable-queue", "{}").status, 403);
-  front::net::HttpRequest untyped = Request("POST", "/admin/v1/faults", "{}");
+  net::HttpRequest untyped = Request("POST", "/admin/v1/faults", "{}");
   untyped.headers.clear();
   EXPECT_EQ(Call(untyped).status, 403);
   const AdminResponse time = Post("/admin/v1/time:advance", R"({"by":"10s"})");
@@ -306,7 +306,7 @@ TEST_F(HttpApiTest, VirtualTimeAdvancesByADurationOrToATime) {
 }
 
 TEST_F(HttpApiTest, ABodyMustBeJsonAndSmall) {
-  front::net::HttpRequest form = Request("POST", "/admin/v1/time:advance", R"({"by":"1s"})");
+  net::HttpRequest form = Request("POST", "/admin/v1/time:advance", R"({"by":"1s"})");
   form.headers = {{"Content-Type", "text/plain"}};
   EXPECT_EQ(Call(form).status, 415);
   form.headers.clear();
@@ -342,7 +342,7 @@ TEST_F(HttpApiTest, SuccessfulAndFailedBackupsAreLogged) {
 }
 
 TEST_F(HttpApiTest, BackupIsRefusedFromOtherMachines) {
-  front::net::HttpRequest request = Request("POST", "/admin/v1/backup", R"({"dir":"/tmp/copy"})");
+  net::HttpRequest request = Request("POST", "/admin/v1/backup", R"({"dir":"/tmp/copy"})");
   request.peer = "10.0.0.7:40000";
   EXPECT_EQ(Call(request).status, 403);
   EXPECT_THAT(engine_.backup_dirs, IsEmpty());

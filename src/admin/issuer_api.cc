@@ -10,7 +10,7 @@
 namespace sluice::admin {
 namespace {
 
-using front::net::HttpResponse;
+using net::HttpResponse;
 
 HttpResponse Document(std::string body) {
   HttpResponse response;
@@ -27,14 +27,14 @@ HttpResponse Keys(dispatch::TokenIssuer& issuer) {
 
 }  // namespace
 
-void IssuerApi::Handle(front::net::HttpRequest request, front::net::HttpResponder responder) {
+void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   if (request.method != "GET" && request.method != "HEAD") {
     return responder.Send(MethodNotAllowed(request, "GET"));
   }
   if (request.path == dispatch::kDiscoveryPath) {
     return responder.Send(Document(issuer_->DiscoveryDocument()));
   }
-  auto waiting = std::make_shared<front::net::HttpResponder>(std::move(responder));
+  auto waiting = std::make_shared<net::HttpResponder>(std::move(responder));
   worker_->Post([this, waiting] { waiting->Send(Keys(*issuer_)); });
 }
 

@@ -11,11 +11,11 @@
 
 #include "dispatch/tokens/token_issuer.h"
 #include "env/executor.h"
-#include "front/net/http.h"
+#include "net/http.h"
 
 namespace sluice::admin {
 
-class IssuerApi final : public front::net::HttpHandler {
+class IssuerApi final : public net::HttpHandler {
  public:
   IssuerApi(dispatch::TokenIssuer* issuer, env::Executor* worker)
       : issuer_(issuer), worker_(worker) {}
@@ -24,7 +24,7 @@ class IssuerApi final : public front::net::HttpHandler {
     return path == dispatch::kDiscoveryPath || path == dispatch::kKeysPath;
   }
   /// Requires: Owns(request.path).
-  void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override;
+  void Handle(net::HttpRequest request, net::HttpResponder responder) override;
 
  private:
   dispatch::TokenIssuer* const issuer_;

@@ -14,22 +14,22 @@ namespace {
 
 using Json = nlohmann::json;
 
-class KeptResponse final : public front::net::HttpResponder::Target {
+class KeptResponse final : public net::HttpResponder::Target {
  public:
-  void Answer(front::net::HttpResponse sent) override { response = std::move(sent); }
-  front::net::HttpResponse response;
+  void Respond(net::HttpResponse sent) override { response = std::move(sent); }
+  net::HttpResponse response;
 };
 
 class IssuerApiTest : public ::testing::Test {
  protected:
   IssuerApiTest() { issuer_.SetIssuer("http://localhost:8085"); }
 
-  front::net::HttpResponse Call(std::string method, std::string path) {
+  net::HttpResponse Call(std::string method, std::string path) {
     auto kept = std::make_shared<KeptResponse>();
-    front::net::HttpRequest request;
+    net::HttpRequest request;
     request.method = std::move(method);
     request.path = std::move(path);
-    api_.Handle(std::move(request), front::net::HttpResponder(kept));
+    api_.Handle(std::move(request), net::HttpResponder(kept));
     return kept->response;
   }
 

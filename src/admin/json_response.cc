@@ -5,18 +5,17 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
 #include "base/text.h"
-#include "front/errors.h"
 
 namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
 
-front::net::HttpResponse HttpError(int http_status, std::string_view name,
-                                   std::string_view message) {
+net::HttpResponse HttpError(int http_status, std::string_view name, std::string_view message) {
   return JsonResponse(http_status, {{"error",
                                      {{"code", http_status},
                                       {"message", std::string(message)},
@@ -25,34 +24,33 @@ front::net::HttpResponse HttpError(int http_status, std::string_view name,
 
 }  // namespace
 
-front::net::HttpResponse JsonResponse(int http_status, const Json& body) {
-  front::net::HttpResponse response;
+net::HttpResponse JsonResponse(int http_status, const Json& body) {
+  net::HttpResponse response;
   response.status = http_status;
   response.body = body.dump(2, ' ', false, Json::error_handler_t::replace);
   response.body += '\n';
   return response;
 }
 
-front::net::HttpResponse ErrorResponse(const Status& status) {
-  return HttpError(front::HttpStatusOf(status.code()), front::NameOf(status.code()),
-                   front::ClientMessage(status));
+net::HttpResponse ErrorResponse(const Status& status) {
+  return HttpError(api::HttpStatusOf(status.code()), api::NameOf(status.code()),
+                   api::ClientMessage(status));
 }
 
-front::net::HttpResponse NoSuchPath(const front::net::HttpRequest& request) {
+net::HttpResponse NoSuchPath(const net::HttpRequest& request) {
   return ErrorResponse(
       NotFound("{} {}: there is nothing at this path", request.method, request.path));
 }
 
-front::net::HttpResponse MethodNotAllowed(const front::net::HttpRequest& request,
-                                          const std::string& allowed) {
-  front::net::HttpResponse response = HttpError(
+net::HttpResponse MethodNotAllowed(const net::HttpRequest& request, const std::string& allowed) {
+  net::HttpResponse response = HttpError(
       405, "UNIMPLEMENTED",
       fmt::format("{} {}: this path accepts only {}", request.method, request.path, allowed));
   response.headers.push_back({"Allow", allowed});
   return response;
 }
 
-std::optional<front::net::HttpResponse> CheckBody(const front::net::HttpRequest& request) {
+std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request) {
   const std::string* type = request.FindHeader("Content-Type");
   if (type == nullptr || !IsMediaType(*type, "application/json")) {
     return HttpError(415, "INVALID_ARGUMENT",

@@ -15,26 +15,25 @@
 #include <string_view>
 
 #include "access/route_rule.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
 
 inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
 
-using Respond = std::function<void(front::net::HttpResponse)>;
+using Respond = std::function<void(net::HttpResponse)>;
 
-[[nodiscard]] front::net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
+[[nodiscard]] net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
 /// The status code determines HTTP status and name.
-[[nodiscard]] front::net::HttpResponse ErrorResponse(const Status& status);
-[[nodiscard]] front::net::HttpResponse NoSuchPath(const front::net::HttpRequest& request);
-[[nodiscard]] front::net::HttpResponse MethodNotAllowed(const front::net::HttpRequest& request,
-                                                        const std::string& allowed);
+[[nodiscard]] net::HttpResponse ErrorResponse(const Status& status);
+[[nodiscard]] net::HttpResponse NoSuchPath(const net::HttpRequest& request);
+[[nodiscard]] net::HttpResponse MethodNotAllowed(const net::HttpRequest& request,
+                                                 const std::string& allowed);
 
 /// The error for a body that is too large or not declared as JSON. Web pages can send other content
 /// types to a loopback port without the user's consent.
-[[nodiscard]] std::optional<front::net::HttpResponse> CheckBody(
-    const front::net::HttpRequest& request);
+[[nodiscard]] std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request);
 
 /// Percent-decodes a resource name in a path. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> DecodeName(std::string_view name);

@@ -51,7 +51,7 @@ class OverviewTest : public ::testing::Test {
 
   Json Show(const Json& request) {
     Json response;
-    overview_.Show(request.dump(), [&response](const front::net::HttpResponse& sent) {
+    overview_.Show(request.dump(), [&response](const net::HttpResponse& sent) {
       response = Json::parse(sent.body);
     });
     return response;

@@ -45,7 +45,7 @@ class TaskListTest : public ::testing::Test {
     request["queue"] = kListedQueue.ToString();
     Json response;
     ListTasks(request.dump(), engine_, inline_,
-              [&](const front::net::HttpResponse& sent) { response = Json::parse(sent.body); });
+              [&](const net::HttpResponse& sent) { response = Json::parse(sent.body); });
     return response;
   }
   static std::vector<std::string> Ids(const Json& response) {

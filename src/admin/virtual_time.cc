@@ -46,11 +46,11 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
 
 }  // namespace
 
-front::net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
+net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
   return JsonResponse(200, {{"now", TimeText(clock.Now())}, {"virtual", is_virtual}});
 }
 
-front::net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
+net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
   if (clock == nullptr) {
     return ErrorResponse(Status(
         absl::StatusCode::kPermissionDenied,

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "env/virtual_clock.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/env/clock.h"
 
 namespace sluice::admin {
@@ -18,10 +18,10 @@ namespace sluice::admin {
 inline constexpr Duration kAdvanceMax = absl::Hours(24 * 3650);
 
 /// GET: {"now": ..., "virtual": true}.
-[[nodiscard]] front::net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual);
+[[nodiscard]] net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual);
 
 /// POST {"by": "10s"} or {"to": "2030-01-31T10:00:00Z"}. Null `clock`: the server uses real time,
 /// and the call fails with PERMISSION_DENIED.
-[[nodiscard]] front::net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body);
+[[nodiscard]] net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body);
 
 }  // namespace sluice::admin

@@ -4,7 +4,6 @@ endif()
 
 set(SLUICE_SPEAKS_API ON)
 find_package(CLI11 REQUIRED)
-include(SluiceArchives)
 configure_file(version.h.in "${CMAKE_CURRENT_BINARY_DIR}/gen/cli/version.h" @ONLY)
 
 set(SLUICE_COMMIT "" CACHE STRING "The commit for `sluice version`; empty: that of the git repository")
@@ -18,36 +17,22 @@ add_custom_target(sluice_commit
 # Everything but main, so that tests can use it.
 sluice_library(sluice_cli
   SOURCES
-    access_control.cc
-    access_sources.cc
     admin_client.cc
     backup.cc
     client_token.cc
     cluster.cc
     command_line.cc
     consume.cc
-    data_directory.cc
     dead_letters.cc
-    delivery_settings.cc
-    descriptor_limit.cc
-    download.cc
     explain.cc
     group_watchdog.cc
     input_lines.cc
-    membership.cc
     messages.cc
-    part_options.cc
-    process_stats.cc
     program.cc
     program_check.cc
     queues.cc
-    readiness.cc
     resources.cc
-    restart.cc
     serve.cc
-    server.cc
-    settings.cc
-    shared_issuer.cc
     short_names.cc
     signals.cc
     sink.cc
@@ -67,8 +52,7 @@ sluice_library(sluice_cli
     work_run.cc
     "${commit_source}"
   DEPS
-    sluice_access sluice_admin sluice_pages sluice_front_pubsub sluice_store_rocksdb sluice_consumer sluice_task_sink
-    sluice_journal_kafka
+    sluice_server sluice_consumer sluice_task_sink
     sluice_workqueue_cloud
     sluice_workqueue_service
     CLI11::CLI11 CURL::libcurl)
@@ -101,8 +85,7 @@ endif()
 
 sluice_test(cli_test
   SOURCES
-    admin_client_test.cc client_token_test.cc data_directory_test.cc descriptor_limit_test.cc program_test.cc
-    settings_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc
+    admin_client_test.cc client_token_test.cc program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

@@ -9,10 +9,10 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "admin/server_options.h"
+#include "api/errors.h"
 #include "base/server_address.h"
 #include "cli/client_token.h"
-#include "front/errors.h"
+#include "config/server_options.h"
 #include "sluice/gcp/credentials.h"
 
 namespace sluice::cli {
@@ -34,7 +34,7 @@ std::optional<std::string> WithPort(std::string_view address) {
   const std::string host = is_bare_ipv6
                                ? fmt::format("[{}]", address)
                                : std::string(has_colon ? address.substr(0, colon) : address);
-  return fmt::format("{}:{}", host, admin::ListenAddress{}.port);
+  return fmt::format("{}:{}", host, config::ListenAddress{}.port);
 }
 
 /// Whether the URL has a loopback address. Uses the URL parser of libcurl, which will connect to
@@ -46,7 +46,7 @@ bool IsLoopback(const std::string& url) {
   ::curl_url_get(parts.get(), CURLUPART_HOST, &found, 0);
   const std::unique_ptr<char, void (*)(void*)> owner(found, &::curl_free);
   const std::string host = found == nullptr ? "" : found;
-  return host == "[::1]" || admin::ListenAddress{host, 0}.is_loopback();
+  return host == "[::1]" || config::ListenAddress{host, 0}.is_loopback();
 }
 
 /// The code with this name in google.rpc.Code; INTERNAL if there is none.
@@ -54,7 +54,7 @@ absl::StatusCode StatusCodeNamed(std::string_view name) {
   constexpr int kLastCode = static_cast<int>(absl::StatusCode::kUnauthenticated);
   for (int number = 1; number <= kLastCode; ++number) {
     const auto code = static_cast<absl::StatusCode>(number);
-    if (front::NameOf(code) == name) return code;
+    if (api::NameOf(code) == name) return code;
   }
   return absl::StatusCode::kInternal;
 }

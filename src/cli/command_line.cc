@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
-#include "admin/option_table.h"
 #include "base/printable.h"
 #include "cli/backup.h"
 #include "cli/cluster.h"
@@ -35,6 +34,7 @@
 #include "cli/topics.h"
 #include "cli/version.h"
 #include "cli/work.h"
+#include "config/option_table.h"
 
 namespace sluice::cli {
 namespace {
@@ -58,9 +58,9 @@ struct ServeFlags {
 };
 
 void AddServeFlags(CLI::App* serve, ServeFlags* out) {
-  for (const admin::Option& option : admin::Options()) {
-    const std::string name = admin::FlagName(option);
-    const std::string help = fmt::format("{} [{}]", option.help, admin::EnvironmentName(option));
+  for (const config::Option& option : config::Options()) {
+    const std::string name = config::FlagName(option);
+    const std::string help = fmt::format("{} [{}]", option.help, config::EnvironmentName(option));
     CLI::Option* flag = nullptr;
     switch (option.kind) {
       case OptionKind::kSwitch:

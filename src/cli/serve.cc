@@ -66,8 +66,8 @@ StatusOr<server::Settings> Load(const FlagValues& flags, env::FileSystem& files)
       files);
 }
 
-void WarnOfFewDescriptors(std::uint64_t limit, const admin::ServerOptions& options,
-                          admin::Logger& log) {
+void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& options,
+                          telemetry::Logger& log) {
   const std::uint64_t needed = server::DescriptorsNeeded(options);
   if (limit >= needed) return;
   log.Warn("descriptor_limit_low", {{"resource", "RLIMIT_NOFILE"},
@@ -93,7 +93,7 @@ void PrintStartupMessage(const server::Settings& settings, const server::Server&
   Print(stdout, last_line(server.addresses().front()));
 }
 
-void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log,
+void Reload(const FlagValues& flags, env::FileSystem& files, telemetry::Logger& log,
             server::Server& server) {
   server.ReloadTls();  // first: an error in the file must not keep an expired certificate in use
   const StatusOr<server::Settings> settings = Load(flags, files);
@@ -107,7 +107,7 @@ void Reload(const FlagValues& flags, env::FileSystem& files, admin::Logger& log,
 /// An owner becomes a standby again only by a restart, which the process performs itself.
 class ServerProcess final : public server::NodeProcess {
  public:
-  ServerProcess(Signals& signals, admin::Logger& log) : signals_(signals), log_(log) {}
+  ServerProcess(Signals& signals, telemetry::Logger& log) : signals_(signals), log_(log) {}
 
   void OnElected() override { signals_.Post(Signals::Event::kElected); }
   void OnHandOver() override { signals_.Post(Signals::Event::kHandOver); }
@@ -127,7 +127,7 @@ class ServerProcess final : public server::NodeProcess {
 
  private:
   Signals& signals_;
-  admin::Logger& log_;
+  telemetry::Logger& log_;
 };
 
 }  // namespace
@@ -144,8 +144,8 @@ ExitCode Serve(const FlagValues& flags) {
   if (!settings.ok()) {
     return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
   }
-  const admin::ServerOptions& options = settings->options;
-  admin::Logger log(options.log_level, options.log_format, clock);
+  const config::ServerOptions& options = settings->options;
+  telemetry::Logger log(options.log_level, options.log_format, clock);
   log.Debug("starting", {{"version", kVersion}, {"pid", ::getpid()}});
   WarnOfFewDescriptors(descriptor_limit, options, log);
   if (!options.port_file.empty()) {

@@ -24,6 +24,7 @@
 #include "runner/progress.h"
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
+#include "sink/src/service_location.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -157,7 +158,7 @@ Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t rec
       options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
 }
 
-Status CheckTokenFor(const runner::ServicePlace& place) {
+Status CheckTokenFor(const sink::ServiceLocation& place) {
   return CheckClientToken({.host_port = place.endpoint,
                            .is_tls = place.is_tls,
                            .tls_root_file = place.tls_root_file,

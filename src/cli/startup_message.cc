@@ -13,11 +13,11 @@ namespace {
 constexpr std::string_view kExampleQueue = "projects/demo/locations/local/queues/orders";
 constexpr std::string_view kDefaultAddress = "127.0.0.1:8085";  // of the commands
 
-std::string DataSentence(const admin::ServerOptions& options) {
+std::string DataSentence(const config::ServerOptions& options) {
   if (options.in_memory) return "in memory: nothing survives this process";
   if (options.cluster.is_on()) {
     return fmt::format("{} (node {} of the cluster \"{}\" on {})", options.data_dir,
-                       admin::AdvertisedAddress(options).ToString(), options.cluster.name,
+                       config::AdvertisedAddress(options).ToString(), options.cluster.name,
                        options.cluster.journal);
   }
   const bool is_sync = options.durability == log::Durability::kSync;
@@ -28,7 +28,7 @@ std::string DataSentence(const admin::ServerOptions& options) {
 
 std::string AccessSentence(const StartupInfo& input) {
   if (!input.is_access_controlled) return "open: any client that reaches the port has full access";
-  const admin::AccessOptions& access = input.options->access;
+  const config::AccessOptions& access = input.options->access;
   std::vector<std::string_view> methods;
   if (!access.tokens.empty()) methods.emplace_back("tokens");
   if (!access.client_ca.empty()) methods.emplace_back("client certificates");
@@ -92,7 +92,7 @@ std::string RecoverySentence(const log::RecoveryReport& report) {
 }
 
 std::string StartupMessage(const StartupInfo& input) {
-  const admin::ServerOptions& options = *input.options;
+  const config::ServerOptions& options = *input.options;
   std::string text = fmt::format("sluice {}\n", kVersion);
   const bool has_tls = !options.tls_cert.empty();
   for (const std::string& address : *input.addresses) {
@@ -105,7 +105,7 @@ std::string StartupMessage(const StartupInfo& input) {
         "  access     warning: senders can get tokens of any service account; set "
         "access.require_act_as\n";
   }
-  if (options.ui != admin::UiMode::kOff) {
+  if (options.ui != config::UiMode::kOff) {
     text += fmt::format("  web pages  {}://{}/ui/\n", has_tls ? "https" : "http",
                         input.addresses->front());
   }
@@ -117,7 +117,7 @@ std::string StartupMessage(const StartupInfo& input) {
     }
   }
   if (!options.cluster.is_on() && (!options.config.empty() || !options.queues.empty())) {
-    text += fmt::format("  queues     {}{}\n", admin::Summary(*input.applied),
+    text += fmt::format("  queues     {}{}\n", config::Summary(*input.applied),
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
   if (options.virtual_time) {

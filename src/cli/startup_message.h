@@ -9,17 +9,17 @@
 #include <string>
 #include <string_view>
 
-#include "admin/queue_apply.h"
-#include "admin/server_options.h"
+#include "config/queue_apply.h"
+#include "config/server_options.h"
 #include "log/log.h"
 
 namespace sluice::cli {
 
 struct StartupInfo {
-  const admin::ServerOptions* options = nullptr;
+  const config::ServerOptions* options = nullptr;
   const std::vector<std::string>* addresses = nullptr;
   const log::RecoveryReport* recovery = nullptr;
-  const admin::ApplyReport* applied = nullptr;
+  const config::ApplyReport* applied = nullptr;
   std::string_view queue;       // an existing queue, for the examples; empty: none
   bool has_examples = false;    // print examples
   bool is_source_tree = false;  // examples may use files of the source tree

@@ -15,10 +15,10 @@ TEST(StartupMessage, TheReadyLineHasTheFormatThatScriptsExpect) {
 }
 
 TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
-  admin::ServerOptions options;
+  config::ServerOptions options;
   const std::vector<std::string> addresses = {"127.0.0.1:8085", "[::1]:8086"};
   const log::RecoveryReport recovery;
-  const admin::ApplyReport applied;
+  const config::ApplyReport applied;
   const auto text = [&](bool has_examples) {
     return StartupMessage({&options, &addresses, &recovery, &applied, "", has_examples, false});
   };
@@ -36,7 +36,7 @@ TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
   options.tls_cert = "c.pem";
   EXPECT_THAT(text(true), HasSubstr("export SLUICE_SERVER=https://127.0.0.1:8085\n"));
   EXPECT_THAT(text(false), HasSubstr("web pages  https://"));
-  options.ui = admin::UiMode::kOff;
+  options.ui = config::UiMode::kOff;
   EXPECT_THAT(text(false), Not(HasSubstr("web pages")));
   options.in_memory = true;
   EXPECT_THAT(text(false), HasSubstr("nothing survives"));

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/escaping.h"
-#include "admin/explain_messages.h"
+#include "admin/explain/messages.h"
 #include "base/message_names.h"
 #include "cli/admin_client.h"
 #include "cli/explain.h"

@@ -6,11 +6,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "api/errors.h"
 #include "base/names.h"
 #include "base/text.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
-#include "front/errors.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -26,7 +26,7 @@ std::string LastText(const Json& task) {
   if (!attempt.contains("dispatchTime")) return "-";
   if (!attempt.contains("responseTime")) return "in flight";
   const auto code = ParseNumber<int>(ValueText(attempt, "/responseStatus/code", "0"));
-  return std::string(front::NameOf(static_cast<absl::StatusCode>(code.value_or(0))));
+  return std::string(api::NameOf(static_cast<absl::StatusCode>(code.value_or(0))));
 }
 
 void PrintTaskRow(const Json& task) {

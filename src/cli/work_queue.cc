@@ -8,9 +8,8 @@
 #include <string_view>
 #include <system_error>
 
-#include "env/sleep.h"
 #include "sluice/workqueue/cloud_transport.h"
-#include "sluice/workqueue/repeating_store.h"
+#include "sluice/workqueue/retrying_store.h"
 #include "sluice/workqueue/sharded_store.h"
 
 namespace sluice::cli {
@@ -30,8 +29,6 @@ std::string FirstSet(std::initializer_list<const char*> variables) {
   }
   return "unknown";
 }
-
-void SleepForRetry(Duration backoff) { env::SleepFor(backoff); }
 
 /// Also true for two paths of one existing folder.
 bool IsSameStore(const std::string& a, const std::string& b) {
@@ -55,10 +52,9 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenBucket(const st
     SLUICE_ASSIGN_OR_RETURN(transport_,
                             workqueue::CloudTransport::Make(Variable("STORAGE_EMULATOR_HOST")));
   }
-  auto cloud = std::make_unique<workqueue::CloudStore>(bucket, transport_.get(), &clock_);
+  auto cloud = std::make_unique<workqueue::CloudStore>(bucket, transport_.get());
   workqueue::CloudStore* const unretried = cloud.get();
-  auto store =
-      std::make_unique<workqueue::RepeatingStore>(std::move(cloud), &random_, &SleepForRetry);
+  auto store = std::make_unique<workqueue::RetryingStore>(std::move(cloud));
   const Status checked = store->Read([unretried] { return unretried->CheckBucket(); });
   if (checked.ok()) return store;
   return Status(checked.code(),
@@ -71,7 +67,7 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
   if (location.find("://") != std::string::npos) {
     return InvalidArgument("--store {}: expected a directory or {}BUCKET", location, kBucketScheme);
   }
-  return workqueue::FolderStore::Open(location, missing, &clock_);
+  return workqueue::FolderStore::Open(location, missing);
 }
 
 StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::string>& locations,
@@ -89,10 +85,7 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
   open->store_ = shards.size() == 1 ? std::move(shards.front())
                                     : std::make_unique<workqueue::ShardedStore>(std::move(shards));
   workqueue::WorkQueue::Environment environment{.store = open->store_.get(),
-                                                .clock = &open->clock_,
-                                                .random = &open->random_,
-                                                .metrics = &open->metrics_,
-                                                .pause = &SleepForRetry};
+                                                .metrics = &open->metrics_};
   // A lease extension over the network occasionally takes 100 ms.
   if (open->transport_ != nullptr) environment.refresh_threads = 8;
   SLUICE_ASSIGN_OR_RETURN(open->queue_, workqueue::WorkQueue::Make(environment, options));

@@ -10,7 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "sluice/env/system.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/folder_store.h"
 #include "sluice/workqueue/metrics.h"
@@ -39,8 +38,6 @@ class OpenQueue {
                                                               Missing missing);
   StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenBucket(const std::string& bucket);
 
-  env::SystemClock clock_;
-  env::SystemRandom random_;
   workqueue::Metrics metrics_;
   std::unique_ptr<workqueue::HttpTransport> transport_;  // of all buckets; null for folders
   std::unique_ptr<workqueue::ObjectStore> store_;

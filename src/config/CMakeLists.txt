@@ -13,7 +13,7 @@ sluice_library(sluice_config
     queue_apply.cc queue_list.cc queue_settings.cc resource_yaml.cc server_options.cc short_declarations.cc
     yaml_reader.cc
   DEPS
-    sluice_access sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_net sluice_front_pubsub
+    sluice_access sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_pubsub
     sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
 
 # Linked into admin_test, to save a test program.

@@ -65,7 +65,7 @@ void AddTaskLimits(std::vector<Option>* table) {
 void AddMessaging(std::vector<Option>* table) {
   using O = ServerOptions;
   using L = core::MessageLimits;
-  using P = front::PubsubOptions;
+  using P = api::PubsubOptions;
   constexpr Duration kRetentionMax = absl::Hours(24 * 31);  // the maximum of the API
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(SwitchOption("pubsub.strict_modack_range",

@@ -5,11 +5,11 @@
 
 #include <utility>
 
+#include "api/pubsub/fields.h"
+#include "api/pubsub/subscription_codec.h"
+#include "api/pubsub/topic_codec.h"
 #include "config/engine_call.h"
-#include "front/pubsub/fields.h"
 #include "front/pubsub/schema_service.h"
-#include "front/pubsub/subscription_codec.h"
-#include "front/pubsub/topic_codec.h"
 #include "front/rest/json_text.h"
 
 namespace sluice::config {
@@ -136,8 +136,8 @@ StatusOr<SchemaDeclaration> ReadSchema(std::string_view json) {
   pubsub::Schema schema;
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &schema));
   SchemaDeclaration declared;
-  SLUICE_ASSIGN_OR_RETURN(declared.name, front::ReadName<SchemaName>(schema.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(declared.draft, front::DecodeSchemaDraft(schema, "schema"));
+  SLUICE_ASSIGN_OR_RETURN(declared.name, api::ReadName<SchemaName>(schema.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.draft, api::DecodeSchemaDraft(schema, "schema"));
   return declared;
 }
 
@@ -145,8 +145,8 @@ StatusOr<TopicDeclaration> ReadTopic(std::string_view json) {
   pubsub::Topic topic;
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &topic));
   TopicDeclaration declared;
-  SLUICE_ASSIGN_OR_RETURN(declared.name, front::ReadName<TopicName>(topic.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(declared.config, front::DecodeTopic(topic));
+  SLUICE_ASSIGN_OR_RETURN(declared.name, api::ReadName<TopicName>(topic.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeTopic(topic));
   return declared;
 }
 
@@ -155,10 +155,9 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json) {
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &subscription));
   SubscriptionDeclaration declared;
   SLUICE_ASSIGN_OR_RETURN(declared.name,
-                          front::ReadName<SubscriptionName>(subscription.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(declared.topic,
-                          front::ReadName<TopicName>(subscription.topic(), "topic"));
-  SLUICE_ASSIGN_OR_RETURN(declared.config, front::DecodeSubscription(subscription));
+                          api::ReadName<SubscriptionName>(subscription.name(), "name"));
+  SLUICE_ASSIGN_OR_RETURN(declared.topic, api::ReadName<TopicName>(subscription.topic(), "topic"));
+  SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeSubscription(subscription));
   return declared;
 }
 

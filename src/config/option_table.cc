@@ -18,8 +18,8 @@
 namespace sluice::config {
 namespace {
 
-using front::net::WebAccess;
-using front::net::WebAccessOptions;
+using listener::WebAccess;
+using listener::WebAccessOptions;
 
 constexpr std::int64_t kInt64Max = std::numeric_limits<std::int64_t>::max();
 

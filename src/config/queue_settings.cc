@@ -132,8 +132,8 @@ Status SetHttpTarget(QueueDeclaration& queue, std::string_view json) {
   google::protobuf::FieldMask mask;
   mask.add_paths(std::string(kHttpTarget));
   SLUICE_ASSIGN_OR_RETURN(
-      const front::FieldSelection selection,
-      front::FieldSelection::Resolve(mask, *front::tasks_v2::Queue::descriptor(), kHttpTarget));
+      const api::FieldSelection selection,
+      api::FieldSelection::Resolve(mask, *front::tasks_v2::Queue::descriptor(), kHttpTarget));
   SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<const core::TargetPatch> http,
                           front::DecodeQueueTargets(whole, selection));
   const auto targets = std::make_shared<core::TargetPatch>(*http);

@@ -9,13 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include "api/pubsub/options.h"
 #include "config/access_options.h"
 #include "config/cluster_options.h"
 #include "config/delivery_options.h"
 #include "core/messages/machine.h"
 #include "core/tasks/types.h"
-#include "front/net/web_access.h"
-#include "front/pubsub/options.h"
+#include "listener/web_access.h"
 #include "log/log.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
@@ -46,7 +46,7 @@ struct ServerOptions {
   bool allow_plaintext_remote = false;  // without TLS on an address that other machines reach
   std::string tls_cert;
   std::string tls_key;
-  front::net::WebAccessOptions web;  // entries as returned by WebAccess::ParseHost and ParseOrigin
+  listener::WebAccessOptions web;  // entries as returned by WebAccess::ParseHost and ParseOrigin
   AccessOptions access;
   UiMode ui = UiMode::kOn;
   std::string port_file;
@@ -77,7 +77,7 @@ struct ServerOptions {
   Duration tokens_key_lifetime = absl::Hours(24 * 30);
   core::TaskLimits limits;
   core::MessageLimits message_limits;
-  front::PubsubOptions pubsub;
+  api::PubsubOptions pubsub;
 };
 
 /// Where other nodes reach this one: `advertise` if set, otherwise the first listen address.

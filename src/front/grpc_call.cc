@@ -84,7 +84,7 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
         trace_parent_(ValidTraceParent(call->request_headers().Find(kTraceParentHeader))),
         caller_(CallerFrom(call->caller())) {}
 
-  [[nodiscard]] bool IsCancelled() const override { return is_over(); }
+  [[nodiscard]] bool IsCancelled() const override { return is_cancelled(); }
   [[nodiscard]] Duration TimeLeft() const override {
     if (deadline() == env::MonotonicTime::max()) return absl::InfiniteDuration();
     return absl::FromChrono(deadline() - std::chrono::steady_clock::now());
@@ -104,7 +104,7 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
   }
   [[nodiscard]] std::size_t ParsedBytes() const override { return messages_->added_bytes(); }
   void Work() override { method_.Run(*messages_->request(), *messages_->response(), *this); }
-  void Answer(net::GrpcCall* call) override {
+  void Respond(net::GrpcCall* call) override {
     if (IsDropCall(status_)) return call->Abort();
     if (status_.ok()) call->Send(net::ToGrpcPayload(*messages_->response()));
     call->Finish(ToGrpcStatus(status_));

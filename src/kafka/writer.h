@@ -66,7 +66,8 @@ class Writer {
   // These need the mutex.
   void Send() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Fail(std::uint64_t tag, rd_kafka_resp_err_t error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  Status Explain(rd_kafka_resp_err_t error, env::MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Status Explain(rd_kafka_resp_err_t error, env::MonotonicTime now)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::unique_ptr<Client> client_;
   env::Mutex mutex_;

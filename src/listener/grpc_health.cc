@@ -92,7 +92,7 @@ class GrpcHealth::Watch final : public net::GrpcHandler {
     Update();
   }
 
-  void OnOver() override {
+  void OnCancel() override {
     state_->Remove(this);
     delete this;
   }

@@ -21,8 +21,8 @@ namespace health = grpc::health::v1;
 using health::HealthCheckResponse;
 using net::kGrpcPrefixBytes;
 using net::testing::Frame;
-using net::testing::RawAnswer;
 using net::testing::RawClient;
+using net::testing::RawResponse;
 using net::testing::TestServer;
 
 class GrpcHealthTest : public ::testing::Test {
@@ -45,8 +45,8 @@ class GrpcHealthTest : public ::testing::Test {
     return stream;
   }
 
-  RawAnswer Call(std::string_view method, const std::string& service) {
-    return client_->ReadAnswer(Open(method, service));
+  RawResponse Call(std::string_view method, const std::string& service) {
+    return client_->ReadResponse(Open(method, service));
   }
 
   // The next status of the only open watch.
@@ -75,14 +75,14 @@ TEST_F(GrpcHealthTest, CheckFollowsSetServing) {
 }
 
 TEST_F(GrpcHealthTest, CheckOfAnUnknownServiceIsNotFound) {
-  RawAnswer answer = Call("Check", "other");
+  RawResponse answer = Call("Check", "other");
   EXPECT_EQ(answer.fields["grpc-status"], "5");
   EXPECT_EQ(answer.fields["grpc-message"], "there is no service \"other\"");
 }
 
 TEST_F(GrpcHealthTest, ListHasTheWholeServer) {
   health_.SetServing(true);
-  const RawAnswer answer = Call("List", "");
+  const RawResponse answer = Call("List", "");
   health::HealthListResponse response;
   ASSERT_TRUE(response.ParseFromString(answer.data.substr(kGrpcPrefixBytes)));
   ASSERT_EQ(response.statuses_size(), 1);
@@ -115,7 +115,7 @@ TEST_F(GrpcHealthTest, WatchEndsAtTheDrainAfterTheLastChange) {
   EXPECT_EQ(NextStatus(), HealthCheckResponse::SERVING);
   health_.SetServing(false);
   std::thread stopping([this] { server_.Stop(absl::Seconds(30)); });
-  RawAnswer answer = client_->ReadAnswer(stream);
+  RawResponse answer = client_->ReadResponse(stream);
   EXPECT_EQ(StatusIn(answer.data), HealthCheckResponse::NOT_SERVING);
   EXPECT_EQ(answer.fields["grpc-status"], "14");
   client_.reset();
@@ -143,13 +143,13 @@ TEST_F(GrpcHealthTest, AParsedRequestCountsAgainstTheBudget) {
 TEST_F(GrpcHealthTest, WatchTakesOneRequest) {
   client_->Open(1, "/grpc.health.v1.Health/Watch");
   client_->Data(1, "", true);
-  EXPECT_EQ(client_->ReadAnswer(1).fields["grpc-status"], "12");
+  EXPECT_EQ(client_->ReadResponse(1).fields["grpc-status"], "12");
   client_->Open(3, "/grpc.health.v1.Health/Watch");
   client_->Data(3, std::string(2 * kGrpcPrefixBytes, '\0'), true);
-  EXPECT_EQ(client_->ReadAnswer(3).fields["grpc-status"], "12");
+  EXPECT_EQ(client_->ReadResponse(3).fields["grpc-status"], "12");
   client_->Open(5, "/grpc.health.v1.Health/Watch");
   client_->Data(5, std::string_view("\0\0\0\0\x1\xff", 6), true);
-  EXPECT_EQ(client_->ReadAnswer(5).fields["grpc-status"], "13");
+  EXPECT_EQ(client_->ReadResponse(5).fields["grpc-status"], "13");
 }
 
 }  // namespace

@@ -190,7 +190,7 @@ class ReflectionCall final : public net::GrpcHandler {
     if (has_ended_) End({});
   }
 
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
 
   [[nodiscard]] bool CanSend() const {
     return call_->queued_bytes() < net::Http2Stream::kQueueHighBytes;

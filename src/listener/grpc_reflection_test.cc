@@ -28,8 +28,8 @@ using google::protobuf::FileDescriptorProto;
 using Request = grpc::reflection::v1::ServerReflectionRequest;
 using Response = grpc::reflection::v1::ServerReflectionResponse;
 using net::testing::Frame;
-using net::testing::RawAnswer;
 using net::testing::RawClient;
+using net::testing::RawResponse;
 using net::testing::TestCall;
 using net::testing::TestServer;
 
@@ -66,7 +66,7 @@ class GrpcReflectionTest : public ::testing::Test {
   }
 
   // Sends the requests in one call and returns its answer.
-  RawAnswer Call(const std::vector<Request>& requests, std::string_view path = kV1) {
+  RawResponse Call(const std::vector<Request>& requests, std::string_view path = kV1) {
     const std::int32_t stream = next_stream_;
     next_stream_ += 2;
     client_->Open(stream, path);
@@ -75,11 +75,11 @@ class GrpcReflectionTest : public ::testing::Test {
       client_->Data(stream, net::ToGrpcPayload(request).view(), false);
     }
     client_->Data(stream, "", true);
-    return client_->ReadAnswer(stream);
+    return client_->ReadResponse(stream);
   }
 
   Response Ask(const Request& request, std::string_view path = kV1) {
-    RawAnswer answer = Call({request}, path);
+    RawResponse answer = Call({request}, path);
     EXPECT_EQ(answer.fields["grpc-status"], "0");
     std::vector<Response> responses = Responses(answer.data);
     EXPECT_EQ(responses.size(), 1u);
@@ -167,7 +167,7 @@ TEST_F(GrpcReflectionTest, WhatIsNotThereIsAnErrorWithinTheCall) {
   requests[3].mutable_file_containing_extension()->set_containing_type(
       "google.protobuf.MethodOptions");
   requests[4].set_all_extension_numbers_of_type("other.Type");
-  RawAnswer answer = Call(requests);
+  RawResponse answer = Call(requests);
   EXPECT_EQ(answer.fields["grpc-status"], "0");
   const std::vector<Response> responses = Responses(answer.data);
   ASSERT_EQ(responses.size(), 6u);
@@ -190,7 +190,7 @@ TEST_F(GrpcReflectionTest, RequestsWaitWhileTheClientDoesNotRead) {
   }
   EXPECT_LT(server_.server().memory_bytes(), 2'000'000u);
   OpenWindow(1);
-  RawAnswer answer = client_->ReadAnswer(1);
+  RawResponse answer = client_->ReadResponse(1);
   EXPECT_EQ(answer.fields["grpc-status"], "0");
   EXPECT_EQ(Responses(data + answer.data).size(), kRequests);
 }
@@ -202,7 +202,7 @@ TEST_F(GrpcReflectionTest, TooManyWaitingRequestsEndTheCall) {
   client_->Open(1, kV1);
   client_->Data(1, many, false);
   OpenWindow(1);
-  EXPECT_EQ(client_->ReadAnswer(1).fields["grpc-status"], "8");
+  EXPECT_EQ(client_->ReadResponse(1).fields["grpc-status"], "8");
 }
 
 TEST_F(GrpcReflectionTest, ALargeRequestIsRefusedUnparsed) {

@@ -30,7 +30,7 @@ class PendingConnections::Pending final : public net::FdWatcher, public net::Tim
   }
 
   void OnReady(std::uint32_t events) override { all_->Peek(this, events); }
-  void OnTime() override { all_->Drop(this, &all_->counters_.expired); }
+  void OnTimer() override { all_->Drop(this, &all_->counters_.expired); }
 
   AcceptedConnection connection;
   const Rules rules;

@@ -37,7 +37,7 @@ StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& f
       const TlsMaterial material,
       TlsMaterial::Load(files.certificate_file, files.key_file, files.client_authorities_file));
   return net::TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
-                                material.client_authorities_pem);
+                                     material.client_authorities_pem);
 }
 
 // One thread is enough for two cores, since the engine and the store need time too
@@ -55,8 +55,8 @@ net::ServerOptions TransportOptions(const PortServerOptions& options) {
   transport.http2.header_bytes_max = static_cast<std::uint32_t>(options.grpc.metadata_bytes_max);
   transport.http = options.http;
   transport.keep_alive.handshake_max = options.grpc.handshake_deadline;
-  transport.keep_alive.silence_max = options.grpc.keepalive_time;
-  transport.keep_alive.answer_within = options.grpc.keepalive_timeout;
+  transport.keep_alive.ping_after = options.grpc.keepalive_time;
+  transport.keep_alive.ping_timeout = options.grpc.keepalive_timeout;
   return transport;
 }
 
@@ -75,6 +75,7 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
     if (server->addresses_.empty()) server->port_ = bound.Port();
     server->addresses_.push_back(bound.ToString());
   }
+  if (options.on_bound) options.on_bound(server->port_);
   server->health_.AddTo(&methods);
   AddReflection(&methods);
   SLUICE_ASSIGN_OR_RETURN(server->transport_, net::Server::Start(TransportOptions(options),
@@ -108,7 +109,7 @@ void PortServer::Take(AcceptedConnection connection) {
   incoming.peer.is_tls = connection.protocol == Protocol::kTls;
   incoming.peer.is_loopback_listener = connection.is_loopback_listener;
   incoming.is_http2 = connection.protocol == Protocol::kHttp2;
-  incoming.place = std::make_shared<ConnectionPlace>(std::move(connection.place));
+  incoming.slot = std::make_shared<ConnectionPlace>(std::move(connection.place));
   if (incoming.peer.is_tls) {
     incoming.stream = tls_context()->Accept(std::move(connection.fd));
   } else {

@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -75,6 +76,8 @@ struct PortServerOptions {
   std::size_t memory_bytes_max = DefaultConnectionMemoryBytes();
   /// The time for open calls and requests to finish when the server stops.
   Duration drain_deadline = absl::Seconds(10);
+  /// Optional. Start calls it with the port of the first address, before it accepts connections.
+  std::function<void(std::uint16_t)> on_bound = nullptr;
 };
 
 class PortServer : private ConnectionSink {

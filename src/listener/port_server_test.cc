@@ -39,7 +39,7 @@ using net::GrpcStatus;
 using net::GrpcUnaryCall;
 using net::ToGrpcPayload;
 using net::testing::HttpReply;
-using net::testing::kPatience;
+using net::testing::kTestTimeout;
 using net::testing::ParseReply;
 using net::testing::ReceiveReply;
 using net::testing::TestCertificate;
@@ -100,7 +100,8 @@ class EchoService {
   bool WaitUntilOver() {
     return WaitUntil([this] {
       const std::lock_guard lock(mutex_);
-      return std::all_of(held_.begin(), held_.end(), [](Call* call) { return call->is_over(); });
+      return std::all_of(held_.begin(), held_.end(),
+                         [](Call* call) { return call->is_cancelled(); });
     });
   }
 
@@ -125,7 +126,7 @@ class EchoService {
       const std::lock_guard lock(service_->mutex_);
       service_->held_.push_back(this);
     }
-    void Answer(GrpcCall* call) override {
+    void Respond(GrpcCall* call) override {
       call->Send(ToGrpcPayload(response_));
       call->Finish({});
     }
@@ -196,7 +197,7 @@ class StartedCall {
       : parts_(std::make_unique<Parts>(channel)) {
     auto promise = std::make_shared<std::promise<CallResult>>();
     result_ = promise->get_future();
-    parts_->context.set_deadline(std::chrono::system_clock::now() + kPatience);
+    parts_->context.set_deadline(std::chrono::system_clock::now() + kTestTimeout);
     parts_->request = ToBuffer(request);
     parts_->stub.UnaryCall(&parts_->context, method, grpc::StubOptions(), &parts_->request,
                            &parts_->response,
@@ -687,7 +688,7 @@ TEST_F(ServerTest, PortCanBeReusedAfterAStop) {
     options.listen = {address};
     StartServer(options);
     channel->GetState(true);
-    ASSERT_TRUE(channel->WaitForConnected(std::chrono::system_clock::now() + kPatience));
+    ASSERT_TRUE(channel->WaitForConnected(std::chrono::system_clock::now() + kTestTimeout));
   }
 }
 

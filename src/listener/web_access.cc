@@ -46,7 +46,7 @@ class SharedResponse final : public net::HttpResponder::Target {
   SharedResponse(net::HttpResponder next, std::vector<net::HttpHeader> headers)
       : next_(std::move(next)), headers_(std::move(headers)) {}
 
-  void Answer(net::HttpResponse response) override {
+  void Respond(net::HttpResponse response) override {
     for (net::HttpHeader& header : headers_) response.headers.push_back(std::move(header));
     next_.Send(std::move(response));
   }

@@ -45,7 +45,7 @@ std::string HeaderOf(const net::HttpResponse& response, std::string_view name) {
 net::HttpResponse Shared(const WebAccess& access, const net::HttpRequest& request) {
   class Kept final : public net::HttpResponder::Target {
    public:
-    void Answer(net::HttpResponse response) override { answer = std::move(response); }
+    void Respond(net::HttpResponse response) override { answer = std::move(response); }
     net::HttpResponse answer;
   };
   const auto kept = std::make_shared<Kept>();

@@ -23,7 +23,7 @@ sluice_library(sluice_server
     settings.cc
     shared_issuer.cc
   DEPS
-    sluice_access sluice_admin sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka sluice_pages
+    sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka sluice_pages
     sluice_store_rocksdb)
 
 sluice_test(server_test

@@ -7,16 +7,16 @@
 namespace sluice::server {
 namespace {
 
-std::vector<std::string> IssuersOf(const admin::AccessOptions& options) {
+std::vector<std::string> IssuersOf(const config::AccessOptions& options) {
   std::vector<std::string> issuers;
   issuers.reserve(options.issuers.size());
   for (const std::string& entry : options.issuers) {
-    issuers.push_back(admin::ParseIssuerKeys(entry)->issuer);
+    issuers.push_back(config::ParseIssuerKeys(entry)->issuer);
   }
   return issuers;
 }
 
-std::unique_ptr<front::StoredPolicies> PoliciesOf(const admin::AccessOptions& options,
+std::unique_ptr<front::StoredPolicies> PoliciesOf(const config::AccessOptions& options,
                                                   const AccessControl::Dependencies& parts) {
   if (!options.iam_policies) return nullptr;
   return std::make_unique<front::StoredPolicies>(parts.engine, parts.clock, parts.worker);
@@ -63,7 +63,7 @@ void AccessControl::Reload(const Settings& settings) {
 }
 
 void AccessControl::Warn(const front::Refusal& refusal) {
-  warnings_.Warn(refusal.who, [refusal](admin::Logger& log) {
+  warnings_.Warn(refusal.who, [refusal](telemetry::Logger& log) {
     log.Warn("access_refused",
              {{"who", refusal.who}, {"call", refusal.call}, {"reason", refusal.reason}});
   });

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "access/authenticator.h"
-#include "admin/logging.h"
-#include "admin/warning_limiter.h"
 #include "engine/engine.h"
 #include "env/executor.h"
 #include "front/access/call_access.h"
 #include "front/access/entry_guard.h"
 #include "server/access_sources.h"
 #include "server/settings.h"
+#include "telemetry/logging.h"
+#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 
@@ -28,7 +28,7 @@ class AccessControl {
     engine::Engine* engine = nullptr;
     const env::Clock* clock = nullptr;  // real time
     env::FileSystem* files = nullptr;
-    admin::Logger* log = nullptr;
+    telemetry::Logger* log = nullptr;
     env::Executor* log_writer = nullptr;
     env::Executor* worker = nullptr;  // resumes calls that waited for a stored policy
   };
@@ -49,7 +49,7 @@ class AccessControl {
  private:
   void Warn(const front::Refusal& refusal);
 
-  admin::WarningLimiter warnings_;
+  telemetry::WarningLimiter warnings_;
   access::Authenticator authenticator_;
   AccessSources sources_;
   front::Refusals refusals_;

@@ -40,9 +40,9 @@ Status AtSource(const std::string& location, const Status& status) {
 
 }  // namespace
 
-AccessSources::AccessSources(const admin::AccessOptions& options,
+AccessSources::AccessSources(const config::AccessOptions& options,
                              access::Authenticator* authenticator, const env::Clock* clock,
-                             env::FileSystem* files, admin::Logger* log)
+                             env::FileSystem* files, telemetry::Logger* log)
     : keys_max_age_(options.keys_max_age),
       authenticator_(*authenticator),
       clock_(*clock),
@@ -50,7 +50,7 @@ AccessSources::AccessSources(const admin::AccessOptions& options,
       log_(*log) {
   if (!options.tokens.empty()) sources_.push_back({"", options.tokens});
   for (const std::string& entry : options.issuers) {
-    const StatusOr<admin::IssuerKeys> keys = admin::ParseIssuerKeys(entry);
+    const StatusOr<config::IssuerKeys> keys = config::ParseIssuerKeys(entry);
     SLUICE_CHECK(keys.ok(), "the option was checked when it was set");
     sources_.push_back({keys->issuer, keys->keys, keys->is_url()});
   }

@@ -15,19 +15,19 @@
 #include <vector>
 
 #include "access/authenticator.h"
-#include "admin/access_options.h"
-#include "admin/logging.h"
+#include "config/access_options.h"
 #include "env/file_system.h"
 #include "env/thread_pool.h"
 #include "sluice/env/clock.h"
 #include "sluice/status.h"
+#include "telemetry/logging.h"
 
 namespace sluice::server {
 
 class AccessSources {
  public:
-  AccessSources(const admin::AccessOptions& options, access::Authenticator* authenticator,
-                const env::Clock* clock, env::FileSystem* files, admin::Logger* log);
+  AccessSources(const config::AccessOptions& options, access::Authenticator* authenticator,
+                const env::Clock* clock, env::FileSystem* files, telemetry::Logger* log);
   AccessSources(const AccessSources&) = delete;
   AccessSources& operator=(const AccessSources&) = delete;
   ~AccessSources() { reader_.Stop(); }
@@ -66,7 +66,7 @@ class AccessSources {
   access::Authenticator& authenticator_;
   const env::Clock& clock_;
   env::FileSystem& files_;
-  admin::Logger& log_;
+  telemetry::Logger& log_;
   std::vector<Source> sources_;
   env::ThreadPool reader_{{.name = "access"}};
 };

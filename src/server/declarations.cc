@@ -8,11 +8,11 @@
 
 namespace sluice::server {
 
-admin::ApplyReport ApplyDeclaredQueues(const admin::Config& config, engine::Engine& engine,
-                                       admin::Logger& log) {
-  admin::ApplyReport report = admin::ApplyQueues(config, engine);
-  for (const admin::QueueChange& change : report.changes) {
-    const bool is_new = change.kind == admin::QueueChange::Kind::kCreated;
+config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
+                                        telemetry::Logger& log) {
+  config::ApplyReport report = config::ApplyQueues(config, engine);
+  for (const config::QueueChange& change : report.changes) {
+    const bool is_new = change.kind == config::QueueChange::Kind::kCreated;
     log.Info(is_new ? "queue_created" : "queue_updated",
              {{"queue", change.name.ToString()},
               {"changes", fmt::format("{}", fmt::join(change.details, ", "))}});
@@ -23,9 +23,9 @@ admin::ApplyReport ApplyDeclaredQueues(const admin::Config& config, engine::Engi
   return report;
 }
 
-void ApplyDeclaredMessaging(const admin::Config& config, engine::Engine& engine,
-                            admin::Logger& log) {
-  const admin::MessagingReport report = admin::ApplyMessaging(config.messaging, engine);
+void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+                            telemetry::Logger& log) {
+  const config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
   for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
   for (const std::string& name : report.updated) log.Info("resource_updated", {{"name", name}});
   for (const std::string& failure : report.failures) {
@@ -33,8 +33,8 @@ void ApplyDeclaredMessaging(const admin::Config& config, engine::Engine& engine,
   }
 }
 
-void WarnOfUnlistedAccounts(const admin::Config& config, const admin::ServerOptions& options,
-                            admin::Logger& log) {
+void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
+                            telemetry::Logger& log) {
   const std::vector<std::string>& listed = options.tokens_service_accounts;
   if (listed.empty()) return;
   std::map<std::string, std::string> unlisted;  // by resource
@@ -42,12 +42,12 @@ void WarnOfUnlistedAccounts(const admin::Config& config, const admin::ServerOpti
     if (email.empty() || std::ranges::find(listed, email) != listed.end()) return;
     unlisted[resource.ToString()] = email;
   };
-  for (const admin::QueueDeclaration& queue : config.queues) {
+  for (const config::QueueDeclaration& queue : config.queues) {
     if (queue.settings.targets == nullptr) continue;
     check(queue.name, queue.settings.targets->oauth_email.value_or(""));
     check(queue.name, queue.settings.targets->oidc_email.value_or(""));
   }
-  for (const admin::SubscriptionDeclaration& each : config.messaging.subscriptions) {
+  for (const config::SubscriptionDeclaration& each : config.messaging.subscriptions) {
     if (each.config.push) check(each.name, each.config.push->service_account_email);
   }
   for (const auto& [name, account] : unlisted) {

@@ -5,22 +5,22 @@
 //
 // Threading: any thread but the lane; blocks.
 
-#include "admin/config.h"
-#include "admin/logging.h"
-#include "admin/queue_apply.h"
-#include "admin/server_options.h"
+#include "config/config.h"
+#include "config/queue_apply.h"
+#include "config/server_options.h"
 #include "engine/engine.h"
+#include "telemetry/logging.h"
 
 namespace sluice::server {
 
-admin::ApplyReport ApplyDeclaredQueues(const admin::Config& config, engine::Engine& engine,
-                                       admin::Logger& log);
-void ApplyDeclaredMessaging(const admin::Config& config, engine::Engine& engine,
-                            admin::Logger& log);
+config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
+                                        telemetry::Logger& log);
+void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+                            telemetry::Logger& log);
 
 /// Warns of declared service accounts that a non-empty tokens.service_accounts lacks. This is not
 /// an error, since the same operator controls both.
-void WarnOfUnlistedAccounts(const admin::Config& config, const admin::ServerOptions& options,
-                            admin::Logger& log);
+void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
+                            telemetry::Logger& log);
 
 }  // namespace sluice::server

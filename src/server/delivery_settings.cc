@@ -20,7 +20,7 @@ StatusOr<std::vector<dispatch::HostPattern>> HostPatterns(const std::vector<std:
 }
 
 StatusOr<dispatch::ProxyTable> LoadProxies(
-    const admin::DeliveryOptions& options,
+    const config::DeliveryOptions& options,
     const std::function<const char*(const char*)>& read_variable) {
   dispatch::ProxyTable table;
   if (options.proxy_from_environment) {
@@ -42,7 +42,7 @@ StatusOr<dispatch::ProxyTable> LoadProxies(
   return table;
 }
 
-Status CheckCertificates(const admin::DeliveryOptions& options, bool is_verified) {
+Status CheckCertificates(const config::DeliveryOptions& options, bool is_verified) {
   if (!options.ca.empty()) {
     if (!is_verified) {
       return InvalidArgument("dispatch.ca has no effect with dispatch.skip_tls_verification");
@@ -62,9 +62,9 @@ Status CheckCertificates(const admin::DeliveryOptions& options, bool is_verified
 }  // namespace
 
 StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
-    const admin::ServerOptions& options,
+    const config::ServerOptions& options,
     const std::function<const char*(const char*)>& read_variable) {
-  const admin::DeliveryOptions& delivery = options.delivery;
+  const config::DeliveryOptions& delivery = options.delivery;
   dispatch::HttpClient::Options client;
   SLUICE_ASSIGN_OR_RETURN(auto allowed, HostPatterns(delivery.allow));
   SLUICE_ASSIGN_OR_RETURN(auto denied, HostPatterns(delivery.deny));

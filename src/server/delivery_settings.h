@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "admin/server_options.h"
+#include "config/server_options.h"
 #include "dispatch/http_client.h"
 #include "sluice/status.h"
 
@@ -14,7 +14,7 @@ namespace sluice::server {
 
 /// `read_variable` is getenv or a fake. Errors: INVALID_ARGUMENT with the key of the option.
 StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
-    const admin::ServerOptions& options,
+    const config::ServerOptions& options,
     const std::function<const char*(const char*)>& read_variable);
 
 }  // namespace sluice::server

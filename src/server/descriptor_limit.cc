@@ -5,17 +5,17 @@
 
 #include <algorithm>
 
-#include "front/net/listener.h"
+#include "listener/listener.h"
 
 namespace sluice::server {
 namespace {
 
 /// Files of the log and the store, event and listening descriptors, standard streams.
 constexpr std::uint64_t kOwnFiles = 1024;
-constexpr int kConnectionsMax = front::net::ListenerOptions{}.connections_max;
+constexpr int kConnectionsMax = listener::ListenerOptions{}.connections_max;
 
 /// Descriptors for attempts and pushes.
-std::uint64_t OutboundDescriptors(const admin::ServerOptions& options) {
+std::uint64_t OutboundDescriptors(const config::ServerOptions& options) {
   const std::uint64_t requests = static_cast<std::uint64_t>(options.limits.in_flight_max) +
                                  core::kForcedAttemptsMax + options.message_limits.pushes_max;
   // Plus half as many idle connections, for reuse (ADR 0009).
@@ -34,11 +34,11 @@ std::uint64_t RaiseDescriptorLimit() {
   return limit.rlim_cur;
 }
 
-std::uint64_t DescriptorsNeeded(const admin::ServerOptions& options) {
+std::uint64_t DescriptorsNeeded(const config::ServerOptions& options) {
   return kConnectionsMax + OutboundDescriptors(options) + kOwnFiles;
 }
 
-int ConnectionsMax(std::uint64_t limit, const admin::ServerOptions& options) {
+int ConnectionsMax(std::uint64_t limit, const config::ServerOptions& options) {
   if (limit == 0) return kConnectionsMax;
   const std::uint64_t left = limit - std::min(kOwnFiles, limit / 2);
   const std::uint64_t outbound = std::min(OutboundDescriptors(options), left / 2);

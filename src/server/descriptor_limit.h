@@ -9,7 +9,7 @@
 
 #include <cstdint>
 
-#include "admin/server_options.h"
+#include "config/server_options.h"
 
 namespace sluice::server {
 
@@ -17,11 +17,11 @@ namespace sluice::server {
 std::uint64_t RaiseDescriptorLimit();
 
 /// File descriptors in use with the maximum number of connections, attempts and pushes.
-[[nodiscard]] std::uint64_t DescriptorsNeeded(const admin::ServerOptions& options);
+[[nodiscard]] std::uint64_t DescriptorsNeeded(const config::ServerOptions& options);
 
 /// The maximum number of client connections with `limit`, a result of RaiseDescriptorLimit. It
 /// leaves enough descriptors for the server's own files, without which it could not continue, and a
 /// share for attempts and pushes.
-[[nodiscard]] int ConnectionsMax(std::uint64_t limit, const admin::ServerOptions& options);
+[[nodiscard]] int ConnectionsMax(std::uint64_t limit, const config::ServerOptions& options);
 
 }  // namespace sluice::server

@@ -23,7 +23,7 @@ TEST(DescriptorLimit, TheSoftLimitIsRaisedToTheHardOne) {
 }
 
 TEST(DescriptorLimit, EachAdditionalAttemptOrPushNeedsOneAndAHalfDescriptors) {
-  admin::ServerOptions options;
+  config::ServerOptions options;
   const std::uint64_t before = DescriptorsNeeded(options);
   EXPECT_GT(before, 10'000U);  // the connections alone
   options.limits.in_flight_max += 1000;
@@ -33,7 +33,7 @@ TEST(DescriptorLimit, EachAdditionalAttemptOrPushNeedsOneAndAHalfDescriptors) {
 }
 
 TEST(DescriptorLimit, ConnectionsLeaveRoomForFilesAndRequests) {
-  admin::ServerOptions options;
+  config::ServerOptions options;
   constexpr int kAll = 10'000;
   EXPECT_EQ(ConnectionsMax(0, options), kAll) << "the limit is not known";
   EXPECT_EQ(ConnectionsMax(DescriptorsNeeded(options), options), kAll);

@@ -14,7 +14,6 @@
 #include <variant>
 #include <vector>
 
-#include "admin/attempt_log.h"
 #include "dispatch/app_engine.h"
 #include "env/memory/file_system.h"
 #include "front/pubsub/methods.h"
@@ -26,6 +25,7 @@
 #include "sluice/env/system.h"
 #include "store/model_store.h"
 #include "store/rocksdb_store.h"
+#include "telemetry/attempt_log.h"
 
 namespace sluice::server {
 namespace {
@@ -80,7 +80,7 @@ std::vector<std::string> FaultMethodNames() {
   return {names.begin(), names.end()};
 }
 
-dispatch::TargetOptions TargetOptionsOf(const admin::ServerOptions& options) {
+dispatch::TargetOptions TargetOptionsOf(const config::ServerOptions& options) {
   dispatch::TargetOptions targets;
   StatusOr<dispatch::AppEngineTable> table =
       dispatch::MakeAppEngineTable(options.app_engine_targets);
@@ -92,7 +92,7 @@ dispatch::TargetOptions TargetOptionsOf(const admin::ServerOptions& options) {
 }
 
 engine::Options EngineOptionsOf(const Context& context) {
-  const admin::ServerOptions& options = context.options;
+  const config::ServerOptions& options = context.options;
   engine::Options engine;
   engine.is_dispatching = false;  // until the port is bound
   engine.is_time_virtual = options.virtual_time;
@@ -139,7 +139,8 @@ std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects) {
   const std::initializer_list<std::span<const front::Method>> services = {
       front::TasksServiceV2::Methods(), front::TasksServiceV2Beta3::Methods(),
       front::LocationsService::Methods(), front::OperationsService::Methods()};
-  context.rpc_recorder = objects.Make<admin::RpcRecorder>(services, front::method::kPubsubMethods);
+  context.rpc_recorder =
+      objects.Make<telemetry::RpcRecorder>(services, front::method::kPubsubMethods);
   return std::nullopt;
 }
 
@@ -165,7 +166,7 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
 }
 
 std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
-  const admin::ServerOptions& options = context.options;
+  const config::ServerOptions& options = context.options;
   const dispatch::DispatchTokens tokens{context.issuer, context.token_worker};
   dispatch::HttpClient::Options client = context.settings.delivery;
   client.in_flight_max =
@@ -181,7 +182,7 @@ std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
   context.log_writer = MakeThread(objects, "log-writer");
   context.readiness = objects.Make<Readiness>(*context.host.log, *context.log_writer);
   context.engine_dependencies->dispatcher =
-      objects.Make<admin::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
+      objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
   return std::nullopt;
 }
 
@@ -193,7 +194,7 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
 }
 
 std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
-  const admin::ServerOptions& options = context.options;
+  const config::ServerOptions& options = context.options;
   const auto open = options.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
   auto opened = open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
   if (!opened.ok()) {

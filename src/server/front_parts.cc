@@ -31,9 +31,9 @@ constexpr std::size_t kRequestSlack = std::size_t{2} << 20;
 /// Short, because the clients of a stopping node are better served by another one.
 constexpr Duration kNodeDrainDeadline = absl::Milliseconds(250);
 
-front::net::ServerOptions PortOptionsOf(const Context& context) {
-  const admin::ServerOptions& options = context.options;
-  front::net::ServerOptions port;
+listener::PortServerOptions PortOptionsOf(const Context& context) {
+  const config::ServerOptions& options = context.options;
+  listener::PortServerOptions port;
   // Both protocols accept more than the largest publish, so that the API reports the error.
   const std::size_t publish_bytes_max = options.pubsub.publish_bytes_max;
   const std::size_t in_base64 = publish_bytes_max / 3 * 4;
@@ -41,11 +41,11 @@ front::net::ServerOptions PortOptionsOf(const Context& context) {
       std::max(port.grpc.receive_bytes_max, static_cast<int>(publish_bytes_max + kRequestSlack));
   port.http.body_bytes_max = std::max(port.http.body_bytes_max, in_base64 + kRequestSlack);
   port.listen.clear();
-  for (const admin::ListenAddress& address : options.listen) {
+  for (const config::ListenAddress& address : options.listen) {
     port.listen.push_back(address.ToString());
   }
   if (!options.tls_cert.empty()) {
-    port.tls = front::net::TlsFiles{options.tls_cert, options.tls_key, options.access.client_ca};
+    port.tls = listener::TlsFiles{options.tls_cert, options.tls_key, options.access.client_ca};
   }
   port.is_remote_plaintext_allowed = options.allow_plaintext_remote;
   port.connections.connections_max = context.host.connections_max;
@@ -54,8 +54,8 @@ front::net::ServerOptions PortOptionsOf(const Context& context) {
 }
 
 /// Uses parts that start after the admin API, which refuses requests until the server is ready.
-admin::MetricsInput CollectStats(const Context& context) {
-  admin::MetricsInput input;
+telemetry::MetricsInput CollectStats(const Context& context) {
+  telemetry::MetricsInput input;
   input.dispatch = context.dispatcher->stats();
   input.connections = context.port->stats();
   if (context.access != nullptr) input.refusals = context.access->stats();
@@ -78,7 +78,7 @@ struct ApiServices {
 };
 
 ApiServices MakeServices(const Context& context, PartObjects& objects) {
-  const admin::ServerOptions& options = context.options;
+  const config::ServerOptions& options = context.options;
   front::CallAccess* const access = context.access == nullptr ? nullptr : context.access->calls();
   const front::TasksDependencies tasks{context.engine,
                                        context.clock,
@@ -88,8 +88,8 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
                                        access};
   // The key is read on first use, since a standby has no engine yet.
   const auto* ack_ids =
-      objects.Make<front::AckIdSealer>([&context] { return context.engine->identity_key(); });
-  front::PubsubOptions pubsub = options.pubsub;
+      objects.Make<api::AckIdSealer>([&context] { return context.engine->identity_key(); });
+  api::PubsubOptions pubsub = options.pubsub;
   // Virtual time does not advance while a pull waits.
   if (options.virtual_time) pubsub.pull_wait = absl::ZeroDuration();
 
@@ -134,7 +134,7 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
 }  // namespace
 
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
-  context.history = objects.Make<admin::History>(*context.engine, *context.host.clock);
+  context.history = objects.Make<telemetry::History>(*context.engine, *context.host.clock);
   admin::HttpApi::Dependencies api;
   api.engine = context.engine;
   api.clock = context.clock;
@@ -161,12 +161,12 @@ std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects
 }
 
 std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
-  const admin::ServerOptions& options = context.options;
+  const config::ServerOptions& options = context.options;
   const ApiServices services = MakeServices(context, objects);
   auto* issuer_api = objects.Make<admin::IssuerApi>(context.issuer, context.worker);
   const pages::Pages* ui = nullptr;
-  if (options.ui != admin::UiMode::kOff) {
-    ui = objects.Make<pages::Pages>(context.host.version, options.ui == admin::UiMode::kReadOnly);
+  if (options.ui != config::UiMode::kOff) {
+    ui = objects.Make<pages::Pages>(context.host.version, options.ui == config::UiMode::kReadOnly);
   }
   context.routes = objects.Make<HttpRoutes>(
       options.web,
@@ -179,13 +179,13 @@ std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
 }
 
 std::optional<Failure> OpenPort(Context& context, PartObjects& objects) {
-  front::net::ServerOptions options = PortOptionsOf(context);
+  listener::PortServerOptions options = PortOptionsOf(context);
   // The issuer's URL may contain the port, and the first request may already need a token. A
   // standby replaces the URL when it takes over.
   options.on_bound = [&context](std::uint16_t number) {
-    context.issuer->SetIssuer(admin::IssuerUrl(context.options, number));
+    context.issuer->SetIssuer(config::IssuerUrl(context.options, number));
   };
-  auto port = front::net::Server::Start(options, std::move(*context.methods), context.routes);
+  auto port = listener::PortServer::Start(options, std::move(*context.methods), context.routes);
   if (!port.ok()) return SettingsFailure(port.status());
   context.port = objects.Own(*std::move(port));
   return std::nullopt;

@@ -2,7 +2,7 @@
 #pragma once
 
 // Routes HTTP requests to the REST APIs, the token issuer, the admin API and the web pages, after
-// the check of host name and origin (front/net/web_access.h) and, with access control, of the
+// the check of host name and origin (listener/web_access.h) and, with access control, of the
 // client. A standby then forwards requests that are not about itself.
 //
 // The REST APIs are built on first use: their routes come from the descriptors of the
@@ -22,21 +22,22 @@
 #include "admin/http_api.h"
 #include "admin/issuer_api.h"
 #include "admin/json_response.h"
+#include "admin/routes.h"
 #include "front/access/entry_guard.h"
 #include "front/cluster/router.h"
-#include "front/net/web_access.h"
 #include "front/rest/rest_api.h"
+#include "listener/web_access.h"
 #include "pages/pages.h"
 
 namespace sluice::server {
 
-class HttpRoutes final : public front::net::HttpHandler {
+class HttpRoutes final : public net::HttpHandler {
  public:
   using MakeRest = std::function<std::unique_ptr<front::RestApi>()>;
 
   /// `make_rest` is called at most once, on the thread of a request. `guard` is null without access
   /// control, `pages` when they are disabled, `router` without a cluster.
-  HttpRoutes(front::net::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
+  HttpRoutes(listener::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
              admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
              front::cluster::Router* router)
       : access_(std::move(access)),
@@ -47,10 +48,10 @@ class HttpRoutes final : public front::net::HttpHandler {
         pages_(pages),
         router_(router) {}
 
-  void Handle(front::net::HttpRequest request, front::net::HttpResponder responder) override {
-    front::net::HttpResponder shared = access_.WithCorsHeaders(request, std::move(responder));
+  void Handle(net::HttpRequest request, net::HttpResponder responder) override {
+    net::HttpResponder shared = access_.WithCorsHeaders(request, std::move(responder));
     if (!IsPublic(request)) {
-      if (std::optional<front::net::HttpResponse> response = access_.Answer(request)) {
+      if (std::optional<net::HttpResponse> response = access_.Intercept(request)) {
         return shared.Send(*std::move(response));
       }
     }
@@ -62,7 +63,7 @@ class HttpRoutes final : public front::net::HttpHandler {
   }
 
   /// For a request from a standby, which has checked host name and origin.
-  void HandleForwarded(front::net::HttpRequest request, front::net::HttpResponder responder) {
+  void HandleForwarded(net::HttpRequest request, net::HttpResponder responder) {
     if (admin::HttpApi::IsAboutNode(request.path)) {
       return responder.Send(admin::ErrorResponse(
           FailedPrecondition("{} cannot be forwarded from another node", request.path)));
@@ -70,19 +71,18 @@ class HttpRoutes final : public front::net::HttpHandler {
     Admit(std::move(request), std::move(responder));
   }
 
-  std::optional<front::net::HttpResponse> RefusePage(
-      const front::net::HttpRequest& header) override {
-    return access_.Answer(header);
+  std::optional<net::HttpResponse> CheckOrigin(const net::HttpRequest& header) override {
+    return access_.Intercept(header);
   }
 
  private:
-  [[nodiscard]] bool IsForPages(const front::net::HttpRequest& request) const {
+  [[nodiscard]] bool IsForPages(const net::HttpRequest& request) const {
     return pages_ != nullptr && pages::Pages::Owns(request.path);
   }
 
   /// Paths that return only health or public data. Load balancers send health checks with their own
   /// host names, and handlers request the keys by the issuer's name.
-  [[nodiscard]] bool IsPublic(const front::net::HttpRequest& request) const {
+  [[nodiscard]] bool IsPublic(const net::HttpRequest& request) const {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
     return is_read && (request.path == "/" || request.path == "/healthz" ||
                        admin::IssuerApi::Owns(request.path) || IsForPages(request));
@@ -98,21 +98,22 @@ class HttpRoutes final : public front::net::HttpHandler {
            path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
   }
 
-  void Admit(front::net::HttpRequest request, front::net::HttpResponder responder) {
+  void Admit(net::HttpRequest request, net::HttpResponder responder) {
     if (guard_ != nullptr) {
-      if (std::optional<front::net::HttpResponse> refusal =
-              guard_->Refuse(&request, IsForApi(request.path))) {
+      if (std::optional<net::HttpResponse> refusal =
+              guard_->Refuse(&request, IsForApi(request.path),
+                             admin::FindRouteRule(request.method, request.path))) {
         return responder.Send(*std::move(refusal));
       }
     }
     Route(std::move(request), std::move(responder));
   }
 
-  void Route(front::net::HttpRequest request, front::net::HttpResponder responder) {
+  void Route(net::HttpRequest request, net::HttpResponder responder) {
     if (IsForOtherNode(request.path)) {
       router_->Forward(std::move(request), std::move(responder));
     } else if (IsForPages(request)) {
-      responder.Send(pages_->Answer(request));
+      responder.Send(pages_->Respond(request));
     } else if (request.path == "/" && request.method == "GET") {
       if (pages_ != nullptr && pages::Pages::IsBrowser(request)) {
         return responder.Send(pages::Pages::RedirectToPages());
@@ -133,7 +134,7 @@ class HttpRoutes final : public front::net::HttpHandler {
     return *rest_;
   }
 
-  const front::net::WebAccess access_;
+  const listener::WebAccess access_;
   front::EntryGuard* const guard_;
   const MakeRest make_rest_;
   std::once_flag is_rest_made_;

@@ -10,19 +10,19 @@
 namespace sluice::server {
 namespace {
 
-journal::MemberOptions MemberOptionsOf(const admin::ServerOptions& options) {
+journal::MemberOptions MemberOptionsOf(const config::ServerOptions& options) {
   return {.cluster = options.cluster.name,
-          .address = admin::AdvertisedAddress(options).ToString(),
+          .address = config::AdvertisedAddress(options).ToString(),
           .lease = options.cluster.lease,
           .linger = options.cluster.linger,
           .format_max = options.cluster.format,
           .may_adopt = options.cluster.adopt};
 }
 
-StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const admin::ServerOptions& options,
+StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const config::ServerOptions& options,
                                                     std::string_view version) {
   front::cluster::LinkOptions link;
-  link.self = {admin::AdvertisedAddress(options).ToString(), std::string(version),
+  link.self = {config::AdvertisedAddress(options).ToString(), std::string(version),
                options.cluster.format};
   link.wait_max = 2 * options.cluster.lease + absl::Seconds(1);  // outlasts a takeover
   if (options.tls_cert.empty()) return link;
@@ -32,7 +32,8 @@ StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const admin::ServerOptions& 
   return link;
 }
 
-void LogChange(const engine::ClusterView& from, const engine::ClusterView& to, admin::Logger& log) {
+void LogChange(const engine::ClusterView& from, const engine::ClusterView& to,
+               telemetry::Logger& log) {
   if (to.epoch != from.epoch || to.owner != from.owner || to.format != from.format) {
     log.Info("cluster_changed", {{"owner", to.owner}, {"epoch", to.epoch}, {"format", to.format}});
   }

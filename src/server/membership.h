@@ -13,8 +13,7 @@
 #include <string_view>
 
 #include "admin/cluster_api.h"
-#include "admin/logging.h"
-#include "admin/server_options.h"
+#include "config/server_options.h"
 #include "engine/cluster_node.h"
 #include "env/executor.h"
 #include "front/cluster/router.h"
@@ -23,6 +22,7 @@
 #include "server/readiness.h"
 #include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
+#include "telemetry/logging.h"
 
 namespace sluice::server {
 
@@ -45,12 +45,12 @@ class Membership final : private engine::ClusterListener {
   struct Dependencies {
     NodeProcess* process = nullptr;
     Readiness* readiness = nullptr;
-    admin::Logger* log = nullptr;
+    telemetry::Logger* log = nullptr;
     env::Executor* log_writer = nullptr;
     std::string_view version;
   };
 
-  Membership(const admin::ServerOptions& options, const Dependencies& dependencies)
+  Membership(const config::ServerOptions& options, const Dependencies& dependencies)
       : options_(options), parts_(dependencies) {}
   Membership(const Membership&) = delete;
   Membership& operator=(const Membership&) = delete;
@@ -82,7 +82,7 @@ class Membership final : private engine::ClusterListener {
   void OnFailed(const Status& status) override { parts_.process->OnFailed(status); }
   void BeginHandOver(std::string successor);
 
-  const admin::ServerOptions& options_;
+  const config::ServerOptions& options_;
   const Dependencies parts_;
   env::SystemRandom random_;
 

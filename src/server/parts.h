@@ -11,11 +11,9 @@
 #include <utility>
 
 #include "admin/cluster_api.h"
-#include "admin/faults.h"
-#include "admin/history.h"
+#include "admin/faults/injector.h"
 #include "admin/http_api.h"
-#include "admin/queue_apply.h"
-#include "admin/rpc_recorder.h"
+#include "config/queue_apply.h"
 #include "dispatch/push_sender.h"
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/tokens/token_issuer.h"
@@ -23,7 +21,7 @@
 #include "env/thread_pool.h"
 #include "env/virtual_clock.h"
 #include "front/cluster/router.h"
-#include "front/net/server.h"
+#include "listener/port_server.h"
 #include "net/grpc_handler.h"
 #include "server/access_control.h"
 #include "server/data_directory.h"
@@ -33,12 +31,14 @@
 #include "server/part_list.h"
 #include "server/readiness.h"
 #include "server/settings.h"
+#include "telemetry/history.h"
+#include "telemetry/rpc_recorder.h"
 
 namespace sluice::server {
 
 /// What the process provides to a server.
 struct Host {
-  admin::Logger* log = nullptr;
+  telemetry::Logger* log = nullptr;
   env::Clock* clock = nullptr;  // real time
   env::FileSystem* files = nullptr;
   NodeProcess* process = nullptr;  // only a node of a cluster needs it
@@ -51,12 +51,12 @@ struct Context {
   Context(Settings initial, const Host& provided) : settings(std::move(initial)), host(provided) {}
 
   Settings settings;  // a reload replaces the declarations that a standby has yet to apply
-  const admin::ServerOptions& options = settings.options;
+  const config::ServerOptions& options = settings.options;
   const Host host;
   const Time start_time = host.clock->Now();
   bool is_standby = options.cluster.is_on();
   log::RecoveryReport recovery;
-  admin::ApplyReport applied;
+  config::ApplyReport applied;
 
   DataDirectory* data = nullptr;                                // null with in_memory
   engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
@@ -65,7 +65,7 @@ struct Context {
   env::Clock* clock = host.clock;              // of the engine and the APIs
   env::VirtualClock* virtual_clock = nullptr;  // null without virtual_time
   admin::FaultInjector* faults = nullptr;      // null without enable_fault_injection
-  admin::RpcRecorder* rpc_recorder = nullptr;
+  telemetry::RpcRecorder* rpc_recorder = nullptr;
 
   dispatch::KeyRing* keys = nullptr;
   dispatch::TokenIssuer* issuer = nullptr;
@@ -86,12 +86,12 @@ struct Context {
   front::cluster::Router* router = nullptr;
   const admin::ClusterApi* cluster_api = nullptr;
 
-  admin::History* history = nullptr;
+  telemetry::History* history = nullptr;
   admin::HttpApi* admin_api = nullptr;
   AccessControl* access = nullptr;  // null: all requests are allowed
   HttpRoutes* routes = nullptr;
   net::GrpcMethods* methods = nullptr;  // until the port takes them
-  front::net::Server* port = nullptr;
+  listener::PortServer* port = nullptr;
 
   // From the stop of the port to that of the engine.
   Duration attempts_grace = options.shutdown_grace;

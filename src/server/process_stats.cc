@@ -38,8 +38,8 @@ std::uint64_t OpenDescriptors() {
 
 }  // namespace
 
-admin::ProcessStats ReadProcessStats(Time start_time) {
-  admin::ProcessStats stats;
+telemetry::ProcessStats ReadProcessStats(Time start_time) {
+  telemetry::ProcessStats stats;
   stats.resident_bytes = ResidentBytes();
   rusage usage{};
   if (::getrusage(RUSAGE_SELF, &usage) == 0) {

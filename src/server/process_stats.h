@@ -4,11 +4,11 @@
 // Memory, CPU time and file descriptors of this process, from the kernel. Any thread. Failure:
 // numbers that cannot be read are zero.
 
-#include "admin/metrics.h"
+#include "telemetry/metrics.h"
 
 namespace sluice::server {
 
 /// `start_time` is copied to the result.
-[[nodiscard]] admin::ProcessStats ReadProcessStats(Time start_time);
+[[nodiscard]] telemetry::ProcessStats ReadProcessStats(Time start_time);
 
 }  // namespace sluice::server

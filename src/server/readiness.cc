@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/readiness.h"
 
-#include "admin/attempt_log.h"
-#include "admin/explain_messages.h"
+#include "admin/explain/messages.h"
+#include "telemetry/attempt_log.h"
 
 namespace sluice::server {
 
-void Readiness::Begin(admin::HttpApi* http, front::net::Server* net) {
+void Readiness::Begin(admin::HttpApi* http, listener::PortServer* net) {
   const env::MutexLock lock(mutex_);
   http_ = http;
   net_ = net;
@@ -98,20 +98,20 @@ void Readiness::OnClockSkew(Duration clock_ahead) {
 
 void Readiness::OnTaskGaveUp(const core::TaskGaveUp& task) {
   const std::string queue = task.queue.ToString();
-  tasks_.Warn(queue, [queue, task](admin::Logger& log) {
+  tasks_.Warn(queue, [queue, task](telemetry::Logger& log) {
     log.Warn("task_gave_up", {{"queue", queue},
                               {"task", task.body->task_id},
                               {"attempts", task.dispatch_count},
-                              {"url", admin::UrlForLog(task.body->request.url)},
+                              {"url", telemetry::UrlForLog(task.body->request.url)},
                               {"last", task.last.message}});
   });
 }
 
 void Readiness::OnPushFailed(const core::FailedPush& push) {
   const std::string subscription = push.subscription.ToString();
-  pushes_.Warn(subscription, [subscription, push](admin::Logger& log) {
+  pushes_.Warn(subscription, [subscription, push](telemetry::Logger& log) {
     log.Warn("push_failed", {{"subscription", subscription},
-                             {"endpoint", admin::UrlForLog(push.endpoint)},
+                             {"endpoint", telemetry::UrlForLog(push.endpoint)},
                              {"status", push.outcome.http_status},
                              {"reason", admin::NameOf(push.outcome.kind)},
                              {"message", push.outcome.message}});

@@ -8,26 +8,26 @@
 // Ownership: log and writer outlive this. The arguments of Begin must live until End.
 
 #include "admin/http_api.h"
-#include "admin/logging.h"
-#include "admin/warning_limiter.h"
 #include "engine/engine.h"
 #include "env/executor.h"
-#include "front/net/server.h"
+#include "listener/port_server.h"
 #include "sluice/env/mutex.h"
+#include "telemetry/logging.h"
+#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 
 class Readiness final : public engine::EngineListener {
  public:
   /// `writer` writes the log lines, which may block.
-  Readiness(admin::Logger& log, env::Executor& writer)
+  Readiness(telemetry::Logger& log, env::Executor& writer)
       : log_(log),
         writer_(writer),
         tasks_("tasks_gave_up", "queue", &log, &writer),
         pushes_("pushes_failed", "subscription", &log, &writer) {}
 
   /// The server is ready. From now on `http` and `net` report its state.
-  void Begin(admin::HttpApi* http, front::net::Server* net);
+  void Begin(admin::HttpApi* http, listener::PortServer* net);
   /// False on a node of a cluster that does not serve or has no lease.
   void SetActive(bool is_active);
   /// The server is stopping. Does not use `http` and `net` any more.
@@ -48,15 +48,15 @@ class Readiness final : public engine::EngineListener {
  private:
   void Update() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  admin::Logger& log_;
+  telemetry::Logger& log_;
   env::Executor& writer_;
-  admin::WarningLimiter tasks_;
-  admin::WarningLimiter pushes_;
+  telemetry::WarningLimiter tasks_;
+  telemetry::WarningLimiter pushes_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_active_ ABSL_GUARDED_BY(mutex_) = true;
   admin::HttpApi* http_ ABSL_GUARDED_BY(mutex_) = nullptr;
-  front::net::Server* net_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  listener::PortServer* net_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };
 
 }  // namespace sluice::server

@@ -19,7 +19,7 @@ constexpr Duration kLastAttemptsGrace = absl::Seconds(1);
 constexpr auto kHandOverDrain = std::chrono::milliseconds(50);
 
 std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /*objects*/) {
-  const admin::Config& config = context.settings.config;
+  const config::Config& config = context.settings.config;
   if (!context.is_standby) {
     context.applied = ApplyDeclaredQueues(config, *context.engine, *context.host.log);
     if (const auto& failures = context.applied.failures; !failures.empty()) {
@@ -167,7 +167,7 @@ void Server::ReloadTls() {
 }
 
 void Server::Reload(const Settings& settings) {
-  admin::Logger& log = *context_.host.log;
+  telemetry::Logger& log = *context_.host.log;
   for (const std::string& key : Differences(context_.options, settings.options)) {
     log.Warn("option_needs_restart", {{"key", key}});
   }
@@ -176,8 +176,8 @@ void Server::Reload(const Settings& settings) {
     context_.settings.config = settings.config;
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
-    const admin::ApplyReport report = ApplyDeclaredQueues(settings.config, *context_.engine, log);
-    log.Info("queues_reloaded", {{"summary", admin::Summary(report)}});
+    const config::ApplyReport report = ApplyDeclaredQueues(settings.config, *context_.engine, log);
+    log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
     ApplyDeclaredMessaging(settings.config, *context_.engine, log);
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {

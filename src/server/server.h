@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "admin/queue_apply.h"
+#include "config/queue_apply.h"
 #include "log/log.h"
 #include "server/failure.h"
 #include "server/part_list.h"
@@ -53,7 +53,7 @@ class Server {
   }
   [[nodiscard]] std::uint16_t port() const { return context_.port->port(); }
   [[nodiscard]] const log::RecoveryReport& recovery() const { return context_.recovery; }
-  [[nodiscard]] const admin::ApplyReport& applied() const { return context_.applied; }
+  [[nodiscard]] const config::ApplyReport& applied() const { return context_.applied; }
 
  private:
   Server(const Settings& settings, const Host& host) : context_(settings, host) {}

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/settings.h"
 
-#include "admin/option_table.h"
-#include "admin/short_declarations.h"
+#include "config/option_table.h"
+#include "config/short_declarations.h"
 #include "env/file_system.h"
 #include "server/delivery_settings.h"
 
 namespace sluice::server {
 namespace {
 
-Status ApplyFlags(const FlagValues& flags, admin::ServerOptions* options) {
+Status ApplyFlags(const FlagValues& flags, config::ServerOptions* options) {
   for (const auto& [key, value] : flags) {
-    const admin::Option* option = admin::FindOption(key);
+    const config::Option* option = config::FindOption(key);
     SLUICE_CHECK(option != nullptr, "flags are made from the option table");
     if (const Status status = option->set(*options, value); !status.ok()) {
-      return InvalidArgument("{}: {}", admin::FlagName(*option), Message(status));
+      return InvalidArgument("{}: {}", config::FlagName(*option), Message(status));
     }
   }
   return {};
@@ -26,33 +26,33 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
                                 env::FileSystem& files) {
   // Environment and flags are read twice: first for the name of the file, then to override its
   // values.
-  admin::ServerOptions above_file;
-  SLUICE_RETURN_IF_ERROR(admin::ApplyEnvironment(read_variable, &above_file));
+  config::ServerOptions above_file;
+  SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &above_file));
   SLUICE_RETURN_IF_ERROR(ApplyFlags(flags, &above_file));
 
   Settings settings;
   if (!above_file.config.empty()) {
     const StatusOr<std::string> text =
-        env::ReadFile(files, above_file.config, admin::kConfigBytesMax);
+        env::ReadFile(files, above_file.config, config::kConfigBytesMax);
     if (!text.ok()) {
       return InvalidArgument("configuration file {}: {}", above_file.config,
                              Message(text.status()));
     }
-    SLUICE_ASSIGN_OR_RETURN(settings.config, admin::ParseConfig(*text, above_file.config));
-    SLUICE_RETURN_IF_ERROR(admin::ApplySettings(settings.config, &settings.options));
+    SLUICE_ASSIGN_OR_RETURN(settings.config, config::ParseConfig(*text, above_file.config));
+    SLUICE_RETURN_IF_ERROR(config::ApplySettings(settings.config, &settings.options));
   }
-  SLUICE_RETURN_IF_ERROR(admin::ApplyEnvironment(read_variable, &settings.options));
+  SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &settings.options));
   SLUICE_RETURN_IF_ERROR(ApplyFlags(flags, &settings.options));
   // A data directory on the command line overrides in_memory of the file.
   if (flags.contains("data_dir")) settings.options.in_memory = false;
-  admin::Config& config = settings.config;
+  config::Config& config = settings.config;
   SLUICE_RETURN_IF_ERROR(
-      admin::AddShortDeclarations(settings.options, &config.queues, &config.messaging));
-  SLUICE_RETURN_IF_ERROR(admin::AddEmulatorDeclarations(read_variable, &config.messaging));
-  SLUICE_RETURN_IF_ERROR(admin::CheckOptions(settings.options));
+      config::AddShortDeclarations(settings.options, &config.queues, &config.messaging));
+  SLUICE_RETURN_IF_ERROR(config::AddEmulatorDeclarations(read_variable, &config.messaging));
+  SLUICE_RETURN_IF_ERROR(config::CheckOptions(settings.options));
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
-  SLUICE_RETURN_IF_ERROR(admin::CheckAccessOptions(settings.options.access));
-  SLUICE_RETURN_IF_ERROR(admin::CheckQueues(settings.config, settings.options.limits));
+  SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
+  SLUICE_RETURN_IF_ERROR(config::CheckQueues(settings.config, settings.options.limits));
   if (settings.is_access_controlled() && config.bindings.empty()) {
     return InvalidArgument(
         "access.bindings: the configuration file has none, so every request would be denied; "
@@ -61,10 +61,10 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   return settings;
 }
 
-std::vector<std::string> Differences(const admin::ServerOptions& running,
-                                     const admin::ServerOptions& wanted) {
+std::vector<std::string> Differences(const config::ServerOptions& running,
+                                     const config::ServerOptions& wanted) {
   std::vector<std::string> keys;
-  for (const admin::Option& option : admin::Options()) {
+  for (const config::Option& option : config::Options()) {
     if (option.show(running) != option.show(wanted)) keys.emplace_back(option.key);
   }
   return keys;

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/config.h"
-#include "admin/server_options.h"
+#include "config/config.h"
+#include "config/server_options.h"
 #include "dispatch/http_client.h"
 #include "sluice/status.h"
 
@@ -28,8 +28,8 @@ using FlagValues = std::map<std::string_view, std::string>;
 using ReadVariable = std::function<const char*(const char*)>;
 
 struct Settings {
-  admin::ServerOptions options;
-  admin::Config config;  // of the file, and what flags and the environment declare
+  config::ServerOptions options;
+  config::Config config;  // of the file, and what flags and the environment declare
   dispatch::HttpClient::Options delivery;  // from the options and the environment
 
   /// Otherwise all requests are allowed.
@@ -44,7 +44,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
                                 env::FileSystem& files);
 
 /// Keys of server options that differ. A reload cannot change them.
-[[nodiscard]] std::vector<std::string> Differences(const admin::ServerOptions& running,
-                                                   const admin::ServerOptions& wanted);
+[[nodiscard]] std::vector<std::string> Differences(const config::ServerOptions& running,
+                                                   const config::ServerOptions& wanted);
 
 }  // namespace sluice::server

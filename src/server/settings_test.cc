@@ -40,7 +40,7 @@ class SettingsTest : public ::testing::Test {
 TEST_F(SettingsTest, WithoutSettingsTheDefaultsApply) {
   const StatusOr<Settings> settings = Load();
   ASSERT_TRUE(settings.ok()) << settings.status();
-  EXPECT_THAT(Differences(settings->options, admin::ServerOptions()), ElementsAre());
+  EXPECT_THAT(Differences(settings->options, config::ServerOptions()), ElementsAre());
 }
 
 TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
@@ -78,7 +78,7 @@ TEST_F(SettingsTest, FlagsOverrideTheEnvironmentWhichOverridesTheFile) {
   ASSERT_TRUE(settings.ok()) << settings.status();
   EXPECT_EQ(settings->options.data_dir, "flag");
   EXPECT_EQ(settings->options.shutdown_grace, absl::Seconds(2));
-  EXPECT_EQ(settings->options.log_level, admin::LogLevel::kWarn);
+  EXPECT_EQ(settings->options.log_level, telemetry::LogLevel::kWarn);
 }
 
 TEST_F(SettingsTest, TheDataDirectoryFlagOverridesInMemoryOfTheFile) {
@@ -124,7 +124,7 @@ TEST_F(SettingsTest, FlagsAndVariablesDeclareResourcesInAdditionToTheFile) {
                 {"PUBSUB_PROJECT1", "demo,chats"}};
   const StatusOr<Settings> settings = Load();
   ASSERT_TRUE(settings.ok()) << settings.status();
-  const admin::Config& config = settings->config;
+  const config::Config& config = settings->config;
   ASSERT_EQ(config.queues.size(), 2u);
   EXPECT_EQ(config.queues[1].name.ToString(), "projects/shop/locations/local/queues/mail");
   ASSERT_EQ(config.messaging.topics.size(), 2u);
@@ -137,8 +137,8 @@ TEST_F(SettingsTest, FlagsAndVariablesDeclareResourcesInAdditionToTheFile) {
 }
 
 TEST_F(SettingsTest, DifferencesNameTheKeys) {
-  admin::ServerOptions running;
-  admin::ServerOptions wanted;
+  config::ServerOptions running;
+  config::ServerOptions wanted;
   wanted.in_memory = true;
   wanted.limits.queues_max = 7;
   EXPECT_THAT(Differences(running, wanted), ElementsAre("in_memory", "limits.queues_max"));

@@ -28,14 +28,14 @@ Status ShareSigningKeys(engine::ClusterNode& node, std::string keys) {
 }
 
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
-                                      const admin::ServerOptions& options) {
+                                      const config::ServerOptions& options) {
   if (!options.tokens_issuer.empty()) return options.tokens_issuer;
   StatusOr<std::string> url = node.ReadShared(kSharedIssuerName);
   if (absl::IsNotFound(url.status())) {
-    url = admin::IssuerUrl(options, options.listen.front().port);
+    url = config::IssuerUrl(options, options.listen.front().port);
     SLUICE_RETURN_IF_ERROR(node.WriteShared(kSharedIssuerName, *url));
   }
-  if (url.ok()) SLUICE_RETURN_IF_ERROR(admin::CheckOwnIssuer(options.access, *url));
+  if (url.ok()) SLUICE_RETURN_IF_ERROR(config::CheckOwnIssuer(options.access, *url));
   return url;
 }
 

@@ -9,7 +9,7 @@
 
 #include <string>
 
-#include "admin/server_options.h"
+#include "config/server_options.h"
 #include "engine/cluster_node.h"
 #include "env/file_system.h"
 #include "sluice/status.h"
@@ -26,6 +26,6 @@ Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
 /// `tokens.issuer` if it is set, otherwise the URL of the first owner that did not set it.
 /// Errors: also INVALID_ARGUMENT if access control trusts that issuer.
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
-                                      const admin::ServerOptions& options);
+                                      const config::ServerOptions& options);
 
 }  // namespace sluice::server

@@ -28,7 +28,8 @@ class ModelApplier final : public Batch::Visitor {
  public:
   ModelApplier(ModelStore& store, ModelStore::Undo& undo) : store_(store), undo_(undo) {}
 
-  void Put(std::string_view key, std::string_view value) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
+  void Put(std::string_view key, std::string_view value) override
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     auto it = store_.rows_.find(key);
     if (it == store_.rows_.end()) {
       undo_.values.emplace_back(key, std::nullopt);
@@ -46,7 +47,8 @@ class ModelApplier final : public Batch::Visitor {
     if (it != store_.rows_.end()) Erase(it);
   }
 
-  void DeleteRange(std::string_view from, std::string_view to) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
+  void DeleteRange(std::string_view from, std::string_view to) override
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(store_.mutex_) {
     auto it = store_.rows_.lower_bound(from);
     while (it != store_.rows_.end() && it->first < to) it = Erase(it);
   }

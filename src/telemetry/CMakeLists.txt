@@ -11,7 +11,7 @@ sluice_library(sluice_telemetry
     attempt_log.cc history.cc logging.cc metric_page.cc metric_table.cc metrics.cc rpc_recorder.cc
     warning_limiter.cc
   DEPS
-    sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_net
+    sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener
     nlohmann_json::nlohmann_json spdlog::spdlog)
 
 # Linked into admin_test, to save a test program.

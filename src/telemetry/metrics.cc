@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "telemetry/metric_page.h"
 
 namespace sluice::telemetry {
@@ -102,7 +102,7 @@ void AddDispatch(const dispatch::DispatchStats& dispatch, Page* page) {
   page->Set("sluice_dispatch_connections_opened_total", dispatch.connections_opened);
 }
 
-void AddConnections(const front::net::ListenerStats& stats, Page* page) {
+void AddConnections(const listener::ListenerStats& stats, Page* page) {
   page->Set("sluice_connections_accepted_total", stats.accepted);
   page->Set("sluice_connections_served_total", stats.grpc, {{"protocol", "grpc"}});
   page->Set("sluice_connections_served_total", stats.http1, {{"protocol", "http1"}});
@@ -126,8 +126,7 @@ void AddRpcs(const MetricsInput& input, Page* page) {
     for (std::size_t code = 0; code < rpc.by_code.size(); ++code) {
       if (rpc.by_code[code] == 0) continue;
       Labels with_code = labels;
-      with_code.push_back(
-          {"code", std::string(front::NameOf(static_cast<absl::StatusCode>(code)))});
+      with_code.push_back({"code", std::string(api::NameOf(static_cast<absl::StatusCode>(code)))});
       page->Set("sluice_rpcs_total", rpc.by_code[code], with_code);
     }
     page->SetHistogram("sluice_rpc_duration_seconds", kRpcBoundsUs, rpc.buckets, rpc.sum_us,

@@ -14,7 +14,7 @@
 #include "dispatch/stats.h"
 #include "engine/engine.h"
 #include "front/access/refusals.h"
-#include "front/net/listener.h"
+#include "listener/listener.h"
 #include "sluice/time.h"
 #include "telemetry/rpc_recorder.h"
 
@@ -49,7 +49,7 @@ struct MetricsInput {
   std::vector<engine::NamedStats> queues;
   std::vector<core::SubscriptionStats> subscriptions;  // in name order
   dispatch::DispatchStats dispatch;
-  front::net::ListenerStats connections;
+  listener::ListenerStats connections;
   front::RefusalStats refusals;
   std::vector<RpcStats> rpcs;
   std::int64_t rpcs_open = 0;

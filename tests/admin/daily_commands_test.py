@@ -184,7 +184,7 @@ class DailyCommands(unittest.TestCase):
             nobody.bind(("127.0.0.1", 0))  # and does not listen
             address = f"127.0.0.1:{nobody.getsockname()[1]}"
             error = self.sluice("topics", "list", "--server", address, code=1)
-        self.assertIn(f"no answer from a server at {address}", error)
+        self.assertIn(f"no response from a server at {address}", error)
         self.assertIn("`sluice serve` starts one", error)
 
     def test_any_text_is_published_and_printed_on_one_line(self):

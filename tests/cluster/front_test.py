@@ -335,5 +335,5 @@ class Changes(ClusterTest):
         old.stop()
         alone = Server(self.BINARY, old.data_dir, "--cluster-detach").start()
         self.sluice(alone, "queues", "show", "mail")
-        self.assertIn("runs alone", self.sluice(alone, "cluster", code=1))
+        self.assertIn("not part of a cluster", self.sluice(alone, "cluster", code=1))
         alone.stop()

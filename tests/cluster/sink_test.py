@@ -165,9 +165,9 @@ class KafkaSinkTest(sink.SinkTestCase):
         self.brokers.delete_topic(self.topic)
         self.assertIn("does not exist", self.run_to_end(code=1))
         self.brokers.create_topic(self.topic, partitions=2)
-        self.assertIn("ends at the offset 0", self.run_to_end(code=1))
+        self.assertIn("ends at offset 0", self.run_to_end(code=1))
         self.spread(lines[2:])
-        self.assertIn("has another record at the offset 0", self.run_to_end(code=1))
+        self.assertIn("has a different record at offset 0", self.run_to_end(code=1))
         self.topic = "another"
         self.assertIn("belongs to another run", self.run_to_end(code=1))
         self.assert_each_once(lines[:2])

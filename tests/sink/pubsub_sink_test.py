@@ -256,7 +256,7 @@ class PubsubSinkTest(SinkFixture):
         port = self.server.port
         self.server.kill()
         for line in process.stdout:
-            if "cannot be read for now" in line:
+            if "cannot be read; retrying" in line:
                 break
         self.server.arguments += ["--listen", f"127.0.0.1:{port}"]
         self.start()

@@ -243,7 +243,7 @@ class ServicesTest(unittest.TestCase):
         event, = map(json.loads, events.bodies)
         self.assertEqual((event["subject"], event["action"]), ("http://example.com", "dropped"))
         self.assertEqual(worker.process.stdout.readline(), "checking https://example.com\n")
-        self.assertIn("attempt 1: only https is checked; it is dropped", self.deployment.errors.read_text())
+        self.assertIn("attempt 1: only https is checked; dropped", self.deployment.errors.read_text())
         self.assertEqual(self.deployment.rows(), [])
         worker.process.send_signal(signal.SIGTERM)
         self.assertEqual(worker.process.wait(SOON), 0)

@@ -90,8 +90,8 @@ class WorkTest(unittest.TestCase):
     def test_exit_codes_of_the_command(self):
         self.work("enqueue", "0", "75", "65", "3")
         self.work("run", "--max", "4", *FAST, "--", self.script("exit $1"))
-        self.assertIn("key 3: attempt 1: exit code 3; it runs again", self.errors)
-        self.assertIn("key 65: attempt 1: exit code 65; it is a dead letter", self.errors)
+        self.assertIn("key 3: attempt 1: exit code 3; retrying", self.errors)
+        self.assertIn("key 65: attempt 1: exit code 65; dead-lettered", self.errors)
         self.assertNotIn("key 75", self.errors)
         self.assertEqual(self.listed(), [("dead-letter", "65"), ("queued", "3"), ("queued", "75")])
         attempts = {key: json.loads(self.work("get", "--json", key))["attempts"] for key in ("3", "75")}
@@ -184,7 +184,7 @@ class WorkTest(unittest.TestCase):
         self.work("enqueue", "k")
         self.work("run", "--max", "1", "--timeout", "200ms", "--backoff", "5m", "--",
                   self.script('trap "exit 0" TERM; sleep 60 & wait'))
-        self.assertIn("key k: attempt 1: timed out after 200ms; it runs again", self.errors)
+        self.assertIn("key k: attempt 1: timed out after 200ms; retrying", self.errors)
         row = json.loads(self.work("get", "--json", "k"))
         self.assertEqual(row["attempts"], 1)
         self.assertGreater(datetime.datetime.fromisoformat(row["time"]).timestamp(), time.time() + 200)
@@ -216,7 +216,7 @@ class WorkTest(unittest.TestCase):
         self.assertEqual(process.stdout.readline(), "begun\n")
         self.work("requeue", "--force", "k")
         self.assertEqual(self.listed(), [("queued", "k")])
-        self.assertIn("attempt 1: signal 15; it was lost", process.stdout.readline())
+        self.assertIn("attempt 1: signal 15; lease lost", process.stdout.readline())
         self.assertEqual(process.stdout.readline(), "begun\n")
 
     def test_metrics_have_the_names_of_the_go_queue(self):

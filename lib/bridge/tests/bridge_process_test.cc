@@ -40,7 +40,7 @@ class BridgeProcessTest : public ::testing::Test {
   BridgeProcessTest() {
     service_.Add("/google.cloud.tasks.v2.CloudTasks/CreateTask", [this](TestCall& call) {
       CreateTaskRequest request;
-      if (!request.ParseFromString(call.request())) return call.BreakOff();
+      if (!request.ParseFromString(call.request())) return call.ResetStream();
       const std::string& url = request.task().http_request().url();
       const std::lock_guard lock(mutex_);
       urls_.insert(url);

@@ -38,7 +38,7 @@ class DeadLetterProcessTest : public ::testing::Test {
   DeadLetterProcessTest() {
     service_.Add("/google.pubsub.v1.Publisher/Publish", [this](TestCall& call) {
       PublishRequest request;
-      if (!request.ParseFromString(call.request())) return call.BreakOff();
+      if (!request.ParseFromString(call.request())) return call.ResetStream();
       const std::lock_guard lock(mutex_);
       requests_.push_back(request);
       if (request.messages(0).data().starts_with("refuse")) {

@@ -4,18 +4,19 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <stop_token>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "context.h"
+#include "env/posix/signal_handler.h"
 #include "handler_pool.h"
 #include "log_limit.h"
 #include "runner.h"
 #include "schema_reader.h"
 #include "sluice/env/mutex.h"
 #include "stats.h"
-#include "stop_signals.h"
 #include "topology.h"
 
 namespace sluice::consumer {
@@ -252,7 +253,8 @@ std::string Consumer::Metrics() const { return impl_->Metrics(); }
 int Consumer::Main() {
   Status status;
   {
-    const StopSignals signals([this] { Stop(); });
+    const env::SignalHandler signals;
+    const std::stop_callback on_signal(signals.stop_token(), [this] { Stop(); });
     status = Start();
     if (status.ok()) status = Wait();
   }

@@ -3,8 +3,8 @@
 
 #include <utility>
 
+#include "api/schemas/message_schema.h"
 #include "base/message_names.h"
-#include "front/pubsub/schemas/message_schema.h"
 
 namespace sluice::consumer {
 namespace {
@@ -27,7 +27,7 @@ StatusOr<std::string> RevisionOf(const Message& message) {
 StatusOr<nlohmann::json> AvroReader::ReadBinary(const Message& message) {
   SLUICE_ASSIGN_OR_RETURN(const std::string name, RevisionOf(message));
   SLUICE_ASSIGN_OR_RETURN(const Types types, TypesOf(name));
-  return front::ReadAvroBinary(*types, message.data());
+  return api::ReadAvroBinary(*types, message.data());
 }
 
 StatusOr<AvroReader::Types> AvroReader::TypesOf(const std::string& name) {
@@ -67,12 +67,12 @@ StatusOr<AvroReader::Types> AvroReader::Request(const std::string& name) {
   if (schema->type() != pubsub::Schema::AVRO) {
     return InvalidArgument("{} is not in Avro; the handler needs the type that it defines", name);
   }
-  if (schema->definition().size() > front::kSchemaBytesMax) {
+  if (schema->definition().size() > api::kSchemaBytesMax) {
     return InvalidArgument("{} has {} bytes; the limit is {}", name, schema->definition().size(),
-                           front::kSchemaBytesMax);
+                           api::kSchemaBytesMax);
   }
-  SLUICE_ASSIGN_OR_RETURN(front::AvroTypes types, front::ReadAvroTypes(schema->definition()));
-  return std::make_shared<const front::AvroTypes>(std::move(types));
+  SLUICE_ASSIGN_OR_RETURN(api::AvroTypes types, api::ReadAvroTypes(schema->definition()));
+  return std::make_shared<const api::AvroTypes>(std::move(types));
 }
 
 }  // namespace sluice::consumer

@@ -19,7 +19,7 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "front/pubsub/schemas/avro_types.h"
+#include "api/schemas/avro_types.h"
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/codec.h"
 #include "sluice/env/mutex.h"
@@ -39,7 +39,7 @@ class AvroReader final : public SchemaReader {
   StatusOr<nlohmann::json> ReadBinary(const Message& message) override;
 
  private:
-  using Types = std::shared_ptr<const front::AvroTypes>;
+  using Types = std::shared_ptr<const api::AvroTypes>;
   struct Revision {  // guarded by mutex_
     bool is_requested = false;
     StatusOr<Types> types = nullptr;  // null: not yet requested

@@ -15,11 +15,6 @@ namespace {
 // Google's service ends a stream that was silent for a minute or more.
 constexpr Duration kSilenceMax = absl::Seconds(30);
 
-bool IsLoopbackTarget(const std::string& target) {
-  const StatusOr<net::HttpUrl> url = net::HttpUrl::Parse("http://" + target);
-  return url.ok() && url->IsLoopback();
-}
-
 }  // namespace
 
 ServiceConnection::ServiceConnection(std::shared_ptr<net::LoopThread> thread)
@@ -34,11 +29,11 @@ StatusOr<std::unique_ptr<ServiceConnection>> ServiceConnection::Make(
   net::GrpcChannelOptions& options = connection->options_;
   options.target = address.target;
   options.host.proxy = net::ProxySettings::FromEnvironment(VariableOfProcess);
-  options.silence_max = kSilenceMax;
+  options.ping_after = kSilenceMax;
   const Credentials& credentials = address.credentials;
   if (credentials.kind == Credentials::Kind::kPlaintext) {
     // Without TLS, a token must not leave this machine.
-    if (credentials.identity.token_file.empty() || !IsLoopbackTarget(address.target))
+    if (credentials.identity.token_file.empty() || !net::IsLoopbackTarget(address.target))
       return connection;
     Credentials of_file = credentials;
     of_file.kind = Credentials::Kind::kTls;  // the kind that takes its token from the file

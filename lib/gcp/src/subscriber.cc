@@ -171,7 +171,7 @@ class Subscriber::Impl final : private PullStream::Owner,
   // --- The loop's thread ---
 
   void Run() override { Work(); }
-  void OnTime() override { Work(); }
+  void OnTimer() override { Work(); }
 
   void Work() {
     std::vector<LeaseTable::Call> calls;

@@ -69,14 +69,14 @@ TEST(BadServer, OneThatNeverRespondsTimesOut) {
 
   const RawServer responds_once([](RawConnection& connection) {
     connection.Begin();
-    connection.Answer(connection.ReadRequest(), "");
+    connection.Respond(connection.ReadRequest(), "");
     WaitForEnd(connection);
   });
   UnaryClient client(MakePool(responds_once.port()));
   EXPECT_EQ(CreateTask(client, kBadServerTimeout), Status());
   const Status timed_out = CreateTask(client, absl::Milliseconds(50));
   EXPECT_TRUE(absl::IsDeadlineExceeded(timed_out));
-  EXPECT_THAT(Message(timed_out), HasSubstr("the server did not answer"));
+  EXPECT_THAT(Message(timed_out), HasSubstr("the server did not respond"));
 }
 
 TEST(BadServer, APartialResponseIsAnError) {

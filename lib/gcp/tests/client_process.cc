@@ -20,7 +20,7 @@
 namespace sluice::gcp {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 
 constexpr const char* kCreateTaskPath = "/google.cloud.tasks.v2.CloudTasks/CreateTask";
 constexpr int kNotPermitted = 77;
@@ -32,7 +32,8 @@ std::string MakeFolder() {
 }
 
 std::string TokenResponse(const std::string& token) {
-  return HttpAnswer(200, fmt::format(R"({{"access_token": "{}", "expires_in": 3600}})", token));
+  return MakeHttpResponse(200,
+                          fmt::format(R"({{"access_token": "{}", "expires_in": 3600}})", token));
 }
 
 /// The metadata server, OAuth, the Security Token Service and the IAM Credentials API.
@@ -40,20 +41,20 @@ std::string ResponseTo(const std::string& request) {
   const std::string path = request.substr(request.find(' ') + 1);
   if (path.starts_with("/computeMetadata/")) return TokenResponse("of-machine");
   if (path.starts_with("/oauth")) return TokenResponse("of-user");
-  if (path.starts_with("/identity")) return HttpAnswer(200, "subject");
+  if (path.starts_with("/identity")) return MakeHttpResponse(200, "subject");
   if (path.starts_with("/sts")) {
     return TokenResponse("for-" + request.substr(request.rfind('=') + 1, 7));
   }
   const std::string bearer = "\r\nAuthorization: Bearer ";
   const std::size_t source = request.find(bearer);
   if (!path.starts_with("/account:generateAccessToken") || source == std::string::npos) {
-    return HttpAnswer(404, "");
+    return MakeHttpResponse(404, "");
   }
   const std::size_t begin = source + bearer.size();
   const std::string token = request.substr(begin, request.find("\r\n", begin) - begin);
-  return HttpAnswer(200, fmt::format(R"({{"accessToken": "account-by-{}",)"
-                                     R"( "expireTime": "2999-01-01T00:00:00Z"}})",
-                                     token));
+  return MakeHttpResponse(200, fmt::format(R"({{"accessToken": "account-by-{}",)"
+                                           R"( "expireTime": "2999-01-01T00:00:00Z"}})",
+                                           token));
 }
 
 /// In the new process, where only system calls are allowed.

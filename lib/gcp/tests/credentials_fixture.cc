@@ -10,7 +10,7 @@
 
 namespace sluice::gcp {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 
 std::string MakePrivateKey() {
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_RSA_gen(2048), EVP_PKEY_free);
@@ -49,14 +49,14 @@ void CredentialsFixture::RespondWith(std::vector<std::string> responses) {
 
 std::string CredentialsFixture::NextResponse() {
   const env::MutexLock lock(mutex_);
-  if (responses_.empty()) return HttpAnswer(500, "the test expects no request");
+  if (responses_.empty()) return MakeHttpResponse(500, "the test expects no request");
   return responses_[std::min(served_++, responses_.size() - 1)];
 }
 
 std::string CredentialsFixture::Token(const std::string& token, int seconds) {
   const nlohmann::json response = {
       {"access_token", token}, {"expires_in", seconds}, {"token_type", "Bearer"}};
-  return HttpAnswer(200, response.dump());
+  return MakeHttpResponse(200, response.dump());
 }
 
 StatusOr<std::shared_ptr<GoogleCredentials>> CredentialsFixture::Make(

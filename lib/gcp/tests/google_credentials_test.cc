@@ -36,7 +36,7 @@ TEST_F(GoogleCredentialsTest, CallsOfAChannelCarryTheToken) {
     connection.Begin();
     while (const std::int32_t stream = connection.ReadRequest()) {
       seen.push_back(connection.Field("authorization"));
-      connection.Answer(stream, "");
+      connection.Respond(stream, "");
     }
   });
   ChannelClient client(server.port(),
@@ -68,7 +68,7 @@ TEST_F(GoogleCredentialsTest, AReplacedTokenFileCountsWithinAMinute) {
 
 TEST_F(GoogleCredentialsTest, ACallWithoutATokenFailsWithTheCause) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  RespondWith({net::testing::HttpAnswer(404, "")});
+  RespondWith({net::testing::MakeHttpResponse(404, "")});
   ChannelClient client(endpoint_.port(),
                        {.credentials = *Make({.kind = Credentials::Kind::kMetadataServer})});
   const Outcome outcome = client.Call("/google.pubsub.v1.Publisher/Publish", "");
@@ -79,8 +79,8 @@ TEST_F(GoogleCredentialsTest, ACallWithoutATokenFailsWithTheCause) {
 
 TEST_F(GoogleCredentialsTest, ATokenThatCannotBeFetchedForAMomentEndsNothing) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  RespondWith({net::testing::HttpAnswer(503, ""), Token("late", 300),
-               net::testing::HttpAnswer(503, ""), Token("renewed")});
+  RespondWith({net::testing::MakeHttpResponse(503, ""), Token("late", 300),
+               net::testing::MakeHttpResponse(503, ""), Token("renewed")});
   net::testing::TestServer server;
   server.Start();
   ChannelClient client(server.port(),
@@ -112,8 +112,8 @@ TEST_F(GoogleCredentialsTest, BadResponsesOfATokenEndpointAreNamed) {
   EXPECT_THAT(outcome("", absl::Milliseconds(50)), HasSubstr("still waiting for an access token"));
   EXPECT_THAT(outcome("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nabc", long_timeout),
               HasSubstr("closed before the response was complete"));
-  EXPECT_THAT(outcome("SSH-2.0-OpenSSH_9.2\r\n", long_timeout), HasSubstr("no valid HTTP"));
-  EXPECT_THAT(outcome(net::testing::HttpAnswer(200, "<html>"), long_timeout),
+  EXPECT_THAT(outcome("SSH-2.0-OpenSSH_9.2\r\n", long_timeout), HasSubstr("not valid HTTP"));
+  EXPECT_THAT(outcome(net::testing::MakeHttpResponse(200, "<html>"), long_timeout),
               HasSubstr("did not return a JSON object"));
 }
 

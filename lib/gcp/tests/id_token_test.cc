@@ -11,7 +11,7 @@
 namespace sluice::gcp::id_token_test {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 using nlohmann::json;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
@@ -52,7 +52,7 @@ class IdTokenTest : public CredentialsFixture {
 
 TEST_F(IdTokenTest, MetadataServerGivesATokenForTheAudience) {
   environment_.metadata_host = fmt::format("127.0.0.1:{}", endpoint_.port());
-  RespondWith({HttpAnswer(200, IdToken())});
+  RespondWith({MakeHttpResponse(200, IdToken())});
   const auto credentials =
       Make({.kind = Credentials::Kind::kMetadataServer, .id_token_audience = kAudience});
   ASSERT_TRUE(credentials.ok()) << credentials.status();
@@ -64,7 +64,7 @@ TEST_F(IdTokenTest, MetadataServerGivesATokenForTheAudience) {
 }
 
 TEST_F(IdTokenTest, KeyOfAServiceAccountIsExchangedForAToken) {
-  RespondWith({HttpAnswer(200, Object("id_token"))});
+  RespondWith({MakeHttpResponse(200, Object("id_token"))});
   const StatusOr<std::string> header = AuthorizationOf(Key());
   ASSERT_TRUE(header.ok()) << header.status();
   EXPECT_EQ(*header, "Bearer " + IdToken());
@@ -82,7 +82,7 @@ TEST_F(IdTokenTest, KeyOfAServiceAccountIsExchangedForAToken) {
 
 TEST_F(IdTokenTest, ImpersonatedAccountHasATokenOfItsOwn) {
   const std::string account = endpoint_.Url("/v1/projects/-/serviceAccounts/b@example.com");
-  RespondWith({HttpAnswer(200, Object("token"))});
+  RespondWith({MakeHttpResponse(200, Object("token"))});
   const StatusOr<std::string> header =
       AuthorizationOf({{"type", "impersonated_service_account"},
                        {"service_account_impersonation_url", account + ":generateAccessToken"},

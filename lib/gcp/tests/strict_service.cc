@@ -76,9 +76,9 @@ class StrictService::Stream final : public net::GrpcHandler, private net::Timer 
     Deliver();
   }
   void OnHalfClose() override { End({}); }
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
 
-  void OnTime() override {
+  void OnTimer() override {
     {
       const env::MutexLock lock(service_->mutex_);
       ++service_->seen_.silent_ends;

@@ -15,7 +15,7 @@
 namespace sluice::gcp::subject_token_test {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 using nlohmann::json;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
@@ -123,10 +123,11 @@ TEST_F(SubjectTokenTest, AKeptResponseIsUsedUntilItExpires) {
 }
 
 TEST_F(SubjectTokenTest, AnInstanceOfAwsSignsARequest) {
-  RespondWith({HttpAnswer(200, "session"), HttpAnswer(200, "us-east-2b\n"),
-               HttpAnswer(200, "role x"),
-               HttpAnswer(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
-               Token("federated")});
+  RespondWith(
+      {MakeHttpResponse(200, "session"), MakeHttpResponse(200, "us-east-2b\n"),
+       MakeHttpResponse(200, "role x"),
+       MakeHttpResponse(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
+       Token("federated")});
   EXPECT_EQ(*AuthorizationFromFile(OnAws()), "Bearer federated");
   const std::vector<std::string> requests = endpoint_.requests();
   ASSERT_EQ(requests.size(), 5U);
@@ -157,13 +158,15 @@ TEST_F(SubjectTokenTest, TheVariablesOfAwsComeBeforeItsMetadataServer) {
 }
 
 TEST_F(SubjectTokenTest, ResponsesOfTheMetadataServerOfAwsAreChecked) {
-  RespondWith({HttpAnswer(403, "")});
+  RespondWith({MakeHttpResponse(403, "")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("metadata server that responded with status 403"));
-  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "evil.example/x")});
+  RespondWith({MakeHttpResponse(200, "s"), MakeHttpResponse(200, "evil.example/x")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("returned no zone"));
-  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "")});
+  RespondWith(
+      {MakeHttpResponse(200, "s"), MakeHttpResponse(200, "us-east-1a"), MakeHttpResponse(200, "")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("instance without a role"));
-  RespondWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "{}")});
+  RespondWith({MakeHttpResponse(200, "s"), MakeHttpResponse(200, "us-east-1a"),
+               MakeHttpResponse(200, "{}")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("incomplete keys"));
 }
 

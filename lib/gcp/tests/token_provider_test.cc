@@ -14,7 +14,7 @@
 namespace sluice::gcp::token_provider_test {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 using nlohmann::json;
 using ::testing::AllOf;
 using ::testing::EndsWith;
@@ -70,7 +70,7 @@ json ExternalAccount(const std::string& token_url, const json& source) {
 
 std::string Impersonated(const std::string& token) {
   const json response = {{"accessToken", token}, {"expireTime", "2027-01-15T09:00:00Z"}};
-  return HttpAnswer(200, response.dump());
+  return MakeHttpResponse(200, response.dump());
 }
 
 TEST_F(TokenProviderTest, AServiceAccountSignsATokenForAllServices) {
@@ -129,7 +129,7 @@ TEST_F(TokenProviderTest, AUserSendsTheRefreshTokenAndNamesTheBilledProject) {
 
 TEST_F(TokenProviderTest, AWorkforceUserAuthenticatesItsClientAndFollowsRotation) {
   RespondWith(
-      {HttpAnswer(200, R"({"access_token":"a","expires_in":3600,"refresh_token":"second"})"),
+      {MakeHttpResponse(200, R"({"access_token":"a","expires_in":3600,"refresh_token":"second"})"),
        Token("b")});
   const auto credentials = MakeFromFile(WorkforceUser(endpoint_.Url("/v1/oauthtoken")).dump());
   ASSERT_TRUE(credentials.ok()) << credentials.status();
@@ -191,8 +191,8 @@ TEST_F(TokenProviderTest, AWorkloadExchangesTheTokenInAFile) {
 }
 
 TEST_F(TokenProviderTest, AWorkloadReadsItsTokenFromAUrlAndImpersonatesAnAccount) {
-  RespondWith(
-      {HttpAnswer(200, R"({"id_token": "subject"})"), Token("federated"), Impersonated("account")});
+  RespondWith({MakeHttpResponse(200, R"({"id_token": "subject"})"), Token("federated"),
+               Impersonated("account")});
   json account =
       ExternalAccount(endpoint_.Url("/sts"),
                       {{"url", endpoint_.Url("/identity?v=1")},
@@ -243,7 +243,7 @@ TEST_F(TokenProviderTest, AnImpersonatedAccountUsesTheTokenOfItsSource) {
 }
 
 TEST_F(TokenProviderTest, ErrorsOfTheEndpointArriveWithoutSecrets) {
-  RespondWith({HttpAnswer(
+  RespondWith({MakeHttpResponse(
       400, R"({"error": "invalid_grant", "error_description": "1//refresh was revoked"})")});
   const auto header = AuthorizationFromFile(User(endpoint_.Url("/token")));
   EXPECT_TRUE(absl::IsUnavailable(header.status()));
@@ -257,7 +257,7 @@ TEST_F(TokenProviderTest, ResponsesWithoutAUsableTokenAreErrors) {
        {"", "[]", "{}", R"({"access_token": "a"})", R"({"access_token": "a", "expires_in": "x"})",
         R"({"access_token": "", "expires_in": 60})", R"({"access_token": "a", "expires_in": 0})",
         R"({"access_token": "a\r\nx: y", "expires_in": 60})"}) {
-    RespondWith({HttpAnswer(200, body)});
+    RespondWith({MakeHttpResponse(200, body)});
     const auto header = AuthorizationFromFile(User(endpoint_.Url("/token")));
     EXPECT_TRUE(absl::IsUnavailable(header.status())) << body;
   }

@@ -21,14 +21,14 @@ using Json = nlohmann::json;
 class ExplainMessages : public ::testing::Test {
  protected:
   Json Explain(std::string_view name) {
-    explainer_.Explain(name, [this](front::net::HttpResponse response) { Take(response); });
+    explainer_.Explain(name, [this](net::HttpResponse response) { Take(response); });
     return response_;
   }
   Json Peek(std::string_view body) {
-    explainer_.Peek(body, [this](front::net::HttpResponse response) { Take(response); });
+    explainer_.Peek(body, [this](net::HttpResponse response) { Take(response); });
     return response_;
   }
-  void Take(const front::net::HttpResponse& response) {
+  void Take(const net::HttpResponse& response) {
     status_ = response.status;
     response_ = Json::parse(response.body);
   }

@@ -59,8 +59,7 @@ engine::Command QueueFault::Command() const {
   return engine::GetQueue{queue};
 }
 
-front::net::HttpResponse QueueFault::Finish(const engine::Reply& reply,
-                                            FaultInjector& faults) const {
+net::HttpResponse QueueFault::Finish(const engine::Reply& reply, FaultInjector& faults) const {
   if (!reply.ok()) return ErrorResponse(reply.status());
   if (kind == Kind::kDisabled) {
     return JsonResponse(200, {{"queue", queue.ToString()}, {"state", "DISABLED"}});

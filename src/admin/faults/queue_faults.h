@@ -15,7 +15,7 @@
 #include "admin/faults/injector.h"
 #include "base/names.h"
 #include "engine/commands.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -35,7 +35,7 @@ struct QueueFault {
   /// The command to run first; it fails if the queue does not exist.
   [[nodiscard]] engine::Command Command() const;
   /// The response after the engine's reply.
-  front::net::HttpResponse Finish(const engine::Reply& reply, FaultInjector& faults) const;
+  net::HttpResponse Finish(const engine::Reply& reply, FaultInjector& faults) const;
 };
 
 }  // namespace sluice::admin

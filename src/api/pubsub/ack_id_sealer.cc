@@ -55,7 +55,7 @@ Status Malformed() {
 const AckIdSealer::Key& AckIdSealer::DerivedKey() const {
   std::call_once(is_derived_, [this] {
     std::string text = "sluice acknowledgement ids";
-    ByteWriter(&text).U64(secret_);
+    ByteWriter(&text).U64(read_key_());
     std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
     SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
     std::memcpy(key_.data(), digest.data(), key_.size());

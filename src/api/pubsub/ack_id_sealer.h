@@ -19,9 +19,11 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/messages/delivery_types.h"
@@ -32,7 +34,9 @@ namespace sluice::api {
 class AckIdSealer {
  public:
   /// Ids that were sealed with an equal key can be opened.
-  explicit AckIdSealer(std::uint64_t key) : secret_(key) {}
+  explicit AckIdSealer(std::uint64_t key) : read_key_([key] { return key; }) {}
+  /// Calls `read_key` once, when the first id is sealed or opened.
+  explicit AckIdSealer(std::function<std::uint64_t()> read_key) : read_key_(std::move(read_key)) {}
 
   [[nodiscard]] std::string Seal(const core::AckId& id) const;
   [[nodiscard]] StatusOr<core::AckId> Open(std::string_view text) const;
@@ -54,7 +58,7 @@ class AckIdSealer {
   /// Derived when it is first needed, since a start would wait for OpenSSL to initialise.
   [[nodiscard]] const Key& DerivedKey() const;
 
-  const std::uint64_t secret_;
+  const std::function<std::uint64_t()> read_key_;
   mutable std::once_flag is_derived_;
   mutable Key key_{};  // set by DerivedKey
 };

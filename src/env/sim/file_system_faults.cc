@@ -123,7 +123,8 @@ void SimFileSystem::Settle(Inode& inode) {
   const std::uint64_t torn_at =
       last.offset / kSimSectorBytes + Random(last.bytes / kSimSectorBytes + 2);
   std::map<std::uint64_t, std::uint64_t> chosen;  // the number of changes of each sector
-  const auto seen_by = [&](std::uint64_t sector) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) -> std::uint64_t {
+  const auto seen_by = [&](std::uint64_t sector)
+                           ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) -> std::uint64_t {
     switch (shape) {
       case kNothing:
         return 0;

@@ -5,7 +5,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "access/route_rules.h"
 #include "base/text.h"
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"
@@ -99,16 +98,16 @@ bool EntryGuard::Admit(std::string_view path, net::GrpcCall* call) {
   return false;
 }
 
-Status EntryGuard::CheckRoute(const net::HttpRequest& request, const access::Caller& caller) {
-  const RouteRule* const rule = access::FindRoute(request.method, request.path);
+Status EntryGuard::CheckRoute(const net::HttpRequest& request, const access::Caller& caller,
+                              const RouteRule* rule) {
   const std::string resource = rule == nullptr ? std::string() : ResourceOf(request, *rule);
   if (rule != nullptr && caller.grants.Allow(*rule->permission, resource)) return absl::OkStatus();
   return parts_.refusals->Denied(caller.identity, rule == nullptr ? "" : rule->permission->name(),
                                  resource, request.path);
 }
 
-std::optional<net::HttpResponse> EntryGuard::Refuse(net::HttpRequest* request, bool is_api) {
-  const RouteRule* const rule = access::FindRoute(request->method, request->path);
+std::optional<net::HttpResponse> EntryGuard::Refuse(net::HttpRequest* request, bool is_api,
+                                                    const RouteRule* rule) {
   if (!is_api && rule != nullptr && !rule->permission) return std::nullopt;
   const std::string* const header = request->FindHeader("authorization");
   const access::Credentials credentials{header == nullptr ? std::string_view() : *header,
@@ -119,7 +118,7 @@ std::optional<net::HttpResponse> EntryGuard::Refuse(net::HttpRequest* request, b
   if (!caller.ok()) {
     status = Unknown(caller.status(), credentials, request->peer, request->path);
   } else if (!is_api) {
-    status = CheckRoute(*request, **caller);
+    status = CheckRoute(*request, **caller, rule);
   }
   if (!status.ok()) return JsonError(status, {});
   request->caller = *std::move(caller);

@@ -3,7 +3,8 @@
 
 // Authenticates the clients of all calls and requests when these arrive. Refuses those that cannot
 // be allowed whatever they contain, before their bodies are decoded, and the HTTP requests outside
-// the APIs by access/route_rules.h. CallAccess decides on calls of the APIs when they are decoded.
+// the APIs by their rule (admin/routes.cc). CallAccess decides on calls of the APIs when they are
+// decoded.
 //
 // Threading: thread-safe; does not block.
 // Ownership: the dependencies outlive this, and this outlives the server.
@@ -15,6 +16,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "access/authenticator.h"
 #include "access/call_rules.h"
+#include "access/route_rule.h"
 #include "front/access/refusals.h"
 #include "net/grpc_handler.h"
 #include "net/http.h"
@@ -37,14 +39,17 @@ class EntryGuard final : public net::GrpcGuard {
 
   /// The refusal of a request, if it must not reach its handler. Otherwise sets `request->caller`.
   /// `is_api`: it is for the REST APIs, whose calls are decided on later.
-  std::optional<net::HttpResponse> Refuse(net::HttpRequest* request, bool is_api);
+  /// `rule`: that of any other request; null if it has none, which denies it.
+  std::optional<net::HttpResponse> Refuse(net::HttpRequest* request, bool is_api,
+                                          const access::RouteRule* rule);
 
  private:
   [[nodiscard]] bool MayCall(const access::CallRule& rule, const access::Caller& caller) const;
   /// The error for a client that could not be authenticated because of `cause`.
   Status Unknown(const Status& cause, const access::Credentials& credentials, std::string_view peer,
                  std::string call) const;
-  Status CheckRoute(const net::HttpRequest& request, const access::Caller& caller);
+  Status CheckRoute(const net::HttpRequest& request, const access::Caller& caller,
+                    const access::RouteRule* rule);
 
   const Dependencies parts_;
   absl::flat_hash_map<std::string, const access::CallRule*> rules_;  // by path

@@ -110,7 +110,7 @@ class ForwardedCall final : public net::GrpcHandler {
   }
   void OnHalfClose() override { upstream_->HalfClose(); }
   void OnDrained() override { upstream_->Resume(); }
-  void OnOver() override {
+  void OnCancel() override {
     call_ = nullptr;
     if (upstream_ != nullptr) upstream_->Cancel();
   }

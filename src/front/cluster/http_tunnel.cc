@@ -53,7 +53,7 @@ class TunnelCall final : public net::GrpcUnaryCall {
   class Responder final : public net::HttpResponder::Target {
    public:
     explicit Responder(TunnelCall* call) : call_(call) {}
-    void Answer(net::HttpResponse response) override {
+    void Respond(net::HttpResponse response) override {
       call_->response_.set_status(response.status);
       call_->response_.set_content_type(response.content_type);
       PackContent(&response, &call_->response_);
@@ -77,7 +77,7 @@ class TunnelCall final : public net::GrpcUnaryCall {
     // The handler may go on after its response, with which this object goes.
     handle_(std::exchange(request_, {}), net::HttpResponder(std::make_shared<Responder>(this)));
   }
-  void Answer(net::GrpcCall* call) override {
+  void Respond(net::GrpcCall* call) override {
     call->Send(net::ToGrpcPayload(response_));
     call->Finish({});
   }

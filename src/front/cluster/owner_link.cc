@@ -28,8 +28,8 @@ net::GrpcChannelOptions ChannelTo(const std::string& owner, const LinkOptions& l
           .message_bytes_max = net::LoopThread::kMemoryBytesMax / 2,
           .connect_timeout = kOwnerSilenceMax,
           .backoff = {absl::FromChrono(kRetryInterval), absl::FromChrono(kReportInterval)},
-          .silence_max = kOwnerSilenceMax,
-          .answer_within = link.wait_max};
+          .ping_after = kOwnerSilenceMax,
+          .ping_timeout = link.wait_max};
 }
 
 }  // namespace

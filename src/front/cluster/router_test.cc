@@ -59,7 +59,7 @@ class Script final : public net::GrpcHandler {
       call_->Send(net::ToGrpcPayload(std::string(kChunkBytes, 'x')));
     }
   }
-  void OnOver() override {
+  void OnCancel() override {
     --counts_->held;
     delete this;
   }

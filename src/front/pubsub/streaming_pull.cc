@@ -75,7 +75,7 @@ class StreamingPull::Stream final : public StreamTransport,
       auto& loop = *stream_.context_.loop;
       loop.timers().Set(this, loop.now() + kRecheckAccessAfter);
     }
-    void OnTime() override {
+    void OnTimer() override {
       Start();
       stream_.pull_->RecheckAccess();
     }
@@ -104,7 +104,7 @@ class StreamingPull::Stream final : public StreamTransport,
     Proceed();
   }
   void OnDrained() override { Proceed(); }
-  void OnOver() override {
+  void OnCancel() override {
     call_ = nullptr;
     Proceed();
   }
@@ -118,7 +118,7 @@ class StreamingPull::Stream final : public StreamTransport,
 
   // --- Timer ---
 
-  void OnTime() override { pull_->RepeatResponse(); }
+  void OnTimer() override { pull_->RepeatResponse(); }
 
   // --- StreamTransport ---
 

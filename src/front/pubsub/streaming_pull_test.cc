@@ -183,7 +183,7 @@ TEST_F(StreamingPullTest, RefusalsNameTheirReason) {
   raw.Begin();
   raw.Open(1, kPath);
   raw.Data(1, net::ToGrpcPayload("\xff").view(), false);
-  auto fields = raw.ReadAnswer(1).fields;
+  auto fields = raw.ReadResponse(1).fields;
   EXPECT_EQ(fields["grpc-status"], "3");
   EXPECT_THAT(fields["grpc-message"], ::testing::HasSubstr("StreamingPullRequest"));
 }

@@ -25,7 +25,7 @@ const std::string kTasks = "/" + kFunctionQueue + "/tasks";
 
 class FirebaseAnswer final : public net::HttpResponder::Target {
  public:
-  void Answer(net::HttpResponse response) override { answer = std::move(response); }
+  void Respond(net::HttpResponse response) override { answer = std::move(response); }
   std::optional<net::HttpResponse> answer;
 };
 

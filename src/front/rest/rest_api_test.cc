@@ -20,7 +20,7 @@ const std::string kQueuePath = "/v2/" + std::string(testing::kQueue);
 
 class Answered final : public net::HttpResponder::Target {
  public:
-  void Answer(net::HttpResponse response) override { answer = std::move(response); }
+  void Respond(net::HttpResponse response) override { answer = std::move(response); }
   std::optional<net::HttpResponse> answer;
 };
 

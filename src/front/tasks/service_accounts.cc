@@ -7,6 +7,7 @@
 #include "access/act_as.h"
 #include "api/errors.h"
 #include "base/server_address.h"
+#include "base/url.h"
 #include "core/tasks/target_config.h"
 
 namespace sluice::front {
@@ -26,9 +27,7 @@ bool IsOriginOfQueue(std::string_view url, const core::UriOverride& uri) {
   if (!uri.host || uri.mode == core::UriEnforceMode::kIfNotExists) return false;
   if (!uri.scheme && SchemeOf(url) != UrlScheme::kHttps) return false;
   if (uri.port) return true;
-  constexpr std::string_view kSchemeEnd = "://";
-  const std::string_view rest = url.substr(url.find(kSchemeEnd) + kSchemeEnd.size());
-  return rest.substr(0, rest.find_first_of("/?#")).find(':') == std::string_view::npos;
+  return SplitUrl(url).authority.find(':') == std::string_view::npos;
 }
 
 void SetUriAndToken(const core::HttpTarget& target, core::TargetPatch* patch) {

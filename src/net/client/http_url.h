@@ -33,4 +33,10 @@ struct HttpUrl {
   [[nodiscard]] bool IsLoopback() const;
 };
 
+/// Whether `host:port` is this machine. False if it cannot be parsed.
+[[nodiscard]] inline bool IsLoopbackTarget(const std::string& target) {
+  const StatusOr<HttpUrl> url = HttpUrl::Parse("http://" + target);
+  return url.ok() && url->IsLoopback();
+}
+
 }  // namespace sluice::net

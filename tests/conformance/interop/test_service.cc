@@ -81,7 +81,7 @@ class InputCall final : public net::GrpcHandler {
     call_->Send(net::ToGrpcPayload(response));
     End({});
   }
-  void OnOver() override { delete this; }
+  void OnCancel() override { delete this; }
   void End(const GrpcStatus& status) {
     call_->Finish(status);
     delete this;
@@ -113,8 +113,8 @@ class OutputCall final : public net::GrpcHandler, private net::Timer {
     has_ended_ = true;
     Continue();
   }
-  void OnOver() override { delete this; }
-  void OnTime() override {
+  void OnCancel() override { delete this; }
+  void OnTimer() override {
     due_.front().set_interval_us(0);
     Continue();
   }

@@ -7,7 +7,7 @@
 #include <iterator>
 #include <utility>
 
-#include "front/pubsub/message_codec.h"
+#include "api/pubsub/message_codec.h"
 
 namespace sluice::consumer {
 
@@ -141,7 +141,7 @@ void LocalReceiver::OnMessages(const core::PulledMessages& pulled) {
 
 void LocalReceiver::Add(core::AckId id, const core::DeliveredMessage& message) {
   Delivery delivery{.lease = next_lease_++, .message = {}, .attempt = message.attempt};
-  front::EncodeMessage(message, &delivery.message);
+  api::EncodeMessage(message, &delivery.message);
   const std::size_t bytes = delivery.message.ByteSizeLong();
   const Duration lease = std::max(options_.lease, options_.held_max);
   leases_.emplace(delivery.lease, Lease{.id = id,

@@ -4,29 +4,29 @@
 #include <utility>
 #include <variant>
 
+#include "api/pubsub/fields.h"
+#include "api/pubsub/message_codec.h"
+#include "api/pubsub/schema_cache.h"
+#include "api/pubsub/schema_codec.h"
+#include "api/pubsub/subscription_codec.h"
+#include "api/pubsub/topic_codec.h"
 #include "base/text.h"
 #include "core/messages/missing.h"
-#include "front/pubsub/fields.h"
-#include "front/pubsub/message_codec.h"
-#include "front/pubsub/schema_cache.h"
-#include "front/pubsub/schema_codec.h"
-#include "front/pubsub/subscription_codec.h"
-#include "front/pubsub/topic_codec.h"
 
 namespace sluice::consumer {
 namespace {
 
-using front::ReadName;
+using api::ReadName;
 
 pubsub::Topic Encode(const core::Topic& topic) {
   pubsub::Topic out;
-  front::EncodeTopic(topic, &out);
+  api::EncodeTopic(topic, &out);
   return out;
 }
 
 pubsub::Subscription Encode(const core::Subscription& subscription) {
   pubsub::Subscription out;
-  front::EncodeSubscription(subscription, &out);
+  api::EncodeSubscription(subscription, &out);
   return out;
 }
 
@@ -113,7 +113,7 @@ StatusOr<pubsub::Topic> LocalService::GetTopic(const std::string& name) {
 
 StatusOr<pubsub::Topic> LocalService::CreateTopic(const pubsub::Topic& topic) {
   SLUICE_ASSIGN_OR_RETURN(const auto name, ReadName<TopicName>(topic.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, front::DecodeTopic(topic));
+  SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, api::DecodeTopic(topic));
   auto created = EncodeOr(machine_.CreateTopic(name, std::move(config)));
   Settle();
   return created;
@@ -130,7 +130,7 @@ StatusOr<pubsub::Subscription> LocalService::CreateSubscription(
   if (subscription.topic() == kDeletedTopic) return core::Missing(subscription.topic());
   SLUICE_ASSIGN_OR_RETURN(const auto topic, ReadName<TopicName>(subscription.topic(), "topic"));
   SLUICE_ASSIGN_OR_RETURN(const auto name, ReadName<SubscriptionName>(subscription.name(), "name"));
-  StatusOr<core::SubscriptionConfig> config = front::DecodeSubscription(subscription);
+  StatusOr<core::SubscriptionConfig> config = api::DecodeSubscription(subscription);
   SLUICE_RETURN_IF_ERROR(UnlessMissing(topic, config.status()));
   auto created = EncodeOr(machine_.CreateSubscription(name, topic, *std::move(config), now_));
   Settle();
@@ -142,7 +142,7 @@ StatusOr<pubsub::Subscription> LocalService::UpdateSubscription(
   SLUICE_ASSIGN_OR_RETURN(const auto name, ReadName<SubscriptionName>(request.subscription().name(),
                                                                       "subscription.name"));
   auto updated =
-      EncodeOr(machine_.UpdateSubscription(name, front::DecodeSubscriptionUpdate(request), now_));
+      EncodeOr(machine_.UpdateSubscription(name, api::DecodeSubscriptionUpdate(request), now_));
   Settle();
   return updated;
 }
@@ -156,23 +156,23 @@ Status LocalService::DeleteSubscription(const std::string& name) {
 }
 
 StatusOr<pubsub::Schema> LocalService::GetSchema(const std::string& name) {
-  SLUICE_ASSIGN_OR_RETURN(const auto wanted, front::ReadRevisionName(name, "name"));
+  SLUICE_ASSIGN_OR_RETURN(const auto wanted, api::ReadRevisionName(name, "name"));
   SLUICE_ASSIGN_OR_RETURN(const core::Schema schema, machine_.GetSchema(wanted.schema));
   SLUICE_ASSIGN_OR_RETURN(const core::SchemaRevision* revision,
                           core::FindRevision(schema, wanted.revision));
   pubsub::Schema out;
-  front::EncodeRevision(schema, *revision, true, &out);
+  api::EncodeRevision(schema, *revision, true, &out);
   return out;
 }
 
 StatusOr<pubsub::Schema> LocalService::CreateSchema(pubsub::Schema schema) {
   SLUICE_ASSIGN_OR_RETURN(const auto name, ReadName<SchemaName>(schema.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(core::SchemaDraft draft, front::DecodeSchemaDraft(schema, "schema"));
+  SLUICE_ASSIGN_OR_RETURN(core::SchemaDraft draft, api::DecodeSchemaDraft(schema, "schema"));
   SLUICE_ASSIGN_OR_RETURN(const core::Schema created,
                           machine_.CreateSchema(name, std::move(draft), now_));
   Settle();
   pubsub::Schema out;
-  front::EncodeRevision(created, created.latest(), true, &out);
+  api::EncodeRevision(created, created.latest(), true, &out);
   return out;
 }
 
@@ -181,24 +181,24 @@ StatusOr<pubsub::Schema> LocalService::CreateSchema(pubsub::Schema schema) {
 StatusOr<pubsub::PublishResponse> LocalService::Publish(const pubsub::PublishRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const auto topic, ReadName<TopicName>(request.topic(), "topic"));
   SLUICE_RETURN_IF_ERROR(CheckText(request));
-  SLUICE_RETURN_IF_ERROR(UnlessMissing(topic, front::CheckMessages(request.messages())));
+  SLUICE_RETURN_IF_ERROR(UnlessMissing(topic, api::CheckMessages(request.messages())));
   SLUICE_ASSIGN_OR_RETURN(
       auto result,
-      machine_.Publish(topic, front::StoredMessages(request.messages(), {}, {}), {}, now_));
+      machine_.Publish(topic, api::StoredMessages(request.messages(), {}, {}), {}, now_));
   if (const auto* needs = std::get_if<core::SchemaCheckNeeded>(&result)) {
-    SLUICE_ASSIGN_OR_RETURN(const auto accepted, front::ParseTopicSchemas(*needs));
+    SLUICE_ASSIGN_OR_RETURN(const auto accepted, api::ParseTopicSchemas(*needs));
     SLUICE_ASSIGN_OR_RETURN(const auto revisions,
-                            front::ValidateMessages(*accepted, request.messages()));
+                            api::ValidateMessages(*accepted, request.messages()));
     SLUICE_ASSIGN_OR_RETURN(
-        result, machine_.Publish(
-                    topic, front::StoredMessages(request.messages(), accepted->stamp, revisions),
-                    accepted->stamp, now_));
+        result,
+        machine_.Publish(topic, api::StoredMessages(request.messages(), accepted->stamp, revisions),
+                         accepted->stamp, now_));
   }
   Settle();
   const auto& published = std::get<core::Published>(result);
   pubsub::PublishResponse response;
   for (std::size_t i = 0; i < published.count; ++i) {
-    response.add_message_ids(front::MessageId(published.first + i));
+    response.add_message_ids(api::MessageId(published.first + i));
   }
   return response;
 }
@@ -212,8 +212,8 @@ StatusOr<std::vector<pubsub::PubsubMessage>> LocalService::Published(
   if (log == ledger_.published.end()) return messages;
   for (const core::MessageBatch& batch : log->second) {
     for (core::MessageSequence at = batch.first; at <= batch.last(); ++at) {
-      front::EncodeMessage({.batch = batch, .token = {.sequence = at, .generation = 0}},
-                           &messages.emplace_back());
+      api::EncodeMessage({.batch = batch, .token = {.sequence = at, .generation = 0}},
+                         &messages.emplace_back());
     }
   }
   return messages;

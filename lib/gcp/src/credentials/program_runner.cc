@@ -70,7 +70,7 @@ class ProgramRunner::Process final : public net::FdWatcher, public net::Timer {
     AwaitExit();
   }
 
-  void OnTime() override {
+  void OnTimer() override {
     if (loop_->now() >= deadline_) {
       return Fail(fmt::format("timed out after {}", absl::FormatDuration(limit_)));
     }

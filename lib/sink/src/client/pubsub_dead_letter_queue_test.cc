@@ -220,7 +220,7 @@ TEST(PubSubDeadLetterSettings, ValuesAreCheckedAndHaveDefaults) {
   EXPECT_TRUE(valid().tls_endpoint("h:1").service_account_key_file("k").Build().ok());
   const Status both =
       valid().emulator_endpoint("h:1").service_account_key_file("k").Build().status();
-  EXPECT_TRUE(FailsWith(both, "service_account_key_file") && FailsWith(both, "emulator_endpoint"));
+  EXPECT_TRUE(FailsWith(both, "service-account-key-file") && FailsWith(both, "emulator-endpoint"));
 }
 
 TEST(PubSubDeadLetterQueue, AMissingKeyFileIsSeenWhenTheQueueOpens) {

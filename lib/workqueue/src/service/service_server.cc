@@ -5,14 +5,14 @@
 #include <optional>
 #include <utility>
 
-#include "front/net/web_access.h"
+#include "listener/web_access.h"
 
 namespace sluice::workqueue {
 namespace {
 
-using front::net::HttpRequest;
-using front::net::HttpResponder;
-using front::net::HttpResponse;
+using net::HttpRequest;
+using net::HttpResponder;
+using net::HttpResponse;
 
 // A handler must end soon when the machine of its dispatcher is gone, since the key runs elsewhere
 // after its lease.
@@ -28,7 +28,7 @@ HttpResponse Text(int status, std::string body) {
 
 }  // namespace
 
-class ServiceServer::Pages final : public front::net::HttpHandler {
+class ServiceServer::Pages final : public net::HttpHandler {
  public:
   explicit Pages(std::function<std::string()> metrics) : metrics_(std::move(metrics)) {}
 
@@ -37,11 +37,11 @@ class ServiceServer::Pages final : public front::net::HttpHandler {
     if (request.path == "/healthz") {
       return responder.Send(is_draining_ ? Text(503, "draining\n") : Text(200, "ok\n"));
     }
-    if (std::optional<HttpResponse> refusal = access_.Answer(request)) {
+    if (std::optional<HttpResponse> refusal = access_.Intercept(request)) {
       return responder.Send(*std::move(refusal));
     }
     if (request.path != "/metrics" || !metrics_) {
-      return responder.Send(front::net::ErrorResponse(404, "there is no such page"));
+      return responder.Send(net::ErrorResponse(404, "there is no such page"));
     }
     responder.Send(Text(200, metrics_()));
   }
@@ -49,7 +49,7 @@ class ServiceServer::Pages final : public front::net::HttpHandler {
   void BeginDrain() { is_draining_ = true; }
 
  private:
-  const front::net::WebAccess access_{{}};
+  const listener::WebAccess access_{{}};
   const std::function<std::string()> metrics_;
   std::atomic<bool> is_draining_ = false;
 };
@@ -63,15 +63,15 @@ StatusOr<std::unique_ptr<ServiceServer>> ServiceServer::Start(
   if (options.tls_cert.empty() != options.tls_key.empty()) {
     return InvalidArgument("TLS needs both a certificate and a key");
   }
-  front::net::ServerOptions server;
+  listener::PortServerOptions server;
   server.listen = {options.address};
   server.is_remote_plaintext_allowed = options.allow_plaintext_remote;
   server.grpc.keepalive_time = kKeepaliveTime;
   server.grpc.keepalive_timeout = kKeepaliveTimeout;
   if (!options.tls_cert.empty()) server.tls = {options.tls_cert, options.tls_key};
   std::unique_ptr<ServiceServer> started(new ServiceServer(std::move(metrics)));
-  SLUICE_ASSIGN_OR_RETURN(started->server_, front::net::Server::Start(server, std::move(methods),
-                                                                      started->pages_.get()));
+  SLUICE_ASSIGN_OR_RETURN(started->server_, listener::PortServer::Start(server, std::move(methods),
+                                                                        started->pages_.get()));
   started->server_->SetServing(true);
   return started;
 }

@@ -5,13 +5,13 @@
 // `/healthz` and, where there are any, `/metrics`.
 //
 // Threading: any thread. Ownership: what the methods refer to outlives it.
-// Failure: those of front::net::Server::Start.
+// Failure: those of listener::PortServer::Start.
 
 #include <functional>
 #include <memory>
 #include <string>
 
-#include "front/net/server.h"
+#include "listener/port_server.h"
 #include "net/grpc_handler.h"
 #include "sluice/status.h"
 #include "sluice/workqueue/listen_options.h"
@@ -39,7 +39,7 @@ class ServiceServer {
   explicit ServiceServer(std::function<std::string()> metrics);
 
   const std::unique_ptr<Pages> pages_;  // outlives the server
-  std::unique_ptr<front::net::Server> server_;
+  std::unique_ptr<listener::PortServer> server_;
 };
 
 }  // namespace sluice::workqueue

@@ -51,8 +51,8 @@ class UnaryMethod final : public net::GrpcMethod {
       return net::ParseGrpcMessage(request, &request_);
     }
     void Work() override { function_(this); }
-    void OnLeft() override { left_.request_stop(); }
-    void Answer(net::GrpcCall* call) override {
+    void OnAbandoned() override { left_.request_stop(); }
+    void Respond(net::GrpcCall* call) override {
       if (status_.code == absl::StatusCode::kOk) call->Send(net::ToGrpcPayload(response_));
       call->Finish(status_);
     }

@@ -107,7 +107,7 @@ class WorkerClient::Channel {
     result.is_timed_out = !is_cancelled && result.status.code != StatusCode::kOk &&
                           latency + kTimerTolerance >= options.timeout;
     result.was_sent = call->was_sent();
-    result.was_cut_off = call->was_cut_off();
+    result.was_cut_off = call->was_disconnected();
     return result;
   }
 

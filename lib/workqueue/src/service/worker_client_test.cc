@@ -81,7 +81,7 @@ TEST(WorkerClient, CallHasTheFencingTokenAndNoIdentityInPlaintext) {
     while (const std::int32_t stream = connection.ReadRequest()) {
       token = connection.Field(kFencingTokenHeader);
       EXPECT_EQ(connection.Field("authorization"), "");
-      connection.Answer(stream, "");
+      connection.Respond(stream, "");
     }
   });
   const auto client = ClientOf(server.port());
@@ -94,7 +94,7 @@ TEST(WorkerClient, KeyWaitsUntilAWorkerCanBeReached) {
   RawServer server([](RawConnection& connection) {
     if (connection.number() < 2) return;  // closes it at once
     connection.Begin();
-    while (const std::int32_t stream = connection.ReadRequest()) connection.Answer(stream, "");
+    while (const std::int32_t stream = connection.ReadRequest()) connection.Respond(stream, "");
   });
   const auto client = ClientOf(server.port());
   const Outcome outcome = client->Process({.key = "a"});

@@ -9,78 +9,78 @@ namespace sluice::front::testing {
 namespace {
 
 template <typename T>
-engine::Reply ToReply(StatusOr<T> result) {
+engine::Reply ToTaskReply(StatusOr<T> result) {
   if (!result.ok()) return result.status();
   return engine::Result(*std::move(result));
 }
 
-engine::Reply ToReply(const Status& status) {
+engine::Reply ToTaskReply(const Status& status) {
   if (!status.ok()) return status;
   return engine::Result();
 }
 
 // Executes a command.
-struct Runner {
+struct TaskCommandRunner {
   core::testing::MachineHarness& harness;
   core::TaskMachine& machine = harness.machine();
   Time now = harness.now();
 
   engine::Reply operator()(engine::CreateQueue& c) {
-    return ToReply(machine.CreateQueue(c.name, c.settings, now));
+    return ToTaskReply(machine.CreateQueue(c.name, c.settings, now));
   }
   engine::Reply operator()(engine::UpdateQueue& c) {
-    return ToReply(machine.UpdateQueue(c.name, c.patch, now));
+    return ToTaskReply(machine.UpdateQueue(c.name, c.patch, now));
   }
-  engine::Reply operator()(engine::GetQueue& c) { return ToReply(machine.GetQueue(c.name)); }
+  engine::Reply operator()(engine::GetQueue& c) { return ToTaskReply(machine.GetQueue(c.name)); }
   engine::Reply operator()(engine::ListQueues& c) {
     return engine::Result(machine.ListQueues(c.parent, c.after_id, c.count_max));
   }
   engine::Reply operator()(engine::DeleteQueue& c) {
-    return ToReply(machine.DeleteQueue(c.name, now));
+    return ToTaskReply(machine.DeleteQueue(c.name, now));
   }
   engine::Reply operator()(engine::PauseQueue& c) {
-    return ToReply(machine.PauseQueue(c.name, now));
+    return ToTaskReply(machine.PauseQueue(c.name, now));
   }
   engine::Reply operator()(engine::ResumeQueue& c) {
-    return ToReply(machine.ResumeQueue(c.name, now));
+    return ToTaskReply(machine.ResumeQueue(c.name, now));
   }
   engine::Reply operator()(engine::DisableQueue& c) {
-    return ToReply(machine.DisableQueue(c.name, now));
+    return ToTaskReply(machine.DisableQueue(c.name, now));
   }
   engine::Reply operator()(engine::PurgeQueue& c) {
-    return ToReply(machine.PurgeQueue(c.name, now));
+    return ToTaskReply(machine.PurgeQueue(c.name, now));
   }
   engine::Reply operator()(engine::SetAccessPolicy& c) {
-    return ToReply(machine.SetAccessPolicy(c.name, c.policy, c.etag));
+    return ToTaskReply(machine.SetAccessPolicy(c.name, c.policy, c.etag));
   }
   engine::Reply operator()(engine::CreateTask& c) {
-    return ToReply(machine.CreateTask(c.queue, std::move(c.task), now));
+    return ToTaskReply(machine.CreateTask(c.queue, std::move(c.task), now));
   }
   engine::Reply operator()(engine::CreateTasks& c) {
-    return ToReply(machine.CreateTasks(c.call, c.tasks, now));
+    return ToTaskReply(machine.CreateTasks(c.call, c.tasks, now));
   }
   engine::Reply operator()(engine::RecordOperation& c) {
-    return ToReply(machine.RecordOperation(c.operation, now));
+    return ToTaskReply(machine.RecordOperation(c.operation, now));
   }
   engine::Reply operator()(engine::GetOperation& c) {
-    return ToReply(machine.GetOperation(c.name));
+    return ToTaskReply(machine.GetOperation(c.name));
   }
-  engine::Reply operator()(engine::GetTask& c) { return ToReply(machine.GetTask(c.name, now)); }
+  engine::Reply operator()(engine::GetTask& c) { return ToTaskReply(machine.GetTask(c.name, now)); }
   engine::Reply operator()(engine::DeleteTask& c) {
-    return ToReply(machine.DeleteTask(c.name, now));
+    return ToTaskReply(machine.DeleteTask(c.name, now));
   }
-  engine::Reply operator()(engine::RunTask& c) { return ToReply(machine.RunTask(c.name, now)); }
+  engine::Reply operator()(engine::RunTask& c) { return ToTaskReply(machine.RunTask(c.name, now)); }
   engine::Reply operator()(engine::ExplainTask& c) {
-    return ToReply(machine.ExplainTask(c.name, now));
+    return ToTaskReply(machine.ExplainTask(c.name, now));
   }
   engine::Reply operator()(engine::ListDeadLetters& c) {
-    return ToReply(machine.ListDeadLetters(c.queue, c.selection, now));
+    return ToTaskReply(machine.ListDeadLetters(c.queue, c.selection, now));
   }
   engine::Reply operator()(engine::RedriveDeadLetters& c) {
-    return ToReply(machine.RedriveDeadLetters(c.queue, c.selection, now));
+    return ToTaskReply(machine.RedriveDeadLetters(c.queue, c.selection, now));
   }
   engine::Reply operator()(engine::DeleteDeadLetters& c) {
-    return ToReply(machine.DeleteDeadLetters(c.queue, c.selection, now));
+    return ToTaskReply(machine.DeleteDeadLetters(c.queue, c.selection, now));
   }
   engine::Reply operator()(engine::ListTasks& c) {
     const auto listing = machine.BeginListing(c.queue, now);
@@ -120,7 +120,7 @@ Status MachineEngine::Backup(const std::string& dir) {
 engine::Reply MachineEngine::Run(engine::Command& command) {
   ++command_count_;
   if (failure_) return *std::exchange(failure_, std::nullopt);
-  engine::Reply reply = std::visit(Runner{*harness_}, command);
+  engine::Reply reply = std::visit(TaskCommandRunner{*harness_}, command);
   if (is_settling_) harness_->Settle();
   return reply;
 }
