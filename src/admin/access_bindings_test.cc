@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "admin/access_options.h"
 #include "admin/config.h"
 
 namespace sluice::admin {
@@ -53,6 +54,15 @@ TEST(AccessBindings, ErrorsHaveTheirPosition) {
   EXPECT_THAT(errors, HasSubstr("access.bindings[2].resources: the list is empty"));
   EXPECT_THAT(errors, HasSubstr("did you mean role?"));
   EXPECT_THAT(BindingErrorsOf("access: {bindings: {role: admin}}"), HasSubstr("must be a list"));
+}
+
+TEST(AccessOptions, AMaximumAgeOfKeysNeedsAnIssuer) {
+  AccessOptions options;
+  EXPECT_TRUE(CheckAccessOptions(options).ok());
+  options.keys_max_age = absl::Hours(1);
+  EXPECT_THAT(std::string(Message(CheckAccessOptions(options))), HasSubstr("access.issuers"));
+  options.issuers = {"https://issuer.example=keys.json"};
+  EXPECT_TRUE(CheckAccessOptions(options).ok());
 }
 
 }  // namespace

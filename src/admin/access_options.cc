@@ -17,6 +17,9 @@ StatusOr<IssuerKeys> ParseIssuerKeys(std::string_view text) {
 }
 
 Status CheckAccessOptions(const AccessOptions& options) {
+  if (options.issuers.empty() && options.keys_max_age != AccessOptions().keys_max_age) {
+    return InvalidArgument("access.keys_max_age has no effect without access.issuers");
+  }
   for (const std::string& trusted : options.trusted_email_issuers) {
     const auto is_trusted = [&trusted](const std::string& entry) {
       const StatusOr<IssuerKeys> keys = ParseIssuerKeys(entry);
