@@ -1,15 +1,12 @@
-# Every test run includes the corpus; sanitizer builds only have the targets without gRPC. With clang,
-# -DSLUICE_FUZZER=ON also builds sluice_fuzz:
-#   cmake --preset fuzz && cmake --build build-fuzz --target sluice_fuzz
-#   build-fuzz/fuzz/sluice_fuzz --target=filter -max_total_time=300
+# Every test run includes the corpus. With Clang, SLUICE_FUZZER also builds sluice_fuzz, which fuzz/run starts.
 set(SLUICE_SPEAKS_API ON)
 find_package(CLI11 REQUIRED)
 set(sources corpus_text.cc targets.cc core_targets.cc net_targets.cc)
 set(deps sluice_base sluice_log sluice_engine sluice_net sluice_net_testing absl::strings)
 if(NOT SLUICE_CORE_ONLY)
-  list(APPEND sources consumer_targets.cc front_targets.cc)
-  list(APPEND deps sluice_admin sluice_avro sluice_consumer sluice_front_pubsub sluice_front_testing
-       GTest::gmock GTest::gtest)
+  list(APPEND sources consumer_targets.cc dispatch_targets.cc front_targets.cc)
+  list(APPEND deps sluice_admin sluice_avro sluice_consumer sluice_dispatch sluice_front_pubsub
+       sluice_front_testing GTest::gmock GTest::gtest)
 endif()
 add_library(sluice_fuzz_targets STATIC ${sources})
 sluice_unity_build(sluice_fuzz_targets ${sources})

@@ -5,6 +5,7 @@
 #include "net_targets.h"
 #ifndef SLUICE_FUZZ_CORE_ONLY
 #include "consumer_targets.h"
+#include "dispatch_targets.h"
 #include "front_targets.h"
 #endif
 
@@ -36,6 +37,7 @@ const std::vector<Target>& Targets() {
       {"ack_id", FuzzAckId},
       {"avro", FuzzAvro},
       {"consumer_json", FuzzConsumerJson},
+      {"url", FuzzUrl},
 #endif
   };
   return targets;
