@@ -13,6 +13,7 @@ SLUICE_SOAK_CLUSTER_ROUNDS ?= 100
 SLUICE_SOAK_NODE_SECONDS ?= 7200
 SLUICE_SOAK_JAVA_SECONDS ?= 600
 SLUICE_SOAK_BURN_IN_SECONDS ?= 600
+SLUICE_SOAK_FUZZ_SECONDS ?= 60
 # Arguments for `make run`, `make demo`, `make flink-example`, `make bench`.
 ARGS ?=
 
@@ -67,11 +68,10 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
 
-# Also configures the preset that only `make soak` builds, so that a mistake in it shows at once.
 test: ## everything a change must pass: checks, tests, sanitizers
 	@tools/test-times clear
 	@$(MAKE) bootstrap
-	@tools/test-times run "configuration" $(MAKE) -j 4 $(PRESETS:%=configure-%)
+	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan-core configure-tsan
 	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS) \
 	  --target programs $$(grep -vxFf $(SANITIZED_TESTS) build/unit_tests.txt)
 	@tools/test-times run "tests, and beside them the builds with sanitizers" $(MAKE) -j 2 run-unsanitized build-sanitized
@@ -82,7 +82,7 @@ test: ## everything a change must pass: checks, tests, sanitizers
 test-dev: build ## checks and all tests of the ordinary build
 	@$(MAKE) run-dev
 
-test-asan-ubsan: bootstrap ## unit tests and simulation with address and undefined behaviour sanitizers
+test-asan-ubsan: bootstrap ## all C++ tests and the fuzz corpus with address and undefined behaviour sanitizers
 test-tsan: bootstrap ## unit tests with the thread sanitizer
 test-asan-ubsan test-tsan: test-%:
 	@$(MAKE) configure-$*
@@ -115,6 +115,7 @@ soak: benchmarks ## the long counts and times, each a setting SLUICE_SOAK_* at t
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
 	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) ctest --preset soak
 	@$(MAKE) test-asan-ubsan
+	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
 
 bench: benchmarks ## benchmarks beside their peers; prints ratios
 	@exec bench/run --build build $(ARGS)

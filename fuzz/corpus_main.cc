@@ -5,8 +5,8 @@
 //
 //   fuzz_corpus CORPUS [--rounds N] [--seed S] [--only TARGET]
 //
-// Each input gets N mutations. When a target crashes, the last line of the output is the input in
-// the format of the corpus.
+// Each input gets N mutations, except the many in found.txt, which libFuzzer has made. When a
+// target crashes, the last line of the output is the input in the format of the corpus.
 
 #include <unistd.h>
 
@@ -43,9 +43,11 @@ std::string Escaped(const std::string& input) {
   return out;
 }
 
-std::vector<std::string> InputsOf(const std::filesystem::path& folder) {
+std::vector<std::string> InputsOf(const std::filesystem::path& folder, bool is_found) {
   std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) files.push_back(entry);
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    if ((entry.path().filename() == "found.txt") == is_found) files.push_back(entry);
+  }
   std::sort(files.begin(), files.end());
   std::vector<std::string> inputs;
   for (const auto& path : files) {
@@ -121,13 +123,16 @@ int main(int argc, char** argv) {
   if (last == nullptr) return 1;
   for (const Target& target : sluice::fuzz::Targets()) {
     if (!only.empty() && only != target.name) continue;
-    const std::vector<std::string> inputs = InputsOf(std::filesystem::path(corpus) / target.name);
+    const std::filesystem::path folder = std::filesystem::path(corpus) / target.name;
+    const std::vector<std::string> inputs = InputsOf(folder, /*is_found=*/false);
+    const std::vector<std::string> found = InputsOf(folder, /*is_found=*/true);
     if (inputs.empty()) {
       std::fprintf(stderr, "%s has no corpus\n", std::string(target.name).c_str());
       return 1;
     }
     Random random(seed);
-    std::uint64_t runs = 0;
+    for (const std::string& input : found) Run(target, input, last);
+    std::uint64_t runs = found.size();
     for (const std::string& input : inputs) {
       Run(target, input, last);
       for (std::uint64_t i = 0; i < rounds; ++i) {
@@ -135,8 +140,8 @@ int main(int argc, char** argv) {
       }
       runs += rounds + 1;
     }
-    std::printf("%-12s %6zu inputs %9llu runs\n", std::string(target.name).c_str(), inputs.size(),
-                static_cast<unsigned long long>(runs));
+    std::printf("%-12s %6zu inputs %9llu runs\n", std::string(target.name).c_str(),
+                inputs.size() + found.size(), static_cast<unsigned long long>(runs));
   }
   std::fclose(last);
   return 0;

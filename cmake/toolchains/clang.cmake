@@ -1,0 +1,11 @@
+# Clang with the machine's own libraries: the one that tools/bootstrap leaves in .deps/clang, or else the system's.
+get_filename_component(prefix "${CMAKE_CURRENT_LIST_DIR}/../../.deps/clang" REALPATH)
+file(GLOB installed "${prefix}/bin/clang++-*")
+if(installed)
+  list(GET installed 0 CMAKE_CXX_COMPILER)
+  # g++ built the libraries. Since version 18, Clang mangles some templates of Abseil differently.
+  # It also reports the deprecated functions that libstdc++ 12 itself calls.
+  set(CMAKE_CXX_FLAGS_INIT "-fclang-abi-compat=17 -Wno-deprecated-declarations")
+else()
+  set(CMAKE_CXX_COMPILER clang++)
+endif()
