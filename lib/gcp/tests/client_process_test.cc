@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "client_process.h"
 #include "credentials_fixture.h"
 #include "net/testing/raw_server.h"
@@ -122,6 +123,10 @@ class StaticClientTest : public ClientProcessTest {
     Save("root/etc/resolv.conf", "nameserver 127.0.0.1\n");
     Save("root/etc/ssl/certs/ca-certificates.crt", issuer_.certificate_pem());
     variables_.erase("SSL_CERT_FILE");
+  }
+  void SetUp() override {
+    ClientProcessTest::SetUp();
+    if (kIsSanitized) GTEST_SKIP() << "the sanitizers have no static runtime";
   }
   Outcome RunInRoot(const std::string& credentials) {
     return RunIn(folder() + "/root", {Target("cloudtasks.test"), credentials});

@@ -17,7 +17,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-constexpr Credentials kDefault{.kind = Credentials::Kind::kApplicationDefault};
+const Credentials kDefault{.kind = Credentials::Kind::kApplicationDefault};
 
 class DefaultCredentialsTest : public CredentialsFixture {
  protected:

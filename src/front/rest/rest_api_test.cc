@@ -173,7 +173,7 @@ TEST_F(RestApiTest, ErrorsHaveGooglesBody) {
 }
 
 TEST_F(RestApiTest, InvalidInputIsRefusedByName) {
-  const auto expect = [this](const Reply& reply, int status, const std::string& part) {
+  const auto expect = [](const Reply& reply, int status, const std::string& part) {
     EXPECT_EQ(reply.status, status) << reply.body;
     EXPECT_THAT(reply.body["error"]["message"].get<std::string>(), HasSubstr(part));
   };

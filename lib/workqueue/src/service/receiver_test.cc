@@ -119,12 +119,12 @@ TEST_F(ReceiverTest, OpenCallsAreAnsweredBeforeTheEnd) {
   EXPECT_THAT(Names(), ElementsAre("queued/a"));
 }
 
-TEST(ReceiverStart, PlaintextForOtherMachinesMustBeAllowed) {
+TEST_F(ReceiverTest, PlaintextForOtherMachinesMustBeAllowed) {
   // Refused before anything listens.
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      Receiver::Start(nullptr, {.listen = {.address = "0.0.0.0:0"}}).status()));
+      Receiver::Start(queue_.get(), {.listen = {.address = "0.0.0.0:0"}}).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(
-      Receiver::Start(nullptr, {.listen = {.address = "127.0.0.1:0", .tls_cert = "a.pem"}})
+      Receiver::Start(queue_.get(), {.listen = {.address = "127.0.0.1:0", .tls_cert = "a.pem"}})
           .status()));
 }
 
