@@ -67,7 +67,7 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
                                                         net::HttpHandler* handler) {
   std::unique_ptr<PortServer> server(new PortServer(options));
   if (options.tls) {
-    SLUICE_ASSIGN_OR_RETURN(server->tls_, LoadTls(*options.tls));
+    SLUICE_RETURN_IF_ERROR(server->ReloadTls());
   }
   SLUICE_ASSIGN_OR_RETURN(std::vector<ListenSocket> sockets, Bind(options));
   for (const ListenSocket& socket : sockets) {
@@ -85,7 +85,7 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
   return server;
 }
 
-PortServer::Server(const PortServerOptions& options)
+PortServer::PortServer(const PortServerOptions& options)
     : drain_deadline_(options.drain_deadline), tls_files_(options.tls) {}
 
 PortServer::~PortServer() { Stop(); }

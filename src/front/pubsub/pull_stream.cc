@@ -57,7 +57,7 @@ void PullStream::OnWoken() {
   Step();
 }
 
-void PullStream::RepeatResponse() {
+void PullStream::ResendKeepalive() {
   const env::MutexLock lock(mutex_);
   if (!watches_responses_ || phase_ != Phase::kOpen) return;
   outbox_.OweResponse();
@@ -69,7 +69,7 @@ void PullStream::RecheckAccess() {
   if (phase_ == Phase::kOpen && !CheckAccess(resource_, nullptr)) Wake();
 }
 
-void PullStream::OnOver() {
+void PullStream::OnCallEnded() {
   mutex_.lock();
   Advance(Phase::kOver);
   Step();

@@ -78,13 +78,13 @@ class PullStream final : public engine::StreamSink,
   void OnWritten(bool is_ok);
   void OnWoken();
   /// Responds to a keepalive again, if the client watches for the responses.
-  void RepeatResponse();
+  void ResendKeepalive();
   /// Ends an open stream whose client has lost its credentials or its permission. Requests and
   /// messages are checked anyway; this is for a stream that has neither.
   void RecheckAccess();
   /// The call is over for the transport, although operations may be pending. Called once, also for
   /// a call that was cancelled; possibly before Begin.
-  void OnOver();
+  void OnCallEnded();
   /// Ends the call after the current write, since the server stops. Also before Begin.
   void EndForServer();
 

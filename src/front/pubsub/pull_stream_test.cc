@@ -249,7 +249,7 @@ TEST_F(PullStreamTest, OnlyTheFirstRequestMayHaveInvalidIds) {
 TEST_F(PullStreamTest, LeavesWhenNothingIsPending) {
   Open();
   transport_.reading = nullptr;
-  stream_->OnOver();
+  stream_->OnCallEnded();
   stream_->OnRead(false);
   EXPECT_FALSE(transport_.has_left) << "the engine must close the stream first";
   Answer<engine::CloseStream>();
@@ -260,7 +260,7 @@ TEST_F(PullStreamTest, LeavesWhenNothingIsPending) {
 }
 
 TEST_F(PullStreamTest, ACallMayBeOverBeforeItBegins) {
-  stream_->OnOver();
+  stream_->OnCallEnded();
   EXPECT_FALSE(transport_.has_left);
   stream_->Begin();
   EXPECT_FALSE(transport_.has_left);

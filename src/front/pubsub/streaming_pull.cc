@@ -27,13 +27,13 @@ constexpr std::size_t kStreamBytes = std::size_t{4} * 1024;
 
 // Google's Java client notes the time of a keepalive after it has sent it. It overlooks a response
 // that comes in between, as one from the same machine can, and closes the stream 15 s later.
-constexpr std::chrono::seconds kRepeatResponseAfter(1);
+constexpr std::chrono::seconds kResendKeepaliveAfter(1);
 
 // How long an idle stream can outlive its credentials.
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
 
 // As gRPC libraries write addresses.
-std::string api::NameOf(const net::PeerInfo& peer) {
+std::string NameOf(const net::PeerInfo& peer) {
   return fmt::format("{}:{}", peer.address.starts_with('[') ? "ipv6" : "ipv4", peer.address);
 }
 
@@ -53,7 +53,7 @@ class StreamingPull::Stream final : public StreamTransport,
       : method_(method),
         context_(call->context()),
         pull_(std::make_shared<PullStream>(method->parts_, this, CallerFrom(call->caller()))),
-        peer_(api::NameOf(call->peer())),
+        peer_(NameOf(call->peer())),
         call_(call) {}
 
   void Begin() {
@@ -95,7 +95,7 @@ class StreamingPull::Stream final : public StreamTransport,
     read_status_ = ParseRequest(message, std::exchange(request_, nullptr));
     has_read_ = true;
     if (message.empty()) {
-      context_.loop->timers().Set(this, context_.loop->now() + kRepeatResponseAfter);
+      context_.loop->timers().Set(this, context_.loop->now() + kResendKeepaliveAfter);
     }
     Proceed();
   }
@@ -118,7 +118,7 @@ class StreamingPull::Stream final : public StreamTransport,
 
   // --- Timer ---
 
-  void OnTimer() override { pull_->RepeatResponse(); }
+  void OnTimer() override { pull_->ResendKeepalive(); }
 
   // --- StreamTransport ---
 
@@ -191,7 +191,7 @@ bool StreamingPull::Stream::ReportNext() {
   if (std::exchange(is_new_, false)) {
     pull_->Begin();
   } else if (is_over && !std::exchange(is_over_reported_, true)) {
-    pull_->OnOver();  // first, since nothing can be written or read any more
+    pull_->OnCallEnded();  // first, since nothing can be written or read any more
   } else if (std::exchange(is_woken_, false)) {
     pull_->OnWoken();
   } else if (is_writing_ &&

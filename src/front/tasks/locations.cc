@@ -41,7 +41,7 @@ Listing ListingOf(const location::ListLocationsRequest& request) {
 }
 
 // The project of `projects/{project}`.
-StatusOr<std::string> api::ReadProject(const std::string& name) {
+StatusOr<std::string> ReadProject(const std::string& name) {
   StatusOr<LocationName> as_location = LocationName::Parse(name + "/locations/l");
   if (as_location.ok()) return std::move(as_location->project);
   return api::AtField("name",
@@ -50,7 +50,7 @@ StatusOr<std::string> api::ReadProject(const std::string& name) {
 
 StatusOr<LocationListing> Decode(const location::ListLocationsRequest& request, Time now) {
   LocationListing listing;
-  SLUICE_ASSIGN_OR_RETURN(listing.project, api::ReadProject(request.name()));
+  SLUICE_ASSIGN_OR_RETURN(listing.project, ReadProject(request.name()));
   SLUICE_ASSIGN_OR_RETURN(listing.page_size, PageSize(request.page_size(), kLocationsPageMax));
   SLUICE_ASSIGN_OR_RETURN(listing.filter,
                           Filter::Parse(request.filter(), *location::Location::descriptor()));
