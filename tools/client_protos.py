@@ -236,7 +236,7 @@ def write_protos(client: pathlib.Path, target: pathlib.Path) -> typing.List[str]
     """Write the .proto files of a client, such as google/cloud/tasks_v2, below `target`; returns their names."""
     files = [TypesFile(path) for path in sorted((client / "types").glob("*.py")) if path.stem != "__init__"]
     if not files:
-        raise ConversionError(f"{client} is no generated client")
+        raise ConversionError(f"{client} is not a generated client")
     services = [read_service(path, files[0].package) for path in sorted(client.glob("services/*/transports"))]
     for file in files:
         own = [found for found in services if found[0] == file.name]

@@ -62,7 +62,7 @@ class MetricRegistry : public MetricGroup {
 
  private:
   // Recursive, unlike env::Mutex: gauges run under it, and a user's gauge may read other metrics.
-  std::recursive_mutex mutex_;
+  std::recursive_mutex mutex_;  // tidy: allow(plain-mutex) recursive
   std::map<std::string, std::unique_ptr<Counter>, std::less<>> counters_;
   std::map<std::string, Gauge, std::less<>> gauges_;
 };
