@@ -11,7 +11,7 @@
 // The result must be correct, must not change with more bytes, and must be known after
 // kPeekBytesMax bytes at the latest.
 
-namespace net::connection_peek_test {
+namespace sluice::listener::connection_peek_test {
 namespace {
 
 constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -100,4 +100,4 @@ TEST(ConnectionPeek, ResultsForCorruptedInputAreStable) {
 }
 
 }  // namespace
-}  // namespace net::connection_peek_test
+}  // namespace sluice::listener::connection_peek_test

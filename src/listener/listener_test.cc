@@ -18,7 +18,7 @@
 // Tests the listener with a sink that only collects connections. The tests wait for the counter
 // `wakeups` to know that the listener has processed an event.
 
-namespace net::listener_test {
+namespace sluice::listener::listener_test {
 namespace {
 
 using net::testing::TestSocket;
@@ -290,4 +290,4 @@ TEST_F(ListenerTest, PartialBytesDoNotSpinTheThread) {
 }
 
 }  // namespace
-}  // namespace net::listener_test
+}  // namespace sluice::listener::listener_test

@@ -28,7 +28,7 @@
 // Tests both protocols on one port with a gRPC client, an HTTP/1.1 socket, and a TLS client behind
 // a proxy that splits its bytes. Also tests start, drain, health checks and reflection.
 
-namespace net::server_test {
+namespace sluice::listener::server_test {
 namespace {
 
 using net::GrpcCall;
@@ -755,4 +755,4 @@ TEST_F(ServerTest, StartErrorsNameTheirCause) {
 }
 
 }  // namespace
-}  // namespace net::server_test
+}  // namespace sluice::listener::server_test
