@@ -257,7 +257,7 @@ void FileSource::Emit(Record* record, std::size_t end, std::size_t break_bytes) 
 
 Status FileSource::CheckNames() const {
   for (std::size_t i = position_.source; i < names_.size(); ++i) {
-    if (names_[i] == "-" || access(names_[i].c_str(), R_OK) == 0) continue;
+    if (names_[i] == "-" || ::access(names_[i].c_str(), R_OK) == 0) continue;
     return ReadError(names_[i], errno);
   }
   return {};

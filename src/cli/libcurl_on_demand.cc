@@ -87,3 +87,5 @@ FORWARD(curl_url_get, 4)
 FORWARD(curl_url_set, 4)
 
 }  // extern "C"
+
+#undef FORWARD

@@ -130,11 +130,10 @@ CommandResult QueueCommands::List() const {
   }
   std::uint64_t left = limit_;
   for (const std::string& location : locations) {
-    const Status status =
-        service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
-          if (is_json_) PrintJson(queue);
-          if (!is_json_) PrintQueueRow(queue);
-        });
+    Status status = service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
+      if (is_json_) PrintJson(queue);
+      if (!is_json_) PrintQueueRow(queue);
+    });
     if (!status.ok()) return status;
   }
   return ExitCode::kOk;

@@ -176,10 +176,10 @@ CommandResult SubscriptionCommands::List() const {
   }
   std::vector<std::string> names;
   std::uint64_t left = limit_;
-  const Status listed =
-      PublicApi(server_, PublicApi::kPubsub)
-          .List(project, "subscriptions", "", &left,
-                [&](const Json& subscription) { names.push_back(subscription.value("name", "")); });
+  Status listed = PublicApi(server_, PublicApi::kPubsub)
+                      .List(project, "subscriptions", "", &left, [&](const Json& subscription) {
+                        names.push_back(subscription.value("name", ""));
+                      });
   if (!listed.ok()) return listed;
   if (!is_json_) {
     PrintLine("{:>9} {:>9} {:>12}  {:<12}  {}", "BACKLOG", "LEASED", "OLDEST", "WAITS FOR", "NAME");

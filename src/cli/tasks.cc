@@ -128,7 +128,7 @@ CommandResult TaskCommands::List(const std::string& queue) const {
     PrintLine("{:<28} {:>8} {:<19} {}", "DUE", "ATTEMPTS", "LAST", "NAME");
   };
   std::uint64_t left = limit_;
-  const Status status = PublicApi(server_).List(queue, "tasks", "", &left, [&](const Json& task) {
+  Status status = PublicApi(server_).List(queue, "tasks", "", &left, [&](const Json& task) {
     print_headings();
     if (is_json_) PrintJson(task);
     if (!is_json_) PrintTaskRow(task);

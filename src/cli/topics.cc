@@ -73,9 +73,9 @@ CommandResult TopicCommands::List() const {
   const std::string project = names_.Project(project_);
   SLUICE_RETURN_IF_ERROR(ParseProjectName(project).status());
   std::uint64_t left = limit_;
-  const Status status = PublicApi(server_, PublicApi::kPubsub)
-                            .List(project, "topics", "", &left,
-                                  [this](const Json& topic) { PrintName(topic, is_json_); });
+  Status status = PublicApi(server_, PublicApi::kPubsub)
+                      .List(project, "topics", "", &left,
+                            [this](const Json& topic) { PrintName(topic, is_json_); });
   if (!status.ok()) return status;
   return ExitCode::kOk;
 }

@@ -236,7 +236,7 @@ CommandResult WorkCommands::List() const {
   std::uint64_t left = limit_;
   for (const KeyState state : {KeyState::kInProgress, KeyState::kQueued, KeyState::kDeadLetter}) {
     if (!state_.empty() && state_ != NameOf(state)) continue;
-    const Status status = ForEach(open->store(), state, [&](const Object& object) {
+    Status status = ForEach(open->store(), state, [&](const Object& object) {
       if (left == 0) return false;
       --left;
       if (is_json_) PrintJson(JsonOf(state, object));
@@ -266,7 +266,7 @@ CommandResult WorkCommands::Revive() const {
   SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {
-    const Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
+    Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
       keys.emplace_back(workqueue::KeyOf(dead.name));
       return true;
     });

@@ -79,3 +79,5 @@ FORWARD(rd_kafka_version, 0)
 FORWARD(rd_kafka_version_str, 0)
 
 }  // extern "C"
+
+#undef FORWARD
