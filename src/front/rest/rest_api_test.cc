@@ -187,7 +187,7 @@ TEST_F(RestApiTest, InvalidInputIsRefusedByName) {
   expect(Send("GET", kQueuePath, "", "fields=name"), 400, "fields");
   expect(Send("GET", kQueuePath, "{}"), 400, "takes no body");
   expect(Send("POST", kQueuePath + ":explode"), 404, ":explode");
-  expect(Send("GET", "/v2/projects/p/locations/l/queues/%2e%2e%2fq"), 404, "no method");
+  expect(Send("GET", "/v2/projects/p/locations/l/queues/%2e%2e%2fq"), 404, "not a method");
   expect(Send("PUT", kQueuePath), 404, "PUT");
 }
 

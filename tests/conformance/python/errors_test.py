@@ -40,7 +40,7 @@ ELSEWHERE = {
         "WebAccess.LoopbackAddressesAcceptLocalhostAndIpAddressesOnly",
     "the request is from a web page that is not allowed (REST)":
         "WebAccess.PagesOfOtherOriginsAreRefused",
-    "the caller lacks the permission that the message names": "test_a_refusal_names_what_the_client_lacks",
+    "the caller lacks the permission that the message names": "test_a_denial_names_the_missing_permission",
     "the server is stopping": "RealEngineTest.AStoppedEngineRefusesCommands",
 }
 
