@@ -43,11 +43,6 @@ class TidyTest(unittest.TestCase):
                           "core may not include env")
         self.assert_clean({"src/core/a.cc": '#include "base/text.h"\n'}, "include-direction")
 
-    def test_a_file_includes_what_it_uses(self):
-        self.assert_found({"src/core/a.cc": "std::vector<int> a;\n"}, "missing-include", "<vector>")
-        self.assert_clean({"src/core/a.cc": '#include "core/b.h"\nstd::vector<int> a;  // std::map\n',
-                           "src/core/b.h": "#include <vector>\n"}, "missing-include")
-
     def test_a_public_header_belongs_to_its_module(self):
         self.assert_found({"src/core/a.cc": '#include "sluice/env/clock.h"\n'}, "include-direction",
                           "core may not include env")
@@ -202,6 +197,27 @@ class TidyTest(unittest.TestCase):
         self.assert_found({"docs/a.md": "[b](b.md)\n"}, "document-link", "does not exist")
         self.assert_clean({"docs/a.md": "[b](../b.md#part) [c](https://example.com)\n", "b.md": "\n"},
                           "document-link")
+
+
+class Phrase(unittest.TestCase):
+    def test_a_phrase_is_refused_with_the_term_to_use(self):
+        self.assertEqual(findings({"docs/a.md": "A call\nis Under way.\n"}, "phrase"),
+                         ["docs/a.md:2: says 'under way'; write: in flight, in progress [phrase]"])
+        self.assertEqual(len(findings({"src/base/a.cc": 'Error("it is no JSON");\n'}, "phrase")), 1)
+
+    def test_ordinary_uses_of_the_same_words_pass(self):
+        text = "There is no file. It is no longer valid.\nfor good in values:\n"
+        self.assertEqual(findings({"docs/a.md": text}, "phrase"), [])
+
+
+class PlainMutex(unittest.TestCase):
+    def test_product_code_needs_the_annotated_mutex(self):
+        self.assertEqual(findings({"lib/gcp/src/a.h": "std::mutex mutex_;\n"}, "plain-mutex"),
+                         ["lib/gcp/src/a.h:1: uses std::mutex; see sluice/env/mutex.h [plain-mutex]"])
+
+    def test_tests_and_waits_with_a_stop_token_pass(self):
+        files = {"src/log/a_test.cc": "std::mutex mutex;\n", "src/log/a.h": "std::condition_variable_any changed_;\n"}
+        self.assertEqual(findings(files, "plain-mutex"), [])
 
 
 if __name__ == "__main__":

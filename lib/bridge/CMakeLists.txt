@@ -2,12 +2,11 @@
 if(SLUICE_CORE_ONLY)
   return()
 endif()
-include(SluiceArchives)
 
 sluice_executable(sluice_sink_bridge
   SOURCES
-    committer_session.cc counted_calls.cc dead_letter_session.cc encoded_records.cc frame_input.cc frame_output.cc
-    main.cc metrics_report.cc open_request.cc options.cc sink_options.cc writer_session.cc
+    committer_session.cc dead_letter_session.cc encoded_records.cc frame_input.cc frame_output.cc
+    main.cc metrics_report.cc open_request.cc sink_options.cc writer_session.cc
   DEPS sluice_sink_client sluice_sink_staged)
 target_include_directories(sluice_sink_bridge PRIVATE "${PROJECT_SOURCE_DIR}/lib" "${PROJECT_SOURCE_DIR}/lib/sink/src")
 set_target_properties(sluice_sink_bridge PROPERTIES OUTPUT_NAME sluice-sink-bridge)
@@ -17,10 +16,7 @@ sluice_link_static(sluice_sink_bridge)
 # relatives keep them where they are found.
 find_program(SLUICE_DPKG dpkg)
 if(SLUICE_DPKG)
-  set(more_packages node-llhttp)
-  if(LLHTTP_FOUND)
-    set(more_packages libllhttp-dev)
-  endif()
+  set(more_packages "")
   find_package(OpenSSL REQUIRED)
   if(OPENSSL_VERSION VERSION_GREATER_EQUAL 3.2)
     list(APPEND more_packages libzstd-dev)

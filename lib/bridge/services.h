@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a session needs of its host, which is this process.
+// The HostServices that this process provides to the writer or committer of a session.
 //
 // Threading: see HostServices.
 
+#include <chrono>
 #include <memory>
+#include <string_view>
 #include <utility>
 
-#include "bridge/counted_calls.h"
 #include "bridge/metrics_report.h"
 #include "bridge/sink_options.h"
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sink/src/observed_creator.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/host.h"
 
@@ -25,28 +25,38 @@ struct Services {
       : mailbox(std::move(session_mailbox)), report(&metrics, &steady_clock, output) {
     host.mailbox = std::make_shared<ReportingMailbox>(mailbox, &steady_clock, &report, output);
     host.metrics = &metrics;
-    host.wall_clock = &wall_clock;
-    host.monotonic_clock = &steady_clock;
-    host.random = &random;
   }
   Services(const Services&) = delete;
   Services& operator=(const Services&) = delete;
 
   sink::MetricRegistry metrics;
-  env::SystemClock wall_clock;
   env::SteadyClock steady_clock;
-  env::SystemRandom random;
   const std::shared_ptr<sink::Mailbox> mailbox;  // for waits between requests, which report nothing
   MetricsReport report;
   sink::HostServices host;
 
   /// The client of the sink. It uses these services.
   [[nodiscard]] sink::SinkClient MakeClient(const SinkOptions& options) {
-    sink::SinkClient client = sink::MakeClient(options.settings, steady_clock);
+    sink::SinkClient client = sink::MakeClient(options.settings);
     if (options.counts_calls) {
-      client.make_creator = CountCalls(std::move(client.make_creator), &metrics, &steady_clock);
+      client.make_creator = sink::ObserveCreates(std::move(client.make_creator), CallCounter());
     }
     return client;
+  }
+
+  /// Counts each attempt of a create, and its latency.
+  [[nodiscard]] sink::CreateObserver CallCounter() {
+    sink::Counter* const calls = &metrics.GetCounter("rpcMethod.CreateTask.operations");
+    sink::Counter* const millis = &metrics.GetCounter("rpcMethod.CreateTask.operationTimeMillis");
+    return [this, calls, millis](std::string_view /*name*/,
+                                 sink::CreateDone done) -> sink::CreateDone {
+      return [this, calls, millis, begin = steady_clock.Now(),
+              done = std::move(done)](sink::CreateOutcome outcome) mutable {
+        calls->Add();
+        millis->Add((steady_clock.Now() - begin) / std::chrono::milliseconds(1));
+        done(std::move(outcome));
+      };
+    };
   }
 };
 

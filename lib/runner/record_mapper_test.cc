@@ -112,7 +112,8 @@ TEST(RecordMapper, AUrlHasAtMost2083CharactersWhenEncoded) {
     EXPECT_EQ(refusal(options, begin + std::string(left, 'x')), "");
     EXPECT_THAT(refusal(options, begin + std::string(left + 1, 'x')), HasSubstr("2084 characters"));
     EXPECT_EQ(refusal(options, begin + std::string(left - 6, 'x') + "é"), "");
-    EXPECT_THAT(refusal(options, begin + std::string(left - 5, 'x') + "é"), HasSubstr("allowed"));
+    EXPECT_THAT(refusal(options, begin + std::string(left - 5, 'x') + "é"),
+                HasSubstr("the limit is 2083"));
     MappingOptions fixed = options;
     fixed.url = begin + std::string(left - 5, 'x') + "é";
     EXPECT_FALSE(RecordMapper::Make(fixed).ok());
@@ -127,7 +128,7 @@ TEST(RecordMapper, HeadersStayBelow80KiB) {
   options.headers = {{"X-A", "${id}"}, {"X-B", "1"}};
   EXPECT_TRUE(map(80 * 1024 - 8).ok());
   EXPECT_THAT(std::string(Message(map(80 * 1024 - 7))),
-              HasSubstr("81920 bytes, names and values; they must stay below 81920"));
+              HasSubstr("81920 bytes; they must have fewer than 81920"));
   options.headers = {{"X-A", std::string(80 * 1024 - 3, 'x')}};
   EXPECT_FALSE(RecordMapper::Make(options).ok());
 }

@@ -7,15 +7,13 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
 #include "runner/create_results.h"
 #include "runner/dead_letter_file.h"
 #include "runner/failure_policies.h"
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
+#include "sink/src/sink_option_table.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/failed_task_handler.h"
@@ -42,7 +40,8 @@ struct Item {
 /// With exactly-once delivery the tasks of a message need the same name on each delivery.
 MappingOptions MappingOf(const RunnerOptions& options) {
   MappingOptions mapping = options.mapping;
-  if (options.sink.is_exactly_once && !options.subscription.empty() && mapping.task_id.empty()) {
+  if (options.sink_options.is_exactly_once() && !options.subscription.empty() &&
+      mapping.task_id.empty()) {
     mapping.task_id = options.subscription + " ${@message.id} ${@message.publish_time}";
   }
   return mapping;
@@ -125,37 +124,16 @@ void FillMessage(const Record& record, google::pubsub::v1::PubsubMessage* messag
 }
 
 StatusOr<sink::PubSubDeadLetterSettings> TopicSettings(const RunnerOptions& options) {
-  const ServicePlace& place = options.messages_at;
   sink::PubSubDeadLetterSettings::Builder builder;
   builder.topic(options.dead_letter_topic->project, options.dead_letter_topic->id);
-  if (!place.key_file.empty()) builder.service_account_key_file(place.key_file);
-  if (!place.endpoint.empty() && place.is_tls) {
-    builder.tls_endpoint(place.endpoint, place.tls_root_file);
-  } else if (!place.endpoint.empty()) {
-    builder.endpoint(place.endpoint);
-  }
+  SLUICE_RETURN_IF_ERROR(options.messages_at.ApplyTo(&builder));
   return builder.Build();
 }
 
 /// The host services of one writer or committer.
-struct Services {
-  explicit Services(std::shared_ptr<sink::MetricGroup> group) : metrics(std::move(group)) {
-    host.mailbox = mailbox;
-    host.metrics = metrics.get();
-    host.wall_clock = &wall_clock;
-    host.monotonic_clock = &steady_clock;
-    host.random = &random;
-  }
-  Services(const Services&) = delete;
-  Services& operator=(const Services&) = delete;
-
-  std::shared_ptr<sink::MetricGroup> metrics;
-  std::shared_ptr<sink::Mailbox> mailbox = std::make_shared<sink::ThreadMailbox>();
-  env::SystemClock wall_clock;
-  env::SteadyClock steady_clock;
-  env::SystemRandom random;
-  sink::HostServices host;
-};
+sink::HostServices HostWith(sink::MetricGroup* metrics) {
+  return {.mailbox = std::make_shared<sink::ThreadMailbox>(), .metrics = metrics};
+}
 
 class StagedTasks : public Batch {
  public:
@@ -175,8 +153,8 @@ class TaskSink : public SinkPort {
   TaskSink(sink::MetricRegistry* metrics, bool has_startup_guard, Warn warn)
       : has_startup_guard_(has_startup_guard),
         warn_(std::move(warn)),
-        writing_(metrics->Group("writer")),
-        committing_(metrics->Group("committer")),
+        writer_metrics_(metrics->Group("writer")),
+        committer_metrics_(metrics->Group("committer")),
         results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {}
 
   Status Write(Record record) override {
@@ -242,7 +220,7 @@ class TaskSink : public SinkPort {
   StatusOr<std::unique_ptr<Batch>> Decode(std::string_view bytes) override {
     if (committer_ == nullptr) {
       return FailedPrecondition(
-          "the checkpoint holds tasks of an exactly-once run; go on with exactly-once");
+          "the checkpoint holds tasks of an exactly-once run; continue with exactly-once");
     }
     SLUICE_ASSIGN_OR_RETURN(std::vector<sink::Envelope> envelopes, sink::DecodeBatch(bytes));
     return std::make_unique<StagedTasks>(std::move(envelopes));
@@ -275,10 +253,10 @@ class TaskSink : public SinkPort {
     };
     parts.mapper = std::move(mapping);
     fails_job_ = parts.handler->fails_job();
-    parts.make_creator = RecordResults(
-        sink::MakeClient(settings, writing_.steady_clock, std::move(warn)).make_creator, results_);
+    parts.make_creator =
+        RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
     parts.options = settings.writer_options;
-    parts.host = writing_.host;
+    parts.host = HostWith(writer_metrics_.get());
     SLUICE_ASSIGN_OR_RETURN(writer_, sink::OpenEagerWriter(std::move(parts)));
     return {};
   }
@@ -290,19 +268,18 @@ class TaskSink : public SinkPort {
     const sink::StagedOptions& staged = *settings.staged_options;
     fill_.tasks_max = staged.max_staged_tasks();
     fill_.bytes_max = staged.max_staged_bytes();
-    const sink::SinkClient client =
-        sink::MakeClient(settings, committing_.steady_clock, std::move(warn));
+    const sink::SinkClient client = sink::MakeClient(settings, std::move(warn));
     auto committer = sink::OpenStagedCommitter(
         {.queue = *mapping->fixed_queue(), .writer = settings.writer_options, .staged = staged},
         RecordResults(client.make_reader, results_), RecordResults(client.make_creator, results_),
-        committing_.host);
+        HostWith(committer_metrics_.get()));
     if (!committer.ok()) return results_->Explain(committer.status());
     committer_ = *std::move(committer);
     sink::StagedWriterParts parts;
     parts.mapper = std::move(mapping);
     parts.handler = sink::FailJob();
     parts.options = staged;
-    parts.host = writing_.host;
+    parts.host = HostWith(writer_metrics_.get());
     SLUICE_ASSIGN_OR_RETURN(writer_, sink::OpenStagedWriter(std::move(parts)));
     return {};
   }
@@ -311,11 +288,11 @@ class TaskSink : public SinkPort {
   /// Adds to an error what becomes of the records that the startup guard holds.
   [[nodiscard]] Status ExplainHeld(const Status& status) const {
     if (status.ok() || writer_->held() == 0) return status;
-    return Status(
-        status.code(),
-        fmt::format("{}; the refused records were not acknowledged or checkpointed. If "
-                    "they are invalid, --sink.startup-guard false passes them to on-failure",
-                    Message(status)));
+    return Status(status.code(),
+                  fmt::format("{}; the refused records were not acknowledged or checkpointed. If "
+                              "they are invalid, --{} false passes them to on-failure",
+                              Message(status),
+                              sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard)));
   }
 
   StatusOr<std::unique_ptr<sink::FailedTaskHandler>> Handler(const RunnerOptions& options,
@@ -348,8 +325,8 @@ class TaskSink : public SinkPort {
   const bool has_startup_guard_;
   const Warn warn_;
   env::PosixFileSystem files_;
-  Services writing_;
-  Services committing_;
+  const std::shared_ptr<sink::MetricGroup> writer_metrics_;
+  const std::shared_ptr<sink::MetricGroup> committer_metrics_;
   const std::shared_ptr<CreateResults> results_;
   const Mapping* mapping_ = nullptr;  // owned by the exactly-once writer; for the size of each task
   const Item* current_ = nullptr;     // set during Write
@@ -378,10 +355,10 @@ StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
                           sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(runner::RecordMapper mapper, RecordMapper::Make(MappingOf(options)));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
-  auto sink = std::make_unique<TaskSink>(metrics, options.sink.has_startup_guard, warn);
+  auto sink = std::make_unique<TaskSink>(metrics, options.has_startup_guard, warn);
   auto mapping = std::make_unique<Mapping>(std::move(queue), std::move(mapper));
   SLUICE_RETURN_IF_ERROR(
-      options.sink.is_exactly_once
+      options.sink_options.is_exactly_once()
           ? sink->OpenStaged(std::move(mapping), settings, std::move(warn))
           : sink->OpenEager(std::move(mapping), options, settings, std::move(warn)));
   return std::unique_ptr<SinkPort>(std::move(sink));

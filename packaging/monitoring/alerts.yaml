@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
 
       - alert: SluiceDiskNearlyFull
         expr: sluice_disk_space_low == 1
@@ -21,14 +21,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses calls, because it gets more than it can write"
+          summary: "{{ $labels.instance }} refuses calls, because they arrive faster than it can write them"
 
       - alert: SluiceQueueLate
         expr: (time() - sluice_queue_next_schedule_timestamp_seconds > 600) and on (instance, queue) (sluice_queue_running == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` tells why"
+          summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` shows why"
 
       - alert: SluiceTasksGiveUp
         expr: increase(sluice_dead_letters_total{event="kept"}[15m]) > 0
@@ -50,7 +50,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A message of {{ $labels.subscription }} waits for more than 15 minutes; `sluice explain {{ $labels.subscription }}` tells why"
+          summary: "A message of {{ $labels.subscription }} has been waiting for more than 15 minutes; `sluice explain {{ $labels.subscription }}` shows why"
 
       - alert: SluiceDeadLettersLost
         expr: increase(sluice_subscription_dead_lettered_unread_total[15m]) > 0
@@ -64,7 +64,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} serves; check the brokers of its journal"
+          summary: "No node of {{ $labels.job }} is serving; check the brokers of its journal"
 
       - alert: SluiceClusterHasNoStandby
         expr: sluice_cluster_standbys == 0

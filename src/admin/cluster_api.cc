@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
-#include "admin/json_response.h"
 #include "engine/cluster_node.h"
 #include "front/cluster/router.h"
 
@@ -14,10 +13,10 @@ namespace {
 
 using front::cluster::NodeInfo;
 using front::cluster::Standby;
-using front::net::HttpResponse;
+using net::HttpResponse;
 using Json = nlohmann::json;
 
-/// Operators ask when something is wrong, and should not wait for a frozen owner.
+/// Operators call this during incidents, and should not wait for a frozen owner.
 constexpr Duration kOwnerViewTimeout = absl::Seconds(1);
 
 std::string_view NameOfState(Standby::State state) {
@@ -56,19 +55,19 @@ Status ClusterApi::CheckReady() const {
     return Unavailable("this node is a standby; the cluster has no owner at the moment");
   }
   if (!parts_.router->is_serving()) return Unavailable("this node is taking over");
-  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not answer");
+  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not respond");
   return {};
 }
 
-ClusterStats ClusterApi::stats() const {
+telemetry::ClusterStats ClusterApi::stats() const {
   const engine::ClusterView view = parts_.node->view();
-  ClusterStats stats{.is_owner = view.is_owner,
-                     .has_lease = view.has_lease,
-                     .epoch = view.epoch,
-                     .format = view.format,
-                     .offset = view.offset,
-                     .foreign_records = view.foreign_records,
-                     .forwarded_calls = parts_.router->forwarded_count()};
+  telemetry::ClusterStats stats{.is_owner = view.is_owner,
+                                .has_lease = view.has_lease,
+                                .epoch = view.epoch,
+                                .format = view.format,
+                                .offset = view.offset,
+                                .foreign_records = view.foreign_records,
+                                .forwarded_calls = parts_.router->forwarded_count()};
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
@@ -93,14 +92,14 @@ Json ClusterApi::OwnView() const {
           {"format", view.format}, {"view_of", self.address}, {"nodes", std::move(nodes)}};
 }
 
-void ClusterApi::Show(const front::net::HttpRequest& request, Answer answer) const {
-  if (parts_.router->is_serving()) return answer(ViewWithProblem(OwnView(), CheckReady()));
+void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) const {
+  if (parts_.router->is_serving()) return respond(ViewWithProblem(OwnView(), CheckReady()));
   const front::cluster::RouteOr route = parts_.router->link().Find();
-  if (!route.ok()) return answer(ViewWithProblem(OwnView(), route.status()));
+  if (!route.ok()) return respond(ViewWithProblem(OwnView(), route.status()));
   front::cluster::SendThroughTunnel(
       **route, request, kOwnerViewTimeout,
-      [own = OwnView(), answer = std::move(answer)](StatusOr<HttpResponse> response) {
-        answer(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
+      [own = OwnView(), respond](StatusOr<HttpResponse> response) {
+        respond(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
       });
 }
 
@@ -112,17 +111,17 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
   std::string to = json.value("to", "");
   SLUICE_RETURN_IF_ERROR(CheckReady());
   if (to == parts_.router->link().self().address) {
-    return FailedPrecondition("{} is the owner already", to);
+    return FailedPrecondition("{} is already the owner", to);
   }
   SLUICE_RETURN_IF_ERROR(
       parts_.router->roster().CheckSuccessor(to, std::chrono::steady_clock::now()));
   return to;
 }
 
-void ClusterApi::HandOver(std::string_view body, const Answer& answer) const {
+void ClusterApi::HandOver(std::string_view body, const Respond& respond) const {
   StatusOr<std::string> successor = SuccessorIn(body);
-  if (!successor.ok()) return answer(ErrorResponse(successor.status()));
-  answer(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
+  if (!successor.ok()) return respond(ErrorResponse(successor.status()));
+  respond(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
   parts_.hand_over(*std::move(successor));
 }
 
@@ -142,12 +141,13 @@ StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
   return format;
 }
 
-void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const {
+void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker,
+                             const Respond& respond) const {
   const StatusOr<std::uint32_t> format = FormatIn(body);
-  if (!format.ok()) return answer(ErrorResponse(format.status()));
-  worker.Post([this, format = *format, answer = std::move(answer)] {
+  if (!format.ok()) return respond(ErrorResponse(format.status()));
+  worker.Post([this, format = *format, respond] {
     const Status status = parts_.node->RaiseFormat(format);
-    answer(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
+    respond(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
   });
 }
 

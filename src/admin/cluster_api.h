@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What operators see of a cluster and do to it, as a part of HttpApi:
-//   GET  /admin/v1/cluster               nodes, owner and format
-//   POST /admin/v1/cluster:hand-over     the owner leaves, and returns as a standby
-//   POST /admin/v1/cluster:raise-format  the cluster writes a newer format
+// The admin calls for a cluster: show its nodes, hand over to a standby, raise the format.
 //
 // Threading: any thread; nothing blocks. Ownership: the dependencies outlive this.
 // Failure: errors are JSON responses.
@@ -15,10 +12,11 @@
 #include <string_view>
 #include <utility>
 
-#include "admin/metrics.h"
+#include "admin/json_response.h"
 #include "env/executor.h"
-#include "front/net/http.h"
+#include "net/http.h"
 #include "sluice/status.h"
+#include "telemetry/metrics.h"
 
 namespace sluice::engine {
 class ClusterNode;
@@ -35,8 +33,6 @@ inline constexpr std::string_view kRaiseFormatPath = "/admin/v1/cluster:raise-fo
 
 class ClusterApi {
  public:
-  using Answer = std::function<void(front::net::HttpResponse)>;
-
   struct Dependencies {
     std::string name;
     engine::ClusterNode* node = nullptr;
@@ -46,16 +42,16 @@ class ClusterApi {
   };
   explicit ClusterApi(Dependencies dependencies) : parts_(std::move(dependencies)) {}
 
-  /// UNAVAILABLE with the reason, unless this node serves and has its lease.
+  /// UNAVAILABLE with the reason, unless this node is serving and holds its lease.
   Status CheckReady() const;
-  [[nodiscard]] ClusterStats stats() const;
+  [[nodiscard]] telemetry::ClusterStats stats() const;
 
-  /// A standby asks the owner, and shows its own view if that does not answer.
-  void Show(const front::net::HttpRequest& request, Answer answer) const;
-  /// Answers when the hand-over begins.
-  void HandOver(std::string_view body, const Answer& answer) const;
+  /// A standby queries the owner, and falls back to its own view.
+  void Show(const net::HttpRequest& request, const Respond& respond) const;
+  /// Responds when the hand-over begins.
+  void HandOver(std::string_view body, const Respond& respond) const;
   /// `worker` waits for the journal.
-  void RaiseFormat(std::string_view body, env::Executor& worker, Answer answer) const;
+  void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
 
  private:
   [[nodiscard]] nlohmann::json OwnView() const;

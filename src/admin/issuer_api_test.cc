@@ -7,30 +7,29 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "admin/server_options.h"
-#include "env/posix/clock.h"
+#include "sluice/env/system.h"
 
 namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
 
-class KeptAnswer final : public front::net::HttpResponder::Target {
+class KeptResponse final : public net::HttpResponder::Target {
  public:
-  void Answer(front::net::HttpResponse answered) override { response = std::move(answered); }
-  front::net::HttpResponse response;
+  void Respond(net::HttpResponse sent) override { response = std::move(sent); }
+  net::HttpResponse response;
 };
 
 class IssuerApiTest : public ::testing::Test {
  protected:
   IssuerApiTest() { issuer_.SetIssuer("http://localhost:8085"); }
 
-  front::net::HttpResponse Call(std::string method, std::string path) {
-    auto kept = std::make_shared<KeptAnswer>();
-    front::net::HttpRequest request;
+  net::HttpResponse Call(std::string method, std::string path) {
+    auto kept = std::make_shared<KeptResponse>();
+    net::HttpRequest request;
     request.method = std::move(method);
     request.path = std::move(path);
-    api_.Handle(std::move(request), front::net::HttpResponder(kept));
+    api_.Handle(std::move(request), net::HttpResponder(kept));
     return kept->response;
   }
 
@@ -53,29 +52,17 @@ TEST_F(IssuerApiTest, BothDocumentsMayBeCachedForAnHour) {
   EXPECT_EQ(Json::parse(discovery.body)["issuer"], "http://localhost:8085");
   const auto keys = Call("GET", "/jwks");
   EXPECT_EQ(Json::parse(keys.body)["keys"].size(), 1u);
-  for (const auto& answer : {discovery, keys}) {
-    ASSERT_EQ(answer.headers.size(), 1u);
-    EXPECT_EQ(answer.headers[0].value, "public, max-age=3600");
-    EXPECT_TRUE(answer.content_type.starts_with("application/json"));
+  for (const auto& response : {discovery, keys}) {
+    ASSERT_EQ(response.headers.size(), 1u);
+    EXPECT_EQ(response.headers[0].value, "public, max-age=3600");
+    EXPECT_TRUE(response.content_type.starts_with("application/json"));
   }
 }
 
 TEST_F(IssuerApiTest, OtherMethodsAreRefused) {
-  const auto answer = Call("POST", "/jwks");
-  EXPECT_EQ(answer.status, 405);
-  EXPECT_EQ(answer.headers.at(0).value, "GET");
-}
-
-TEST(IssuerUrl, IsTheOptionOrTheFirstAddress) {
-  ServerOptions options;
-  EXPECT_EQ(IssuerUrl(options, 8085), "http://127.0.0.1:8085");
-  options.listen = {{"0.0.0.0", 0}};
-  EXPECT_EQ(IssuerUrl(options, 4711), "http://localhost:4711");
-  options.listen = {{"::1", 0}};
-  options.tls_cert = "cert.pem";
-  EXPECT_EQ(IssuerUrl(options, 1), "https://[::1]:1");
-  options.tokens_issuer = "https://tasks.example";
-  EXPECT_EQ(IssuerUrl(options, 1), "https://tasks.example");
+  const auto response = Call("POST", "/jwks");
+  EXPECT_EQ(response.status, 405);
+  EXPECT_EQ(response.headers.at(0).value, "GET");
 }
 
 }  // namespace

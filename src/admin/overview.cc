@@ -9,12 +9,11 @@
 #include <utility>
 #include <vector>
 
-#include "admin/explain_messages.h"
-#include "admin/explain_queue.h"
-#include "admin/json_response.h"
+#include "admin/explain/messages.h"
+#include "admin/explain/queue.h"
 #include "admin/submit_all.h"
-#include "admin/value_text.h"
 #include "base/text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {
@@ -35,7 +34,7 @@ const std::string& ProjectOf(const SubscriptionStats& row) { return row.name.pro
 const std::string& IdOf(const NamedStats& row) { return row.name.queue_id; }
 const std::string& IdOf(const SubscriptionStats& row) { return row.name.id; }
 
-/// Rows with a smaller rank come first; a time that is not known is the last.
+/// Rows with a smaller rank come first; an unknown time comes last.
 using Rank = std::uint64_t;
 
 Rank RankOf(const std::optional<Time>& time) {
@@ -63,7 +62,7 @@ Rank RankOf(Order order, const SubscriptionStats& row) {
   return order == Order::kOldest ? RankOf(row.oldest_unacked) : 0;
 }
 
-/// Which rows a request shows, and what all rows that it selects have in sum.
+/// The rows on the requested page, and totals over all matching rows.
 template <typename Row>
 struct Selection {
   std::vector<const Row*> page;
@@ -75,12 +74,12 @@ template <typename Row, typename Visit>
 Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows,
                       const Visit& is_wanted) {
   Selection<Row> selection;
-  // Rows come in name order, which their addresses keep among rows of the same rank.
+  // Rows are in name order, so comparing their addresses breaks ties by name.
   std::vector<std::pair<Rank, const Row*>> wanted;
   const std::string* last_project = nullptr;
   for (const Row& row : rows) {
     const std::string& project = ProjectOf(row);
-    // Before it is listed: whoever asks may have no role for other projects.
+    // Filter first: the caller may have no role on other projects.
     if (!request.project.empty() && request.project != project) continue;
     if ((last_project == nullptr || *last_project != project) &&
         selection.projects.size() < kProjectsMax) {
@@ -122,17 +121,9 @@ Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
   return sources;
 }
 
-Status ReadText(const Json& json, const char* key, std::string* out) {
-  if (!json.contains(key)) return absl::OkStatus();
-  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
-  *out = json[key].get<std::string>();
-  return absl::OkStatus();
-}
-
 template <typename Choice>
 Status ReadChoice(const Json& json, const char* key, std::string_view choices, Choice* out) {
-  std::string text;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, key, &text));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
   if (text.empty()) return absl::OkStatus();
   const StatusOr<std::size_t> index = ParseChoice(text, choices);
   if (!index.ok()) return InvalidArgument("{}: {}", key, Message(index.status()));
@@ -153,54 +144,43 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
       (request.order == Order::kRate || request.order == Order::kDeadLetters)) {
     return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
   }
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "project", &request.project));
-  std::string filter;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "filter", &filter));
+  SLUICE_ASSIGN_OR_RETURN(request.project, OptionalText(json, "project"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
   request.filter = TextFilter(filter.substr(filter.rfind('/') + 1));
-  if (json.contains("has_dead_letters")) {
-    const Json& flag = json["has_dead_letters"];
-    if (!flag.is_boolean()) return InvalidArgument("has_dead_letters: must be true or false");
-    request.has_dead_letters = flag.get<bool>();
-  }
-  if (json.contains("page_size")) {
-    const Json& size = json["page_size"];
-    if (!size.is_number_integer() || size < 1 || size > kOverviewPageMax) {
-      return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), kOverviewPageMax);
-    }
-    request.page_size = size.get<std::size_t>();
-  }
-  std::string token;
-  SLUICE_RETURN_IF_ERROR(ReadText(json, "page_token", &token));
+  SLUICE_ASSIGN_OR_RETURN(request.has_dead_letters, OptionalFlag(json, "has_dead_letters"));
+  SLUICE_ASSIGN_OR_RETURN(request.page_size,
+                          PageSize(json, kOverviewPageDefault, kOverviewPageMax));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
     const auto offset = ParseNumber<std::uint32_t>(token);
     if (!offset) {
-      return InvalidArgument("page_token: \"{}\" was not given by this server", token);
+      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
     }
     request.offset = *offset;
   }
   return request;
 }
 
-void Overview::Show(std::string_view body, Answer answer) {
+void Overview::Show(std::string_view body, const Respond& respond) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
-  if (!request.ok()) return answer(ErrorResponse(request.status()));
+  if (!request.ok()) return respond(ErrorResponse(request.status()));
   if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
-                 answer = std::move(answer)](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
-      if (!rows.ok()) return answer(ErrorResponse(rows.status()));
-      ShowQueues(request, **rows, answer);
+                 respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowQueues(request, **rows, respond);
     });
   } else {
-    subscriptions_.Run([this, request = *std::move(request), answer = std::move(answer)](
-                           const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-      if (!rows.ok()) return answer(ErrorResponse(rows.status()));
-      ShowSubscriptions(request, **rows, answer);
+    subscriptions_.Run([this, request = *std::move(request),
+                        respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowSubscriptions(request, **rows, respond);
     });
   }
 }
 
 void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
-                          const Answer& answer) {
+                          const Respond& respond) {
   core::QueueStats sum;
   Selection<NamedStats> selection = Select(request, rows, [&](const NamedStats& row) {
     if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
@@ -217,26 +197,27 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
   json["dead_letters"] = sum.dead_letter_count;
 
   std::vector<engine::Command> commands;
-  std::vector<core::QueueStats> figures;
+  std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {
     commands.emplace_back(engine::GetQueue{row->name});
-    figures.push_back(row->stats);
+    stats.push_back(row->stats);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), figures = std::move(figures),
-             answer](const std::vector<engine::Reply>& replies) mutable {
+            [this, json = std::move(json), stats = std::move(stats),
+             respond](const std::vector<engine::Reply>& replies) mutable {
               json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
                 json["queues"].push_back(
-                    QueueToJson(std::get<core::Queue>(*replies[i]), figures[i], engine_.now()));
+                    QueueToJson(std::get<core::Queue>(*replies[i]), stats[i], engine_.now()));
               }
-              answer(JsonResponse(200, json));
+              respond(JsonResponse(200, json));
             });
 }
 
 void Overview::ShowSubscriptions(const OverviewRequest& request,
-                                 const std::vector<SubscriptionStats>& rows, const Answer& answer) {
+                                 const std::vector<SubscriptionStats>& rows,
+                                 const Respond& respond) {
   const Sources sources = DeadLetterSources(rows);
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
@@ -261,7 +242,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
   }
   SubmitAll(engine_, worker_, std::move(commands),
             [this, json = std::move(json), holds = std::move(holds),
-             answer](const std::vector<engine::Reply>& replies) mutable {
+             respond](const std::vector<engine::Reply>& replies) mutable {
               json["subscriptions"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
@@ -272,7 +253,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 if (!holds[i].is_null()) row["dead_letters_of"] = std::move(holds[i]);
                 json["subscriptions"].push_back(std::move(row));
               }
-              answer(JsonResponse(200, json));
+              respond(JsonResponse(200, json));
             });
 }
 

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/overview: queues or subscriptions with their figures and what each waits for, one
-// page of them in the wanted order.
+// POST /admin/v1/overview: queues or subscriptions with their statistics and what each waits for,
+// one page at a time in the requested order.
 //
 // A request reads the statistics of all (stats_scan.h), which are in memory, and explains only the
 // rows of its page.
 //
-// Threading: any thread; answers come on the worker, or at once for an invalid request.
-// Ownership: engine and worker outlive the answers, and so does this. Failure: errors are JSON
+// Threading: any thread; `respond` runs on the worker, or at once for an invalid request.
+// Ownership: engine and worker outlive the responses, and so does this. Failure: errors are JSON
 // responses.
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 
+#include "admin/json_response.h"
 #include "admin/stats_scan.h"
 #include "admin/text_filter.h"
-#include "front/net/http.h"
 
 namespace sluice::admin {
 
@@ -44,18 +43,16 @@ struct OverviewRequest {
 
 class Overview {
  public:
-  using Answer = std::function<void(front::net::HttpResponse)>;
-
   Overview(engine::Engine& engine, env::Executor& worker)
       : engine_(engine), worker_(worker), queues_(engine, worker), subscriptions_(engine, worker) {}
 
-  void Show(std::string_view body, Answer answer);
+  void Show(std::string_view body, const Respond& respond);
 
  private:
   void ShowQueues(const OverviewRequest& request, const std::vector<engine::NamedStats>& rows,
-                  const Answer& answer);
+                  const Respond& respond);
   void ShowSubscriptions(const OverviewRequest& request,
-                         const std::vector<core::SubscriptionStats>& rows, const Answer& answer);
+                         const std::vector<core::SubscriptionStats>& rows, const Respond& respond);
 
   engine::Engine& engine_;
   env::Executor& worker_;

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/fake_engine.h"
+#include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
 namespace sluice::admin {
@@ -50,11 +50,11 @@ class OverviewTest : public ::testing::Test {
   }
 
   Json Show(const Json& request) {
-    Json answer;
-    overview_.Show(request.dump(), [&answer](const front::net::HttpResponse& response) {
-      answer = Json::parse(response.body);
+    Json response;
+    overview_.Show(request.dump(), [&response](const net::HttpResponse& sent) {
+      response = Json::parse(sent.body);
     });
-    return answer;
+    return response;
   }
   /// The last parts of the names.
   static std::vector<std::string> Ids(const Json& rows) {
@@ -67,7 +67,7 @@ class OverviewTest : public ::testing::Test {
   }
 
   env::InlineExecutor inline_;
-  FakeEngine engine_;
+  engine::testing::FakeEngine engine_;
   Overview overview_{engine_, inline_};
 };
 
@@ -112,16 +112,16 @@ TEST_F(OverviewTest, FindsSubscriptionsThatHoldDeadLettersOfOthers) {
   AddSubscription("failing", "orders", 3, "dead");
   AddSubscription("reader", "dead", 4);
   AddSubscription("unused", "dead", 0);
-  const Json answer = Show({{"kind", "subscriptions"}, {"has_dead_letters", true}});
-  ASSERT_THAT(Ids(answer["subscriptions"]), ElementsAre("reader"));
-  EXPECT_THAT(answer["subscriptions"][0]["dead_letters_of"],
+  const Json response = Show({{"kind", "subscriptions"}, {"has_dead_letters", true}});
+  ASSERT_THAT(Ids(response["subscriptions"]), ElementsAre("reader"));
+  EXPECT_THAT(response["subscriptions"][0]["dead_letters_of"],
               ElementsAre("projects/p/subscriptions/failing"));
-  EXPECT_EQ(answer["backlog"], 4);
+  EXPECT_EQ(response["backlog"], 4);
   EXPECT_THAT(Ids(Show({{"kind", "subscriptions"}, {"order_by", "backlog"}})["subscriptions"]),
               ElementsAre("reader", "failing", "unused"));
 }
 
-TEST_F(OverviewTest, RefusesWhatItDoesNotKnow) {
+TEST_F(OverviewTest, RejectsInvalidRequests) {
   for (const auto& [member, value] :
        std::vector<std::pair<std::string, Json>>{{"kind", "topics"},
                                                  {"order_by", "colour"},
@@ -131,27 +131,22 @@ TEST_F(OverviewTest, RefusesWhatItDoesNotKnow) {
                                                  {"has_dead_letters", 1},
                                                  {"project", 7},
                                                  {"colour", "red"}}) {
-    const Json answer = Show({{member, value}});
-    EXPECT_EQ(answer["error"]["code"], 400) << member;
-    EXPECT_THAT(answer["error"]["message"].get<std::string>(), HasSubstr(member));
+    const Json response = Show({{member, value}});
+    EXPECT_EQ(response["error"]["code"], 400) << member;
+    EXPECT_THAT(response["error"]["message"].get<std::string>(), HasSubstr(member));
   }
   EXPECT_EQ(Show({{"kind", "subscriptions"}, {"order_by", "rate"}})["error"]["code"], 400);
   EXPECT_THAT(engine_.TakeSubmitted(), IsEmpty());
 }
 
 TEST_F(OverviewTest, OneScanRunsAtATime) {
-  std::vector<std::function<void()>> posted;
-  struct Later final : env::Executor {
-    explicit Later(std::vector<std::function<void()>>* jobs) : jobs_(jobs) {}
-    void Post(std::function<void()> job) override { jobs_->push_back(std::move(job)); }
-    std::vector<std::function<void()>>* jobs_;
-  } later(&posted);
-  FakeEngine silent;
+  env::SteppedExecutor later;
+  engine::testing::FakeEngine silent;
   silent.is_silent = true;
   StatsScan<engine::NamedStats> scan(silent, later);
   for (int i = 0; i < 5; ++i) scan.Run([](const auto&) {});
   EXPECT_THAT(silent.TakeSubmitted(), SizeIs(1));
-  EXPECT_THAT(posted, IsEmpty());
+  EXPECT_FALSE(later.RunOne());
 }
 
 }  // namespace

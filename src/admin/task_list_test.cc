@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "admin/fake_engine.h"
+#include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
 namespace sluice::admin {
@@ -43,15 +43,14 @@ class TaskListTest : public ::testing::Test {
       engine_.explanations[{kListedQueue, task.body->task_id}] = {task, {}};
     }
     request["queue"] = kListedQueue.ToString();
-    Json answer;
-    ListTasks(request.dump(), engine_, inline_, [&](const front::net::HttpResponse& response) {
-      answer = Json::parse(response.body);
-    });
-    return answer;
+    Json response;
+    ListTasks(request.dump(), engine_, inline_,
+              [&](const net::HttpResponse& sent) { response = Json::parse(sent.body); });
+    return response;
   }
-  static std::vector<std::string> Ids(const Json& answer) {
+  static std::vector<std::string> Ids(const Json& response) {
     std::vector<std::string> ids;
-    for (const Json& task : answer["tasks"]) {
+    for (const Json& task : response["tasks"]) {
       const auto name = task["name"].get<std::string>();
       ids.push_back(name.substr(name.rfind('/') + 1));
     }
@@ -59,7 +58,7 @@ class TaskListTest : public ::testing::Test {
   }
 
   env::InlineExecutor inline_;
-  FakeEngine engine_;
+  engine::testing::FakeEngine engine_;
 };
 
 TEST_F(TaskListTest, SelectsByStateAndText) {
@@ -103,7 +102,7 @@ TEST_F(TaskListTest, OneCallReadsABoundedNumberOfTasks) {
   EXPECT_THAT(Ids(second), ElementsAre("wanted"));
 }
 
-TEST_F(TaskListTest, RefusesWhatItDoesNotKnow) {
+TEST_F(TaskListTest, RejectsInvalidRequests) {
   for (const Json& request :
        {Json{{"state", "LOST"}}, Json{{"page_size", kTaskPageMax + 1}}, Json{{"page_token", "x"}},
         Json{{"filter", 1}}, Json{{"order", "name"}}}) {

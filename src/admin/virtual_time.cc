@@ -5,17 +5,12 @@
 #include <optional>
 
 #include "admin/json_response.h"
-#include "admin/value_text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
-
-StatusOr<std::string> TextMember(const Json& json, const char* member) {
-  if (!json[member].is_string()) return InvalidArgument("{}: must be a string", member);
-  return json[member].get<std::string>();
-}
 
 struct Move {
   Duration by;
@@ -30,12 +25,12 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
         R"(give either "by", such as "10s", or "to", such as "2030-01-31T10:00:00Z")");
   }
   if (json.contains("by")) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string text, TextMember(json, "by"));
+    SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "by"));
     const auto by = ParseDuration(text, absl::ZeroDuration(), kAdvanceMax);
     if (!by.ok()) return InvalidArgument("by: {}", Message(by.status()));
     return Move{*by, std::nullopt};
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextMember(json, "to"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "to"));
   const auto to = ParseTime(text);
   if (!to.ok()) return InvalidArgument("to: {}", Message(to.status()));
   if (*to < now) {
@@ -51,15 +46,15 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
 
 }  // namespace
 
-front::net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
+net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
   return JsonResponse(200, {{"now", TimeText(clock.Now())}, {"virtual", is_virtual}});
 }
 
-front::net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
+net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
   if (clock == nullptr) {
-    return ErrorResponse(Status(absl::StatusCode::kPermissionDenied,
-                                "this server runs on real time; start it with --virtual-time to "
-                                "move time by hand"));
+    return ErrorResponse(Status(
+        absl::StatusCode::kPermissionDenied,
+        "this server runs on real time; start it with --virtual-time to advance time manually"));
   }
   const auto move = MoveOf(body, clock->Now());
   if (!move.ok()) return ErrorResponse(move.status());

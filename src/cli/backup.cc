@@ -9,24 +9,21 @@
 
 namespace sluice::cli {
 
-ExitCode Backup(const std::string& server, const std::string& dir) {
+CommandResult Backup(const std::string& server, const std::string& dir) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(dir, error);
-  if (dir.empty() || error) {
-    PrintError("\"{}\" is not the name of a directory", dir);
-    return ExitCode::kUsage;
-  }
+  if (dir.empty() || error) return InvalidArgument("invalid directory name \"{}\"", dir);
   AdminRequest request;
   request.server = server;
   request.path = "/admin/v1/backup";
   request.json_body = BodyOf({{"dir", absolute.lexically_normal().string()}});
   request.has_timeout = false;
-  const StatusOr<nlohmann::json> answer = CallAdmin(request);
-  if (!answer.ok()) {
-    PrintError("no backup: {}", Message(answer.status()));
-    return absl::IsInvalidArgument(answer.status()) ? ExitCode::kUsage : ExitCode::kFailure;
+  const StatusOr<nlohmann::json> response = CallAdmin(request);
+  if (!response.ok()) {
+    return Status(response.status().code(),
+                  fmt::format("backup failed: {}", Message(response.status())));
   }
-  PrintLine("backup written to {}", answer->value("dir", dir));
+  PrintLine("backup written to {}", response->value("dir", dir));
   return ExitCode::kOk;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice backup DIR`: makes a running server write a backup.
+// `sluice backup DIR`: asks a running server to write a backup.
 
 #include <string>
 
@@ -10,6 +10,6 @@
 namespace sluice::cli {
 
 /// `dir` may be relative to the current directory. The server must run on this machine.
-ExitCode Backup(const std::string& server, const std::string& dir);
+CommandResult Backup(const std::string& server, const std::string& dir);
 
 }  // namespace sluice::cli

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/consume.h"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <stop_token>
 #include <string_view>
@@ -13,10 +9,9 @@
 
 #include "cli/admin_client.h"
 #include "cli/client_token.h"
-#include "cli/end_signals.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
-#include "net/unique_fd.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
 #include "sluice/gcp/service_address.h"
@@ -27,12 +22,12 @@ namespace {
 using MessageOutcome = consumer::Outcome;
 
 constexpr std::size_t kWorkersMax = 10'000;
-/// For a killed command to disappear.
+/// Time for a killed command to exit.
 constexpr Duration kKillMargin = absl::Seconds(5);
 /// Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN).
 constexpr std::size_t kVariableBytesMax = (std::size_t{128} << 10) - 1;
 
-/// Adds a variable unless no program could get its value: variables end at a zero byte.
+/// Skips a variable that exec cannot pass: one that is too long or contains a NUL byte.
 void AddVariable(std::string_view name, std::string_view value, std::vector<std::string>* out) {
   if (value.find('\0') != std::string_view::npos) return;
   if (name.size() + 1 + value.size() > kVariableBytesMax) return;
@@ -48,18 +43,13 @@ bool IsVariableName(std::string_view name) {
 /// Runs until a signal or an error.
 Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& subscription,
                    const Program& program, Duration later, consumer::HandlerSettings settings) {
-  EndSignals signals;
-  const net::UniqueFd ended(::eventfd(0, EFD_CLOEXEC));
+  const env::SignalHandler signals = HandleSignals();
   std::stop_source running;
   consumer::ConsumerOptions options;
   options.drain = program.grace;
   options.overtime = program.grace + kKillMargin;
   options.after_drain = [&] {
     running.request_stop();
-    return absl::OkStatus();
-  };
-  options.after_stop = [&] {
-    ::eventfd_write(ended.get(), 1);
     return absl::OkStatus();
   };
   options.log = [](std::string_view line) { PrintError("{}", line); };
@@ -71,14 +61,8 @@ Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& 
       },
       std::move(settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
-  for (;;) {
-    std::array<pollfd, 2> events = {pollfd{ended.get(), POLLIN, 0},
-                                    pollfd{signals.fd(), POLLIN, 0}};
-    if (::poll(events.data(), events.size(), -1) < 0) continue;
-    if ((events[0].revents & POLLIN) != 0) return consumer.Wait();
-    signals.Take();
-    consumer.Stop();
-  }
+  const std::stop_callback on_signal(signals.stop_token(), [&consumer] { consumer.Stop(); });
+  return consumer.Wait();
 }
 
 }  // namespace
@@ -106,61 +90,58 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
 
 MessageOutcome RunForMessage(const Program& program, Duration later,
                              const consumer::Message& message, const std::stop_token& stop) {
-  ProgramEnd end = RunProgram(program, {.variables = VariablesOf(message),
-                                        .input = message.data(),
-                                        .stop = stop,
-                                        .lost = message.stop()});
-  switch (end.answer) {
-    case ProgramEnd::Answer::kDone:
+  ProgramResult result = RunProgram(program, {.variables = VariablesOf(message),
+                                              .input = message.data(),
+                                              .stop = stop,
+                                              .lost = message.stop()});
+  switch (result.kind) {
+    case ProgramResult::Kind::kDone:
       return consumer::Ack();
-    case ProgramEnd::Answer::kLater:  // without any delay, it would count as a failure
-      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(end.reason));
-    case ProgramEnd::Answer::kDeadLetter:
-      return consumer::DeadLetter(std::move(end.reason));
-    case ProgramEnd::Answer::kFailed:
+    case ProgramResult::Kind::kLater:  // without any delay, it would count as a failure
+      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(result.reason));
+    case ProgramResult::Kind::kDeadLetter:
+      return consumer::DeadLetter(std::move(result.reason));
+    case ProgramResult::Kind::kFailed:
       break;
   }
-  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + end.reason
-                                               : std::move(end.reason));
+  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + result.reason
+                                               : std::move(result.reason));
 }
 
 void ConsumeCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("consume",
-                                 "Run a command for each message: consume SUBSCRIPTION -- COMMAND");
+  command_ = app->add_subcommand("consume", "Run a command for each message of a subscription.");
+  command_->footer("Example: sluice consume orders --workers 4 -- ./handler");
   command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
       ->required();
   command_
       ->add_option("COMMAND", words_,
-                   "After --: the program and its arguments; it reads the data from standard input")
+                   "Program and arguments, after --; gets the message data on standard input")
       ->required();
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
-  command_->add_option("--workers", workers_, "Commands that run at the same time")
+  command_->add_option("--workers", workers_, "Maximum number of concurrent commands")
       ->capture_default_str()
       ->check(CLI::Range(std::size_t{1}, kWorkersMax));
   command_->add_option("--max-attempts", attempts_max_,
-                       "Deliveries until a message moves to --dead-letter, 5 to 100");
-  command_->add_option("--dead-letter", dead_letter_,
-                       "The topic of the subscription's dead letters");
+                       "Delivery attempts before a message moves to --dead-letter, 5 to 100");
+  command_->add_option("--dead-letter", dead_letter_, "Dead letter topic of the subscription");
   command_->add_option(
       "--topic", topic_,
-      "Create the subscription on this topic, and the topics, if they are missing");
+      "Topic to subscribe to; creates the subscription and topics if they are missing");
   command_
       ->add_option("--max-messages", messages_max_,
-                   "Most messages to hold at a time; default: 1000, or --workers if that is more")
+                   "Maximum number of leased messages [default: the larger of 1000 and --workers]")
       ->check(CLI::PositiveNumber);
   AddSpanFlag(command_, "--lease", &lease_,
               "Time until the messages of a crashed consumer are redelivered, 10s to 10m");
   AddSpanFlag(command_, "--max-lease", &lease_max_,
-              "Longest time to hold a message; at least --timeout and --later");
-  AddSpanFlag(command_, "--later", &later_, "Wait after exit code 75");
-  AddSpanFlag(command_, "--backoff", &backoff_,
-              "Delay after the first failure; doubles with each one");
+              "Maximum time to extend a lease; raised to cover --timeout and --later");
+  AddSpanFlag(command_, "--later", &later_, "Retry delay after exit code 75");
+  AddSpanFlag(command_, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
   AddSpanFlag(command_, "--grace", &grace_,
-              "At a stop, time for commands to finish before SIGTERM, and again before SIGKILL");
+              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
   command_
-      ->add_option("--timeout", timeout_,
-                   "A command that runs longer is stopped, and its message retried")
+      ->add_option("--timeout", timeout_, "Stop a command after this time and retry its message")
       ->type_name("DURATION");
 }
 
@@ -182,21 +163,19 @@ StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) con
   return settings;
 }
 
-ExitCode ConsumeCommand::Run() const {
-  const auto run = [this]() -> Status {
-    SLUICE_RETURN_IF_ERROR(CheckProgram(words_.front()));
-    Program program{.words = words_};
-    SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
-    SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
-    SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
-    SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
-    SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
-    SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
-    return RunConsumer(consumer::PubSub({.service = std::move(service)}),
-                       names_.Subscription(subscription_), program, later, std::move(settings));
-  };
-  const Status status = run();
-  return status.ok() ? ExitCode::kOk : Fail(status);
+CommandResult ConsumeCommand::Run() const {
+  SLUICE_RETURN_IF_ERROR(CheckProgram(words_.front()));
+  Program program{.words = words_};
+  SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
+  SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
+  SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
+  SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
+  SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
+  SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
+  SLUICE_RETURN_IF_ERROR(RunConsumer(consumer::PubSub({.service = std::move(service)}),
+                                     names_.Subscription(subscription_), program, later,
+                                     std::move(settings)));
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -4,10 +4,6 @@
 // Exit codes. They are part of the interface: scripts and service managers depend on them
 // (docs/reference/cli.md).
 
-#include <string>
-#include <string_view>
-#include <utility>
-
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -20,26 +16,7 @@ enum class ExitCode : int {
   kDataDamaged = 4  // the data cannot be used
 };
 
-/// An error that ends the command.
-struct Failure {
-  ExitCode code = ExitCode::kFailure;
-  std::string message;
-};
-
-[[nodiscard]] inline ExitCode DataExitCode(const Status& status) {
-  const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
-  return is_damage ? ExitCode::kDataDamaged : ExitCode::kFailure;
-}
-
-/// The data in `where` could not be opened.
-[[nodiscard]] inline Failure DataFailure(std::string_view where, const Status& status) {
-  return {DataExitCode(status), fmt::format("data in {}: {}", where, Message(status))};
-}
-
-/// Something that the settings name could not be used.
-[[nodiscard]] inline Failure SettingsFailure(const Status& status) {
-  const bool is_usage = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
-  return {is_usage ? ExitCode::kUsage : ExitCode::kFailure, std::string(Message(status))};
-}
+/// The exit code of a command that has reported its outcome, or an error for the caller to print.
+using CommandResult = StatusOr<ExitCode>;
 
 }  // namespace sluice::cli

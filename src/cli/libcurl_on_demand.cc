@@ -8,7 +8,7 @@
 // usual. A function that is missing here links libcurl to the program again; a test in
 // smoke_test.cc notices it.
 //
-// Threading: as libcurl. Failure: without the library, the process ends with the loader's message.
+// Threading: as libcurl. Failure: without the library, the process exits with the loader's message.
 
 #include <curl/curl.h>
 
@@ -87,3 +87,5 @@ FORWARD(curl_url_get, 4)
 FORWARD(curl_url_set, 4)
 
 }  // extern "C"
+
+#undef FORWARD

@@ -24,16 +24,19 @@ constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
 /// Publishes messages in batches and prints their ids.
 class Publisher {
  public:
-  /// `like` has the fields that all messages share.
-  Publisher(const PublicApi* service, std::string topic, Json like, bool is_json)
-      : service_(*service), topic_(std::move(topic)), like_(std::move(like)), is_json_(is_json) {}
+  /// `common` has the fields that all messages share.
+  Publisher(const PublicApi* service, std::string topic, Json common, bool is_json)
+      : service_(*service),
+        topic_(std::move(topic)),
+        common_(std::move(common)),
+        is_json_(is_json) {}
 
   Status Add(std::string_view data) {
     const std::size_t bytes = data.size() + shared_bytes_;
     const bool is_full =
         batch_.size() == kBatchCountMax || (!batch_.empty() && bytes_ + bytes > kBatchBytesMax);
     if (is_full) SLUICE_RETURN_IF_ERROR(Flush());
-    Json message = like_;
+    Json message = common_;
     message["data"] = absl::Base64Escape({data.data(), data.size()});
     batch_.push_back(std::move(message));
     bytes_ += bytes;
@@ -61,10 +64,10 @@ class Publisher {
  private:
   const PublicApi& service_;
   const std::string topic_;
-  const Json like_;
+  const Json common_;
   // Attributes and ordering key count towards the request's limit, once per message.
   const std::size_t shared_bytes_ =
-      like_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
+      common_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
   const bool is_json_;
   Json batch_ = Json::array();
   std::size_t bytes_ = 0;
@@ -102,7 +105,7 @@ void PrintMessage(const Json& received) {
 }
 
 /// Makes the messages available to other receivers immediately.
-Status Return(const PublicApi& service, const std::string& subscription, const Json& ids) {
+Status Nack(const PublicApi& service, const std::string& subscription, const Json& ids) {
   for (std::size_t begin = 0; begin < ids.size(); begin += kBatchCountMax) {
     const auto first = ids.begin() + static_cast<std::ptrdiff_t>(begin);
     const auto count = std::min(kBatchCountMax, ids.size() - begin);
@@ -118,18 +121,18 @@ Status Return(const PublicApi& service, const std::string& subscription, const J
 }  // namespace
 
 void PublishCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("publish", "Publish messages, and print their ids.");
+  command_ = app->add_subcommand("publish", "Publish messages and print their IDs.");
   command_->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
   command_
       ->add_option("MESSAGE", messages_,
-                   "One or several texts, or - for the lines of standard input")
+                   "Message data, or - to publish each line of standard input")
       ->required();
-  command_->add_option("--attribute", attributes_, "NAME=VALUE, for all messages; can be repeated")
+  command_->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
       ->allow_extra_args(false);
   command_->add_option(
       "--ordering-key", ordering_key_,
-      "Messages with the same key are delivered in order, if the subscription says so");
-  command_->add_flag("--json", is_json_, "Print JSON, an object a line");
+      "Messages with the same key are delivered in order if the subscription enables it");
+  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
@@ -139,53 +142,51 @@ StatusOr<Json> PublishCommand::Attributes() const {
   for (const std::string& each : attributes_) {
     const std::size_t sign = each.find('=');
     if (sign == 0 || sign == std::string::npos) {
-      return InvalidArgument("--attribute {}: not in the form NAME=VALUE", each);
+      return InvalidArgument("--attribute {}: expected NAME=VALUE", each);
     }
     attributes[each.substr(0, sign)] = each.substr(sign + 1);
   }
   return attributes;
 }
 
-ExitCode PublishCommand::Run() const {
-  const StatusOr<TopicName> topic = TopicName::Parse(names_.Topic(topic_));
-  if (!topic.ok()) return Fail(topic.status());
-  const StatusOr<Json> attributes = Attributes();
-  if (!attributes.ok()) return Fail(attributes.status());
-  Json like = Json::object();
-  if (!attributes->empty()) like["attributes"] = *attributes;
-  if (!ordering_key_.empty()) like["orderingKey"] = ordering_key_;
+CommandResult PublishCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(topic_)));
+  SLUICE_ASSIGN_OR_RETURN(const Json attributes, Attributes());
+  Json common = Json::object();
+  if (!attributes.empty()) common["attributes"] = attributes;
+  if (!ordering_key_.empty()) common["orderingKey"] = ordering_key_;
   const PublicApi service(server_, PublicApi::kPubsub);
-  Publisher publisher(&service, topic->ToString(), std::move(like), is_json_);
-  const Status status = PublishAll(messages_, &publisher);
-  return status.ok() ? ExitCode::kOk : Fail(status);
+  Publisher publisher(&service, topic.ToString(), std::move(common), is_json_);
+  SLUICE_RETURN_IF_ERROR(PublishAll(messages_, &publisher));
+  return ExitCode::kOk;
 }
 
 void PullCommand::AddTo(CLI::App* app) {
   command_ = app->add_subcommand(
-      "pull", "Print messages of a subscription. They are delivered again unless --ack is given.");
+      "pull", "Print messages from a subscription. Without --ack, they are redelivered.");
   command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
       ->required();
-  command_->add_option("--max,--limit", count_max_, "How many at most")
+  command_->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
-  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after they were printed");
-  command_->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
+  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
 
-ExitCode PullCommand::Run() const {
-  const StatusOr<SubscriptionName> subscription =
-      SubscriptionName::Parse(names_.Subscription(subscription_));
-  if (!subscription.ok()) return Fail(subscription.status());
-  const std::string name = subscription->ToString();
+CommandResult PullCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const SubscriptionName subscription,
+                          SubscriptionName::Parse(names_.Subscription(subscription_)));
+  const std::string name = subscription.ToString();
   const PublicApi service(server_, PublicApi::kPubsub);
   Json unacknowledged = Json::array();
   for (std::uint64_t left = count_max_; left > 0;) {
-    const StatusOr<Json> pulled = service.Call(
-        name, "pull", {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}});
-    if (!pulled.ok()) return Fail(pulled.status());
-    const Json messages = pulled->value("receivedMessages", Json::array());
+    SLUICE_ASSIGN_OR_RETURN(
+        const Json pulled,
+        service.Call(name, "pull",
+                     {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}}));
+    const Json messages = pulled.value("receivedMessages", Json::array());
     if (messages.empty()) break;
     Json ids = Json::array();
     for (const Json& each : messages) {
@@ -198,13 +199,12 @@ ExitCode PullCommand::Run() const {
       unacknowledged.insert(unacknowledged.end(), ids.begin(), ids.end());
       continue;
     }
-    // A reader that has gone must not lose messages.
+    // Do not acknowledge messages that could not be written.
     if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
-    const StatusOr<Json> acknowledged = service.Call(name, "acknowledge", {{"ackIds", ids}});
-    if (!acknowledged.ok()) return Fail(acknowledged.status());
+    SLUICE_RETURN_IF_ERROR(service.Call(name, "acknowledge", {{"ackIds", ids}}).status());
   }
-  const Status returned = Return(service, name, unacknowledged);
-  return returned.ok() ? ExitCode::kOk : Fail(returned);
+  SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -20,7 +20,7 @@ double NumberAt(const Json& queue, const char* pointer) {
   return queue.contains(place) && queue.at(place).is_number() ? queue.at(place).get<double>() : 0;
 }
 
-/// The configured rate, and before it the current one while the target is overloaded.
+/// The configured rate, preceded by the effective one while the target is overloaded.
 std::string RateText(const Json& queue) {
   const double configured = NumberAt(queue, "/rateLimits/maxDispatchesPerSecond");
   const double now = NumberAt(queue, "/stats/effectiveExecutionRate");
@@ -55,7 +55,7 @@ StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std
 }  // namespace
 
 void QueueCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("queues", "Create, list, show and change queues.");
+  command_ = app->add_subcommand("queues", "Create, list, show, pause, purge and delete queues.");
   command_->require_subcommand(1);
   AddCreate();
   list_ = command_->add_subcommand("list", "List the queues of a project or a location.");
@@ -64,20 +64,20 @@ void QueueCommands::AddTo(CLI::App* app) {
   show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
   std::vector<CLI::App*> commands = {create_, list_, show_};
   for (const auto& [verb, help] :
-       {std::pair("pause", "Stop sending tasks; new ones are still accepted."),
-        std::pair("resume", "Send tasks again."),
+       {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
+        std::pair("resume", "Resume dispatching tasks."),
         std::pair("purge", "Delete all tasks. This cannot be undone."),
         std::pair("delete", "Delete queues with all their tasks. This cannot be undone.")}) {
     commands.push_back(command_->add_subcommand(verb, help));
     commands.back()
-        ->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or several")
+        ->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
         ->required();
   }
   show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
       ->required()
       ->expected(1);
   for (CLI::App* command : commands) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
@@ -85,28 +85,28 @@ void QueueCommands::AddTo(CLI::App* app) {
 
 void QueueCommands::AddCreate() {
   create_ = command_->add_subcommand("create", "Create queues.");
-  create_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or several")
+  create_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
       ->required();
-  create_->add_option("--max-dispatches-per-second", rate_, "The rate at which tasks are sent");
+  create_->add_option("--max-dispatches-per-second", rate_, "Rate limit of the queue");
   create_->add_option("--max-concurrent-dispatches", concurrency_,
-                      "How many requests may be open at the same time");
+                      "Maximum number of requests in flight");
   create_->add_option("--max-attempts", attempts_max_,
-                      "A task that failed this often becomes a dead letter; -1: never");
+                      "Attempts before a task becomes a dead letter; -1: unlimited");
 }
 
-ExitCode QueueCommands::Run() const {
+CommandResult QueueCommands::Run() const {
   if (*list_) return List();
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
   for (const std::string& queue : queues) {
-    if (const auto name = QueueName::Parse(queue); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
   }
   if (*create_) return Create(queues);
   return *show_ ? Show(queues.front())
                 : Change(queues, command_->get_subcommands().front()->get_name());
 }
 
-ExitCode QueueCommands::Create(const std::vector<std::string>& queues) const {
+CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
   Json queue = Json::object();
   if (rate_) queue["rateLimits"]["maxDispatchesPerSecond"] = *rate_;
   if (concurrency_) queue["rateLimits"]["maxConcurrentDispatches"] = *concurrency_;
@@ -121,34 +121,32 @@ ExitCode QueueCommands::Create(const std::vector<std::string>& queues) const {
   });
 }
 
-ExitCode QueueCommands::List() const {
+CommandResult QueueCommands::List() const {
   const PublicApi service(server_);
-  const StatusOr<std::vector<std::string>> locations = Locations(service, names_.Project(parent_));
-  if (!locations.ok()) return Fail(locations.status());
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> locations,
+                          Locations(service, names_.Project(parent_)));
   if (!is_json_) {
     PrintLine("{:<8} {:>9} {:>9} {:>12}  {}", "STATE", "TASKS", "IN FLIGHT", "RATE/S", "NAME");
   }
   std::uint64_t left = limit_;
-  for (const std::string& location : *locations) {
-    const Status status =
-        service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
-          if (is_json_) PrintJson(queue);
-          if (!is_json_) PrintQueueRow(queue);
-        });
-    if (!status.ok()) return Fail(status);
+  for (const std::string& location : locations) {
+    Status status = service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
+      if (is_json_) PrintJson(queue);
+      if (!is_json_) PrintQueueRow(queue);
+    });
+    if (!status.ok()) return status;
   }
   return ExitCode::kOk;
 }
 
-ExitCode QueueCommands::Show(const std::string& queue) const {
-  const StatusOr<Json> found = PublicApi(server_).Get(queue, kWithStats);
-  if (!found.ok()) return Fail(found.status());
-  PrintResource(*found, is_json_);
+CommandResult QueueCommands::Show(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
+  PrintResource(found, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode QueueCommands::Change(const std::vector<std::string>& queues,
-                               std::string_view verb) const {
+CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
+                                    std::string_view verb) const {
   const PublicApi service(server_);
   if (verb == "delete") return DeleteNamed(service, queues, is_json_);
   return ForEachName(queues, [&](const std::string& name) -> Status {

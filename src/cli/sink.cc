@@ -4,10 +4,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <condition_variable>
 #include <csignal>
 #include <cstdio>
-#include <mutex>
 #include <optional>
 #include <thread>
 
@@ -16,7 +14,7 @@
 #include "cli/client_token.h"
 #include "cli/signals.h"
 #include "env/posix/file_system.h"
-#include "env/posix/steady_clock.h"
+#include "env/sleep.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
 #include "runner/host.h"
@@ -26,6 +24,8 @@
 #include "runner/progress.h"
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
+#include "sink/src/service_location.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
@@ -34,27 +34,7 @@ constexpr std::uint64_t kConfigBytesMax = 1 << 20;
 // The interval for acknowledging messages without checkpoints.
 constexpr Duration kAcknowledgeInterval = absl::Seconds(1);
 // The interval for checking whether the next progress line is due.
-constexpr auto kProgressPollInterval = std::chrono::milliseconds(100);
-
-volatile std::sig_atomic_t g_stop_wanted = 0;
-
-void OnStopSignal(int /*signal*/) { g_stop_wanted = 1; }
-
-/// Some time after the first stop signal, restores the default action, so that a second one ends
-/// the process. Records after the last checkpoint are read again then.
-void RestoreSignalActions(runner::SteadyTime now, std::optional<runner::SteadyTime>* stopped_at) {
-  if (g_stop_wanted == 0) return;
-  if (!*stopped_at) *stopped_at = now;
-  if (now - **stopped_at < kRepeatedSignalWindow) return;
-  std::signal(SIGTERM, SIG_DFL);
-  std::signal(SIGINT, SIG_DFL);
-}
-
-void HandleStopSignals() {
-  std::signal(SIGTERM, OnStopSignal);
-  std::signal(SIGINT, OnStopSignal);
-  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
-}
+constexpr Duration kProgressPollInterval = absl::Milliseconds(100);
 
 /// Ignores write errors: a full disk for standard error must not end the run.
 void PrintSinkMessage(std::string_view line) {
@@ -65,15 +45,16 @@ void PrintSinkMessage(std::string_view line) {
 void PrintHelp() {
   fmt::print(
       "Usage: sluice sink --from FILE --queue NAME --http.url URL [OPTION ...]\n\n"
-      "Reads records, which are JSON objects, and makes a task of each.\n\n");
+      "Reads records (JSON objects) and creates a task for each.\n\n");
   for (const runner::Option& option : runner::Options()) {
     const std::string& value = option.default_value;
     fmt::print("  --{:<42} {}{}\n", fmt::format("{} {}", option.key, option.value_form),
                option.help, value.empty() ? "" : fmt::format(" ({})", value));
   }
   fmt::print("  --{:<42} {}\n", "http.headers.NAME TEMPLATE",
-             "One header; app-engine.headers.NAME too");
-  fmt::print("  --{:<42} {}\n", "config FILE", "YAML with the same keys; flags win");
+             "One header; likewise app-engine.headers.NAME");
+  fmt::print("  --{:<42} {}\n", "config FILE",
+             "YAML file with the same keys; flags take precedence");
 }
 
 bool IsSwitch(std::string_view key) {
@@ -97,13 +78,13 @@ StatusOr<runner::GivenOptions> ReadFlags(const std::vector<std::string>& argumen
     } else if (i + 1 < arguments.size()) {
       given.emplace_back(std::move(key), arguments[++i]);
     } else {
-      return InvalidArgument("option {}: it has no value", key);
+      return InvalidArgument("option {}: missing value", key);
     }
   }
   return given;
 }
 
-/// Whether a flag overrides an option of the file. Names of headers are case-insensitive, and one
+/// Whether a flag overrides an option from the file. Header names are case-insensitive, and one
 /// option may set all headers.
 bool Replaces(std::string_view flag, std::string_view in_file) {
   if (flag == in_file) return true;
@@ -147,7 +128,7 @@ ExitCode FailSink(ExitCode code, const Status& status) {
   return code;
 }
 
-ExitCode ExitCodeOf(const Status& status) {
+ExitCode ExitCodeOfRun(const Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kDataLoss:
       return ExitCode::kDataDamaged;
@@ -158,12 +139,12 @@ ExitCode ExitCodeOf(const Status& status) {
   }
 }
 
-ExitCode CodeOfOpening(const Status& status) {
+ExitCode ExitCodeOfOpen(const Status& status) {
   return absl::IsInvalidArgument(status) ? ExitCode::kUsage : ExitCode::kFailure;
 }
 
 /// For errors of the newest checkpoint. I/O errors are not damage.
-ExitCode CodeOfCheckpoint(const Status& status) {
+ExitCode ExitCodeOfCheckpoint(const Status& status) {
   return absl::IsDataLoss(status) || absl::IsUnimplemented(status) ? ExitCode::kDataDamaged
                                                                    : ExitCode::kFailure;
 }
@@ -177,7 +158,7 @@ Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t rec
       options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
 }
 
-Status CheckTokenFor(const runner::ServicePlace& place) {
+Status CheckTokenFor(const sink::ServiceLocation& place) {
   return CheckClientToken({.host_port = place.endpoint,
                            .is_tls = place.is_tls,
                            .tls_root_file = place.tls_root_file,
@@ -187,12 +168,12 @@ Status CheckTokenFor(const runner::ServicePlace& place) {
 ExitCode RunWith(const runner::RunnerOptions& options) {
   Status token = CheckTokenFor(options.tasks_at);
   token.Update(CheckTokenFor(options.messages_at));
-  if (!token.ok()) return FailSink(CodeOfOpening(token), token);
+  if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
   env::PosixFileSystem files;
   const env::SteadyClock clock;
   const auto warn = [](std::string_view line) { PrintSinkMessage(line); };
   auto source = runner::MakeSource(options, warn);
-  if (!source.ok()) return FailSink(CodeOfOpening(source.status()), source.status());
+  if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
 
   std::optional<runner::CheckpointStore> checkpoints;
   if (!options.checkpoint_dir.empty()) {
@@ -204,17 +185,21 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
     }
     checkpoints.emplace(*std::move(store));
     const auto latest = checkpoints->Latest();  // before a client is created
-    if (!latest.ok()) return FailSink(CodeOfCheckpoint(latest.status()), latest.status());
+    if (!latest.ok()) return FailSink(ExitCodeOfCheckpoint(latest.status()), latest.status());
   }
 
   sink::MetricRegistry metrics;
   auto sink = runner::MakeTaskSink(options, &metrics, warn);
-  if (!sink.ok()) return FailSink(CodeOfOpening(sink.status()), sink.status());
+  if (!sink.ok()) return FailSink(ExitCodeOfOpen(sink.status()), sink.status());
 
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
 
-  HandleStopSignals();
+  // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
+  // the records since the last checkpoint again.
+  const env::SignalHandler signals(
+      {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
   const bool is_terminal = isatty(STDERR_FILENO) == 1;
   runner::Progress progress(stderr, is_terminal, &metrics);
   runner::Host* running = nullptr;
@@ -227,32 +212,24 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
        .now = [&clock] { return clock.Now(); },
        .on_poll =
            [&] {
-             if (g_stop_wanted != 0) running->Stop();
+             if (signals.stop_requested()) running->Stop();
            }});
   running = &host;
   progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
   Status status;
   {
-    // On its own thread, because the run may wait long for a commit.
+    // On its own thread, because the run may block for a long time on a commit.
     const std::jthread reporter([&](const std::stop_token& stop) {
-      std::mutex mutex;
-      std::unique_lock lock(mutex);
-      std::condition_variable_any never;
-      std::optional<runner::SteadyTime> stopped_at;
-      while (!never.wait_for(lock, stop, kProgressPollInterval,
-                             [&stop] { return stop.stop_requested(); })) {
-        RestoreSignalActions(clock.Now(), &stopped_at);
-        progress.Show(host.stats(), clock.Now());
-      }
+      while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
     });
     status = host.Run();
   }
   progress.Show(host.stats(), clock.Now(), true);
-  if (status.ok() && g_stop_wanted == 0) {
+  if (status.ok() && !signals.stop_requested()) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
   }
-  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOf(status), status);
+  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ void TopicCommands::AddTo(CLI::App* app) {
   create_ = command_->add_subcommand("create", "Create topics.");
   create_
       ->add_option("--message-retention-duration", retention_,
-                   "Keep messages for this time, also acknowledged ones")
+                   "Retain messages for this time, even if acknowledged")
       ->type_name("DURATION");
   list_ = command_->add_subcommand("list", "List the topics of a project.");
   list_->add_option("PROJECT", project_, "P or projects/P [default: --project]");
@@ -30,37 +30,36 @@ void TopicCommands::AddTo(CLI::App* app) {
   constexpr const char* kTopic = "T or projects/P/topics/T";
   show_->add_option("TOPIC", topics_, kTopic)->required()->expected(1);
   for (CLI::App* command : {create_, removal}) {
-    command->add_option("TOPIC", topics_, fmt::format("{}; one or several", kTopic))->required();
+    command->add_option("TOPIC", topics_, fmt::format("{}; one or more", kTopic))->required();
   }
   for (CLI::App* command : {create_, list_, show_, removal}) {
-    command->add_flag("--json", is_json_, "Print the server's JSON, an object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
 }
 
-ExitCode TopicCommands::Run() const {
+CommandResult TopicCommands::Run() const {
   if (*list_) return List();
   const std::vector<std::string> topics = names_.All(topics_, &ShortNames::Topic);
-  // Checks all names before the first call, so that a typing error changes nothing.
+  // Checks all names before the first call, so that a typo changes nothing.
   for (const std::string& topic : topics) {
-    if (const auto name = TopicName::Parse(topic); !name.ok()) return Fail(name.status());
+    SLUICE_RETURN_IF_ERROR(TopicName::Parse(topic).status());
   }
   if (*create_) return Create(topics);
   const PublicApi service(server_, PublicApi::kPubsub);
   if (!*show_) return DeleteNamed(service, topics, is_json_);
-  const StatusOr<Json> topic = service.Get(topics.front(), "");
-  if (!topic.ok()) return Fail(topic.status());
-  PrintResource(*topic, is_json_);
+  SLUICE_ASSIGN_OR_RETURN(const Json topic, service.Get(topics.front(), ""));
+  PrintResource(topic, is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode TopicCommands::Create(const std::vector<std::string>& topics) const {
+CommandResult TopicCommands::Create(const std::vector<std::string>& topics) const {
   Json topic = Json::object();
   if (!retention_.empty()) {
-    const StatusOr<std::int64_t> retention = ParseSeconds("message-retention-duration", retention_);
-    if (!retention.ok()) return Fail(retention.status());
-    topic["messageRetentionDuration"] = fmt::format("{}s", *retention);
+    SLUICE_ASSIGN_OR_RETURN(const std::int64_t retention,
+                            ParseSeconds("message-retention-duration", retention_));
+    topic["messageRetentionDuration"] = fmt::format("{}s", retention);
   }
   const PublicApi service(server_, PublicApi::kPubsub);
   return ForEachName(topics, [&](const std::string& name) -> Status {
@@ -70,14 +69,15 @@ ExitCode TopicCommands::Create(const std::vector<std::string>& topics) const {
   });
 }
 
-ExitCode TopicCommands::List() const {
+CommandResult TopicCommands::List() const {
   const std::string project = names_.Project(project_);
-  if (const auto name = ParseProjectName(project); !name.ok()) return Fail(name.status());
+  SLUICE_RETURN_IF_ERROR(ParseProjectName(project).status());
   std::uint64_t left = limit_;
-  const Status status = PublicApi(server_, PublicApi::kPubsub)
-                            .List(project, "topics", "", &left,
-                                  [this](const Json& topic) { PrintName(topic, is_json_); });
-  return status.ok() ? ExitCode::kOk : Fail(status);
+  Status status = PublicApi(server_, PublicApi::kPubsub)
+                      .List(project, "topics", "", &left,
+                            [this](const Json& topic) { PrintName(topic, is_json_); });
+  if (!status.ok()) return status;
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

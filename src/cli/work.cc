@@ -29,7 +29,7 @@ constexpr std::array<std::string_view, 3> kStateNames = {"queued", "in-progress"
 
 std::string_view NameOf(KeyState state) { return kStateNames.at(static_cast<std::size_t>(state)); }
 
-/// When the key may run, began to run, or failed for good.
+/// When the key may run, started to run, or became a dead letter.
 Time TimeOf(KeyState state, const Object& object) {
   if (state == KeyState::kDeadLetter) return workqueue::FailedTimeOf(object);
   if (state == KeyState::kInProgress) return object.created;
@@ -53,13 +53,13 @@ void PrintKeyRow(KeyState state, const Object& object) {
             workqueue::KeyOf(object.name));
 }
 
-/// Whether the error would also hit the keys that follow.
-bool IsOfWholeStore(const Status& status) {
+/// Whether the error would also affect the remaining keys.
+bool AffectsWholeStore(const Status& status) {
   if (absl::IsResourceExhausted(status)) return workqueue::IsStoreFull(status);
   return !absl::IsInvalidArgument(status) && !absl::IsAborted(status);
 }
 
-/// Queues keys in groups, each in one commit. Keys that fail alone are reported; an error of the
+/// Queues keys in groups, each in one commit. Errors of single keys are printed; an error of the
 /// whole store is returned, and says how far the input got.
 class Enqueuer {
  public:
@@ -77,7 +77,7 @@ class Enqueuer {
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (results[i].ok()) {
         ++stored_;
-      } else if (!IsOfWholeStore(results[i])) {
+      } else if (!AffectsWholeStore(results[i])) {
         PrintError("key {}: {}", keys[i].key, Message(results[i]));
         code_ = ExitCode::kFailure;
       } else if (!stopped_at) {
@@ -136,20 +136,19 @@ Status ForEach(workqueue::ObjectStore& store, KeyState state,
   }
 }
 
-/// Requeues a key that another process runs, if that has ended or `is_forced`.
+/// Requeues a key that is in progress, if its process has exited or `is_forced`.
 Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
   if (key.empty()) return workqueue::ValidateKey(key);
   SLUICE_RETURN_IF_ERROR(workqueue::ValidateStoredKey(KeyState::kInProgress, key));
   SLUICE_ASSIGN_OR_RETURN(const Object held,
                           open.store().Get(workqueue::ObjectName(KeyState::kInProgress, key)));
   if (!is_forced && !open.queue().IsOrphaned(held)) {
-    return FailedPrecondition("key {}: its process has a lease until {}; --force takes it anyway",
-                              key,
+    return FailedPrecondition("key {}: leased until {}; use --force to requeue it anyway", key,
                               TimeText(workqueue::LeaseOf(held.metadata).value_or(held.created)));
   }
   SLUICE_ASSIGN_OR_RETURN(const workqueue::Requeued requeued, open.queue().Requeue(held));
   if (!requeued.queued) {
-    return Aborted("key {}: its process has just refreshed the lease or ended the run", key);
+    return Aborted("key {}: its worker just extended the lease or finished the run", key);
   }
   return absl::OkStatus();
 }
@@ -157,50 +156,51 @@ Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
 }  // namespace
 
 void WorkCommands::AddTo(CLI::App* app) {
-  work_ = app->add_subcommand("work",
-                              "Queue keys in a folder or a bucket, and run a command for each.");
+  work_ =
+      app->add_subcommand("work", "Manage and process a work queue in a directory or a bucket.");
   work_->require_subcommand(1);
-  enqueue_ = work_->add_subcommand("enqueue", "Queue keys. A queued key stays one key.");
-  enqueue_->add_option("KEY", keys_, "One or several, or - for the lines of standard input")
+  enqueue_ = work_->add_subcommand("enqueue", "Add keys to the queue. Duplicates are merged.");
+  enqueue_->add_option("KEY", keys_, "Keys, or - to read one per line from standard input")
       ->required();
-  enqueue_->add_option("--priority", priority_, "Larger first")->capture_default_str();
-  enqueue_->add_option("--delay", delay_, "Run the keys after this time at the earliest")
-      ->type_name("DURATION");
-  list_ = work_->add_subcommand("ls", "List keys in progress, queued and dead-lettered.");
-  list_->add_option("--state", state_, "Only queued, in-progress or dead-letter")
+  enqueue_->add_option("--priority", priority_, "Higher priorities run first")
+      ->capture_default_str();
+  enqueue_->add_option("--delay", delay_, "Delay before the keys may run")->type_name("DURATION");
+  list_ = work_->add_subcommand("ls", "List keys that are in progress, queued or dead letters.");
+  list_->add_option("--state", state_, "List only keys in this state")
       ->check(CLI::IsMember({"queued", "in-progress", "dead-letter"}));
   AddLimitOption(list_, &limit_);
   get_ = work_->add_subcommand("get", "Show the state of a key.");
   get_->add_option("KEY", keys_, "The key")->required()->expected(1);
   for (CLI::App* command : {list_, get_}) {
-    command->add_flag("--json", is_json_, "Print a JSON object a line");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
   }
-  requeue_ = work_->add_subcommand("requeue", "Queue keys again whose process has ended.");
-  requeue_->add_option("KEY", keys_, "One or several")->required();
-  requeue_->add_flag("--force", is_forced_, "Also take keys from processes that run them");
-  revive_ = work_->add_subcommand("revive", "Queue dead-lettered keys again.");
-  auto* const revived = revive_->add_option("KEY", keys_, "One or several");
+  requeue_ = work_->add_subcommand("requeue", "Requeue keys whose worker has exited.");
+  requeue_->add_option("KEY", keys_, "One or more keys")->required();
+  requeue_->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
+  revive_ = work_->add_subcommand("revive", "Return dead letters to the queue.");
+  auto* const revived = revive_->add_option("KEY", keys_, "One or more keys");
   revive_->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
   depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
   AddLimitOption(depth_, &limit_);
-  run_ = work_->add_subcommand("run", "Run a command for each key: run --store DIR -- COMMAND");
+  run_ = work_->add_subcommand("run", "Run a command for each key.");
+  run_->footer("Example: sluice work run --store ./queue -- ./handler");
   AddWorkRunFlags(run_, &run_flags_);
-  receive_ = work_->add_subcommand("receive", "Serve a queue to producers over gRPC.");
+  receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
   AddWorkReceiveFlags(receive_, &receive_flags_);
-  dispatch_ = work_->add_subcommand("dispatch", "Run keys on a worker, which is called over gRPC.");
+  dispatch_ = work_->add_subcommand("dispatch", "Dispatch keys to a worker over gRPC.");
   AddWorkDispatchFlags(dispatch_, &dispatch_flags_);
   for (CLI::App* command :
        {enqueue_, list_, get_, requeue_, revive_, depth_, run_, receive_, dispatch_}) {
     command
         ->add_option("--store", stores_,
-                     "A folder, or gs://BUCKET; repeated: the shards of the queue, in order")
+                     "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
         ->required()
         ->allow_extra_args(false)
         ->type_name("STORE");
   }
 }
 
-ExitCode WorkCommands::Run() const {
+CommandResult WorkCommands::Run() const {
   if (*run_) return RunWork(stores_, run_flags_);
   if (*receive_) return RunWorkReceive(stores_, receive_flags_);
   if (*dispatch_) return RunWorkDispatch(stores_, dispatch_flags_);
@@ -212,74 +212,69 @@ ExitCode WorkCommands::Run() const {
   return Depth();
 }
 
-ExitCode WorkCommands::Enqueue() const {
+CommandResult WorkCommands::Enqueue() const {
   workqueue::EnqueueOptions options = {.priority = priority_};
-  const StatusOr<Duration> delay = ParseSpan("delay", delay_.empty() ? "0s" : delay_);
-  if (!delay.ok()) return Fail(delay.status());
+  SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", delay_.empty() ? "0s" : delay_));
   const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
   if (workqueue::IsStoreFull(open.status())) {
-    return Fail(ResourceExhausted("{}; 0 keys were stored", Message(open.status())));
+    return ResourceExhausted("{}; 0 keys were stored", Message(open.status()));
   }
-  if (!open.ok()) return Fail(open.status());
-  if (!delay_.empty()) options.not_before = (*open)->store().Now() + *delay;
+  if (!open.ok()) return open.status();
+  if (!delay_.empty()) options.not_before = (*open)->store().Now() + delay;
   Enqueuer enqueuer(&(*open)->queue(), options);
-  const Status status = keys_ == std::vector<std::string>{"-"} ? EnqueueLines(&enqueuer)
-                                                               : EnqueueArguments(keys_, &enqueuer);
-  return status.ok() ? enqueuer.code() : Fail(status);
+  SLUICE_RETURN_IF_ERROR(keys_ == std::vector<std::string>{"-"}
+                             ? EnqueueLines(&enqueuer)
+                             : EnqueueArguments(keys_, &enqueuer));
+  return enqueuer.code();
 }
 
-ExitCode WorkCommands::List() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::List() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   if (!is_json_) {
     PrintLine("{:<11} {:>8} {:>8} {:<20} {}", "STATE", "PRIORITY", "ATTEMPTS", "TIME", "KEY");
   }
   std::uint64_t left = limit_;
   for (const KeyState state : {KeyState::kInProgress, KeyState::kQueued, KeyState::kDeadLetter}) {
     if (!state_.empty() && state_ != NameOf(state)) continue;
-    const Status status = ForEach((*open)->store(), state, [&](const Object& object) {
+    Status status = ForEach(open->store(), state, [&](const Object& object) {
       if (left == 0) return false;
       --left;
       if (is_json_) PrintJson(JsonOf(state, object));
       if (!is_json_) PrintKeyRow(state, object);
       return true;
     });
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return status;
   }
   return ExitCode::kOk;
 }
 
-ExitCode WorkCommands::Get() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
-  const auto info = (*open)->queue().Get(keys_.front());
-  if (!info.ok()) return Fail(info.status());
-  PrintResource(JsonOf(info->state, info->object), is_json_);
+CommandResult WorkCommands::Get() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto info, open->queue().Get(keys_.front()));
+  PrintResource(JsonOf(info.state, info.object), is_json_);
   return ExitCode::kOk;
 }
 
-ExitCode WorkCommands::Requeue() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::Requeue() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   return ForEachName(
-      keys_, [&](const std::string& key) { return RequeueRunning(**open, key, is_forced_); });
+      keys_, [&](const std::string& key) { return RequeueRunning(*open, key, is_forced_); });
 }
 
-ExitCode WorkCommands::Revive() const {
-  if (keys_.empty() && !has_all_) return Fail(InvalidArgument("name keys, or use --all"));
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
+CommandResult WorkCommands::Revive() const {
+  if (keys_.empty() && !has_all_) return InvalidArgument("specify keys or --all");
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {
-    const Status status = ForEach((*open)->store(), KeyState::kDeadLetter, [&](const Object& dead) {
+    Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
       keys.emplace_back(workqueue::KeyOf(dead.name));
       return true;
     });
-    if (!status.ok()) return Fail(status);
+    if (!status.ok()) return status;
   }
   std::uint64_t revived = 0;
   const ExitCode code = ForEachName(keys, [&](const std::string& key) -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const bool is_revived, (*open)->queue().Revive(key));
+    SLUICE_ASSIGN_OR_RETURN(const bool is_revived, open->queue().Revive(key));
     if (is_revived) ++revived;
     return absl::OkStatus();
   });
@@ -287,12 +282,10 @@ ExitCode WorkCommands::Revive() const {
   return code;
 }
 
-ExitCode WorkCommands::Depth() const {
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kFail, {});
-  if (!open.ok()) return Fail(open.status());
-  const auto depth = (*open)->queue().QueuedDepth(limit_);
-  if (!depth.ok()) return Fail(depth.status());
-  PrintLine("{}", *depth);
+CommandResult WorkCommands::Depth() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto depth, open->queue().QueuedDepth(limit_));
+  PrintLine("{}", depth);
   return ExitCode::kOk;
 }
 

@@ -41,27 +41,26 @@ void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
       ->type_name("URL");
   AddWorkDispatcherFlags(command, &flags->dispatcher);
   command->add_option("--audience", flags->audience,
-                      "The audience of ID tokens for an https target, if it is not the URL");
+                      "Audience of the ID tokens for an https target [default: the URL]");
   command->add_flag("--no-id-tokens", flags->has_no_id_tokens,
-                    "Call the target without an ID token, as SLUICE_TOKEN_FILE or "
-                    "SLUICE_CLIENT_CERTIFICATE say");
+                    "Send no ID token; authenticate with SLUICE_TOKEN_FILE or "
+                    "SLUICE_CLIENT_CERTIFICATE, if set");
   command
       ->add_option("--tls-ca", flags->tls_ca,
                    "Trust these certificates (PEM) instead of the system's")
       ->type_name("FILE");
-  AddSpanFlag(command, "--timeout", &flags->timeout,
-              "A run that takes longer has failed; 0: no limit");
-  AddSpanFlag(command, "--grace", &flags->grace, "Time for runs to end after SIGTERM");
+  AddSpanFlag(command, "--timeout", &flags->timeout, "Fail a run after this time; 0: no limit");
+  AddSpanFlag(command, "--grace", &flags->grace, "On shutdown, time for runs in flight to finish");
 }
 
-ExitCode RunWorkDispatch(const std::vector<std::string>& stores, const WorkDispatchFlags& flags) {
-  StatusOr<WorkerClientOptions> options = OptionsOf(flags);
-  if (!options.ok()) return Fail(options.status());
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(WorkerClientOptions options, OptionsOf(flags));
   std::unique_ptr<WorkerClient> client;
   const auto make_handler =
       [&](const workqueue::ObjectStore& opened) -> StatusOr<workqueue::Handler> {
-    options->now = [&opened] { return opened.Now(); };
-    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(*options));
+    options.now = [&opened] { return opened.Now(); };
+    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(options));
     return [&client](const workqueue::Run& run) { return client->Process(run); };
   };
   return RunDispatcher(stores, flags.dispatcher, make_handler);

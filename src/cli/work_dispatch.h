@@ -2,7 +2,7 @@
 #pragma once
 
 // `sluice work dispatch`: a dispatcher whose keys run on a worker, another process that it calls
-// over gRPC (sluice/workqueue/worker_client.h). For its end see work_dispatcher.h.
+// over gRPC (sluice/workqueue/worker_client.h). For shutdown, see work_dispatcher.h.
 
 #include <CLI/CLI.hpp>
 #include <string>
@@ -24,6 +24,7 @@ struct WorkDispatchFlags {
 };
 
 void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags);
-ExitCode RunWorkDispatch(const std::vector<std::string>& stores, const WorkDispatchFlags& flags);
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags);
 
 }  // namespace sluice::cli

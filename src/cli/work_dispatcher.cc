@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work_dispatcher.h"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <array>
 #include <chrono>
 #include <map>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
-#include "cli/end_signals.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
 #include "cli/work_events.h"
 #include "cli/work_queue.h"
 #include "env/posix/file_system.h"
-#include "net/unique_fd.h"
+#include "env/sleep.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/dispatcher.h"
 
 namespace sluice::cli {
@@ -25,7 +22,7 @@ namespace {
 
 using workqueue::FailureEvent;
 
-constexpr int kMetricsIntervalMs = 10'000;
+constexpr Duration kMetricsInterval = absl::Seconds(10);
 constexpr std::uint64_t kConcurrencyMax = 1000;
 
 struct DispatchSettings {
@@ -34,9 +31,8 @@ struct DispatchSettings {
 };
 
 void PrintFailure(const FailureEvent& failure) {
-  constexpr std::array<std::string_view, 5> kActions = {"it runs again", "it is a dead letter",
-                                                        "it is dropped", "it was lost",
-                                                        "it runs again when its lease has ended"};
+  constexpr std::array<std::string_view, 5> kActions = {
+      "retrying", "dead-lettered", "dropped", "lease lost", "retrying after the lease expires"};
   PrintError("key {}: attempt {}: {}; {}", failure.key, failure.attempts, failure.error,
              kActions.at(static_cast<std::size_t>(failure.action)));
 }
@@ -50,15 +46,15 @@ void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
       warning.tenant.empty() ? "" : " tenant=" + warning.tenant);
 }
 
-/// Prints errors of the store. During an outage every worker gets the same one again and again, so
-/// each text is printed once in kRepeatAfter. Any thread.
+/// Prints errors of the store. During an outage every worker keeps getting the same one, so
+/// duplicates are suppressed for a while. Any thread.
 class StoreErrorLog {
  public:
-  void Print(const Status& error) {
+  void Report(const Status& error) {
     const auto now = std::chrono::steady_clock::now();
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::erase_if(printed_,
-                  [now](const auto& entry) { return now - entry.second >= kRepeatAfter; });
+                  [now](const auto& entry) { return now - entry.second >= kSuppressionWindow; });
     const std::string text(Message(error));
     if (printed_.contains(text)) return;
     if (printed_.size() < kRememberedMax) printed_.emplace(text, now);
@@ -66,11 +62,11 @@ class StoreErrorLog {
   }
 
  private:
-  static constexpr std::chrono::seconds kRepeatAfter{30};
+  static constexpr std::chrono::seconds kSuppressionWindow{30};
   static constexpr std::size_t kRememberedMax = 100;
 
-  std::mutex mutex_;
-  std::map<std::string, std::chrono::steady_clock::time_point> printed_;
+  env::Mutex mutex_;
+  std::map<std::string, std::chrono::steady_clock::time_point> printed_ ABSL_GUARDED_BY(mutex_);
 };
 
 StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
@@ -106,57 +102,39 @@ void WriteMetrics(const std::string& file, const workqueue::Metrics& metrics) {
   }
 }
 
-/// Returns when the dispatcher has ended, by itself or after a signal.
-void RunUntilSignal(workqueue::Dispatcher& dispatcher, EndSignals& signals,
-                    const std::function<void()>& write_metrics) {
-  const net::UniqueFd ended(::eventfd(0, EFD_CLOEXEC));
-  SLUICE_CHECK(ended.get() >= 0, "no descriptor for the end of the run");
-  std::jthread running([&](const std::stop_token& stop) {
-    dispatcher.Run(stop);
-    ::eventfd_write(ended.get(), 1);
-  });
-  std::array<pollfd, 2> events = {pollfd{signals.fd(), POLLIN, 0}, pollfd{ended.get(), POLLIN, 0}};
-  while ((events[1].revents & POLLIN) == 0) {
-    const int count = ::poll(events.data(), events.size(), kMetricsIntervalMs);
-    if (count == 0) write_metrics();
-    if (count <= 0 || (events[0].revents & POLLIN) == 0) continue;
-    signals.Take();
-    running.request_stop();
-  }
-}
-
 }  // namespace
 
 void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
-  command->add_option("--concurrency", flags->concurrency, "Keys that run at the same time")
+  command->add_option("--concurrency", flags->concurrency, "Maximum number of concurrent runs")
       ->capture_default_str()
       ->check(CLI::Range(std::uint64_t{1}, kConcurrencyMax));
   command->add_option("--total-concurrency", flags->total_concurrency,
-                      "Start no key while all processes together run so many; 0: no limit");
+                      "Concurrency limit across all processes; 0: no limit");
   command->add_option("--owner-concurrency", flags->owner_concurrency,
-                      "The same for all processes with this --identity");
+                      "Concurrency limit across processes with this --identity; 0: no limit");
   command->add_option("--batch-size", flags->batch_size,
-                      "Start at most so many keys in a second; 0: no limit");
-  command->add_option("--max", flags->runs_max, "End after this many runs; 0: no limit");
+                      "Maximum number of keys started per second; 0: no limit");
+  command->add_option("--max", flags->runs_max, "Exit after this many runs; 0: no limit");
   command
       ->add_option("--max-attempts", flags->attempts_max,
-                   "A key that failed this often becomes a dead letter; 0: never")
+                   "Attempts before a key becomes a dead letter; 0: unlimited")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
   AddSpanFlag(command, "--lease", &flags->lease,
-              "Others take the keys of a process that ended after this time");
+              "Time until other processes take over the keys of a crashed one");
   AddSpanFlag(command, "--backoff", &flags->backoff,
-              "Wait after the first failure, doubled each time up to 10m");
-  command->add_option("--tenant-separator", flags->tenant_separator,
-                      "Keys of one priority take turns by the text before this separator");
+              "Initial retry delay; doubles with each failure, up to 10m");
+  command->add_option(
+      "--tenant-separator", flags->tenant_separator,
+      "The text before this separator is a key's tenant; tenants are served round-robin");
   command->add_option("--identity", flags->identity, "Recorded as the owner of running keys");
-  command->add_option("--name", flags->name, "The name of the queue in metrics and events");
+  command->add_option("--name", flags->name, "Queue name in metrics and events");
   command
       ->add_option("--event-url", flags->event_url,
                    "Send a CloudEvent for each failed run to this HTTP endpoint")
       ->type_name("URL");
   command->add_option("--metrics-file", flags->metrics_file,
-                      "Write metrics in Prometheus' text format every 10 seconds");
+                      "Write Prometheus metrics to this file every 10 seconds");
   command
       ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
                    "Keys with more attempts appear in the metric workqueue_task_max_attempts")
@@ -166,27 +144,29 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
               "Warn when a key is claimed this long after it became due; 0: never");
 }
 
-ExitCode RunDispatcher(const std::vector<std::string>& stores, const WorkDispatcherFlags& flags,
-                       const MakeWorkHandler& make_handler) {
-  StatusOr<DispatchSettings> settings = SettingsOf(flags);
-  if (!settings.ok()) return Fail(settings.status());
-  EndSignals signals;
-  const auto open =
-      OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings->queue);
-  if (!open.ok()) return Fail(open.status());
-  StatusOr<workqueue::Handler> handler = make_handler((*open)->store());
-  if (!handler.ok()) return Fail(handler.status());
-  const auto events = OpenFailureEvents(flags.event_url, flags.name);
-  if (!events.ok()) return Fail(events.status());
-  settings->dispatcher.on_failure = [&events](const FailureEvent& failure) {
+CommandResult RunDispatcher(const std::vector<std::string>& stores,
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler) {
+  SLUICE_ASSIGN_OR_RETURN(DispatchSettings settings, SettingsOf(flags));
+  const env::SignalHandler signals = HandleSignals();
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto open,
+      OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings.queue));
+  SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
+  SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
+  settings.dispatcher.on_failure = [&events](const FailureEvent& failure) {
     PrintFailure(failure);
-    if (*events != nullptr) (*events)->Report(failure);
+    if (events != nullptr) events->Report(failure);
   };
   StoreErrorLog errors;
-  settings->dispatcher.on_error = [&errors](const Status& error) { errors.Print(error); };
-  workqueue::Dispatcher dispatcher(&(*open)->queue(), *std::move(handler), settings->dispatcher);
-  const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, (*open)->metrics()); };
-  RunUntilSignal(dispatcher, signals, write_metrics);
+  settings.dispatcher.on_error = [&errors](const Status& error) { errors.Report(error); };
+  workqueue::Dispatcher dispatcher(&open->queue(), std::move(handler), settings.dispatcher);
+  const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
+  {
+    const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
+      while (env::SleepFor(kMetricsInterval, stop)) write_metrics();
+    });
+    dispatcher.Run(signals.stop_token());
+  }
   write_metrics();
   return ExitCode::kOk;
 }

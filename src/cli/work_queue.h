@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The queue of a `sluice work` command, with its store and what both need.
+// The queue of a `sluice work` command, with its store and their dependencies.
 //
 // Threading: any thread. Failure: INVALID_ARGUMENT for a store that is neither a folder nor a
 // bucket of Cloud Storage; errors of FolderStore::Open and CloudTransport::Make.
@@ -10,8 +10,6 @@
 #include <string>
 #include <vector>
 
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/folder_store.h"
 #include "sluice/workqueue/metrics.h"
@@ -40,8 +38,6 @@ class OpenQueue {
                                                               Missing missing);
   StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenBucket(const std::string& bucket);
 
-  env::SystemClock clock_;
-  env::SystemRandom random_;
   workqueue::Metrics metrics_;
   std::unique_ptr<workqueue::HttpTransport> transport_;  // of all buckets; null for folders
   std::unique_ptr<workqueue::ObjectStore> store_;

@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <string_view>
 
-#include "cli/end_signals.h"
 #include "cli/port_file.h"
 #include "cli/resources.h"
+#include "cli/signals.h"
 #include "cli/terminal.h"
 #include "cli/work_queue.h"
 #include "env/posix/file_system.h"
+#include "env/sleep.h"
 #include "sluice/workqueue/receiver.h"
 
 namespace sluice::cli {
@@ -26,37 +27,37 @@ Status WritePort(const std::string& file, std::string_view address) {
 
 void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
   workqueue::ListenOptions& listen = flags->listen;
-  command->add_option("--listen", listen.address, "With port 0 the system chooses one")
+  command->add_option("--listen", listen.address, "Address to listen on; port 0 picks a free port")
       ->capture_default_str()
       ->type_name("HOST:PORT");
   command->add_flag("--allow-plaintext-remote", listen.allow_plaintext_remote,
-                    "Serve other machines without TLS, as behind a proxy");
+                    "Allow remote clients without TLS, such as behind a proxy");
   command->add_option("--tls-cert", listen.tls_cert, "Certificate chain (PEM)")->type_name("FILE");
   command->add_option("--tls-key", listen.tls_key, "Private key (PEM)")->type_name("FILE");
-  command->add_option("--name", flags->name, "The name of the queue in metrics");
+  command->add_option("--name", flags->name, "Queue name in metrics");
   command->add_option("--port-file", flags->port_file, "Write the port to this file when ready")
       ->type_name("FILE");
 }
 
-ExitCode RunWorkReceive(const std::vector<std::string>& stores, const WorkReceiveFlags& flags) {
-  EndSignals signals;
-  const auto open = OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
-                                    {.name = flags.name, .leaves_hints = true});
-  if (!open.ok()) return Fail(open.status());
+CommandResult RunWorkReceive(const std::vector<std::string>& stores,
+                             const WorkReceiveFlags& flags) {
+  const env::SignalHandler signals = HandleSignals();
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
+                                          {.name = flags.name, .leaves_hints = true}));
   workqueue::ReceiverOptions options{.listen = flags.listen,
-                                     .metrics = [&open] { return (*open)->metrics().Text(); }};
-  // A folder takes any number of changes of a key.
+                                     .metrics = [&open] { return open->metrics().Text(); }};
+  // Unlike a bucket, a folder does not limit the write rate of a key.
   const auto is_folder = [](const std::string& store) { return !store.starts_with("gs://"); };
   if (std::ranges::all_of(stores, is_folder)) options.write_interval = absl::ZeroDuration();
-  const auto receiver = workqueue::Receiver::Start(&(*open)->queue(), options);
-  if (!receiver.ok()) return Fail(receiver.status());
-  if (const Status written = WritePort(flags.port_file, (*receiver)->address()); !written.ok()) {
-    return Fail(InvalidArgument("--port-file: {}", Message(written)));
+  SLUICE_ASSIGN_OR_RETURN(const auto receiver, workqueue::Receiver::Start(&open->queue(), options));
+  if (const Status written = WritePort(flags.port_file, receiver->address()); !written.ok()) {
+    return InvalidArgument("--port-file: {}", Message(written));
   }
-  PrintLine("listening on {}", (*receiver)->address());
+  PrintLine("listening on {}", receiver->address());
   std::fflush(stdout);
-  signals.Take();
-  (*receiver)->Stop();
+  env::SleepFor(absl::InfiniteDuration(), signals.stop_token());
+  receiver->Stop();
   return ExitCode::kOk;
 }
 

@@ -20,7 +20,7 @@ HttpClient::~HttpClient() { Stop(absl::ZeroDuration()); }
 
 void HttpClient::Submit(std::unique_ptr<HttpExchange> exchange) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     submitted_.fetch_add(1, std::memory_order_relaxed);
     if (!is_accepting_) {
       abandoned_.fetch_add(1, std::memory_order_relaxed);
@@ -35,10 +35,10 @@ void HttpClient::Submit(std::unique_ptr<HttpExchange> exchange) {
 
 void HttpClient::Stop(Duration grace) {
   {
-    std::unique_lock lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_accepting_ = false;
-    all_closed_.wait_for(lock, absl::ToChronoNanoseconds(grace), [this] { return open_ == 0; });
-    is_ending_ = true;
+    all_closed_.WaitFor(mutex_, grace, [this] { return open_ == 0; });
+    is_stopping_ = true;
   }
   reactor_.Wake();
   if (thread_.joinable()) thread_.join();
@@ -61,17 +61,18 @@ void HttpClient::Run() {
   pthread_sigmask(SIG_BLOCK, &pipe_signal, nullptr);
 
   const auto is_work_waiting = [this] {
-    const std::lock_guard lock(mutex_);
-    return !inbox_.empty() || is_ending_;
+    const env::MutexLock lock(mutex_);
+    return !inbox_.empty() || is_stopping_;
   };
   const auto completed = [this](CURL* easy, CURLcode code) {
-    Complete(HttpTransfer::Of(easy), code);
+    HttpTransfer* const transfer = HttpTransfer::Of(easy);
+    if (!transfer->Continue(code)) Finish(transfer);
   };
   std::vector<Submitted> batch;
   for (;;) {
     {
-      const std::lock_guard lock(mutex_);
-      if (is_ending_) break;
+      const env::MutexLock lock(mutex_);
+      if (is_stopping_) break;
       batch.swap(inbox_);
     }
     for (Submitted& submitted : batch) Start(std::move(submitted));
@@ -79,8 +80,8 @@ void HttpClient::Run() {
     reactor_.Run(is_work_waiting, completed);
     connections_opened_.store(reactor_.connections_opened(), std::memory_order_relaxed);
     if (open_ == 0) {
-      const std::lock_guard lock(mutex_);
-      if (!is_accepting_) all_closed_.notify_all();
+      const env::MutexLock lock(mutex_);
+      if (!is_accepting_) all_closed_.NotifyAll();
     }
   }
   AbandonAll();
@@ -105,10 +106,6 @@ void HttpClient::Start(Submitted submitted) {
   if (!transfer->Begin(std::move(submitted.exchange))) Finish(transfer);
 }
 
-void HttpClient::Complete(HttpTransfer* transfer, CURLcode code) {
-  if (!transfer->Continue(code)) Finish(transfer);
-}
-
 void HttpClient::Finish(HttpTransfer* transfer) {
   HttpTransfer::Ended ended = transfer->Take();
   busy_.erase(transfer);
@@ -120,7 +117,7 @@ void HttpClient::Finish(HttpTransfer* transfer) {
 void HttpClient::AbandonAll() {
   std::vector<Submitted> unsent;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     unsent.swap(inbox_);
   }
   for (HttpTransfer* const transfer : busy_) transfer->Abandon();

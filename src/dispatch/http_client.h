@@ -10,11 +10,9 @@
 // `in_flight_max`, exchanges are finished with a failure.
 
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <thread>
 #include <unordered_set>
 #include <vector>
@@ -25,6 +23,7 @@
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
 #include "dispatch/route_cache.h"
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -72,18 +71,17 @@ class HttpClient {
 
   void Run();
   void Start(Submitted submitted);
-  void Complete(HttpTransfer* transfer, CURLcode code);
   void Finish(HttpTransfer* transfer);
   void AbandonAll();
 
   const Options options_;
   CurlReactor reactor_;
 
-  mutable std::mutex mutex_;
-  std::condition_variable all_closed_;
-  std::vector<Submitted> inbox_;  // guarded by mutex_
-  bool is_accepting_ = true;      // guarded by mutex_
-  bool is_ending_ = false;        // guarded by mutex_
+  mutable env::Mutex mutex_;
+  env::CondVar all_closed_;
+  std::vector<Submitted> inbox_ ABSL_GUARDED_BY(mutex_);
+  bool is_accepting_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
 
   std::atomic<std::uint64_t> open_ = 0;
   std::atomic<std::uint64_t> submitted_ = 0;

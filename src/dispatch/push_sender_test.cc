@@ -16,7 +16,7 @@
 namespace sluice::dispatch {
 namespace {
 
-constexpr auto kPushPatience = std::chrono::seconds(60);
+constexpr auto kPushTimeout = std::chrono::seconds(60);
 
 class PushSenderTest : public testing::Test {
  protected:
@@ -49,7 +49,7 @@ class PushSenderTest : public testing::Test {
       changed.notify_one();
     });
     std::unique_lock lock(mutex);
-    EXPECT_TRUE(changed.wait_for(lock, kPushPatience, [&] { return outcome.has_value(); }));
+    EXPECT_TRUE(changed.wait_for(lock, kPushTimeout, [&] { return outcome.has_value(); }));
     last_ = outcome.value_or(core::PushOutcome{});
     return last_.is_acknowledged();
   }
@@ -103,7 +103,7 @@ TEST_F(PushSenderTest, MetadataAreSentAsHeadersIfValid) {
 }
 
 // With its own Content-Length, a message could end early and continue as another request.
-TEST_F(PushSenderTest, ThePublishersTraceGoesOnAtTheEndpoint) {
+TEST_F(PushSenderTest, ThePublishersTraceIsPropagated) {
   const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
   SetAttributes({{"googclient_traceparent", trace}});
   EXPECT_TRUE(Send());

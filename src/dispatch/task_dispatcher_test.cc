@@ -79,7 +79,7 @@ TEST_F(TaskDispatcherTest, ATimeoutIsReportedInTheHeadersOfTheRetry) {
   const core::AttemptOutcome outcome = Run();
   EXPECT_EQ(outcome.kind, Kind::kTimedOut);
   EXPECT_THAT(outcome.message, HasSubstr("deadline of 0.2 s"));
-  EXPECT_TRUE(target_->WaitForCancelled(1, kPatience));
+  EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
   Retry(outcome);
   EXPECT_EQ(Run().http_status, 200);
   const ReceivedRequest retry = target_->requests().at(1);
@@ -175,10 +175,10 @@ TEST_F(TaskDispatcherTest, SpacesAreEncodedAndTheFragmentIsRemoved) {
 TEST_F(TaskDispatcherTest, AStoppedDispatcherReportsNoOutcome) {
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   Start();
-  ASSERT_TRUE(target_->WaitForRequests(1, kPatience));
+  ASSERT_TRUE(target_->WaitForRequests(1, kTestTimeout));
   dispatcher().Stop(absl::Milliseconds(1));
   Start();
-  EXPECT_TRUE(outcomes_.empty());
+  EXPECT_TRUE(Wait(0).empty());
   const DispatchStats stats = dispatcher().stats();
   EXPECT_EQ(stats.attempts_started, 2u);
   EXPECT_EQ(stats.attempts_abandoned, 2u);
@@ -211,9 +211,9 @@ TEST_F(TaskDispatcherTest, AnOutcomeMayStartTheNextAttempt) {
       dispatcher_->Start(attempt, next);
       return;
     }
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     outcomes_.push_back(std::move(outcome));
-    changed_.notify_all();
+    changed_.NotifyAll();
   };
   dispatcher().Start(attempt, next);
   Wait(1);
@@ -229,7 +229,8 @@ TEST_F(TaskDispatcherTest, RetryAfterIsReportedAsSecondsAndAsADate) {
   target_->Script({{.status = 503, .headers = {{"Retry-After", "soon"}}}});
   EXPECT_EQ(Run().retry_after, absl::ZeroDuration());
   target_->Script({{.status = 503}});
-  EXPECT_EQ(Run().retry_after, absl::ZeroDuration()) << "nothing is kept from the answer before";
+  EXPECT_EQ(Run().retry_after, absl::ZeroDuration())
+      << "nothing is kept from the previous response";
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 
 #include "env/executor.h"
 #include "env/posix/file_system.h"
-#include "env/posix/thread_executor.h"
+#include "env/thread_pool.h"
 #include "env/virtual_clock.h"
 #include "log/log_testing.h"
 
@@ -193,7 +193,7 @@ TEST(Log, ASealIsWrittenOnceAndReported) {
   before = fs->operations();
   ASSERT_TRUE(opened.log->Seal().ok());
   EXPECT_EQ(fs->operations(), before) << "sealed already";
-  EXPECT_EQ(opened.log->stats().end, frame.position) << "a seal is no frame of the caller's";
+  EXPECT_EQ(opened.log->stats().end, frame.position) << "a seal is not a frame of the caller's";
   fs->Crash();
   opened = OpenLog(*fs, frame.position, SmallOptions());
   EXPECT_TRUE(opened.report.was_sealed);
@@ -327,7 +327,7 @@ TEST(LogPosix, RealFilesAndTheZeroingThreadKeepEveryFrame) {
   options.segment_bytes = 64u << 10;
   options.reserve_segments = 2;
   for (int life = 0; life < 3; ++life) {
-    env::ThreadExecutor executor;
+    env::ThreadPool executor({});
     options.executor = &executor;
     Opened opened = OpenLog(fs, kBeginning, options, root);
     ASSERT_TRUE(opened.status.ok()) << opened.status;

@@ -38,7 +38,7 @@ class DeadLetterProcessTest : public ::testing::Test {
   DeadLetterProcessTest() {
     service_.Add("/google.pubsub.v1.Publisher/Publish", [this](TestCall& call) {
       PublishRequest request;
-      if (!request.ParseFromString(call.request())) return call.BreakOff();
+      if (!request.ParseFromString(call.request())) return call.ResetStream();
       const std::lock_guard lock(mutex_);
       requests_.push_back(request);
       if (request.messages(0).data().starts_with("refuse")) {
@@ -89,7 +89,7 @@ TEST_F(DeadLetterProcessTest, AFlushedDeadLetterIsAMessageWithItsOrigin) {
   EXPECT_EQ(queue.Receive().kind, Kind::kClosed);
 }
 
-TEST_F(DeadLetterProcessTest, WithoutALimitInFlightEachIsPublishedBeforeItsAnswer) {
+TEST_F(DeadLetterProcessTest, WithoutALimitInFlightEachIsPublishedBeforeItsResponse) {
   BridgeProcess queue;
   queue.Open(kDeadLetterQueue, With({{"max-in-flight-messages", "0"}}));
   EXPECT_EQ(queue.Receive().kind, Kind::kOpened);
@@ -110,7 +110,7 @@ TEST_F(DeadLetterProcessTest, InvalidOptionsAndRequestsAreErrors) {
       {{{"max-in-flight-messages", "-2"}}, "max_in_flight_messages"},
       {{{"flush-timeout", "0"}}, "flush_timeout"},
       {{{"shutdown-timeout", "-1"}}, "shutdown_timeout"},
-      {{{"service-account-key-file", "k"}}, "exclude each other"},
+      {{{"service-account-key-file", "k"}}, "mutually exclusive"},
   };
   for (const auto& [options, error] : cases) {
     BridgeProcess queue;
@@ -120,8 +120,8 @@ TEST_F(DeadLetterProcessTest, InvalidOptionsAndRequestsAreErrors) {
   BridgeProcess nowhere;
   nowhere.Open(kDeadLetterQueue, {});
   EXPECT_THAT(nowhere.ReceiveError(), HasSubstr("topic must be set"));
-  for (const auto& [kind, error] :
-       {std::pair(Kind::kWrite, "no request 2"), std::pair(Kind::kDeadLetter, "no dead letter")}) {
+  for (const auto& [kind, error] : {std::pair(Kind::kWrite, "not support request 2"),
+                                    std::pair(Kind::kDeadLetter, "not a dead letter")}) {
     BridgeProcess queue;
     queue.Open(kDeadLetterQueue, With({}));
     EXPECT_EQ(queue.Receive().kind, Kind::kOpened);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The streaming pull of a subscriber. It is opened again when it ends, and replaced on request.
+// The streaming pull of a subscriber. It is reopened when it ends, and replaced on request.
 //
 // Threading: the thread of the pool's loop; so are the calls of its owner.
 // Ownership: pool, settings and owner outlive it. Must not be destroyed while `is_open`.
@@ -14,9 +14,8 @@
 #include <string>
 #include <string_view>
 
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
 #include "net/client/grpc_channel.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/gcp/subscriber_settings.h"
 #include "sluice/status.h"

@@ -20,7 +20,7 @@
 namespace sluice::gcp {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 
 constexpr const char* kCreateTaskPath = "/google.cloud.tasks.v2.CloudTasks/CreateTask";
 constexpr int kNotPermitted = 77;
@@ -31,35 +31,36 @@ std::string MakeFolder() {
   return path;
 }
 
-std::string TokenAnswer(const std::string& token) {
-  return HttpAnswer(200, fmt::format(R"({{"access_token": "{}", "expires_in": 3600}})", token));
+std::string TokenResponse(const std::string& token) {
+  return MakeHttpResponse(200,
+                          fmt::format(R"({{"access_token": "{}", "expires_in": 3600}})", token));
 }
 
 /// The metadata server, OAuth, the Security Token Service and the IAM Credentials API.
-std::string AnswerOf(const std::string& request) {
+std::string ResponseTo(const std::string& request) {
   const std::string path = request.substr(request.find(' ') + 1);
-  if (path.starts_with("/computeMetadata/")) return TokenAnswer("of-machine");
-  if (path.starts_with("/oauth")) return TokenAnswer("of-user");
-  if (path.starts_with("/identity")) return HttpAnswer(200, "subject");
+  if (path.starts_with("/computeMetadata/")) return TokenResponse("of-machine");
+  if (path.starts_with("/oauth")) return TokenResponse("of-user");
+  if (path.starts_with("/identity")) return MakeHttpResponse(200, "subject");
   if (path.starts_with("/sts")) {
-    return TokenAnswer("for-" + request.substr(request.rfind('=') + 1, 7));
+    return TokenResponse("for-" + request.substr(request.rfind('=') + 1, 7));
   }
   const std::string bearer = "\r\nAuthorization: Bearer ";
   const std::size_t source = request.find(bearer);
   if (!path.starts_with("/account:generateAccessToken") || source == std::string::npos) {
-    return HttpAnswer(404, "");
+    return MakeHttpResponse(404, "");
   }
   const std::size_t begin = source + bearer.size();
   const std::string token = request.substr(begin, request.find("\r\n", begin) - begin);
-  return HttpAnswer(200, fmt::format(R"({{"accessToken": "account-by-{}",)"
-                                     R"( "expireTime": "2999-01-01T00:00:00Z"}})",
-                                     token));
+  return MakeHttpResponse(200, fmt::format(R"({{"accessToken": "account-by-{}",)"
+                                           R"( "expireTime": "2999-01-01T00:00:00Z"}})",
+                                           token));
 }
 
 /// In the new process, where only system calls are allowed.
 [[noreturn]] void Execute(int program, const char* root, int output, char* const* arguments,
                           char* const* variables) {
-  // Whoever is not root may be it in a namespace of its own.
+  // An unprivileged user can be root in a user namespace.
   const bool is_in_root = *root == '\0' || ::chroot(root) == 0 ||
                           (::unshare(CLONE_NEWUSER) == 0 && ::chroot(root) == 0);
   if (!is_in_root || ::chdir("/") != 0) ::_exit(kNotPermitted);
@@ -77,7 +78,7 @@ class ClientProcessTest::Method final : public net::GrpcMethod {
   explicit Method(ClientProcessTest* test) : test_(test) {}
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
     const net::HeaderBlock& headers = call->request_headers();
-    const std::lock_guard lock(test_->mutex_);
+    const env::MutexLock lock(test_->mutex_);
     test_->calls_.push_back({std::string(headers.Find("authorization")),
                              std::string(headers.Find("x-goog-user-project"))});
     return new net::testing::TestCall(call, &work_);
@@ -90,7 +91,7 @@ class ClientProcessTest::Method final : public net::GrpcMethod {
   };
 };
 
-ClientProcessTest::ClientProcessTest() : tokens_(AnswerOf), folder_(MakeFolder()) {
+ClientProcessTest::ClientProcessTest() : tokens_(ResponseTo), folder_(MakeFolder()) {
   // Nothing of this machine is found, and no other metadata server is asked.
   variables_ = {{"HOME", folder_},
                 {"GCE_METADATA_HOST", fmt::format("127.0.0.1:{}", tokens_.port())},
@@ -114,7 +115,7 @@ std::string ClientProcessTest::Target(const std::string& host) const {
 }
 
 std::vector<ClientProcessTest::Call> ClientProcessTest::calls() const {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   return calls_;
 }
 

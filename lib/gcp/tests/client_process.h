@@ -10,13 +10,13 @@
 #include <gtest/gtest.h>
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "net/testing/http_endpoint.h"
 #include "net/testing/test_issuer.h"
 #include "net/testing/test_server.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::gcp {
 
@@ -47,7 +47,7 @@ class ClientProcessTest : public ::testing::Test {
   /// The same with this folder as its root. Skips the test where that is not permitted.
   Outcome RunIn(const std::string& root, const std::vector<std::string>& arguments);
 
-  /// A file in a folder that goes with the test. Returns its path.
+  /// A file in a folder that is removed after the test. Returns its path.
   std::string Save(const std::string& name, const std::string& content);
   [[nodiscard]] const std::string& folder() const { return folder_; }
 
@@ -59,8 +59,8 @@ class ClientProcessTest : public ::testing::Test {
   class Method;
 
   const std::string folder_;
-  mutable std::mutex mutex_;
-  std::vector<Call> calls_;
+  mutable env::Mutex mutex_;
+  std::vector<Call> calls_ ABSL_GUARDED_BY(mutex_);
   net::testing::TestServer service_;
 };
 

@@ -12,12 +12,12 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "net/testing/test_server.h"
+#include "sluice/env/mutex.h"
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/time.h"
 
@@ -29,7 +29,7 @@ class StrictService {
     int messages = 0;
     int silent_streams = 0;  ///< So many streams end in silence before one gets messages.
     Duration silence_max = absl::Seconds(60);
-    int held_tasks = 0;  ///< Calls of CreateTask are answered when there are so many.
+    int held_tasks = 0;  ///< Calls of CreateTask complete when this many are in flight.
   };
   struct Seen {
     int silent_ends = 0;   // streams that were ended for silence
@@ -70,8 +70,8 @@ class StrictService {
   int outstanding_ = 0;
   std::vector<net::testing::TestCall*> held_;
 
-  mutable std::mutex mutex_;
-  Seen seen_;
+  mutable env::Mutex mutex_;
+  Seen seen_ ABSL_GUARDED_BY(mutex_);
 
   net::testing::TestServer server_;
 };

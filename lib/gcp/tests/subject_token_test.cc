@@ -15,7 +15,7 @@
 namespace sluice::gcp::subject_token_test {
 namespace {
 
-using net::testing::HttpAnswer;
+using net::testing::MakeHttpResponse;
 using nlohmann::json;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
@@ -67,7 +67,7 @@ class SubjectTokenTest : public CredentialsFixture {
 
 TEST_F(SubjectTokenTest, AProgramPrintsIt) {
   variables_[kAllowed] = "1";
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   json account = Printing(
       R"({"version": 1, "success": true, "token_type": "urn:ietf:params:oauth:token-type:id_token",)"
       R"( "id_token": "$GOOGLE_EXTERNAL_ACCOUNT_AUDIENCE $GOOGLE_EXTERNAL_ACCOUNT_TOKEN_TYPE"})");
@@ -95,7 +95,7 @@ TEST_F(SubjectTokenTest, ProgramsRunOnlyWhereTheyAreAllowed) {
 TEST_F(SubjectTokenTest, ResponsesOfProgramsAreChecked) {
   variables_[kAllowed] = "1";
   EXPECT_THAT(Failure(Printing("secret")),
-              AllOf(HasSubstr("no JSON object"), Not(HasSubstr("secret"))));
+              AllOf(HasSubstr("not a JSON object"), Not(HasSubstr("secret"))));
   EXPECT_THAT(Failure(Printing(R"({"version": 2, "success": true})")), HasSubstr("field version"));
   EXPECT_THAT(Failure(Printing(
                   R"({"version": 1, "success": false, "code": "401", "message": "no \\u001b"})")),
@@ -109,7 +109,7 @@ TEST_F(SubjectTokenTest, ResponsesOfProgramsAreChecked) {
 
 TEST_F(SubjectTokenTest, AKeptResponseIsUsedUntilItExpires) {
   variables_[kAllowed] = "1";
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   json account = Printing("{}");
   account["credential_source"]["executable"]["output_file"] = "/run/response";
   Save("/run/response", kKeptResponse);
@@ -118,14 +118,16 @@ TEST_F(SubjectTokenTest, AKeptResponseIsUsedUntilItExpires) {
   clock_.Advance(absl::Seconds(61));
   EXPECT_THAT(Failure(account), HasSubstr("the response of /bin/sh"));
   Save("/run/response", "broken");
-  EXPECT_THAT(Failure(account), HasSubstr("the response in /run/response: it is no JSON object"));
+  EXPECT_THAT(Failure(account),
+              HasSubstr("the response in /run/response: it is not a JSON object"));
 }
 
 TEST_F(SubjectTokenTest, AnInstanceOfAwsSignsARequest) {
-  AnswerWith({HttpAnswer(200, "session"), HttpAnswer(200, "us-east-2b\n"),
-              HttpAnswer(200, "role x"),
-              HttpAnswer(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
-              Token("federated")});
+  RespondWith(
+      {MakeHttpResponse(200, "session"), MakeHttpResponse(200, "us-east-2b\n"),
+       MakeHttpResponse(200, "role x"),
+       MakeHttpResponse(200, R"({"AccessKeyId": "id", "SecretAccessKey": "key", "Token": "t"})"),
+       Token("federated")});
   EXPECT_EQ(*AuthorizationFromFile(OnAws()), "Bearer federated");
   const std::vector<std::string> requests = endpoint_.requests();
   ASSERT_EQ(requests.size(), 5U);
@@ -146,7 +148,7 @@ TEST_F(SubjectTokenTest, AnInstanceOfAwsSignsARequest) {
 }
 
 TEST_F(SubjectTokenTest, TheVariablesOfAwsComeBeforeItsMetadataServer) {
-  AnswerWith({Token("federated")});
+  RespondWith({Token("federated")});
   variables_ = {{"AWS_DEFAULT_REGION", "eu-west-1"},
                 {"AWS_ACCESS_KEY_ID", "of-variable"},
                 {"AWS_SECRET_ACCESS_KEY", "key"}};
@@ -155,14 +157,16 @@ TEST_F(SubjectTokenTest, TheVariablesOfAwsComeBeforeItsMetadataServer) {
   EXPECT_THAT(*DecodePercent(SubjectToken()), HasSubstr("Credential=of-variable/"));
 }
 
-TEST_F(SubjectTokenTest, AnswersOfTheMetadataServerOfAwsAreChecked) {
-  AnswerWith({HttpAnswer(403, "")});
-  EXPECT_THAT(Failure(OnAws()), HasSubstr("metadata server that answers with status 403"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "evil.example/x")});
-  EXPECT_THAT(Failure(OnAws()), HasSubstr("answers with no zone"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "")});
+TEST_F(SubjectTokenTest, ResponsesOfTheMetadataServerOfAwsAreChecked) {
+  RespondWith({MakeHttpResponse(403, "")});
+  EXPECT_THAT(Failure(OnAws()), HasSubstr("metadata server that responded with status 403"));
+  RespondWith({MakeHttpResponse(200, "s"), MakeHttpResponse(200, "evil.example/x")});
+  EXPECT_THAT(Failure(OnAws()), HasSubstr("returned no zone"));
+  RespondWith(
+      {MakeHttpResponse(200, "s"), MakeHttpResponse(200, "us-east-1a"), MakeHttpResponse(200, "")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("instance without a role"));
-  AnswerWith({HttpAnswer(200, "s"), HttpAnswer(200, "us-east-1a"), HttpAnswer(200, "{}")});
+  RespondWith({MakeHttpResponse(200, "s"), MakeHttpResponse(200, "us-east-1a"),
+               MakeHttpResponse(200, "{}")});
   EXPECT_THAT(Failure(OnAws()), HasSubstr("incomplete keys"));
 }
 
@@ -170,7 +174,7 @@ TEST_F(SubjectTokenTest, KeysOfAwsAreOnlyAskedForWhereAwsHasThem) {
   json account = OnAws();
   account["credential_source"]["url"] = "http://keys.example/";
   EXPECT_THAT(Refusal(account),
-              HasSubstr("the field url names keys.example, which is no metadata server of AWS"));
+              HasSubstr("the field url names keys.example, which is not an AWS metadata server"));
   account["credential_source"]["environment_id"] = "aws2";
   EXPECT_THAT(Refusal(account), HasSubstr("the environment_id aws2 is not supported, only aws1"));
 }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp::subscriber_state_test {
 namespace {
@@ -47,7 +47,7 @@ class SubscriberStateTest : public ::testing::Test {
     }
     return names;
   }
-  /// Lets time pass, and answers the calls that are due then. Returns them.
+  /// Lets time pass, and responds to the calls that are due then. Returns them.
   std::vector<std::string> Pass(Duration span = absl::ZeroDuration(), const Status& status = {}) {
     now = env::After(now, span);
     std::vector<std::string> texts;

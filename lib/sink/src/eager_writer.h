@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "host_with_defaults.h"
 #include "not_found_budget.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/task_id.h"
@@ -48,7 +49,7 @@ class EagerWriter final : public SinkWriter {
   [[nodiscard]] int parked() const { return static_cast<int>(parked_.size()); }
 
  private:
-  /// A create, from its record to its final result. Then it returns to `free_`.
+  /// A create, from its record to its final result. The entry then returns to `free_`.
   struct Entry {
     EagerWriter* writer = nullptr;  // null after the writer is destroyed
     TaskRequest request;
@@ -89,7 +90,7 @@ class EagerWriter final : public SinkWriter {
   Status AwaitCapacity();
   Status DispatchDue();
   Status Dispatch(const EntryRef& entry);
-  /// Creates leave together while the host has more records and the writer need not wait.
+  /// Creates are batched while the host has more records and the writer need not wait.
   void SetCorked(bool is_corked);
   void WaitForProgress();
   void OnDone(const EntryRef& entry);
@@ -102,7 +103,7 @@ class EagerWriter final : public SinkWriter {
                             const google::cloud::tasks::v2::Task* task, std::string message,
                             std::optional<Failure> cause);
   void Park(const EntryRef& entry, std::chrono::milliseconds delay);
-  void Fail(Status failure);
+  void Fail(const Status& failure) { async_error_.Update(failure); }
   [[nodiscard]] EntryRef TakeEntry();
   void Release(const EntryRef& entry);
   [[nodiscard]] QueueCounters& CountersOf(const QueueDestination& queue);
@@ -114,7 +115,7 @@ class EagerWriter final : public SinkWriter {
   WriterOptions options_;
   RetrySchedule transient_;
   NotFoundBudget not_found_;
-  HostServices host_;
+  HostWithDefaults host_;
   TaskIdHasher hasher_;
   std::string name_;  // of the current record; reused buffer
 

@@ -5,12 +5,11 @@
 #include <atomic>
 #include <thread>
 
-#include "env/posix/clock.h"
-#include "env/posix/pause.h"
-#include "outcome.h"
+#include "env/sleep.h"
+#include "key_backoff.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/sharded_store.h"
 #include "testing/dispatcher_test_base.h"
-#include "wait.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -55,7 +54,7 @@ TEST_F(DispatcherTest, FirstRunWaitsForTheFirstPage) {
   MustEnqueue("urgent", {.priority = 5});
   constexpr int kListingsOfAPass = 3;
   for (int i = 0; i < kListingsOfAPass; ++i) store_.Pass(StoreCall::kList);
-  store_.Before(StoreCall::kList, [] { env::Pause(absl::Milliseconds(50)); });  // a slow store
+  store_.Before(StoreCall::kList, [] { env::SleepFor(absl::Milliseconds(50)); });  // a slow store
   MakeDispatcher({.concurrency = 1, .runs_max = 1})->Run({});
   EXPECT_THAT(runs_, ElementsAre(Field(&workqueue::Run::key, "urgent")));
 }
@@ -126,7 +125,7 @@ TEST_F(DispatcherTest, NewDispatcherBeginsWithTheBestKeysOfTheLast) {
   EXPECT_EQ(runs_.back().key, "key-000000");
 }
 
-TEST_F(DispatcherTest, LostClaimGoesOnToTheNextKey) {
+TEST_F(DispatcherTest, LostClaimContinuesWithTheNextKey) {
   for (const char* key : {"a", "b", "c"}) MustEnqueue(key);
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
@@ -143,7 +142,7 @@ TEST_F(DispatcherTest, KeyQueuedWhileItRunsRunsAfterThatRun) {
   MustEnqueue("a");
   const auto dispatcher = MakeDispatcher();
   bool is_first = true;
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     if (std::exchange(is_first, false)) {
       EXPECT_TRUE(queue_->Enqueue("a").ok());
       EXPECT_TRUE(dispatcher->ReadPage().ok());
@@ -200,10 +199,10 @@ TEST_F(DispatcherTest, FailedKeyWaitsLongerEachTimeUntilItIsADeadLetter) {
 TEST_F(DispatcherTest, BackoffDoublesUpToItsLimit) {
   const std::vector<int> seconds = {30, 30, 60, 120, 240, 480, 600, 600};
   for (std::size_t attempts = 0; attempts < seconds.size(); ++attempts) {
-    EXPECT_EQ(FailureBackoff({}, static_cast<std::int64_t>(attempts)),
+    EXPECT_EQ(FailureBackoff({}).Delay(static_cast<std::int64_t>(attempts)),
               absl::Seconds(seconds[attempts]));
   }
-  EXPECT_EQ(FailureBackoff({}, 1'000'000), absl::Minutes(10));
+  EXPECT_EQ(FailureBackoff({}).Delay(1'000'000), absl::Minutes(10));
 }
 
 TEST_F(DispatcherTest, DroppedAndDeadLetteredKeysDoNotRunAgain) {
@@ -217,7 +216,7 @@ TEST_F(DispatcherTest, DroppedAndDeadLetteredKeysDoNotRunAgain) {
   EXPECT_EQ(failures_.back().error, "look at it");
 }
 
-TEST_F(DispatcherTest, KeyForLaterIsNoFailure) {
+TEST_F(DispatcherTest, KeyForLaterIsNotAFailure) {
   MustEnqueue("a", {.priority = 3});
   RunOnce(Outcome::Later(absl::Hours(3)));
   EXPECT_THAT(Delay("a"), AllOf(Ge(absl::Hours(3) - absl::Seconds(1)), Le(absl::Hours(3))));
@@ -250,7 +249,7 @@ TEST_F(DispatcherTest, InterruptedRunCostsNoAttempt) {
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
   std::stop_source stop;
-  answer_ = [&](const workqueue::Run& run) {
+  handler_ = [&](const workqueue::Run& run) {
     EXPECT_FALSE(run.stop.stop_requested());
     stop.request_stop();
     EXPECT_TRUE(run.stop.stop_requested());
@@ -268,7 +267,7 @@ TEST_F(DispatcherTest, FailureThatTheShutdownDidNotCauseCounts) {
   const auto dispatcher = MakeDispatcher();
   ASSERT_TRUE(dispatcher->ReadPage().ok());
   std::stop_source stop;
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     stop.request_stop();
     Outcome outcome = Outcome::Failed("timed out");
     outcome.is_unrelated_to_stop = true;
@@ -290,7 +289,7 @@ TEST_F(DispatcherTest, KeyWhoseClaimTookItsLeaseDoesNotRun) {
 
 TEST_F(DispatcherTest, ExpiredLeaseIsReportedBeforeTheStoreIsCalledAgain) {
   MustEnqueue("a");
-  answer_ = [&](const workqueue::Run& run) {
+  handler_ = [&](const workqueue::Run& run) {
     store_.Fail(StoreCall::kPatch, Unavailable("503"));
     clock_.Advance(kLease - absl::Seconds(10));
     queue_->RefreshLeases();
@@ -305,7 +304,7 @@ TEST_F(DispatcherTest, ExpiredLeaseIsReportedBeforeTheStoreIsCalledAgain) {
 
 TEST_F(DispatcherTest, TakenKeyIsReportedEvenIfItsRunSucceeds) {
   MustEnqueue("a");
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     EXPECT_TRUE(queue_->Requeue(Held("a")).ok());
     clock_.Advance(kLease / 2);
     queue_->RefreshLeases();
@@ -320,21 +319,21 @@ TEST_F(DispatcherTest, SilentStoreIsReportedWhileTheCallHangs) {
   std::stop_source reported;
   store_.Before(StoreCall::kList, [&] {
     clock_.Advance(absl::Seconds(10));
-    WaitOrStop(reported.get_token(), absl::Seconds(20));
+    env::SleepFor(absl::Seconds(20), reported.get_token());
     EXPECT_FALSE(reported.request_stop());
   });
   const auto on_error = [&](const Status& error) {
     EXPECT_THAT(std::string(Message(error)), testing::HasSubstr("has not responded"));
     reported.request_stop();
   };
-  Dispatcher(queue_.get(), answer_, {.pass_interval = absl::Milliseconds(1), .on_error = on_error})
+  Dispatcher(queue_.get(), handler_, {.pass_interval = absl::Milliseconds(1), .on_error = on_error})
       .Run(reported.get_token());
 }
 
-TEST_F(DispatcherTest, SettlementIsRepeatedWhileTheStoreIsDown) {
+TEST_F(DispatcherTest, SettlementIsRetriedWhileTheStoreIsDown) {
   MustEnqueue("a");
   const auto dispatcher = MakeDispatcher();
-  answer_ = [&](const workqueue::Run&) {
+  handler_ = [&](const workqueue::Run&) {
     for (int i = 0; i < 3; ++i) store_.Fail(StoreCall::kDelete, Unavailable("503"));
     return Outcome::Done();
   };
@@ -383,7 +382,7 @@ TEST_F(DispatcherTest, DelayedBacklogIsNotReadAgainAndAgain) {
   store_.ResetCounts();
   std::jthread running([&] { dispatcher->Run(stop.get_token()); });
   while (passes < 3) {  // each pass lists in-progress/ once
-    env::Pause(absl::Milliseconds(1));
+    env::SleepFor(absl::Milliseconds(1));
     passes = static_cast<int>(std::ranges::count(store_.listed(), "in-progress/"));
     clock_.Advance(absl::Milliseconds(10));
   }
@@ -415,17 +414,13 @@ TEST(DispatcherRun, IdleDispatcherSendsLessThanOneRequestPerIntervalAndStillFind
     ShardedStore store(std::move(shards));
     SeededRandom random;
     Metrics metrics({});
-    const auto queue = *WorkQueue::Make({.store = &store,
-                                         .clock = &clock,
-                                         .random = &random,
-                                         .metrics = &metrics,
-                                         .pause = env::Pause},
-                                        {});
+    const auto queue = *WorkQueue::Make(
+        {.store = &store, .clock = &clock, .random = &random, .metrics = &metrics}, {});
     Dispatcher dispatcher(queue.get(), [](const workqueue::Run&) { return Outcome::Done(); },
                           {.runs_max = 2, .pass_interval = kInterval});
     const Duration begin = clock.Read().passed;
     std::jthread running([&] { dispatcher.Run({}); });
-    while (requests() < 60 + kRequestsOfTheStart * shard_count) env::Pause(kInterval);
+    while (requests() < 60 + kRequestsOfTheStart * shard_count) env::SleepFor(kInterval);
     EXPECT_GE(clock.Read().passed - begin, 60 * kInterval);
     EXPECT_TRUE(bucket.Create("queued/new", {}).ok());
     EXPECT_TRUE(bucket.Create("in-progress/orphan", {}).ok());
@@ -441,12 +436,8 @@ TEST(DispatcherRun, RunsAllKeysWithLimitedConcurrency) {
   MemoryStore store(&clock);
   SeededRandom random;
   Metrics metrics({});
-  const auto queue = *WorkQueue::Make({.store = &store,
-                                       .clock = &clock,
-                                       .random = &random,
-                                       .metrics = &metrics,
-                                       .pause = env::Pause},
-                                      {});
+  const auto queue = *WorkQueue::Make(
+      {.store = &store, .clock = &clock, .random = &random, .metrics = &metrics}, {});
   for (int i = 0; i < kKeys; ++i) ASSERT_TRUE(queue->Enqueue(std::to_string(i)).ok());
   std::atomic<std::size_t> running = 0;
   std::atomic<std::size_t> running_max = 0;

@@ -2,10 +2,10 @@
 #include "folder_database.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "env/posix/file_system.h"
-#include "env/posix/pause.h"
+#include "env/sleep.h"
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
 
 namespace sluice::workqueue {
@@ -49,8 +49,8 @@ constexpr std::int64_t kShrinkUsedBytesMax = 16 << 20;
 /// closing any descriptor of it drops all POSIX locks that this process holds through SQLite. For
 /// the same reason no thread may pass while another has the new file open.
 Status CreatePrivateFile(const std::string& path) {
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  static env::Mutex mutex;
+  const env::MutexLock lock(mutex);
   Status created = env::PosixFileSystem().Open(path, env::OpenMode::kCreateNew).status();
   if (absl::IsResourceExhausted(created)) return StoreFull(path);
   return absl::IsAlreadyExists(created) ? absl::OkStatus() : created;
@@ -95,7 +95,7 @@ FolderDatabase::~FolderDatabase() {
   freelist_count_ = {};
   writer_.reset();
   checkpointer_.reset();
-  IgnoreError(reserve_.Hold(kReserveBytes), "the next process tries again");
+  IgnoreError(reserve_.Hold(kReserveBytes), "the next process retries");
 }
 
 Status FolderDatabase::Connect() {
@@ -126,7 +126,7 @@ Status FolderDatabase::CreateOrCheckSchema() {
   }
   SLUICE_ASSIGN_OR_RETURN(const auto application, writer_->Query("PRAGMA application_id"));
   if (application != kApplicationId) {
-    return InvalidArgument("{} is not the file of a work queue", path_);
+    return InvalidArgument("{} is not a work queue database", path_);
   }
   SLUICE_ASSIGN_OR_RETURN(const auto format, writer_->Query("PRAGMA user_version"));
   if (format != kFormat) {
@@ -175,7 +175,7 @@ Status FolderDatabase::Transact(CommitQueue::Sync sync, const std::function<Stat
     if (freed == Freed::kNothing) return status;
   }
   if (log_frames_ >= kCheckpointFrames) {
-    IgnoreError(Checkpoint().status(), "the log keeps the changes; the next commit tries again");
+    IgnoreError(Checkpoint().status(), "the log keeps the changes; the next commit retries");
   }
   ShrinkIfSparse();
   return absl::OkStatus();
@@ -236,7 +236,7 @@ FolderDatabase::Freed FolderDatabase::FreeSpace(int retry) {
   const bool may_release = use_ != Use::kAdd;
   // Refusals must be cheap, or they hold up the commits that would free space.
   if (IsLogTruncated()) return may_release && reserve_.Release() ? Freed::kAll : Freed::kNothing;
-  if (retry >= kNewObjectRetries) env::Pause(kReaderWait * retry);
+  if (retry >= kNewObjectRetries) env::SleepFor(kReaderWait * retry);
   const bool is_log_empty = Checkpoint().value_or(false);
   if (retry == 0 || !is_log_empty) return Freed::kSome;
   if (may_release) reserve_.Release();
@@ -256,11 +256,11 @@ void FolderDatabase::ShrinkIfSparse() {
     used_at_failed_shrink_ = used;
     return;
   }
-  for (int tries = 0; tries < kOtherRetries; ++tries) {
+  for (int retries = 0; retries < kOtherRetries; ++retries) {
     const StatusOr<bool> is_complete = Checkpoint();  // shortens the file
     if (!is_complete.ok()) return;
     if (*is_complete) return TruncateLog();
-    env::Pause(kReaderWait);
+    env::SleepFor(kReaderWait);
   }
 }
 

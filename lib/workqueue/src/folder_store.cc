@@ -2,15 +2,17 @@
 #include "sluice/workqueue/folder_store.h"
 
 #include <algorithm>
-#include <mutex>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
 #include "commit_queue.h"
+#include "context.h"
 #include "env/posix/file_system.h"
 #include "folder_database.h"
 #include "object_rules.h"
+#include "sluice/env/mutex.h"
 #include "sqlite.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -33,9 +35,9 @@ StatusOr<Object> ObjectInRow(const SqliteStatement& row) {
                 .version = {.generation = row.Number(1), .metageneration = row.Number(2)},
                 .created = FromMicros(row.Number(3))};
   const Json json = Json::parse(row.Text(4), nullptr, false);
-  if (!json.is_object()) return DataLoss("{}: the metadata is no JSON object", object.name);
+  if (!json.is_object()) return DataLoss("{}: the metadata is not a JSON object", object.name);
   for (const auto& [name, value] : json.items()) {
-    if (!value.is_string()) return DataLoss("{}: metadata {} is no string", object.name, name);
+    if (!value.is_string()) return DataLoss("{}: metadata {} is not a string", object.name, name);
     object.metadata[name] = value.get<std::string>();
   }
   return object;
@@ -58,6 +60,7 @@ class FolderStore::Reader {
 
   Status Prepare() {
     const std::string columns(kColumns);
+    const env::MutexLock lock(mutex_);
     SLUICE_ASSIGN_OR_RETURN(find_, connection_.Prepare(columns + "= ?"));
     SLUICE_ASSIGN_OR_RETURN(list_from_, connection_.Prepare(columns + ">= ? ORDER BY name"));
     SLUICE_ASSIGN_OR_RETURN(list_after_, connection_.Prepare(columns + "> ? ORDER BY name"));
@@ -65,12 +68,12 @@ class FolderStore::Reader {
   }
 
   StatusOr<Object> Get(const std::string& name) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     return FindObject(find_, name);
   }
 
   StatusOr<ListPage> List(const ListRequest& request) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const bool is_first = request.after < request.prefix;
     SqliteStatement& rows = is_first ? list_from_ : list_after_;
     rows.Start(std::string_view(is_first ? request.prefix : request.after));
@@ -99,18 +102,18 @@ class FolderStore::Reader {
     }
   }
 
-  std::mutex mutex_;  // guards all below
-  SqliteConnection connection_;
-  SqliteStatement find_;
-  SqliteStatement list_from_;
-  SqliteStatement list_after_;
+  env::Mutex mutex_;
+  SqliteConnection connection_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement find_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement list_from_ ABSL_GUARDED_BY(mutex_);
+  SqliteStatement list_after_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// Changes objects. The public functions wait for the commit.
 class FolderStore::Writer {
  public:
   Writer(std::unique_ptr<FolderDatabase> database, const env::Clock* clock)
-      : clock_(*clock),
+      : clock_(ClockOrSystem(clock)),
         database_(std::move(database)),
         commits_([this](Sync sync, const auto& body) { return Transact(sync, body); }) {}
 
@@ -134,14 +137,14 @@ class FolderStore::Writer {
     decltype(change()) result = Aborted("not run");
     Status status = commits_.Run(sync, [&]() -> Status {
       result = change();
-      return IsOfDatabase(StatusOf(result)) ? StatusOf(result) : absl::OkStatus();
+      return IsDatabaseError(StatusIn(result)) ? StatusIn(result) : absl::OkStatus();
     });
     if (!status.ok()) return status;
     return result;
   }
 
-  /// Whether the error is not one of the conditions of an operation.
-  static bool IsOfDatabase(const Status& status) {
+  /// Whether the error comes from the database, and not from a condition of the operation.
+  static bool IsDatabaseError(const Status& status) {
     return !status.ok() && !absl::IsNotFound(status) && !absl::IsAlreadyExists(status) &&
            !absl::IsFailedPrecondition(status) && !absl::IsInvalidArgument(status);
   }
@@ -179,12 +182,6 @@ class FolderStore::Writer {
   Status Remove(const std::string& name) { return remove_.Start(std::string_view(name)).Finish(); }
 
  private:
-  static const Status& StatusOf(const Status& status) { return status; }
-  template <typename T>
-  static const Status& StatusOf(const StatusOr<T>& result) {
-    return result.status();
-  }
-
   Status Transact(Sync sync, const std::function<Status()>& body) {
     return database_->Transact(sync, [&]() -> Status {
       SLUICE_ASSIGN_OR_RETURN(const bool has_counter, read_counter_.Start().Next());
@@ -229,7 +226,7 @@ StatusOr<std::unique_ptr<FolderStore>> FolderStore::Open(const std::string& dir,
 
 FolderStore::FolderStore(std::unique_ptr<Reader> reader, std::unique_ptr<Writer> writer,
                          const env::Clock* clock)
-    : clock_(*clock), writer_(std::move(writer)), reader_(std::move(reader)) {}
+    : clock_(ClockOrSystem(clock)), writer_(std::move(writer)), reader_(std::move(reader)) {}
 FolderStore::~FolderStore() = default;
 
 StatusOr<ListPage> FolderStore::List(const ListRequest& request) { return reader_->List(request); }
@@ -247,7 +244,7 @@ std::vector<StatusOr<Object>> FolderStore::CreateAll(std::span<const NewObject> 
     results.clear();
     for (const NewObject& object : objects) {
       results.push_back(writer_->Create(object.name, object.metadata));
-      if (Writer::IsOfDatabase(results.back().status())) return results.back().status();
+      if (Writer::IsDatabaseError(results.back().status())) return results.back().status();
     }
     return absl::OkStatus();
   });

@@ -92,13 +92,14 @@ Status HintReader::SaveBest() {
 
 HintWriter::HintWriter(Context* context)
     : context_(*context),
-      slot_(fmt::format("producer-{:02}", static_cast<int>(context->Random() * kProducerSlots))) {}
+      slot_(fmt::format("producer-{:02}",
+                        static_cast<int>(context->random.Unit() * kProducerSlots))) {}
 
 void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> results) {
   constexpr std::size_t kNamesMax = 1000;
   bool is_due = false;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     for (std::size_t i = 0; i < keys.size(); ++i) {
       const auto& [key, options] = keys[i];
       // Others are last in the queue anyway, or must wait.
@@ -115,7 +116,7 @@ void HintWriter::Add(std::span<const NewKey> keys, std::span<const Status> resul
 void HintWriter::Flush() {
   std::vector<std::string> names;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (names_.empty()) return;
     names.swap(names_);
     next_ = context_.Elapsed() + kInterval;

@@ -7,7 +7,7 @@
 #include <latch>
 #include <thread>
 
-#include "env/posix/pause.h"
+#include "env/sleep.h"
 #include "testing/queue_test_base.h"
 
 namespace sluice::workqueue {
@@ -90,7 +90,7 @@ TEST_F(LeaseKeeperTest, SettingTheClockBackDoesNotDelayRefreshes) {
   EXPECT_EQ(store_.count(StoreCall::kPatch), 1);
 }
 
-TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshUnderWay) {
+TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshInFlight) {
   Claim claim = MustStart("a");
   std::mutex mutex;
   std::condition_variable changed;
@@ -117,13 +117,13 @@ TEST_F(LeaseKeeperTest, SettlementWaitsForTheRefreshUnderWay) {
   EXPECT_TRUE(Names().empty());
 }
 
-TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
+TEST_F(LeaseKeeperTest, RunIsStoppedWhileTheStoreDoesNotRespond) {
   Context context{.store = store_,
                   .clock = clock_,
                   .options = {.lease = kLease},
                   .metrics = metrics_,
-                  .pause = {},
-                  .random = random_};
+                  .wait = {},
+                  .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 0);
   const Object created = *bucket_.Create("in-progress/b", {});
   const auto lease = keeper.Keep(created, clock_.Read().passed);
@@ -136,7 +136,7 @@ TEST_F(LeaseKeeperTest, RunHearsOfTheEndWhileTheStoreDoesNotAnswer) {
     EXPECT_TRUE(lease->lost.stop_requested());
   });
   keeper.RefreshDue();
-  EXPECT_EQ(keeper.RefreshDue(), absl::InfiniteDuration());  // a late answer does not undo it
+  EXPECT_EQ(keeper.RefreshDue(), absl::InfiniteDuration());  // a late response does not undo it
   keeper.Release(lease);
 }
 
@@ -160,7 +160,7 @@ TEST_F(LeaseKeeperTest, AllRunsCanEndBeforeTheirLeasesWhileEveryRefreshHangs) {
                    clock_.Now());  // a second to stop, and slack
     const auto is_told = [](const Claim& claim) { return claim.ownership().stop_requested(); };
     for (int waits = 0; waits < 10'000 && !std::ranges::all_of(claims, is_told); ++waits) {
-      env::Pause(absl::Milliseconds(1));
+      env::SleepFor(absl::Milliseconds(1));
     }
     EXPECT_TRUE(std::ranges::all_of(claims, is_told)) << seconds;
     EXPECT_TRUE(absl::IsDeadlineExceeded(claims.back().LeaseStatus()));
@@ -190,8 +190,8 @@ TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
                   .clock = frozen,
                   .options = {.lease = kShortLease},
                   .metrics = metrics_,
-                  .pause = {},
-                  .random = random_};
+                  .wait = {},
+                  .random = LockedRandom(&random_)};
   LeaseKeeper keeper(&context, 2);
   const Object created = *bucket_.Create("in-progress/b", {});
   std::mutex mutex;

@@ -5,12 +5,11 @@
 #include <array>
 #include <span>
 
+#include "base/metrics_text.h"
 #include "sluice/status.h"
 
 namespace sluice::workqueue {
 namespace {
-
-enum class Type : std::uint8_t { kCounter, kGauge, kHistogram };
 
 // Upper bounds in seconds.
 constexpr std::array kWaits = {.25,   .5,    1.,     2.5,    5.,     10.,   20.,
@@ -34,46 +33,45 @@ constexpr std::array kListings = {.1, .25, .5, 1., 2.5, 5., 10., 20., 30., 45., 
 constexpr std::array kDepths = {.01, .025, .05, .1, .25, .5, 1., 2.5, 5., 10.};
 constexpr std::array kAttemptCounts = {1., 2., 4., 8., 16., 32., 64., 128., 256., 512., 1024.};
 
+using enum MetricType;
+
 struct Family {
   std::string_view name;
-  Type type;
+  MetricType type;
   std::string_view help;
   std::span<const double> bounds = {};
 };
 
 constexpr std::array kFamilies = {
-    Family{"workqueue_added_keys", Type::kCounter, "Requests to enqueue a key."},
-    Family{"workqueue_attempts_at_completion", Type::kHistogram, "Runs of completed keys.",
+    Family{"workqueue_added_keys", kCounter, "Requests to enqueue a key."},
+    Family{"workqueue_attempts_at_completion", kHistogram, "Attempts that completed keys needed.",
            kAttemptCounts},
-    Family{"workqueue_dead_lettered_keys", Type::kGauge, "Dead letters at the last listing."},
-    Family{"workqueue_deduped_keys", Type::kCounter, "Requests for keys that were queued already."},
-    Family{"workqueue_enumerate_latency_seconds", Type::kHistogram, "Duration of listings.",
-           kListings},
-    Family{"workqueue_expired_leases_total", Type::kCounter, "Keys taken from owners that ended."},
-    Family{"workqueue_in_progress_keys", Type::kGauge, "Keys in progress at the last listing."},
-    Family{"workqueue_in_progress_keys_by_owner", Type::kGauge, "The same for each owner."},
-    Family{"workqueue_lease_age_seconds", Type::kHistogram, "Age of live keys in progress.",
-           kLeaseAges},
-    Family{"workqueue_lost_start_races_total", Type::kCounter,
-           "Keys that another process took first."},
-    Family{"workqueue_max_attempts", Type::kGauge, "Most runs of a key that is not finished."},
-    Family{"workqueue_notbefore_keys", Type::kGauge, "Delayed keys at the last listing."},
-    Family{"workqueue_process_latency_seconds", Type::kHistogram, "From start to completion.",
-           kWaits},
-    Family{"workqueue_queued_depth_errors_total", Type::kCounter, "Depth readings that failed."},
-    Family{"workqueue_queued_depth_latency_seconds", Type::kHistogram,
-           "Duration of depth readings.", kDepths},
-    Family{"workqueue_queued_keys", Type::kGauge, "Keys that could run at the last listing."},
-    Family{"workqueue_queued_keys_by_tenant", Type::kGauge, "The same for the largest tenants."},
-    Family{"workqueue_task_max_attempts", Type::kGauge, "Runs of each key above the threshold."},
-    Family{"workqueue_time_to_completion_seconds", Type::kHistogram, "From start to the outcome.",
-           kCompletions},
-    Family{"workqueue_time_until_eligible_seconds", Type::kHistogram,
-           "Time until queued keys may run; negative since they may.", kUntilEligible},
-    Family{"workqueue_wait_latency_from_scheduled_seconds", Type::kHistogram,
-           "From the earliest start to the start.", kScheduledWaits},
-    Family{"workqueue_wait_latency_seconds", Type::kHistogram, "From queueing to the start.",
-           kWaits},
+    Family{"workqueue_dead_lettered_keys", kGauge, "Dead letters at the last listing."},
+    Family{"workqueue_deduped_keys", kCounter, "Requests for keys that were already queued."},
+    Family{"workqueue_enumerate_latency_seconds", kHistogram, "Duration of listings.", kListings},
+    Family{"workqueue_expired_leases_total", kCounter, "Keys recovered after their lease expired."},
+    Family{"workqueue_in_progress_keys", kGauge, "Keys in progress at the last listing."},
+    Family{"workqueue_in_progress_keys_by_owner", kGauge, "Keys in progress, by owner."},
+    Family{"workqueue_lease_age_seconds", kHistogram, "Age of unexpired leases.", kLeaseAges},
+    Family{"workqueue_lost_start_races_total", kCounter, "Claims lost to another process."},
+    Family{"workqueue_max_attempts", kGauge, "Most attempts of any queued key."},
+    Family{"workqueue_notbefore_keys", kGauge, "Delayed keys at the last listing."},
+    Family{"workqueue_process_latency_seconds", kHistogram, "Duration of successful runs.", kWaits},
+    Family{"workqueue_queued_depth_errors_total", kCounter, "Failed queue depth queries."},
+    Family{"workqueue_queued_depth_latency_seconds", kHistogram, "Duration of queue depth queries.",
+           kDepths},
+    Family{"workqueue_queued_keys", kGauge, "Keys that were due at the last listing."},
+    Family{"workqueue_queued_keys_by_tenant", kGauge,
+           "Keys that were due, for the largest tenants."},
+    Family{"workqueue_task_max_attempts", kGauge, "Attempts of each key above the threshold."},
+    Family{"workqueue_time_to_completion_seconds", kHistogram,
+           "Time from the start of a run to success or dead letter.", kCompletions},
+    Family{"workqueue_time_until_eligible_seconds", kHistogram,
+           "Time until queued keys are due; negative if overdue.", kUntilEligible},
+    Family{"workqueue_wait_latency_from_scheduled_seconds", kHistogram,
+           "Time from when a key was due to the start of its run.", kScheduledWaits},
+    Family{"workqueue_wait_latency_seconds", kHistogram,
+           "Time from enqueueing a key to the start of its run.", kWaits},
 };
 
 const Family& FamilyOf(std::string_view name) {
@@ -82,55 +80,27 @@ const Family& FamilyOf(std::string_view name) {
   return *found;
 }
 
-void AppendLabel(std::string_view name, std::string_view value, std::string* out) {
-  if (!out->empty()) *out += ',';
-  *out += name;
-  *out += "=\"";
-  for (const char c : value) {
-    if (c == '\\' || c == '"') *out += '\\';
-    if (c == '\n') {
-      *out += "\\n";
-    } else {
-      *out += c;
-    }
-  }
-  *out += '"';
-}
-
-void AppendSample(std::string_view name, std::string_view suffix, const std::string& labels,
-                  double value, std::string* out) {
-  *out += fmt::format("{}{}{{{}}} {}\n", name, suffix, labels, value);
-}
-
 }  // namespace
 
-Metrics::Metrics(const Labels& common) {
-  for (const auto& [name, value] : common) AppendLabel(name, value, &common_);
-}
-
-std::string Metrics::LabelText(const Labels& labels) const {
-  std::string text = common_;
-  for (const auto& [name, value] : labels) AppendLabel(name, value, &text);
-  return text;
-}
+Metrics::Metrics(const Labels& common) : common_(common.begin(), common.end()) {}
 
 Metrics::Series& Metrics::Find(std::string_view name, const Labels& labels) {
-  return families_[FamilyOf(name).name][LabelText(labels)];
+  return families_[FamilyOf(name).name][OwnedLabels(labels.begin(), labels.end())];
 }
 
 void Metrics::Add(std::string_view counter, const Labels& labels) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Find(counter, labels).value += 1;
 }
 
 void Metrics::Set(std::string_view gauge, double value, const Labels& labels) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Find(gauge, labels).value = value;
 }
 
 void Metrics::Observe(std::string_view histogram, double value, const Labels& labels) {
   const std::span<const double> bounds = FamilyOf(histogram).bounds;
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   Series& series = Find(histogram, labels);
   series.buckets.resize(bounds.size() + 1);
   const auto bucket = std::ranges::lower_bound(bounds, value) - bounds.begin();
@@ -140,54 +110,45 @@ void Metrics::Observe(std::string_view histogram, double value, const Labels& la
 }
 
 void Metrics::Clear(std::string_view gauge) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   families_.erase(FamilyOf(gauge).name);
 }
 
 void Metrics::Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
                       const std::map<std::string, double>& values) {
-  std::string begin = LabelText({{label, std::string(prefix)}});
-  begin.pop_back();  // the closing quote
-  const std::lock_guard lock(mutex_);
-  std::erase_if(families_[FamilyOf(gauge).name],
-                [&begin](const auto& series) { return series.first.starts_with(begin); });
+  const env::MutexLock lock(mutex_);
+  std::erase_if(families_[FamilyOf(gauge).name], [label, prefix](const auto& series) {
+    const OwnedLabels& labels = series.first;
+    return !labels.empty() && labels[0].first == label && labels[0].second.starts_with(prefix);
+  });
   for (const auto& [name, value] : values) Find(gauge, {{label, name}}).value = value;
 }
 
 double Metrics::Value(std::string_view name, const Labels& labels) const {
   const Family& family = FamilyOf(name);
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   const auto found = families_.find(name);
   if (found == families_.end()) return 0;
-  const auto series = found->second.find(LabelText(labels));
+  const auto series = found->second.find(OwnedLabels(labels.begin(), labels.end()));
   if (series == found->second.end()) return 0;
-  return family.type == Type::kHistogram ? static_cast<double>(series->second.count)
-                                         : series->second.value;
+  return family.type == kHistogram ? static_cast<double>(series->second.count)
+                                   : series->second.value;
 }
 
 std::string Metrics::Text() const {
-  constexpr std::array<std::string_view, 3> kTypes = {"counter", "gauge", "histogram"};
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   std::string text;
   for (const auto& [name, all] : families_) {
     const Family& family = FamilyOf(name);
-    text += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, family.help, name,
-                        kTypes.at(static_cast<std::size_t>(family.type)));
-    for (const auto& [labels, series] : all) {
-      if (family.type != Type::kHistogram) {
-        AppendSample(name, "", labels, series.value, &text);
-        continue;
+    AppendMetricHeader(&text, name, family.type, family.help);
+    for (const auto& [own_labels, series] : all) {
+      MetricLabels labels(common_.begin(), common_.end());
+      labels.insert(labels.end(), own_labels.begin(), own_labels.end());
+      if (family.type == kHistogram) {
+        AppendMetricHistogram(&text, name, labels, family.bounds, series.buckets, series.value);
+      } else {
+        AppendMetricSample(&text, name, labels, series.value);
       }
-      std::uint64_t below = 0;
-      for (std::size_t i = 0; i < series.buckets.size(); ++i) {
-        below += series.buckets[i];
-        std::string with_bound = labels;
-        AppendLabel("le", i < family.bounds.size() ? fmt::format("{}", family.bounds[i]) : "+Inf",
-                    &with_bound);
-        AppendSample(name, "_bucket", with_bound, static_cast<double>(below), &text);
-      }
-      AppendSample(name, "_sum", labels, series.value, &text);
-      AppendSample(name, "_count", labels, static_cast<double>(series.count), &text);
     }
   }
   return text;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Settles a run as its handler answered. Calls that the store did not answer are repeated for a few
-// seconds; then the key stays in progress, and runs again when its lease has ended.
+// Settles a run according to its outcome. Transient errors of the store are retried for a few
+// seconds; then the key stays in progress, and runs again when its lease has expired.
 //
 // Threading: any thread; blocks.
 
@@ -35,9 +35,5 @@ struct SettledRun {
 
 [[nodiscard]] SettledRun Settle(WorkQueue& queue, Claim& claim, const Outcome& outcome,
                                 const SettlementRules& rules);
-
-/// The backoff after the run number `attempts`, without its random part: 30 s, doubled each time,
-/// at most 10 minutes with the default options.
-[[nodiscard]] Duration FailureBackoff(const QueueOptions& options, std::int64_t attempts);
 
 }  // namespace sluice::workqueue

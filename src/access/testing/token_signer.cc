@@ -16,7 +16,7 @@
 namespace sluice::access::testing {
 namespace {
 
-constexpr int kCoordinateBytes = 32;
+constexpr int kP256Bytes = 32;
 
 std::string PaddedNumber(const BIGNUM* number, int bytes) {
   std::string text(static_cast<std::size_t>(bytes), '\0');
@@ -38,7 +38,9 @@ std::string Parameter(EVP_PKEY* key, const char* name, int bytes) {
 TokenSigner::TokenSigner(std::string algorithm, std::string key_id)
     : algorithm_(std::move(algorithm)),
       key_id_(std::move(key_id)),
-      key_(algorithm_ == "ES256" ? EVP_EC_gen("P-256") : EVP_RSA_gen(2048), EVP_PKEY_free) {
+      key_(algorithm_ == "ES256" ? EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")
+                                 : EVP_RSA_gen(2048),
+           EVP_PKEY_free) {
   SLUICE_CHECK(key_ != nullptr, "OpenSSL makes keys");
 }
 
@@ -52,8 +54,8 @@ nlohmann::json TokenSigner::Jwk() const {
   return {{"kty", "EC"},
           {"crv", "P-256"},
           {"kid", key_id_},
-          {"x", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_X, kCoordinateBytes)},
-          {"y", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y, kCoordinateBytes)}};
+          {"x", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_X, kP256Bytes)},
+          {"y", Parameter(key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y, kP256Bytes)}};
 }
 
 std::string TokenSigner::Signature(const std::string& text) const {
@@ -70,8 +72,8 @@ std::string TokenSigner::Signature(const std::string& text) const {
   const unsigned char* at = der.data();
   const std::shared_ptr<ECDSA_SIG> numbers(d2i_ECDSA_SIG(nullptr, &at, static_cast<long>(size)),
                                            ECDSA_SIG_free);
-  return Base64Url(PaddedNumber(ECDSA_SIG_get0_r(numbers.get()), kCoordinateBytes) +
-                   PaddedNumber(ECDSA_SIG_get0_s(numbers.get()), kCoordinateBytes));
+  return Base64Url(PaddedNumber(ECDSA_SIG_get0_r(numbers.get()), kP256Bytes) +
+                   PaddedNumber(ECDSA_SIG_get0_s(numbers.get()), kP256Bytes));
 }
 
 std::string TokenSigner::Sign(const nlohmann::json& claims, const nlohmann::json& header) const {

@@ -22,10 +22,11 @@
 
 #include "env/executor.h"
 #include "front/call_gate.h"
-#include "front/net/http.h"
 #include "front/rest/path_template.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
+#include "net/http.h"
+#include "net/http_options.h"
 
 namespace sluice::front {
 

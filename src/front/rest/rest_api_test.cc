@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "front/net/request_fields.h"
 #include "front/rest/tasks_rest.h"
 #include "front/rest/testing.h"
 #include "front/tasks/testing/service_fixture.h"
+#include "listener/request_fields.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::front {
@@ -20,7 +20,7 @@ const std::string kQueuePath = "/v2/" + std::string(testing::kQueue);
 
 class Answered final : public net::HttpResponder::Target {
  public:
-  void Answer(net::HttpResponse response) override { answer = std::move(response); }
+  void Respond(net::HttpResponse response) override { answer = std::move(response); }
   std::optional<net::HttpResponse> answer;
 };
 
@@ -187,7 +187,7 @@ TEST_F(RestApiTest, InvalidInputIsRefusedByName) {
   expect(Send("GET", kQueuePath, "", "fields=name"), 400, "fields");
   expect(Send("GET", kQueuePath, "{}"), 400, "takes no body");
   expect(Send("POST", kQueuePath + ":explode"), 404, ":explode");
-  expect(Send("GET", "/v2/projects/p/locations/l/queues/%2e%2e%2fq"), 404, "no method");
+  expect(Send("GET", "/v2/projects/p/locations/l/queues/%2e%2e%2fq"), 404, "not a method");
   expect(Send("PUT", kQueuePath), 404, "PUT");
 }
 
@@ -249,7 +249,7 @@ TEST_F(RestApiTest, OnlyGzipIsSupportedAsContentEncoding) {
 
 TEST_F(RestApiTest, ABodyOfTooManyFieldsIsRefused) {
   std::string permissions = R"("")";
-  for (int i = 0; i < net::kRequestFieldsMax; ++i) permissions += R"(,"")";
+  for (int i = 0; i < listener::kRequestFieldsMax; ++i) permissions += R"(,"")";
   const Reply refused =
       Send("POST", kQueuePath + ":testIamPermissions", R"({"permissions": [)" + permissions + "]}");
   EXPECT_EQ(refused.status, 400);

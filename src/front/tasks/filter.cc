@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/filter_condition.h"
 
 namespace sluice::front {
@@ -44,8 +44,8 @@ bool IsWordEnd(char c) {
 
 // `position` counts bytes from 1.
 Status SyntaxError(std::size_t position, std::string_view what) {
-  return AtField(kFilterField,
-                 InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
+  return api::AtField(kFilterField,
+                      InvalidArgument("{}: at byte {}: {}", kFilterField, position + 1, what));
 }
 
 class Lexer {
@@ -269,8 +269,8 @@ Filter& Filter::operator=(Filter&&) noexcept = default;
 
 StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message) {
   if (text.size() > kFilterBytesMax) {
-    return AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}", kFilterField,
-                                                 text.size(), kFilterBytesMax));
+    return api::AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}",
+                                                      kFilterField, text.size(), kFilterBytesMax));
   }
   Filter filter;
   SLUICE_ASSIGN_OR_RETURN(filter.root_, Parser(text, message).Run());

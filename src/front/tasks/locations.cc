@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "front/errors.h"
+#include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/filter.h"
 #include "front/tasks/page_token.h"
@@ -44,8 +44,8 @@ Listing ListingOf(const location::ListLocationsRequest& request) {
 StatusOr<std::string> ReadProject(const std::string& name) {
   StatusOr<LocationName> as_location = LocationName::Parse(name + "/locations/l");
   if (as_location.ok()) return std::move(as_location->project);
-  return AtField("name",
-                 InvalidArgument("name \"{}\" does not have the form projects/PROJECT", name));
+  return api::AtField("name",
+                      InvalidArgument("name \"{}\" does not have the form projects/PROJECT", name));
 }
 
 StatusOr<LocationListing> Decode(const location::ListLocationsRequest& request, Time now) {

@@ -5,9 +5,10 @@
 #include <variant>
 
 #include "access/act_as.h"
+#include "api/errors.h"
 #include "base/server_address.h"
+#include "base/url.h"
 #include "core/tasks/target_config.h"
-#include "front/errors.h"
 
 namespace sluice::front {
 namespace {
@@ -26,9 +27,7 @@ bool IsOriginOfQueue(std::string_view url, const core::UriOverride& uri) {
   if (!uri.host || uri.mode == core::UriEnforceMode::kIfNotExists) return false;
   if (!uri.scheme && SchemeOf(url) != UrlScheme::kHttps) return false;
   if (uri.port) return true;
-  constexpr std::string_view kSchemeEnd = "://";
-  const std::string_view rest = url.substr(url.find(kSchemeEnd) + kSchemeEnd.size());
-  return rest.substr(0, rest.find_first_of("/?#")).find(':') == std::string_view::npos;
+  return SplitUrl(url).authority.find(':') == std::string_view::npos;
 }
 
 void SetUriAndToken(const core::HttpTarget& target, core::TargetPatch* patch) {
@@ -74,9 +73,10 @@ Status ServiceAccounts::CheckEmail(const Context& context, const std::string& em
   if (email.empty()) return absl::OkStatus();
   SLUICE_RETURN_IF_ERROR(CheckActAs(context, email, ""));
   if (known_.empty() || std::ranges::find(known_, email) != known_.end()) return absl::OkStatus();
-  return AtField(field, NotFound("{}: service account \"{}\" does not exist; this server knows "
-                                 "those of its option tokens.service_accounts",
-                                 field, email));
+  return api::AtField(field,
+                      NotFound("{}: service account \"{}\" does not exist; this server knows "
+                               "those of its option tokens.service_accounts",
+                               field, email));
 }
 
 Status ServiceAccounts::Check(const Context& context, const core::Token& token) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An absolute http or https URL, divided into what a client needs for its request.
+// An absolute http or https URL, split into the parts that a client needs.
 //
 // Threading: values.
 // Failure: messages name the scheme, host and port at most, since paths and queries may have
@@ -32,5 +32,11 @@ struct HttpUrl {
   /// Whether the host is this machine by its address or as `localhost`.
   [[nodiscard]] bool IsLoopback() const;
 };
+
+/// Whether `host:port` is this machine. False if it cannot be parsed.
+[[nodiscard]] inline bool IsLoopbackTarget(const std::string& target) {
+  const StatusOr<HttpUrl> url = HttpUrl::Parse("http://" + target);
+  return url.ok() && url->IsLoopback();
+}
 
 }  // namespace sluice::net

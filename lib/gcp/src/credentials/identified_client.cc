@@ -4,10 +4,10 @@
 #include <future>
 #include <utility>
 
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "net/client/http_host_connector.h"
 #include "program_runner.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 
@@ -44,7 +44,7 @@ StatusOr<std::unique_ptr<IdentifiedClient>> IdentifiedClient::Make(
 }
 
 IdentifiedClient::~IdentifiedClient() {
-  // Shared, since this thread may go on before set_value has returned.
+  // Shared, since this thread may continue before set_value has returned.
   const auto destroyed = std::make_shared<std::promise<void>>();
   loop()->Post([this, destroyed] {
     parts_.reset();

@@ -8,11 +8,11 @@ namespace sluice::gcp {
 namespace {
 
 // The metadata server returns the same token until five minutes before its expiry. An earlier
-// renewal would be in vain.
+// renewal would be useless.
 constexpr Duration kRenewAhead = absl::Seconds(225);
-constexpr net::BackoffOptions kBackoff{.first = absl::Seconds(1), .max = absl::Seconds(60)};
+constexpr env::BackoffPolicy kBackoff{.initial = absl::Seconds(1), .max = absl::Seconds(60)};
 constexpr std::size_t kWaitingMax = 100'000;
-// Corrections of the wall clock that are no reason for a new token.
+// Corrections of the wall clock that do not require a new token.
 constexpr Duration kClockStep = absl::Minutes(1);
 
 }  // namespace
@@ -23,13 +23,13 @@ TokenCache::TokenCache(net::EventLoop* loop, std::shared_ptr<TokenProvider> prov
       provider_(std::move(provider)),
       clock_(clock),
       random_(std::move(random)),
-      asked_(clock->Read()),
+      requested_(clock->Read()),
       backoff_(kBackoff) {}
 
 void TokenCache::Get(Done done) {
   StatusOr<std::string> result;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     const env::ClockReading now = clock_->Read();
     const Duration left = TimeLeft(now);
     // A short-lived token is renewed after half of its life.
@@ -46,45 +46,45 @@ void TokenCache::Get(Done done) {
       waiting_.push_back(std::move(done));
       return;
     } else {
-      result = Unavailable("{} calls wait for an access token, the maximum", waiting_.size());
+      result = Unavailable("too many calls ({}) are waiting for an access token", waiting_.size());
     }
   }
   done(std::move(result));
 }
 
 void TokenCache::Reject(std::string_view token) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   if (token_.value == token) token_ = {};
 }
 
 Duration TokenCache::TimeLeft(const env::ClockReading& now) const {
-  const Duration wall_age = now.wall - asked_.wall;
+  const Duration wall_age = now.wall - requested_.wall;
   // Signed tokens have times. With the clock set back, they would come from the future.
   if (token_.value.empty() || wall_age < -kClockStep) return absl::ZeroDuration();
-  return token_.lifetime - std::max(wall_age, now.passed - asked_.passed);
+  return token_.lifetime - std::max(wall_age, now.passed - requested_.passed);
 }
 
 void TokenCache::Renew() {
-  provider_->Fetch([self = shared_from_this(), asked = clock_->Read()](auto token) {
-    self->OnRenewed(asked, std::move(token));
+  provider_->Fetch([self = shared_from_this(), requested = clock_->Read()](auto token) {
+    self->OnRenewed(requested, std::move(token));
   });
 }
 
-void TokenCache::OnRenewed(const env::ClockReading& asked, StatusOr<AccessToken> token) {
+void TokenCache::OnRenewed(const env::ClockReading& requested, StatusOr<AccessToken> token) {
   std::vector<Done> waiting;
   StatusOr<std::string> result;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     is_renewing_ = false;
     waiting.swap(waiting_);
     if (token.ok()) {
       token_ = *std::move(token);
-      asked_ = asked;
+      requested_ = requested;
       backoff_.Reset();
       next_renewal_ = -absl::InfiniteDuration();
       result = token_.value;
     } else {
-      // Calls may be tried again, whatever the cause.
+      // Calls may be retried, whatever the cause.
       error_ = Unavailable("{}", Message(token.status()));
       next_renewal_ = clock_->Read().passed + backoff_.Next(*random_);
       result = error_;

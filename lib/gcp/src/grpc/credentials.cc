@@ -8,8 +8,8 @@
 
 #include "credentials/json_fields.h"
 #include "credentials/service_account.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
+#include "sluice/env/system.h"
 
 namespace sluice::gcp {
 namespace {
@@ -76,7 +76,7 @@ Result Tls(const std::string& root_file, const ClientIdentity& identity) {
 
 Result MakeChannelCredentials(const Credentials& credentials) {
   if (!credentials.id_token_audience.empty()) {
-    return InvalidArgument("channels of gRPC C++ have no ID tokens here");
+    return InvalidArgument("ID tokens are not supported for gRPC C++ channels");
   }
   switch (credentials.kind) {
     case Credentials::Kind::kPlaintext:

@@ -8,7 +8,9 @@
 #include "base/codec.h"
 #include "base/printable.h"
 #include "client/client_address.h"
-#include "env/posix/pause.h"
+#include "env/backoff.h"
+#include "env/sleep.h"
+#include "host_with_defaults.h"
 #include "sluice/gcp/queue_reader.h"
 #include "sluice/gcp/unary_client.h"
 
@@ -98,18 +100,20 @@ class GrpcRetentionReader : public QueueRetentionReader {
                                                                   Duration timeout) override {
     const auto now = [this] { return absl::FromChrono(clock_->Now().time_since_epoch()); };
     const Duration end = now() + timeout;
-    for (Duration wait = kFirstWait;; wait *= 2) {
+    for (int failures = 1;; ++failures) {
       const StatusOr<gcp::QueueInfo> info = gcp::ReadQueue(*pool_, queue.path(), end - now());
       if (info.ok()) return info->tombstone_ttl;
       Failure failure(info.status());
-      if (!failure.transient() || now() + wait >= end) return failure;
-      env::Pause(wait);
+      const Duration backoff = kBackoff.Delay(failures);
+      if (!failure.transient() || now() + backoff >= end) return failure;
+      env::SleepFor(backoff);
     }
   }
   Status Close() override { return {}; }  // the pool is shared with the creator
 
  private:
-  static constexpr Duration kFirstWait = absl::Milliseconds(50);
+  static constexpr env::BackoffPolicy kBackoff{
+      .initial = absl::Milliseconds(50), .max = absl::InfiniteDuration(), .multiplier = 2};
 
   SharedPool pool_;
   const env::MonotonicClock* clock_;
@@ -179,6 +183,10 @@ SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock, W
     };
   }
   return client;
+}
+
+SinkClient MakeClient(SinkSettings settings, Warn warn) {
+  return MakeClient(std::move(settings), DefaultMonotonicClock(), std::move(warn));
 }
 
 }  // namespace sluice::sink

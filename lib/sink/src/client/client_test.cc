@@ -11,11 +11,10 @@
 #include <atomic>
 #include <mutex>
 #include <set>
+#include <vector>
 
 #include "client/client_address.h"
-#include "env/posix/clock.h"
-#include "env/posix/steady_clock.h"
-#include "env/posix/system_random.h"
+#include "sluice/env/system.h"
 #include "sluice/gcp/credentials.h"
 #include "sluice/sink/app_engine_target.h"
 #include "sluice/sink/cloud_tasks_sink.h"
@@ -228,13 +227,37 @@ TEST_F(ClientTest, RefusesDeadlinesAboveThirtySecondsOnlyForGoogle) {
   };
   // If the deadline is accepted, the next error is the unreadable key file.
   const auto google = Sink::Builder(builder).service_account_key_file("/nonexistent/key.json");
-  EXPECT_TRUE(FailsWith(open(31, google), "request_timeout is 31s"));
+  EXPECT_TRUE(FailsWith(open(31, google), "sink.staged.request-timeout is 31s"));
   EXPECT_EQ(Message(open(30, google)), gcp::kKeyFileMessage);
   EXPECT_TRUE(
       FailsWith(open(31, Sink::Builder(google).tls_endpoint("r-cloudtasks.googleapis.com:443")),
-                "request_timeout"));
+                "sink.staged.request-timeout"));
   EXPECT_EQ(open(3000, Sink::Builder(builder).endpoint(address)), Status());
   EXPECT_EQ(open(3000, Sink::Builder(builder).emulator_endpoint(address)), Status());
+}
+
+TEST_F(ClientTest, ExactlyOnceUsesTheSystemsClocksAndRandomSourceByDefault) {
+  queues.failures = 1;  // so that the committer needs a backoff
+  queues.failure = grpc::StatusCode::NOT_FOUND;
+  builder.writer_options(*WriterOptions::Builder()
+                              .set_not_found_recovery_initial_backoff(std::chrono::milliseconds(1))
+                              .Build());
+  const Sink sink =
+      *builder.delivery_guarantee(DeliveryGuarantee::kExactlyOnce).endpoint(address).Build();
+  const SinkClient client = MakeClient(sink.settings());
+  const HostServices host{.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &metrics};
+  const auto committer = *sink.OpenCommitter(host, client);
+  const std::int64_t before = absl::ToUnixMillis(env::SystemClock().Now());
+  for (int i = 0; i < 2; ++i) {
+    const auto writer = *sink.OpenWriter(host, client);
+    ASSERT_EQ(writer->Write(Sink::Erase("a")), Status());
+    const std::vector<Envelope> batch = *writer->PrepareCommit();
+    EXPECT_GE(batch.at(0).origin_millis, before);
+    EXPECT_EQ(CommitBatch(batch, *committer), Status());
+  }
+  EXPECT_EQ(std::set<std::string>(tasks.names.begin(), tasks.names.end()).size(), 2U)
+      << "writers must not share their random names";
+  EXPECT_EQ(metrics.Sample("oldestStagedTaskAgeMillis"), -1) << "the clock outlives the writers";
 }
 
 TEST_F(ClientTest, AnEagerSinkHasNoCommitter) {
@@ -273,11 +296,12 @@ TEST_F(ClientTest, AMissingKeyFileHasAFixedMessageAndClosesTheHandler) {
   EXPECT_EQ(closed, 1);
 }
 
-TEST_F(ClientTest, SettingsThatExcludeEachOtherOpenNothing) {
+TEST_F(ClientTest, SettingsThatConflictOpenNothing) {
   SinkSettings settings;
   settings.emulator_endpoint = *Endpoint::Parse("emulator_endpoint", address);
   settings.writer_options = *WriterOptions::Builder().set_channel_pool_size(2).Build();
-  EXPECT_TRUE(FailsWith(MakeClient(settings, steady).make_creator().status(), "channel_pool_size"));
+  EXPECT_TRUE(
+      FailsWith(MakeClient(settings, steady).make_creator().status(), "sink.channel-pool-size"));
 }
 
 TEST_F(ClientTest, AnEndpointMayBeAUrl) {
@@ -342,7 +366,7 @@ TEST_F(ClientTest, EachSettingReachesItsPlace) {
                                  .emulator_endpoint("cloudtasks.googleapis.com:443")
                                  .Build()
                                  ->settings());
-  EXPECT_EQ(odd.credentials.kind, Kind::kPlaintext) << "no token leaves for what is no service";
+  EXPECT_EQ(odd.credentials.kind, Kind::kPlaintext) << "no token leaves for an invalid address";
 
   const auto tls =
       AddressOf(Sink::Builder(builder).tls_endpoint("h:2", "roots.pem").Build()->settings());

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "sink_option_table.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
 
@@ -161,7 +162,7 @@ Status CommitRun::SendOneDue(bool& worked) {
 
 Status CommitRun::Send(const Entry& entry) {
   if (closed_) return Cancelled("staged committer was closed during a commit");
-  // The monotonic clock must be read first: a pause between the reads then shortens the call and
+  // The monotonic clock must be read first: a stall between the reads then shortens the call and
   // not the safety margin after the deadline of the envelope.
   const env::MonotonicTime call_deadline =
       host_.monotonic_clock->Now() +
@@ -206,8 +207,9 @@ Status CommitRun::HandleExpired(const Entry& entry, std::int64_t deadline, std::
       metrics_.expired_failed.Add();
       return FailedPrecondition(
           "staged envelope expired: queue {}, origin {} ms, effective deadline {} ms, now {} ms; "
-          "choose an expiredEnvelopePolicy after reading docs/operations/sink-recovery.md",
-          config_.queue.path(), entry.request->envelope().origin_millis, deadline, now);
+          "read docs/operations/sink-recovery.md, then set {}",
+          config_.queue.path(), entry.request->envelope().origin_millis, deadline, now,
+          KeyOf(&StagedOptions::Builder::set_expired_envelope_policy));
     case ExpiredEnvelopePolicy::kAssumeCommitted:
       metrics_.expired_assumed_committed.Add();
       entry.request->SignalAlreadyCommitted();

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/staged/retention.h"
 
+#include <string>
+
+#include "not_found_budget.h"
+#include "sink_option_table.h"
+
 namespace sluice::sink {
 namespace {
 
-std::string_view HintFor(absl::StatusCode code) {
+std::string HintFor(absl::StatusCode code) {
   if (code == absl::StatusCode::kPermissionDenied) {
     return "; it needs the permission cloudtasks.queues.get";
   }
-  if (code == absl::StatusCode::kNotFound) {
-    return "; the queue may not exist, or is being activated again after a long idle time (if so, "
-           "raise the queue wake time)";
-  }
+  if (code == absl::StatusCode::kNotFound) return "; " + NotFoundHint();
   return "";
 }
 
@@ -19,20 +21,21 @@ std::string_view HintFor(absl::StatusCode code) {
 
 Status VerifyRetention(const QueueDestination& queue, const StagedOptions& options,
                        QueueRetentionReader& reader) {
-  const std::variant<std::optional<Duration>, Failure> answer =
+  const std::variant<std::optional<Duration>, Failure> result =
       reader.ReadTombstoneTtl(queue, absl::FromChrono(options.request_timeout()));
-  if (const Failure* failure = std::get_if<Failure>(&answer)) {
+  if (const Failure* failure = std::get_if<Failure>(&result)) {
     const absl::StatusCode code = failure->code().value_or(absl::StatusCode::kUnknown);
     return Status(code, fmt::format("reading how long queue {} keeps task names failed with {}{}",
                                     queue.path(), failure->class_name(), HintFor(code)));
   }
-  const Duration kept = std::get<0>(answer).value_or(kTombstoneTtlDefault);
+  const Duration kept = std::get<0>(result).value_or(kTombstoneTtlDefault);
   const Duration needed = absl::FromChrono(options.name_retention());
   if (kept < needed) {
     return FailedPrecondition(
-        "queue {}: tombstoneTtl is shorter ({}) than the nameRetention of the sink ({}); a name "
-        "could be free again while its task may still be sent",
-        queue.path(), absl::FormatDuration(kept), absl::FormatDuration(needed));
+        "queue {}: tombstoneTtl is shorter ({}) than {} ({}); a name could be released while its "
+        "task may still be retried",
+        queue.path(), absl::FormatDuration(kept),
+        KeyOf(&StagedOptions::Builder::set_name_retention), absl::FormatDuration(needed));
   }
   return {};
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/staged/staged_committer.h"
 
-#include <mutex>
 #include <utility>
 
 #include "close_error.h"
+#include "host_with_defaults.h"
 #include "not_found_budget.h"
+#include "sluice/env/mutex.h"
 #include "sluice/sink/sink_settings.h"
 #include "staged/commit_run.h"
 
@@ -19,7 +20,7 @@ class StagedCommitter final : public SinkCommitter {
       : config_(std::move(config)),
         creator_(std::move(creator)),
         host_(host),
-        metrics_(*host.metrics, *host.wall_clock) {}
+        metrics_(*host_.metrics, *host_.wall_clock) {}
   StagedCommitter(const StagedCommitter&) = delete;
   StagedCommitter& operator=(const StagedCommitter&) = delete;
   ~StagedCommitter() override { IgnoreError(Close(), "a destructor cannot report it"); }
@@ -30,17 +31,17 @@ class StagedCommitter final : public SinkCommitter {
  private:
   const StagedCommitterConfig config_;
   const std::unique_ptr<TaskCreator> creator_;
-  const HostServices host_;
+  HostWithDefaults host_;
   CommitterMetrics metrics_;
   std::atomic<bool> closed_{false};
-  std::mutex mutex_;
-  bool running_ = false;         // guarded by mutex_
-  bool creator_closed_ = false;  // guarded by mutex_
+  env::Mutex mutex_;
+  bool running_ ABSL_GUARDED_BY(mutex_) = false;
+  bool creator_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (closed_) return FailedPrecondition("staged committer is closed");
     if (running_) return FailedPrecondition("staged committer: another commit is running");
     running_ = true;
@@ -48,7 +49,7 @@ Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
   Status result = CommitRun(config_, *creator_, host_, metrics_, closed_).Run(requests);
   bool close_creator = false;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     running_ = false;
     close_creator = closed_ && !std::exchange(creator_closed_, true);
   }
@@ -60,7 +61,7 @@ Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
 
 Status StagedCommitter::Close() {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     closed_ = true;
     if (running_) {
       // An empty callback wakes the commit, which then checks `closed_`.
@@ -73,8 +74,8 @@ Status StagedCommitter::Close() {
 }
 
 /// Retries NOT_FOUND within the same budget as creates, since the queue may be inactive.
-Status VerifyPatiently(const StagedCommitterConfig& config, QueueRetentionReader& reader,
-                       const HostServices& host) {
+Status VerifyWithRetries(const StagedCommitterConfig& config, QueueRetentionReader& reader,
+                         const HostServices& host) {
   const NotFoundBudget budget(config.writer);
   for (NotFoundBudget::State spent;;) {
     Status verified = VerifyRetention(config.queue, config.staged, reader);
@@ -102,7 +103,8 @@ StatusOr<std::unique_ptr<SinkCommitter>> OpenStagedCommitter(
   SLUICE_RETURN_IF_ERROR(CheckFixedQueue(&config.queue));
   if (config.staged.verify_queue_retention() && make_reader != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<QueueRetentionReader> reader, make_reader());
-    const Status verified = VerifyPatiently(config, *reader, host);
+    HostWithDefaults services(host);
+    const Status verified = VerifyWithRetries(config, *reader, services);
     SLUICE_RETURN_IF_ERROR(WithCloseError(verified, "client", reader->Close()));
   }
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<TaskCreator> creator, make_creator());

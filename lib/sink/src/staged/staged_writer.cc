@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "google/cloud/tasks/v2/task.pb.h"
+#include "host_with_defaults.h"
+#include "sink_option_table.h"
 #include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
@@ -36,11 +38,11 @@ class StagedWriter final : public SinkWriter {
                const HostServices& host)
       : mapper_(std::move(mapper)),
         options_(options),
-        clock_(*host.wall_clock),
-        random_(*host.random),
+        host_(host),
         skipped_(host.metrics->GetCounter("recordsSkipped")),
         send_errors_(host.metrics->GetCounter("numRecordsSendErrors")),
-        gauges_(*host.metrics, "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis", clock_) {
+        gauges_(*host.metrics, "oldestStagedTaskAgeMillis", "stagedReplayBudgetMillis",
+                *host_.wall_clock) {
     host.metrics->SetGauge(
         "stagedTasks", [sizes = sizes_] { return sizes->tasks.load(std::memory_order_relaxed); });
     host.metrics->SetGauge(
@@ -76,8 +78,7 @@ class StagedWriter final : public SinkWriter {
 
   const std::unique_ptr<RecordMapper> mapper_;
   const StagedOptions options_;
-  const env::Clock& clock_;
-  env::Random& random_;
+  HostWithDefaults host_;
   Counter& skipped_;
   Counter& send_errors_;
   ReplayGauges gauges_;
@@ -91,15 +92,15 @@ class StagedWriter final : public SinkWriter {
 
 Status StagedWriter::AppendId(const AnyRecord& record, std::string& name) {
   if (!mapper_->has_task_ids()) {
-    AppendRandomId(random_, name);
+    AppendRandomId(*host_.random, name);
     return {};
   }
   const StatusOr<std::optional<std::string>> key = mapper_->TaskKey(record);
   if (!key.ok()) return Refuse(FailedPrecondition("staged writer: the task id extractor failed"));
   if (!key->has_value() || (*key)->empty()) {
     return FailedPrecondition(
-        "staged writer: the task id extractor returned {} key; every record needs a key, or it "
-        "could not be recognized when it comes again",
+        "staged writer: the task id extractor returned {} key; every record needs a key for "
+        "deduplication",
         key->has_value() ? "an empty" : "no");
   }
   hasher_.AppendId(**key, name);
@@ -113,10 +114,12 @@ Status StagedWriter::CheckCapacity(std::int64_t additional) const {
     return {};
   }
   return ResourceExhausted(
-      "staged writer is full: stagedTasks={} of maxStagedTasks={}, stagedBytes={} of "
-      "maxStagedBytes={}, the next task adds {} bytes; shorten the checkpoint interval, raise the "
-      "cap together with the heap, or raise the parallelism",
-      count, options_.max_staged_tasks(), staged_bytes_, options_.max_staged_bytes(), additional);
+      "staged writer is full: stagedTasks={} of {}={}, stagedBytes={} of {}={}, the next task adds "
+      "{} bytes; shorten the checkpoint interval, raise the limit together with the memory, or "
+      "raise the parallelism",
+      count, KeyOf(&StagedOptions::Builder::set_max_staged_tasks), options_.max_staged_tasks(),
+      staged_bytes_, KeyOf(&StagedOptions::Builder::set_max_staged_bytes),
+      options_.max_staged_bytes(), additional);
 }
 
 Status StagedWriter::Write(const AnyRecord& record) {
@@ -137,7 +140,7 @@ Status StagedWriter::Write(const AnyRecord& record) {
   }
   if (!task_.name().empty()) {
     return FailedPrecondition(
-        "staged writer: the serializer's task is already named; the sink composes names");
+        "staged writer: the serializer's task is already named; the sink assigns names");
   }
   std::string& name = *task_.mutable_name();
   name.append((*queue)->path()).append("/tasks/");
@@ -147,14 +150,13 @@ Status StagedWriter::Write(const AnyRecord& record) {
   // shorter checkpoint interval.
   const std::size_t size = task_.ByteSizeLong();
   if (size > kStagedTaskBytesMax) {
-    return Refuse(
-        InvalidArgument("staged writer: serialization failed: the named task has {} bytes, allowed "
-                        "are 1 to {}",
-                        size, kStagedTaskBytesMax));
+    return Refuse(InvalidArgument(
+        "staged writer: serialization failed: the named task has {} bytes; it must have 1 to {}",
+        size, kStagedTaskBytesMax));
   }
   const std::int64_t additional = static_cast<std::int64_t>(size) + kEnvelopeOverheadBytes;
   SLUICE_RETURN_IF_ERROR(CheckCapacity(additional));
-  const std::int64_t origin = NowMillis(clock_);
+  const std::int64_t origin = NowMillis(*host_.wall_clock);
   SLUICE_ASSIGN_OR_RETURN(const std::int64_t deadline, options_.DeadlineMillis(origin));
   // Not needed in the committer, where parsing refuses invalid UTF-8.
   if (!CheckTaskText(task_).ok() || !CheckTaskTarget(task_).ok()) {
@@ -203,8 +205,7 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts) 
   SLUICE_RETURN_IF_ERROR(CheckHandler(parts.handler.get()));
   if (!parts.handler->fails_job()) {
     return InvalidArgument(
-        "exactly-once delivery takes the failed-task handler failJob only: another one may drop "
-        "records");
+        "exactly-once delivery requires the failed-task handler FailJob: others may drop records");
   }
   SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
   SLUICE_RETURN_IF_ERROR(parts.mapper->Open(

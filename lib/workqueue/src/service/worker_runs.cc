@@ -12,9 +12,6 @@
 namespace sluice::workqueue {
 namespace {
 
-constexpr Duration kPutOff = absl::Seconds(15);
-constexpr Duration kPutOffJitter = absl::Seconds(30);
-
 Run RunOf(const WorkerRuns::Method::Call& call) {
   const wire::ProcessRequest& request = call.request();
   return {.key = request.key(),
@@ -32,24 +29,24 @@ bool IsFailure(const Outcome& outcome) {
 }  // namespace
 
 WorkerRuns::WorkerRuns(Handler handler, std::size_t concurrency)
-    : handler_(std::move(handler)), threads_(concurrency) {}
+    : handler_(std::move(handler)), pool_({.name = "work-handler", .threads_max = concurrency}) {}
 
 void WorkerRuns::Add(Method::Call* call) {
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     if (!drain_.stop_requested()) {
       auto pending = std::make_shared<Pending>(Pending{.call = call, .run = RunOf(*call)});
       pending_.insert(pending);
-      threads_.Run([this, pending = std::move(pending)] { Process(pending); });
+      pool_.Post([this, pending = std::move(pending)] { Process(pending); });
       return;
     }
   }
-  WorkerAnswer answer = ToAnswer(PutOff(), clock_.Now());
-  call->Reply(std::move(answer.status), std::move(answer.response));
+  WorkerReply reply = ToReply(Postpone(), clock_.Now());
+  call->Reply(std::move(reply.status), std::move(reply.response));
 }
 
 bool WorkerRuns::Begin(const std::shared_ptr<Pending>& pending) {
-  const std::lock_guard lock(mutex_);
+  const env::MutexLock lock(mutex_);
   pending->has_begun = true;
   return pending_.contains(pending);
 }
@@ -57,7 +54,8 @@ bool WorkerRuns::Begin(const std::shared_ptr<Pending>& pending) {
 void WorkerRuns::Process(const std::shared_ptr<Pending>& pending) {
   if (!Begin(pending)) return;
   Run run = pending->run;
-  if (run.lost.stop_requested()) return Answer(pending, Outcome::Failed("the caller has left"));
+  if (run.lost.stop_requested())
+    return Respond(pending, Outcome::Failed("the caller cancelled the call"));
   std::stop_source ending;
   const auto end = [&ending] { ending.request_stop(); };
   const std::stop_callback on_loss(run.lost, end);
@@ -65,7 +63,7 @@ void WorkerRuns::Process(const std::shared_ptr<Pending>& pending) {
   run.stop = ending.get_token();
   const Outcome outcome = CallHandler(run);
   const bool is_interrupted = IsFailure(outcome) && drain_.stop_requested();
-  Answer(pending, is_interrupted ? PutOff() : outcome);
+  Respond(pending, is_interrupted ? Postpone() : outcome);
 }
 
 Outcome WorkerRuns::CallHandler(const Run& run) const {
@@ -78,38 +76,34 @@ Outcome WorkerRuns::CallHandler(const Run& run) const {
   }
 }
 
-void WorkerRuns::Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {
-  WorkerAnswer answer = ToAnswer(outcome, clock_.Now());
-  const std::lock_guard lock(mutex_);
+void WorkerRuns::Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {
+  WorkerReply reply = ToReply(outcome, clock_.Now());
+  const env::MutexLock lock(mutex_);
   if (pending_.erase(pending) == 0) return;
-  pending->call->Reply(std::move(answer.status), std::move(answer.response));
-  answered_.notify_all();
+  pending->call->Reply(std::move(reply.status), std::move(reply.response));
+  responded_.NotifyAll();
 }
 
-Outcome WorkerRuns::PutOff() {
-  const std::lock_guard lock(mutex_);
-  return Outcome::Later(kPutOff + kPutOffJitter * random_.Unit());
-}
-
-void WorkerRuns::PutAllOff(bool is_begun_included) {
+void WorkerRuns::PostponeAll(bool is_begun_included) {
   std::vector<std::shared_ptr<Pending>> left;
   {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     std::ranges::copy_if(pending_, std::back_inserter(left), [&](const auto& pending) {
       return is_begun_included || !pending->has_begun;
     });
   }
-  for (const std::shared_ptr<Pending>& pending : left) Answer(pending, PutOff());
+  for (const std::shared_ptr<Pending>& pending : left) Respond(pending, Postpone());
 }
 
 void WorkerRuns::Drain(Duration limit) {
   drain_.request_stop();
-  PutAllOff(false);
+  PostponeAll(false);
   {
-    std::unique_lock lock(mutex_);
-    answered_.wait_for(lock, absl::ToChronoNanoseconds(limit), [this] { return pending_.empty(); });
+    const env::MutexLock lock(mutex_);
+    responded_.WaitFor(mutex_, limit,
+                       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return pending_.empty(); });
   }
-  PutAllOff(true);
+  PostponeAll(true);
 }
 
 }  // namespace sluice::workqueue

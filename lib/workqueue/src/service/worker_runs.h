@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The calls that a worker has to answer, and the threads of its handler. Each call is answered
-// once: with what its handler returned, or by Drain if the handler goes on.
+// A worker's calls in flight, and the threads of its handler. Each call gets one response: from its
+// handler, or from Drain if the handler is still running.
 //
 // Threading: any thread. Ownership: the destructor waits for the handlers.
 
-#include <condition_variable>
 #include <cstddef>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <stop_token>
 
-#include "env/posix/clock.h"
-#include "env/posix/system_random.h"
+#include "env/thread_pool.h"
+#include "key_backoff.h"
 #include "service/outcome_wire.h"
-#include "service/timed_threads.h"
 #include "service/unary_method.h"
+#include "sluice/env/mutex.h"
+#include "sluice/env/system.h"
 #include "sluice/workqueue/handler.h"
+#include "system_defaults.h"
 
 namespace sluice::workqueue {
 
@@ -30,36 +30,36 @@ class WorkerRuns {
 
   /// Runs the key of a call as soon as a thread is free.
   void Add(Method::Call* call);
-  /// Tells the handlers to stop, waits for them at most for `limit`, and answers what is left then.
-  /// Calls whose handler has not begun, and later ones, are answered at once.
+  /// Tells the handlers to stop, waits for them at most for `limit`, and postpones the remaining
+  /// calls. Calls whose handler has not started, and later ones, are postponed immediately.
   void Drain(Duration limit);
 
  private:
   struct Pending {
-    Method::Call* call;      // gone when it has been answered
+    Method::Call* call;      // destroyed after the response
     const Run run;           // without `stop`
     bool has_begun = false;  // guarded by the mutex
   };
 
   void Process(const std::shared_ptr<Pending>& pending);
-  /// False if the call has been answered already.
+  /// False if the call already has a response.
   [[nodiscard]] bool Begin(const std::shared_ptr<Pending>& pending);
-  /// Answers all calls that have no answer yet, or only those whose handler has not begun.
-  void PutAllOff(bool is_begun_included);
+  /// Postpones all calls without a response, or only those whose handler has not begun.
+  void PostponeAll(bool is_begun_included);
   [[nodiscard]] Outcome CallHandler(const Run& run) const;
-  /// Answers a call unless it has been answered.
-  void Answer(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
-  /// Puts the key off until this process has ended.
-  Outcome PutOff();
+  /// No effect if the call already has a response.
+  void Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
+  /// Responds that the key must run again after this process has exited.
+  Outcome Postpone() { return Outcome::Later(InterruptedDelay(random_)); }
 
   const Handler handler_;
   const env::SystemClock clock_;
   std::stop_source drain_;
-  std::mutex mutex_;  // guards the two below
-  env::SystemRandom random_;
-  std::set<std::shared_ptr<Pending>> pending_;
-  std::condition_variable answered_;
-  TimedThreads threads_;  // uses the others, so it must be destroyed first
+  LockedRandom random_;
+  env::Mutex mutex_;
+  std::set<std::shared_ptr<Pending>> pending_ ABSL_GUARDED_BY(mutex_);
+  env::CondVar responded_;
+  env::ThreadPool pool_;  // its jobs use the other members, so it must be destroyed first
 };
 
 }  // namespace sluice::workqueue

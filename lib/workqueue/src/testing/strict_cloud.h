@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Cloud Storage's JSON API for tests, over objects in memory. Answers only requests that are formed
+// Cloud Storage's JSON API for tests, over objects in memory. Accepts only requests that are formed
 // as documented: an unknown parameter, a missing condition or a wrong body is an error. All
 // conditions are exact, and a page may be shorter than its limit, as in the real service.
 //
@@ -10,20 +10,20 @@
 #include <atomic>
 #include <cstddef>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "sluice/env/mutex.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/memory_store.h"
 
 namespace sluice::workqueue {
 
-/// What happens to a request instead of its usual answer.
+/// What happens to a request instead of its usual response.
 struct CloudFault {
   std::string method;    // of the next request that it applies to; empty: any
-  int status = 503;      // of the answer
-  bool is_done = false;  // the request has its effect all the same; only its reply is lost
+  int status = 503;      // of the response
+  bool is_done = false;  // the request still takes effect; only its reply is lost
 };
 
 class StrictCloud : public HttpTransport {
@@ -38,12 +38,12 @@ class StrictCloud : public HttpTransport {
   void ShortenPages(std::size_t objects_max) { page_max_ = objects_max; }
   /// As the bucket's resource reports it.
   void SetBucket(std::string resource) {
-    const std::lock_guard lock(mutex_);
+    const env::MutexLock lock(mutex_);
     bucket_ = std::move(resource);
   }
 
-  StatusOr<Response> Send(const Request& request) override { return Answer(request); }
-  Response Answer(const Request& request);
+  StatusOr<Response> Send(const Request& request) override { return Respond(request); }
+  Response Respond(const Request& request);
 
  private:
   /// A request whose target is split and decoded.
@@ -64,9 +64,9 @@ class StrictCloud : public HttpTransport {
   const env::Clock& clock_;
   MemoryStore objects_;
   std::atomic<std::size_t> page_max_ = kPageMax;
-  std::mutex mutex_;  // guards the two below
-  std::string bucket_ = "{}";
-  std::deque<CloudFault> faults_;
+  env::Mutex mutex_;
+  std::string bucket_ ABSL_GUARDED_BY(mutex_) = "{}";
+  std::deque<CloudFault> faults_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::workqueue

@@ -33,7 +33,7 @@ class AtLeastOnceContractTest extends DeliveryContract {
       public void onFailedTask(String path, byte[] task, String message, String cause)
           throws IOException {
         assertEquals(queue.toQueuePath(), path);
-        assertEquals("CreateTask was answered with INVALID_ARGUMENT", message);
+        assertEquals("CreateTask failed with INVALID_ARGUMENT", message);
         assertTrue(cause.startsWith("INVALID_ARGUMENT "), cause);
         refused.add(Task.parseFrom(task).getHttpRequest().getBody().toStringUtf8());
       }
@@ -135,7 +135,7 @@ class AtLeastOnceContractTest extends DeliveryContract {
     try (TaskDelivery.Writer writer = open()) {
       writer.write(batch("", task("a")));
       String message = assertFails(writer::flush, "NOT_FOUND after 2 attempt(s)",
-          queue.toQueuePath(), "queueWakeTime", "sink.recovery.queue-wake-time");
+          queue.toQueuePath(), "sink.recovery.queue-wake-time");
       assertEquals(message, assertFails(writer::flush));
     }
   }

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/explain/message_waits.h"
+
+#include "admin/explain/task.h"
+
+namespace sluice::admin {
+
+using MessageReason = core::MessageWait::Reason;
+
+std::string_view NameOf(core::MessageWait::Reason reason) {
+  switch (reason) {
+    case MessageReason::kDetached:
+      return "DETACHED";
+    case MessageReason::kNoBacklog:
+      return "NO_BACKLOG";
+    case MessageReason::kAllLeased:
+      return "ALL_LEASED";
+    case MessageReason::kAllRetried:
+      return "ALL_RETRIED";
+    case MessageReason::kLeaseLimit:
+      return "LEASE_LIMIT";
+    case MessageReason::kNoReceiver:
+      return "NO_RECEIVER";
+    case MessageReason::kNoCredit:
+      return "NO_CREDIT";
+    case MessageReason::kKeysTaken:
+      return "KEYS_TAKEN";
+    case MessageReason::kPushPaused:
+      return "PUSH_PAUSED";
+    case MessageReason::kPushBusy:
+      return "PUSH_BUSY";
+    case MessageReason::kReading:
+      return "READING";
+    case MessageReason::kDone:
+      return "DONE";
+    case MessageReason::kFiltered:
+      return "FILTERED";
+    case MessageReason::kDeadLettered:
+      return "DEAD_LETTERED";
+    case MessageReason::kNotStored:
+      return "NOT_STORED";
+    case MessageReason::kExpired:
+      return "EXPIRED";
+    case MessageReason::kLeased:
+      return "LEASED";
+    case MessageReason::kKept:
+      return "ACKNOWLEDGED_EARLY";
+    case MessageReason::kRetried:
+      return "RETRIED";
+    case MessageReason::kBehindKey:
+      return "BEHIND_KEY";
+    case MessageReason::kForwarding:
+      return "FORWARDING";
+    case MessageReason::kBehind:
+      return "BEHIND";
+  }
+  return "UNKNOWN";
+}
+
+std::string DescribeWait(const core::MessageWait& wait, Time now) {
+  switch (wait.reason) {
+    case MessageReason::kDetached:
+      return "the subscription is detached: it no longer receives messages";
+    case MessageReason::kNoBacklog:
+      return "it has no unacknowledged messages";
+    case MessageReason::kAllLeased:
+      return fmt::format("all messages are leased; the first lease expires at {}",
+                         TimeAndDelay(wait.until, now));
+    case MessageReason::kAllRetried:
+      return fmt::format("failed messages are waiting for redelivery; the first is due at {}",
+                         TimeAndDelay(wait.until, now));
+    case MessageReason::kLeaseLimit:
+      return "as many messages are leased or waiting for redelivery as "
+             "limits.leased_per_subscription_max allows; "
+             "some must be acknowledged first";
+    case MessageReason::kNoReceiver:
+      return "no receiver is connected: there is neither a stream nor a pull";
+    case MessageReason::kNoCredit:
+      return "every receiver is at its flow control limit; some messages must be "
+             "acknowledged first";
+    case MessageReason::kKeysTaken:
+      return "the remaining messages have ordering keys whose earlier messages are not "
+             "acknowledged "
+             "yet";
+    case MessageReason::kPushPaused:
+      return fmt::format("the push endpoint failed; the next request is due at {}",
+                         TimeAndDelay(wait.until, now));
+    case MessageReason::kPushBusy:
+      return "the push endpoint has the maximum number of requests in flight";
+    case MessageReason::kReading:
+      return "it is being read from disk";
+    case MessageReason::kDone:
+      return "it was acknowledged, or skipped by a seek or because it predates the subscription";
+    case MessageReason::kFiltered:
+      return "the subscription's filter excludes it";
+    case MessageReason::kDeadLettered:
+      return fmt::format(
+          "its delivery attempts are exhausted; it is now message {} of the dead letter topic",
+          wait.other);
+    case MessageReason::kNotStored:
+      return "it is no longer stored: it was not needed by any subscription, or it expired";
+    case MessageReason::kExpired:
+      return "it is older than the retention and is about to be dropped";
+    case MessageReason::kLeased:
+      return fmt::format("it is leased to a receiver; the lease expires at {}",
+                         TimeAndDelay(wait.until, now));
+    case MessageReason::kKept:
+      return fmt::format(
+          "it is acknowledged, but the earlier message {} of its ordering key is not", wait.other);
+    case MessageReason::kRetried:
+      return fmt::format("its last delivery failed; the next one is due at {}",
+                         TimeAndDelay(wait.until, now));
+    case MessageReason::kBehindKey:
+      return fmt::format("message {} of its ordering key must be acknowledged first", wait.other);
+    case MessageReason::kForwarding:
+      return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
+    case MessageReason::kBehind:
+      return fmt::format("{} unacknowledged messages are ahead of it", wait.other);
+  }
+  return "";
+}
+
+}  // namespace sluice::admin

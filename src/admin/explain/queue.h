@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Explains why a queue sends nothing: its statistics, and the reasons why its next task waits.
+//
+// Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
+// Failure: errors are JSON responses.
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "admin/json_response.h"
+#include "base/names.h"
+#include "engine/engine.h"
+#include "env/executor.h"
+#include "sluice/time.h"
+
+namespace sluice::admin {
+
+void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
+                  const Respond& respond);
+
+[[nodiscard]] nlohmann::json QueueToJson(const core::Queue& queue, const core::QueueStats& stats,
+                                         Time now);
+
+}  // namespace sluice::admin

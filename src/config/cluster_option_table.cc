@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/cluster_option_table.h"
+
+#include <utility>
+
+#include "config/cluster_options.h"
+
+namespace sluice::config {
+namespace {
+
+StatusOr<std::string> ParseAdvertised(std::string_view text) {
+  if (!text.empty()) SLUICE_RETURN_IF_ERROR(ListenAddress::Parse(text).status());
+  return std::string(text);
+}
+
+StatusOr<std::string> ParseClusterName(std::string_view text) {
+  constexpr std::size_t kBytesMax = 100;
+  if (!text.empty() && text.size() <= kBytesMax) return std::string(text);
+  return InvalidArgument("a name has 1 to {} bytes, not {}", kBytesMax, text.size());
+}
+
+}  // namespace
+
+void AddClusterOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  using C = ClusterOptions;
+  const auto add = [&](Option option) { table->push_back(std::move(option)); };
+  add(TextOption("journal", "URL",
+                 "Run as a node of the cluster on this topic: kafka://HOST:PORT,.../TOPIC.",
+                 &O::cluster, &C::journal));
+  add(TextOption("journal_properties", "FILE",
+                 "Properties of librdkafka for the brokers, such as those of TLS and SASL.",
+                 &O::cluster, &C::journal_properties));
+  add(ParsedTextOption(
+      "advertise", "HOST:PORT",
+      "Address at which other nodes reach this one. Defaults to the first listen address.",
+      ParseAdvertised, &O::cluster, &C::advertise));
+  add(ParsedTextOption("cluster.name", "NAME",
+                       "Name of the cluster. A journal with another name is rejected.",
+                       ParseClusterName, &O::cluster, &C::name));
+  add(DurationOption(
+      "cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
+      "How long an owner keeps serving without reaching its journal. A standby takes over after "
+      "one and a half times as long.",
+      &O::cluster, &C::lease));
+  add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
+                     "Under heavy load, how long calls may wait to share a write to the journal.",
+                     &O::cluster, &C::linger));
+  add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
+                    "The newest journal format that this node accepts, and the format of a cluster "
+                    "that it creates.",
+                    &O::cluster, &C::format));
+  add(TextOption("cluster.ca", "FILE",
+                 "Issuers of the other nodes' certificates (PEM). Defaults to the system's.",
+                 &O::cluster, &C::ca));
+  add(SwitchOption("cluster.skip_topic_check",
+                   "Do not check the settings and the replication factor of the topic, for brokers "
+                   "that do not report them.",
+                   &O::cluster, &C::skip_topic_check));
+  add(NotInFile(SwitchOption("cluster.adopt",
+                             "Create a cluster on an empty journal from this server's data.",
+                             &O::cluster, &C::adopt)));
+  add(NotInFile(SwitchOption(
+      "cluster.detach", "Run a node's data without a journal. The data cannot rejoin its cluster.",
+      &O::cluster, &C::detach)));
+}
+
+}  // namespace sluice::config

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Applies the resources that the settings declare, and logs the changes and the errors.
+//
+// Threading: any thread but the lane; blocks.
+
+#include "config/config.h"
+#include "config/queue_apply.h"
+#include "config/server_options.h"
+#include "engine/engine.h"
+#include "telemetry/logging.h"
+
+namespace sluice::server {
+
+config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
+                                        telemetry::Logger& log);
+void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+                            telemetry::Logger& log);
+
+/// Warns of declared service accounts that a non-empty tokens.service_accounts lacks. This is not
+/// an error, since the same operator controls both.
+void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
+                            telemetry::Logger& log);
+
+}  // namespace sluice::server
