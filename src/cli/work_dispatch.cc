@@ -2,7 +2,6 @@
 #include "cli/work_dispatch.h"
 
 #include <memory>
-#include <utility>
 
 #include "cli/client_token.h"
 #include "cli/resources.h"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/header_lines.h"
 
-#include <algorithm>
-
 #include "base/http_headers.h"
 
 namespace sluice::dispatch {

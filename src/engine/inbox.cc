@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/inbox.h"
 
-#include <chrono>
 #include <utility>
 
 #include "core/tasks/model.h"

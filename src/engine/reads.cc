@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/reads.h"
 
-#include <functional>
 #include <utility>
 
 #include "engine/require.h"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/recovery.h"
 
-#include <utility>
-
 #include "engine/repair.h"
 #include "store/keys.h"
 

@@ -2,7 +2,6 @@
 #include "journal/kafka_topic_rules.h"
 
 #include <algorithm>
-#include <optional>
 #include <string_view>
 
 #include "base/text.h"

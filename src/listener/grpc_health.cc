@@ -5,7 +5,6 @@
 #include <grpc/health/v1/health.pb.h>
 
 #include <set>
-#include <string>
 #include <string_view>
 
 #include "net/grpc_call.h"

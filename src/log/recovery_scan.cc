@@ -2,7 +2,6 @@
 // Reads the frames and distinguishes damage from an incomplete last frame.
 #include <algorithm>
 #include <limits>
-#include <utility>
 
 #include "log/recovery.h"
 

@@ -2,7 +2,6 @@
 // The log of log.h in segment files: appends, syncs, seals, reads, and the deletion of old
 // segments. recovery.h reads what is there at the start; reserve.h prepares the next segments.
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "env/executor.h"

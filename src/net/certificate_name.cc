@@ -4,7 +4,6 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <string_view>
 
 #include "base/text.h"
 #include "net/tls_context.h"

@@ -2,7 +2,6 @@
 #include "server/access_control.h"
 
 #include <string>
-#include <utility>
 
 namespace sluice::server {
 namespace {

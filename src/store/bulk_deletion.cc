@@ -2,7 +2,6 @@
 #include "store/bulk_deletion.h"
 
 #include <string>
-#include <utility>
 
 #include "base/text.h"
 

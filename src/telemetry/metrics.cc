@@ -5,7 +5,6 @@
 #include <array>
 #include <cmath>
 #include <span>
-#include <string_view>
 #include <utility>
 
 #include "api/errors.h"

@@ -2,7 +2,6 @@
 //
 // Finds what is wrong with a value that a type's from_json rejects or truncates.
 
-#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <future>
-#include <string>
 #include <utility>
 #include <vector>
 

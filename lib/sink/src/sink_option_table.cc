@@ -2,7 +2,6 @@
 #include "sink_option_table.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <string>
 #include <tuple>

@@ -2,7 +2,6 @@
 #include "cloud_json.h"
 
 #include <nlohmann/json.hpp>
-#include <optional>
 
 #include "base/text.h"
 

@@ -2,7 +2,6 @@
 #include "admin/faults/rule.h"
 
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>

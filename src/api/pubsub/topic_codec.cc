@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/pubsub/topic_codec.h"
 
-#include <utility>
-
 #include "api/pubsub/fields.h"
 #include "api/time_codec.h"
 

@@ -6,7 +6,6 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <string>
-#include <utility>
 
 #include "api/schemas/avro_types.h"
 #include "api/schemas/message_schema.h"

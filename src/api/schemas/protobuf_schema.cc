@@ -15,7 +15,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <utility>
 
 namespace sluice::api {
 namespace {

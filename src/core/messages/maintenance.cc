@@ -2,7 +2,6 @@
 #include "core/messages/maintenance.h"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "core/messages/seek.h"

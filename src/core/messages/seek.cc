@@ -2,7 +2,6 @@
 #include "core/messages/seek.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/expiry.h"
 
-#include <algorithm>
-
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {

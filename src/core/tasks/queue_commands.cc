@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <utility>
 
 #include "core/tasks/dispatch.h"
 #include "core/tasks/lifecycle.h"

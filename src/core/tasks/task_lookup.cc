@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/task_lookup.h"
 
-#include <optional>
-
 #include "core/tasks/task_id.h"
 
 namespace sluice::core {

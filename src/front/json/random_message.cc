@@ -4,7 +4,6 @@
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/duration.pb.h>
 
-#include <cmath>
 #include <limits>
 
 namespace sluice::front::testing {

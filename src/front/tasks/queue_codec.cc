@@ -3,7 +3,6 @@
 
 #include <cmath>
 #include <optional>
-#include <string>
 
 #include "api/errors.h"
 #include "api/time_codec.h"

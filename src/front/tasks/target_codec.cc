@@ -3,7 +3,6 @@
 
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "api/errors.h"
 #include "api/http_rules.h"

@@ -2,7 +2,6 @@
 #include "sluice/sink/staged/task_check.h"
 
 #include <algorithm>
-#include <string>
 
 #include "blank.h"
 #include "google/cloud/tasks/v2/task.pb.h"
