@@ -108,12 +108,6 @@ StatusOr<Time> ParseScheduleTime(const std::string& text) {
   return InvalidArgument("schedule-time gives a time that is not between the years 1 and 9999");
 }
 
-std::string_view Trimmed(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 /// Sets the content type of form bodies. Another one given by the user is an error.
 Status AddFormType(MappingOptions* options) {
   for (auto& [name, value] : options->headers) {

@@ -16,8 +16,6 @@ std::string MetricNumber(double value) {
   return fmt::format("{}", value);
 }
 
-}  // namespace
-
 std::string_view MetricTypeName(MetricType type) {
   switch (type) {
     case MetricType::kCounter:
@@ -29,6 +27,8 @@ std::string_view MetricTypeName(MetricType type) {
   }
   return "untyped";
 }
+
+}  // namespace
 
 void AppendMetricHeader(std::string* out, std::string_view name, MetricType type,
                         std::string_view help) {

@@ -19,8 +19,6 @@ enum class MetricType : std::uint8_t { kCounter, kGauge, kHistogram };
 
 using MetricLabels = std::vector<std::pair<std::string_view, std::string>>;
 
-[[nodiscard]] std::string_view MetricTypeName(MetricType type);
-
 /// The HELP and TYPE lines of a family.
 void AppendMetricHeader(std::string* out, std::string_view name, MetricType type,
                         std::string_view help);

@@ -28,6 +28,13 @@ bool IsServerHost(std::string_view host) {
 
 }  // namespace
 
+bool IsLoopbackHost(std::string_view host) {
+  // 127.example.com is a name, and may resolve to any address.
+  if (host.starts_with("127."))
+    return host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return host == "::1" || host == "[::1]" || IsSameHeader(host, "localhost");
+}
+
 UrlScheme SchemeOf(std::string_view text) {
   const auto begins_with = [text](std::string_view prefix) {
     return IsSameHeader(text.substr(0, prefix.size()), prefix);

@@ -18,6 +18,9 @@ enum class UrlScheme : std::uint8_t { kNone, kHttp, kHttps };
 /// The scheme that `text` begins with, in any case.
 [[nodiscard]] UrlScheme SchemeOf(std::string_view text);
 
+/// Whether `host` is `localhost` or a loopback address. IPv6 may be in brackets.
+[[nodiscard]] bool IsLoopbackHost(std::string_view host);
+
 struct ServerAddress {
   UrlScheme scheme = UrlScheme::kNone;
   std::string host;  // an IPv6 address keeps its brackets

@@ -15,6 +15,12 @@ int HexValue(char c) {
 
 }  // namespace
 
+std::string_view Trimmed(std::string_view text) {
+  constexpr std::string_view kBlanks = " \t\r";
+  text = text.substr(0, text.find_last_not_of(kBlanks) + 1);  // npos + 1 is 0
+  return text.empty() ? text : text.substr(text.find_first_not_of(kBlanks));
+}
+
 std::size_t Utf8Length(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const unsigned char first = byte(0);

@@ -19,6 +19,12 @@ TEST(Text, ANumberMustBeTheWholeText) {
   EXPECT_FALSE(ParseNumber<std::uint64_t>("-1").has_value());
 }
 
+TEST(Text, OnlyBlanksAtTheEndsAreTrimmed) {
+  EXPECT_EQ(Trimmed(" \ta b\r"), "a b");
+  EXPECT_EQ(Trimmed(" \t"), "");
+  EXPECT_EQ(Trimmed(""), "");
+}
+
 TEST(Text, OverlongFormsAndSurrogatesAreNotUtf8) {
   for (const char* good :
        {"", "a", "\xC3\xA9", "\xE6\x9D\xB1", "\xF0\x9F\x98\x80", "\xF4\x8F\xBF\xBF"}) {

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/message_names.h"
 #include "base/names.h"
 #include "config/access_option_table.h"
@@ -178,10 +179,7 @@ const Option* FindOption(std::string_view key) { return FindRow(Options(), key);
 std::string FlagName(const Option& option) { return "--" + Replaced(option.key, '-'); }
 
 std::string EnvironmentName(const Option& option) {
-  std::string name = "SLUICE_" + Replaced(option.key, '_');
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  return name;
+  return absl::AsciiStrToUpper("SLUICE_" + Replaced(option.key, '_'));
 }
 
 Status ApplyEnvironment(const std::function<const char*(const char*)>& read,

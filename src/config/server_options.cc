@@ -88,12 +88,6 @@ std::string ListenAddress::ToString() const {
   return is_ipv6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
-bool ListenAddress::is_loopback() const {
-  // 127.example.com is a name, not an address, and may resolve to any address.
-  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string::npos;
-  return host == "localhost" || host == "::1" || (is_ipv4 && host.starts_with("127."));
-}
-
 ListenAddress AdvertisedAddress(const ServerOptions& options) {
   return ListenAddress::Parse(options.cluster.advertise).value_or(options.listen.front());
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/pubsub/options.h"
+#include "base/server_address.h"
 #include "config/access_options.h"
 #include "config/cluster_options.h"
 #include "config/delivery_options.h"
@@ -34,7 +35,7 @@ struct ListenAddress {
   static StatusOr<ListenAddress> Parse(std::string_view text);
   [[nodiscard]] std::string ToString() const;
   /// Reachable from this machine only.
-  [[nodiscard]] bool is_loopback() const;
+  [[nodiscard]] bool is_loopback() const { return IsLoopbackHost(host); }
   /// All addresses of this machine; not an address to connect to.
   [[nodiscard]] bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
   friend bool operator==(const ListenAddress&, const ListenAddress&) = default;

@@ -2,19 +2,13 @@
 #include "dispatch/header_lines.h"
 
 #include "base/http_headers.h"
+#include "base/text.h"
 
 namespace sluice::dispatch {
 namespace {
 
 constexpr std::string_view kSeparator = ": ";
 constexpr std::size_t kNameInMessageMax = 64;
-
-std::string_view Trimmed(std::string_view value) {
-  constexpr std::string_view kBlanks = " \t";
-  const std::size_t begin = value.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return value.substr(begin, value.find_last_not_of(kBlanks) - begin + 1);
-}
 
 }  // namespace
 

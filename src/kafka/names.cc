@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "absl/strings/ascii.h"
+#include "base/server_address.h"
 #include "base/text.h"
 
 namespace sluice::kafka {
@@ -74,10 +75,7 @@ StatusOr<TopicAddress> ParseUrl(std::string_view url) {
 }
 
 bool IsLoopbackBroker(std::string_view broker) {
-  const std::string_view host = broker.substr(0, broker.rfind(':'));
-  // 127.example.com is a name, and may resolve to any address.
-  const bool is_ipv4 = host.find_first_not_of("0123456789.") == std::string_view::npos;
-  return host == "localhost" || host == "[::1]" || (is_ipv4 && host.starts_with("127."));
+  return IsLoopbackHost(broker.substr(0, broker.rfind(':')));
 }
 
 }  // namespace sluice::kafka

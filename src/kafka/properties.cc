@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "base/text.h"
 #include "base/text_encoding.h"
 #include "env/posix/file_system.h"
 #include "kafka/library.h"
@@ -35,12 +36,6 @@ constexpr auto kJavaProperties = std::to_array<JavaProperty>({
     {"ssl.keystore.key", "ssl.key.location with a PEM file"},
     {"ssl.keystore.certificate.", "ssl.certificate.location with a PEM file"},
 });
-
-std::string_view Trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlank) + 1);
-}
 
 /// Other text may be a part of a secret that has slipped into a line of its own.
 bool LooksLikeName(std::string_view text) {

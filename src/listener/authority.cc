@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+
 namespace sluice::listener {
 namespace {
 
@@ -13,10 +15,7 @@ constexpr std::string_view kDigits = "0123456789";
 constexpr std::string_view kLowerLetters = "abcdefghijklmnopqrstuvwxyz";
 
 std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return lower;
+  return absl::AsciiStrToLower({text.data(), text.size()});
 }
 
 bool IsMadeOf(std::string_view text, std::string_view a, std::string_view b = "") {

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "base/codec.h"
 
 namespace sluice::store {
@@ -55,9 +56,7 @@ std::string OfScheduleTime(std::uint64_t incarnation, std::int64_t schedule_us) 
 }
 
 std::string Hex(std::string_view bytes) {
-  std::string out;
-  for (const char c : bytes) out += fmt::format("{:02x}", static_cast<unsigned char>(c));
-  return out;
+  return absl::BytesToHexString({bytes.data(), bytes.size()});
 }
 
 Status Damaged(std::string_view key, Family family, std::string_view why) {

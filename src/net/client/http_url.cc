@@ -75,10 +75,4 @@ std::string HttpUrl::HostHeader() const {
   return header;
 }
 
-bool HttpUrl::IsLoopback() const {
-  const bool is_ipv4 =
-      host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
-  return is_ipv4 || host == "::1" || IsSameHeader(host, "localhost");
-}
-
 }  // namespace sluice::net

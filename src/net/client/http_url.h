@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/server_address.h"
 #include "sluice/status.h"
 
 namespace sluice::net {
@@ -30,7 +31,7 @@ struct HttpUrl {
   /// The value of the Host header: without the port if it is the scheme's default.
   [[nodiscard]] std::string HostHeader() const;
   /// Whether the host is this machine by its address or as `localhost`.
-  [[nodiscard]] bool IsLoopback() const;
+  [[nodiscard]] bool IsLoopback() const { return IsLoopbackHost(host); }
 };
 
 /// Whether `host:port` is this machine. False if it cannot be parsed.

@@ -19,12 +19,6 @@ bool IsLoopback(const std::string& host) {
   return address && address->IsLoopback();
 }
 
-std::string_view Trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
-
 // Whether `host` is the entry or in its domain. "example.com" and ".example.com" are equivalent.
 bool Matches(std::string_view entry, std::string_view host) {
   if (entry == "*") return true;
@@ -38,7 +32,7 @@ bool Matches(std::string_view entry, std::string_view host) {
 bool IsExcluded(std::string_view host, std::string_view excluded) {
   while (!excluded.empty()) {
     const std::size_t end = std::min(excluded.find(','), excluded.size());
-    if (Matches(Trim(excluded.substr(0, end)), host)) return true;
+    if (Matches(Trimmed(excluded.substr(0, end)), host)) return true;
     excluded.remove_prefix(std::min(end + 1, excluded.size()));
   }
   return false;
