@@ -135,6 +135,10 @@ void AddStorageAndProcess(std::vector<Option>* table) {
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
                      "How long shutdown waits for calls and attempts in flight.",
                      &O::shutdown_grace));
+  add(SwitchOption("strict", "Refuse what Google refuses, and use Google's defaults.", &O::strict));
+  add(SwitchOption("allow_remote_reset",
+                   "Serve /reset and /shutdown on an address that other machines reach.",
+                   &O::allow_remote_reset));
   add(SwitchOption("virtual_time",
                    "Stop the clock; it advances only through /admin/v1/time:advance.",
                    &O::virtual_time));

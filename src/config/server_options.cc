@@ -88,6 +88,16 @@ std::string ListenAddress::ToString() const {
   return is_ipv6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
+ServerOptions StrictDefaults() {
+  ServerOptions options;
+  options.strict = true;
+  options.dispatch_follow_redirects = true;
+  options.limits.queue_name_reservation = absl::Hours(24 * 3);
+  options.pubsub.is_ack_failure_invalid_argument = true;
+  options.pubsub.is_modack_range_strict = true;
+  return options;
+}
+
 ListenAddress AdvertisedAddress(const ServerOptions& options) {
   return ListenAddress::Parse(options.cluster.advertise).value_or(options.listen.front());
 }

@@ -61,6 +61,8 @@ struct ServerOptions {
   std::vector<log::Position> accept_log_loss;  // from the error message about the damage
   ClusterOptions cluster;
   Duration shutdown_grace = absl::Seconds(10);
+  bool strict = false;
+  bool allow_remote_reset = false;  // /reset and /shutdown on an address that other machines reach
   bool virtual_time = false;
   bool enable_fault_injection = false;
   std::uint64_t fault_seed = 1;
@@ -80,6 +82,9 @@ struct ServerOptions {
   core::MessageLimits message_limits;
   api::PubsubOptions pubsub;
 };
+
+/// The defaults with `strict`: Google's values, where Sluice has others.
+[[nodiscard]] ServerOptions StrictDefaults();
 
 /// Where other nodes reach this one: `advertise` if set, otherwise the first listen address.
 [[nodiscard]] ListenAddress AdvertisedAddress(const ServerOptions& options);

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/compatibility.h"
 #include "core/tasks/effects.h"
 #include "dispatch/app_engine.h"
 #include "sluice/status.h"
@@ -22,6 +23,7 @@ struct TargetOptions {
   Duration app_engine_deadline = absl::Minutes(10);
   /// An empty path or query in a queue's override clears the task's.
   bool empty_override_clears = false;
+  Compatibility compatibility;
 };
 
 struct Target {

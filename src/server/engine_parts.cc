@@ -26,6 +26,7 @@
 #include "store/model_store.h"
 #include "store/rocksdb_store.h"
 #include "telemetry/attempt_log.h"
+#include "telemetry/compatibility_log.h"
 
 namespace sluice::server {
 namespace {
@@ -88,6 +89,7 @@ dispatch::TargetOptions TargetOptionsOf(const config::ServerOptions& options) {
   targets.app_engine = *std::move(table);
   targets.app_engine_deadline = options.app_engine_dispatch_deadline;
   targets.empty_override_clears = options.dispatch_empty_override_clears;
+  targets.compatibility = Compatibility(options.strict);
   return targets;
 }
 
@@ -98,6 +100,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.is_time_virtual = options.virtual_time;
   engine.limits = options.limits;
   engine.message_limits = options.message_limits;
+  engine.limits.compatibility = engine.message_limits.compatibility = context.compatibility;
   engine.log.durability = options.durability;
   engine.log.segment_bytes_first = kFirstSegmentBytes;
   engine.log.executor = context.log_preallocator;
@@ -181,6 +184,9 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
   context.log_writer = MakeThread(objects, "log-writer");
   context.readiness = objects.Make<Readiness>(*context.host.log, *context.log_writer);
+  context.compatibility = Compatibility(
+      context.options.strict,
+      objects.Make<telemetry::CompatibilityLog>(*context.host.log, *context.log_writer));
   context.engine_dependencies->dispatcher =
       objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
   return std::nullopt;

@@ -84,11 +84,13 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
                                        context.faults,
                                        context.rpc_recorder,
                                        options.tokens_service_accounts,
-                                       access};
+                                       access,
+                                       context.compatibility};
   // The key is read on first use, since a standby has no engine yet.
   const auto* ack_ids =
       objects.Make<api::AckIdSealer>([&context] { return context.engine->identity_key(); });
   api::PubsubOptions pubsub = options.pubsub;
+  pubsub.compatibility = context.compatibility;
   // Virtual time does not advance while a pull waits.
   if (options.virtual_time) pubsub.pull_wait = absl::ZeroDuration();
 

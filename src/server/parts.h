@@ -13,6 +13,7 @@
 #include "admin/cluster_api.h"
 #include "admin/faults/injector.h"
 #include "admin/http_api.h"
+#include "base/compatibility.h"
 #include "config/queue_apply.h"
 #include "dispatch/push_sender.h"
 #include "dispatch/task_dispatcher.h"
@@ -75,6 +76,7 @@ struct Context {
 
   env::ThreadPool* log_writer = nullptr;
   Readiness* readiness = nullptr;
+  Compatibility compatibility{options.strict};  // reports to the log once that exists
 
   env::ThreadPool* worker = nullptr;         // of all services
   env::ThreadPool* schema_worker = nullptr;  // a large publish takes seconds

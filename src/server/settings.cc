@@ -39,10 +39,17 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
                              Message(text.status()));
     }
     SLUICE_ASSIGN_OR_RETURN(settings.config, config::ParseConfig(*text, above_file.config));
-    SLUICE_RETURN_IF_ERROR(config::ApplySettings(settings.config, &settings.options));
   }
-  SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &settings.options));
-  SLUICE_RETURN_IF_ERROR(ApplyFlags(flags, &settings.options));
+  const auto override_defaults = [&]() -> Status {
+    SLUICE_RETURN_IF_ERROR(config::ApplySettings(settings.config, &settings.options));
+    SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &settings.options));
+    return ApplyFlags(flags, &settings.options);
+  };
+  SLUICE_RETURN_IF_ERROR(override_defaults());
+  if (settings.options.strict) {
+    settings.options = config::StrictDefaults();
+    SLUICE_RETURN_IF_ERROR(override_defaults());
+  }
   // A data directory on the command line overrides in_memory of the file.
   if (flags.contains("data_dir")) settings.options.in_memory = false;
   config::Config& config = settings.config;

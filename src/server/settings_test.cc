@@ -43,6 +43,25 @@ TEST_F(SettingsTest, WithoutSettingsTheDefaultsApply) {
   EXPECT_THAT(Differences(settings->options, config::ServerOptions()), ElementsAre());
 }
 
+TEST_F(SettingsTest, StrictModeChangesOnlyTheDefaultsThatAreNotSet) {
+  WriteConfig("strict: true\n");
+  flags_ = {{"config", "c.yaml"}};
+  StatusOr<Settings> settings = Load();
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  EXPECT_THAT(Differences(settings->options, config::ServerOptions()),
+              ::testing::UnorderedElementsAre(
+                  "config", "strict", "dispatch.follow_redirects", "limits.queue_name_reservation",
+                  "pubsub.ack_failure_status", "pubsub.strict_modack_range"));
+
+  WriteConfig("pubsub: {ack_failure_status: FAILED_PRECONDITION}\n");
+  variables_ = {{"SLUICE_STRICT", "true"}, {"SLUICE_PUBSUB_STRICT_MODACK_RANGE", "false"}};
+  flags_ = {{"config", "c.yaml"}, {"limits.queue_name_reservation", "0s"}};
+  settings = Load();
+  ASSERT_TRUE(settings.ok()) << settings.status();
+  EXPECT_THAT(Differences(settings->options, config::ServerOptions()),
+              ElementsAre("config", "strict", "dispatch.follow_redirects"));
+}
+
 TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
   variables_ = {{"HTTPS_PROXY", "proxy.example:3128"}, {"no_proxy", "10.*"}};
   EXPECT_FALSE(Load()->delivery.proxies.for_https.has_value());

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 
+#include "base/compatibility.h"
 #include "sluice/time.h"
 
 namespace sluice::api {
@@ -22,6 +23,7 @@ struct PubsubOptions {
   /// The longest time that a pull waits for its first message.
   Duration pull_wait = absl::Seconds(5);
   std::size_t publish_bytes_max = kPublishBytesDefault;
+  Compatibility compatibility;
 };
 
 }  // namespace sluice::api

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/compatibility.h"
 #include "core/messages/push_window.h"
 #include "sluice/time.h"
 
@@ -35,6 +36,7 @@ struct MessageLimits {
   /// Caps the retentions of topics and subscriptions.
   Duration retention_max = absl::Hours(24 * 31);
   Duration snapshot_life = absl::Hours(24 * 7);
+  Compatibility compatibility;
   PushWindowOptions push;
   /// Open push requests of all subscriptions together. The sender must have room for as many.
   std::size_t pushes_max = 10'000;

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/compatibility.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "sluice/status.h"
@@ -48,6 +49,7 @@ struct TaskLimits {
   std::size_t operations_max = 10'000;
   std::size_t operation_bytes_max = 64u << 20;
   bool throttles = true;  // an overloaded target slows its queue down
+  Compatibility compatibility;
 };
 
 /// Attempts beyond `in_flight_max` that RunTask may start.

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "api/field_mask.h"
+#include "base/compatibility.h"
 #include "engine/commands.h"
 #include "front/call_flow.h"
 #include "front/call_gate.h"
@@ -50,6 +51,7 @@ struct TasksDependencies {
   CallObserver* observer = nullptr;                // optional
   std::vector<std::string> service_accounts = {};  // empty: all are accepted
   CallAccess* access = nullptr;                    // optional; null: all callers may do everything
+  Compatibility compatibility = {};
 };
 
 template <typename Api>
@@ -165,6 +167,7 @@ class TasksService {
   CallFlow flow_;
   CallAccess* const access_;
   const ServiceAccounts accounts_;
+  const Compatibility compatibility_;
 };
 
 extern template class TasksService<ApiV2>;

@@ -21,7 +21,8 @@ TasksService<Api>::TasksService(const TasksDependencies& dependencies)
       clock_(dependencies.clock),
       flow_(dependencies.gate, dependencies.observer, dependencies.access),
       access_(dependencies.access),
-      accounts_(dependencies.service_accounts, dependencies.access) {
+      accounts_(dependencies.service_accounts, dependencies.access),
+      compatibility_(dependencies.compatibility) {
   SLUICE_CHECK(engine_ != nullptr, "the service needs an engine");
   SLUICE_CHECK(clock_ != nullptr, "the service needs a clock");
 }
