@@ -5,34 +5,46 @@ endif()
 
 set(SLUICE_PYTHON "${SLUICE_DEPS_DIR}/venv/bin/python")
 
+# BOTH_MODES adds NAME_strict to `make soak`: the same test, whose servers inherit the setting `strict`.
 function(sluice_binary_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT;SKIP" "COMMAND;LABELS;ENVIRONMENT" ${ARGN})
+  cmake_parse_arguments(ARG BOTH_MODES "TIMEOUT;SKIP" "COMMAND;LABELS;ENVIRONMENT" ${ARGN})
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
   set_tests_properties(${name} PROPERTIES
     TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}")
   if(DEFINED ARG_SKIP)
     set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE ${ARG_SKIP})
   endif()
+  if(ARG_BOTH_MODES)
+    sluice_binary_test(${name}_strict COMMAND ${ARG_COMMAND} ENVIRONMENT ${ARG_ENVIRONMENT} SLUICE_STRICT=true
+      LABELS soak-only strict TIMEOUT ${ARG_TIMEOUT} SKIP ${ARG_SKIP})
+  endif()
 endfunction()
 
 foreach(transport grpc rest)
   foreach(suite conformance v2beta3)
-    sluice_binary_test(${suite}_python_${transport}
+    sluice_binary_test(${suite}_python_${transport} BOTH_MODES
       COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/python/${suite}_test.py"
         --server "$<TARGET_FILE:sluice>" --transport ${transport}
       LABELS conformance TIMEOUT 300)
   endforeach()
 endforeach()
 
-foreach(suite dispatch differences errors)
+foreach(suite differences strict)
   sluice_binary_test(${suite}_python
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/python/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
     LABELS conformance TIMEOUT 300)
 endforeach()
 
+foreach(suite dispatch errors)
+  sluice_binary_test(${suite}_python BOTH_MODES
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/python/${suite}_test.py"
+      --server "$<TARGET_FILE:sluice>"
+    LABELS conformance TIMEOUT 300)
+endforeach()
+
 foreach(suite resources publish delivery stream replay push rest examples)
-  sluice_binary_test(pubsub_python_${suite}
+  sluice_binary_test(pubsub_python_${suite} BOTH_MODES
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/python/pubsub_${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
     LABELS conformance TIMEOUT 300)
@@ -40,14 +52,14 @@ endforeach()
 
 find_program(SLUICE_NODE node REQUIRED)
 foreach(transport grpc rest)
-  sluice_binary_test(conformance_node_${transport}
+  sluice_binary_test(conformance_node_${transport} BOTH_MODES
     COMMAND "${SLUICE_NODE}" --test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/node/conformance_test.mjs"
     ENVIRONMENT "METADATA_SERVER_DETECTION=none;SLUICE_BINARY=$<TARGET_FILE:sluice>"
       "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/npm/node_modules" "SLUICE_TRANSPORT=${transport}"
     LABELS conformance TIMEOUT 300)
 endforeach()
 
-sluice_binary_test(pubsub_node
+sluice_binary_test(pubsub_node BOTH_MODES
   COMMAND "${SLUICE_NODE}" --test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/node/pubsub_test.mjs"
   ENVIRONMENT "METADATA_SERVER_DETECTION=none;SLUICE_BINARY=$<TARGET_FILE:sluice>"
     "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
@@ -60,13 +72,13 @@ sluice_binary_test(pages_browser
   LABELS admin TIMEOUT 300 SKIP 77)
 
 # Each of these tests runs over gRPC and REST. Exit code 77 means "skipped": a dependency is not installed.
-sluice_binary_test(conformance_go
+sluice_binary_test(conformance_go BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/go/run" "${SLUICE_DEPS_DIR}/go" "$<TARGET_FILE:sluice>"
   LABELS conformance TIMEOUT 300 SKIP 77)
-sluice_binary_test(pubsub_rust
+sluice_binary_test(pubsub_rust BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/rust/run" "${SLUICE_DEPS_DIR}/rust" "$<TARGET_FILE:sluice>"
   LABELS soak-only TIMEOUT 300 SKIP 77)
-sluice_binary_test(conformance_java
+sluice_binary_test(conformance_java BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/java/run" "${SLUICE_DEPS_DIR}/java/lib"
     "$<TARGET_FILE:sluice>" ConformanceTest PubsubTest
   LABELS conformance TIMEOUT 300 SKIP 77)
@@ -116,7 +128,7 @@ sluice_binary_test(conformance_reflection
     --server "$<TARGET_FILE:sluice_interop_server>" --sluice "$<TARGET_FILE:sluice>"
   LABELS conformance TIMEOUT 120)
 
-sluice_binary_test(conformance_gcloud
+sluice_binary_test(conformance_gcloud BOTH_MODES
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conformance/gcloud/gcloud_test.py"
     --server "$<TARGET_FILE:sluice>" Gcloud
   LABELS conformance TIMEOUT 300 SKIP 77)
@@ -130,7 +142,7 @@ set(google_test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/google/google_test.py")
 sluice_binary_test(conformance_google
   COMMAND "${SLUICE_PYTHON}" "${google_test}"
   LABELS conformance TIMEOUT 900 SKIP 77)
-sluice_binary_test(conformance_google_questions
+sluice_binary_test(conformance_google_questions BOTH_MODES
   COMMAND "${SLUICE_PYTHON}" "${google_test}" --server "$<TARGET_FILE:sluice>"
   LABELS conformance TIMEOUT 120)
 
@@ -138,7 +150,7 @@ set(google_pubsub_test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/google/google_pu
 sluice_binary_test(conformance_google_pubsub
   COMMAND "${SLUICE_PYTHON}" "${google_pubsub_test}"
   LABELS conformance TIMEOUT 900 SKIP 77)
-sluice_binary_test(conformance_google_pubsub_questions
+sluice_binary_test(conformance_google_pubsub_questions BOTH_MODES
   COMMAND "${SLUICE_PYTHON}" "${google_pubsub_test}" --server "$<TARGET_FILE:sluice>"
   LABELS conformance TIMEOUT 120)
 

@@ -21,6 +21,7 @@ import sys
 
 PAGE = "docs/reference/differences-tasks.md"
 KNOWN = "tests/conformance/python/differences_test.py"
+STRICT = "tests/conformance/python/strict_test.py"
 ASKED = "tests/conformance/google/google_test.py"
 PARTS = ("Google", "Sluice")
 
@@ -30,7 +31,8 @@ Where Sluice behaves differently from Google's service, by topic. Each row is a 
 library, so the column "Sluice" is verified; the column "Google" is taken from Google's documentation or from public reports.
 Behaviour that is not listed is meant to be identical. [fields-tasks.md](fields-tasks.md) lists every field.
 
-`tools/differences.py` generates this page from `{KNOWN}` and `{ASKED}`.
+The first table applies without `--strict`; all other differences remain with it. `tools/differences.py` generates this page from the
+tests in `tests/conformance/`.
 """
 
 
@@ -54,8 +56,8 @@ def row_of(path, test, parts):
     return [about, *(texts[part] for part in parts), f"`{test.name}`"]
 
 
-def topics_of(path, source, parts):
-    """(heading, paragraph, rows) for each class with tests."""
+def topics_of(path, source):
+    """(heading, paragraph, columns, rows) for each class with tests."""
     for node in ast.parse(source).body:
         if not isinstance(node, ast.ClassDef):
             continue
@@ -63,7 +65,9 @@ def topics_of(path, source, parts):
                  if isinstance(each, ast.FunctionDef) and each.name.startswith("test_")]
         if tests:
             topic, _, said = (ast.get_docstring(node) or node.name).partition("\n")
-            yield topic, said.strip(), [row_of(path, test, parts) for test in tests]
+            is_difference = path == KNOWN or node.name == "Strict"
+            parts = PARTS if is_difference else ("Sluice",)
+            yield topic, said.strip(), parts, [row_of(path, test, parts) for test in tests]
 
 
 def table(heads, rows):
@@ -74,10 +78,10 @@ def table(heads, rows):
 def page_of(read):
     """The generated page. `read(path)` returns the text of a file. Raises Mistake."""
     text = HEAD
-    for path, about, parts in ((KNOWN, "Subject", PARTS), (ASKED, "Subject", ("Sluice",))):
-        for topic, said, rows in topics_of(path, read(path), parts):
-            text += f"\n## {topic}\n" + (f"\n{said}\n" if said else "")
-            text += table([about, *parts, "Test"], rows)
+    topics = [topic for path in (STRICT, KNOWN, ASKED) for topic in topics_of(path, read(path))]
+    for topic, said, parts, rows in sorted(topics, key=lambda each: each[2] != PARTS):  # differences first
+        text += f"\n## {topic}\n" + (f"\n{said}\n" if said else "")
+        text += table(["Subject", *parts, "Test"], rows)
     return text
 
 

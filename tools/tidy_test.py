@@ -113,7 +113,7 @@ class TidyTest(unittest.TestCase):
         def suite(doc):
             return f'class A:\n    """Topic"""\n    def test_a(self):\n        """{doc}"""\n'
         known = suite("About\n        Google: does\n          this.\n        Sluice: does that.\n        ")
-        files = {tidy.differences.KNOWN: known,
+        files = {tidy.differences.KNOWN: known, tidy.differences.STRICT: "",
                  tidy.differences.ASKED: suite("Who?\n        Sluice: a | b\n        ")}
         page = tidy.differences.page_of(files.get)
         self.assertIn("\n## Topic\n", page)

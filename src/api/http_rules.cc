@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/printable.h"
+#include "core/tasks/google_rules.h"
 
 namespace sluice::api {
 namespace {
@@ -17,7 +19,7 @@ constexpr std::size_t kShownLengthMax = 100;
 
 std::string Shown(std::string_view text) { return Printable(text.substr(0, kShownLengthMax)); }
 
-char ToLower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+char ToLower(char c) { return absl::ascii_tolower(static_cast<unsigned char>(c)); }
 
 bool HasScheme(std::string_view url, std::string_view scheme) {
   return IsSameHeader(url.substr(0, scheme.size()), scheme);
@@ -35,28 +37,37 @@ Status CheckUrlText(std::string_view url, std::string_view field) {
   return absl::OkStatus();
 }
 
-Status CheckHeader(std::string_view name, std::string_view value, std::string_view field) {
-  if (!IsValidHeaderName(name)) {
-    return AtField(field, InvalidArgument("{}: \"{}\" is not a header name that HTTP allows", field,
-                                          Shown(name)));
-  }
-  if (!IsValidHeaderValue(value)) {
-    return AtField(field, InvalidArgument("{}: the value of \"{}\" holds a control character",
-                                          field, Shown(name)));
-  }
-  return absl::OkStatus();
+// RFC 9110 allows a recipient to replace CR, LF and NUL with spaces.
+void ReplaceControlCharacters(std::string* value) {
+  if (IsValidHeaderValue(*value)) return;
+  std::ranges::replace_if(*value, [](char c) { return !IsValidHeaderValue({&c, 1}); }, ' ');
+}
+
+// Trailer and X-CloudTasks-* are stored, as in Google's service. The dispatcher never sends the
+// task's value of a header that it sets itself.
+bool IsStoredHeader(std::string_view name) {
+  constexpr std::string_view kPrefix = "X-CloudTasks-";
+  if (!IsValidHeaderName(name)) return false;
+  return !IsServiceHeader(name) || IsSameHeader(name, "Trailer") ||
+         IsSameHeader(name.substr(0, kPrefix.size()), kPrefix);
 }
 
 // Moves the headers that are stored out of `headers`. Errors: INVALID_ARGUMENT.
 StatusOr<std::vector<core::Header>> TakeHeaders(
-    google::protobuf::Map<std::string, std::string>& headers, std::string_view field) {
+    google::protobuf::Map<std::string, std::string>& headers, std::string_view field,
+    const Compatibility& compatibility) {
   std::vector<core::Header> stored;
   stored.reserve(headers.size() + 3);
   std::size_t bytes = 0;
   for (auto& [name, value] : headers) {
-    SLUICE_RETURN_IF_ERROR(CheckHeader(name, value, field));
+    if (core::IsDroppedByGoogle(name, value) &&
+        compatibility.Follow("dropped-header",
+                             fmt::format("{}: \"{}\" would be dropped", field, Shown(name)))) {
+      continue;
+    }
     bytes += name.size() + value.size();
-    if (IsServiceHeader(name)) continue;
+    if (!IsStoredHeader(name)) continue;
+    ReplaceControlCharacters(&value);
     stored.push_back({name, std::move(value)});
   }
   if (bytes >= kHeaderBytesMax) {
@@ -122,17 +133,21 @@ Status CheckUrl(std::string_view url, std::string_view field) {
 }
 
 StatusOr<std::vector<core::Header>> StoredHeaders(
-    google::protobuf::Map<std::string, std::string>& headers, std::string_view field) {
-  SLUICE_ASSIGN_OR_RETURN(std::vector<core::Header> stored, TakeHeaders(headers, field));
+    google::protobuf::Map<std::string, std::string>& headers, std::string_view field,
+    const Compatibility& compatibility) {
+  SLUICE_ASSIGN_OR_RETURN(std::vector<core::Header> stored,
+                          TakeHeaders(headers, field, compatibility));
   stored.push_back({std::string(kUserAgentHeader), std::string(kTaskUserAgent)});
   return Ordered(std::move(stored), field);
 }
 
 StatusOr<std::vector<core::Header>> StoredAppEngineHeaders(
     google::protobuf::Map<std::string, std::string>& headers, std::size_t body_bytes,
-    std::string_view field) {
+    std::string_view field, const Compatibility& compatibility) {
   std::string user_agent = AppEngineUserAgent(headers);
-  SLUICE_ASSIGN_OR_RETURN(std::vector<core::Header> stored, TakeHeaders(headers, field));
+  ReplaceControlCharacters(&user_agent);
+  SLUICE_ASSIGN_OR_RETURN(std::vector<core::Header> stored,
+                          TakeHeaders(headers, field, compatibility));
   stored.push_back({std::string(kUserAgentHeader), std::move(user_agent)});
   if (body_bytes > 0) {
     stored.push_back({"Content-Length", fmt::format("{}", body_bytes)});

@@ -68,7 +68,6 @@ TEST(HttpRules, HeadersOfTheServiceAreDroppedInAnyCase) {
   const auto stored = Stored({{"host", "evil"},
                               {"Content-Length", "5"},
                               {"USER-AGENT", "mine"},
-                              {"x-cloudtasks-taskname", "forged"},
                               {"X-AppEngine-B", "1"},
                               {"X-Google-A", "1"},
                               {"Transfer-Encoding", "chunked"},
@@ -85,12 +84,35 @@ TEST(HttpRules, OneHeaderInTwoCasesIsRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(stored.status()));
 }
 
-TEST(HttpRules, InvalidHeadersAreRefused) {
-  EXPECT_FALSE(Stored({{"X-A", "1\r\nX-B: 2"}}).ok());
-  EXPECT_FALSE(Stored({{"X A", "1"}}).ok());
-  EXPECT_FALSE(Stored({{"X-A:", "1"}}).ok());
-  EXPECT_FALSE(Stored({{"", "1"}}).ok());
-  EXPECT_TRUE(Stored({{"X-A", "tab\tand \u00e9"}}).ok());
+TEST(HttpRules, InvalidNamesAreDroppedAndControlCharactersBecomeSpaces) {
+  const auto stored = Stored({{"X A", "1"},
+                              {"X-A:", "1"},
+                              {"", "1"},
+                              {"X-B", std::string("1\r\n2\0", 5)},
+                              {"X-C", "tab\tand \u00e9"}});
+  ASSERT_TRUE(stored.ok());
+  const std::vector<core::Header> expected = {
+      {"User-Agent", "Google-Cloud-Tasks"}, {"X-B", "1  2 "}, {"X-C", "tab\tand \u00e9"}};
+  EXPECT_EQ(*stored, expected);
+}
+
+TEST(HttpRules, OnlyStrictModeDropsProxyHeadersAndLongLines) {
+  for (const bool is_strict : {false, true}) {
+    google::protobuf::Map<std::string, std::string> map;
+    for (const char* name : {"via", "From", "Accept-Encoding", "X-Forwarded-For", "X-Google",
+                             "Trailer", "X-CloudTasks-TaskName"}) {
+      map[name] = "1";
+    }
+    map["A"] = std::string(8188, 'v');
+    map["B"] = std::string(8189, 'v');
+    const auto stored = StoredHeaders(map, kField, Compatibility(is_strict));
+    ASSERT_TRUE(stored.ok());
+    std::string names;
+    for (const core::Header& header : *stored) names += header.name + " ";
+    EXPECT_EQ(names, is_strict ? "A Trailer User-Agent X-CloudTasks-TaskName "
+                               : "A Accept-Encoding B From Trailer User-Agent via "
+                                 "X-CloudTasks-TaskName X-Forwarded-For X-Google ");
+  }
 }
 
 TEST(HttpRules, HeaderBytesMustStayBelowTheLimit) {

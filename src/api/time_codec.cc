@@ -8,7 +8,6 @@ namespace {
 
 // The documented limits of the two types: 0001-01-01 to 9999-12-31, and about 10,000 years in both
 // directions.
-constexpr std::int64_t kTimestampSecondsMin = -62'135'596'800;
 constexpr std::int64_t kTimestampSecondsMax = 253'402'300'799;
 constexpr std::int64_t kDurationSecondsMax = 315'576'000'000;
 constexpr std::int32_t kNanosMax = 999'999'999;

@@ -6,12 +6,16 @@
 //
 // Threading: thread-safe.
 
+#include <cstdint>
+
 #include "google/protobuf/duration.pb.h"
 #include "google/protobuf/timestamp.pb.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::api {
+
+inline constexpr std::int64_t kTimestampSecondsMin = -62'135'596'800;  // 0001-01-01
 
 /// Requires: `time` is finite and lies in the years 1 to 9999.
 void EncodeTime(Time time, google::protobuf::Timestamp* out);

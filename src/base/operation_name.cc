@@ -8,7 +8,7 @@
 namespace sluice {
 namespace {
 
-constexpr IdRule kOperationRule{"operations", "operation id", "-_", kOperationIdLengthMax};
+constexpr IdRule kOperationRule{"operations", "operation id", "-_.", kOperationIdLengthMax};
 
 }  // namespace
 

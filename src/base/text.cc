@@ -21,6 +21,12 @@ std::string_view Trimmed(std::string_view text) {
   return text.empty() ? text : text.substr(text.find_first_not_of(kBlanks));
 }
 
+bool IsEmailAddress(std::string_view text) {
+  const std::size_t at = text.find('@');
+  return at != std::string_view::npos && at != 0 && at + 1 < text.size() && at == text.rfind('@') &&
+         text.find_first_of(" \t\r\n") == std::string_view::npos;
+}
+
 std::size_t Utf8Length(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const unsigned char first = byte(0);

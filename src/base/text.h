@@ -27,6 +27,9 @@ template <typename Number>
 /// `text` without the spaces, tabs and carriage returns at its ends.
 [[nodiscard]] std::string_view Trimmed(std::string_view text);
 
+/// Whether `text` has the form `NAME@DOMAIN`.
+[[nodiscard]] bool IsEmailAddress(std::string_view text);
+
 /// The length of the UTF-8 character at the start of `text`, or zero if it is invalid: overlong
 /// forms, surrogates and code points above U+10FFFF are. Requires: `text` is not empty.
 [[nodiscard]] std::size_t Utf8Length(std::string_view text);

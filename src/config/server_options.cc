@@ -92,7 +92,7 @@ ServerOptions StrictDefaults() {
   ServerOptions options;
   options.strict = true;
   options.dispatch_follow_redirects = true;
-  options.limits.queue_name_reservation = absl::Hours(24 * 3);
+  options.limits.queue_name_reservation = core::kGoogleQueueNameReservation;
   options.pubsub.is_ack_failure_invalid_argument = true;
   options.pubsub.is_modack_range_strict = true;
   return options;

@@ -45,6 +45,7 @@ sluice_library(sluice_core
     tasks/error_field.cc
     tasks/expiry.cc
     tasks/explain.cc
+    tasks/google_rules.cc
     tasks/lifecycle.cc
     tasks/machine.cc
     tasks/minute_counter.cc

@@ -170,6 +170,7 @@ void TaskLane::BeginList(const ListTasks& list, Done done) {
 
 void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
   TaskPage page{std::move(result.tasks), 0};
+  for (core::Task& task : page.tasks) task.queue_targets = list.read.listing.targets;
   if (!result.is_complete) {
     // A page on which every task has ended still says where the next one begins.
     page.next_after = page.tasks.empty() ? list.read.after : page.tasks.back().body->sequence;

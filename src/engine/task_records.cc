@@ -72,7 +72,10 @@ static void Fields(RecordEncoder& c, const core::QueueTargets& targets) {
 static void Fields(RecordDecoder& c, core::QueueTargets& targets) {
   std::optional<core::QueueTargets::Settings> settings;
   c.Optional(settings);
-  if (settings) targets = core::QueueTargets(*std::move(settings));
+  if (!settings) return;
+  // Targets that are stored although none is set stand for an empty HTTP target.
+  settings->has_empty_http = *settings == core::QueueTargets::Settings{};
+  targets = core::QueueTargets(*std::move(settings));
 }
 
 // Queues.

@@ -117,6 +117,15 @@ std::vector<Sample> Samples() {
   };
 }
 
+TEST(TaskRecords, AnEmptyHttpTargetIsStoredInVersion1) {
+  core::Queue queue;
+  queue.config.targets = core::QueueTargets({.http = {}, .app_engine = {}, .has_empty_http = true});
+  const std::string record = EncodeQueue(queue);
+  EXPECT_EQ(record.front(), 1);
+  EXPECT_EQ(DecodeQueue(record)->config.targets, queue.config.targets);
+  EXPECT_TRUE(DecodeQueue(EncodeQueue({}))->config.targets.empty());
+}
+
 TEST(Records, QueuesReadBackAsWritten) {
   const auto q = DecodeQueue(EncodeQueue(SomeQueue()));
   ASSERT_TRUE(q.ok());

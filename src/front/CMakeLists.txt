@@ -15,6 +15,7 @@ sluice_library(sluice_front
     json/protobuf_json.cc json/timestamp_check.cc
     rest/firebase_rest.cc rest/gzip.cc rest/json_text.cc rest/path_template.cc rest/query_fields.cc rest/rest_api.cc
     rest/tasks_rest.cc
+    tasks/batch_responses.cc
     tasks/filter.cc tasks/filter_condition.cc tasks/grpc.cc tasks/iam_policy.cc tasks/locations.cc tasks/names.cc
     tasks/operation_codec.cc tasks/operations.cc tasks/page_token.cc tasks/queue_codec.cc
     tasks/service_accounts.cc tasks/service_versions.cc

@@ -85,7 +85,8 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
                                        context.rpc_recorder,
                                        options.tokens_service_accounts,
                                        access,
-                                       context.compatibility};
+                                       context.compatibility,
+                                       objects.Make<front::BatchResponses>()};
   // The key is read on first use, since a standby has no engine yet.
   const auto* ack_ids =
       objects.Make<api::AckIdSealer>([&context] { return context.engine->identity_key(); });

@@ -50,6 +50,16 @@ Status PlanTasks(MachineState& state, const QueueRuntime& queue,
   return ColdRead();
 }
 
+/// If no task can be created: the first error that is not about an invalid task.
+Status ErrorOfBatch(const Plans& plans) {
+  Status error;
+  for (const StatusOr<TaskPlan>& plan : plans) {
+    if (plan.ok()) return {};
+    if (!absl::IsInvalidArgument(plan.status())) error.Update(plan.status());
+  }
+  return error;
+}
+
 void AddFailures(const Plans& plans, Operation* operation) {
   for (std::size_t i = 0; i < plans.size(); ++i) {
     if (plans[i].ok()) continue;
@@ -66,7 +76,7 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
                                   const std::vector<BatchTask>& tasks, Time now) {
   SLUICE_CHECK(!tasks.empty(), "a batch has tasks");
   SLUICE_ASSIGN_OR_RETURN(std::optional<Operation> earlier, FindOperation(state, call.name()));
-  if (earlier) return BatchResult{*std::move(earlier), {}};
+  if (earlier) return BatchResult{*std::move(earlier), {}, true};
   BatchResult result{call, {}};
   result.operation.request_count = static_cast<std::uint32_t>(tasks.size());
 
@@ -79,7 +89,11 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   Plans plans;
   SLUICE_RETURN_IF_ERROR(PlanTasks(state, **queue, tasks, now, &plans));
   AddFailures(plans, &result.operation);
-  if (result.operation.failures.size() == tasks.size()) return plans.front().status();
+  // In Google's service, a call that fails because its names are taken still uses up its id.
+  if (Status error = ErrorOfBatch(plans);
+      !error.ok() && !(absl::IsAlreadyExists(error) && state.limits.compatibility.is_strict())) {
+    return error;
+  }
 
   // Nothing can fail from here on.
   for (std::size_t i = 0; i < tasks.size(); ++i) {

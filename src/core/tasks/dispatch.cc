@@ -2,6 +2,7 @@
 #include "core/tasks/dispatch.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/tasks/dead_letters.h"
@@ -82,9 +83,11 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Time now) {
     return;
   }
   // Possible when a crash lost the outcome of the last attempt, and after the limits were lowered.
-  if (task.progress.dispatch_count > 0 &&
-      IsExhausted(RetryConfigOf(*task.body, queue.queue.config), task.progress,
-                  state.sure_now(task.progress))) {
+  // The time since that attempt does not count: only a failure after max_retry_duration is final.
+  if (const std::optional<Attempt>& last = task.progress.last_attempt;
+      last && IsExhausted(RetryConfigOf(*task.body, queue.queue.config), task.progress,
+                          std::min(state.sure_now(task.progress),
+                                   last->response_time.value_or(last->dispatch_time)))) {
     MoveToDeadLetters(state, queue, task, task.progress, now);
     return;
   }

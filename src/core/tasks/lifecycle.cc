@@ -41,6 +41,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
                   Time now) {
   const ScheduleKey key_before = KeyOf(task);
   TaskProgress progress = task.progress;
+  const Time scheduled = is_forced ? VisibleScheduleTime(progress) : progress.schedule_time;
   if (is_forced) progress.schedule_time = now;
   // An attempt that has no outcome and is not in flight was lost in a crash. The stored response is
   // then that of an earlier attempt, not of the previous one.
@@ -49,7 +50,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
   if (was_lost) progress.previous_response = 0;
   if (progress.dispatch_count < std::numeric_limits<std::int32_t>::max()) ++progress.dispatch_count;
   if (!progress.first_dispatch_time.has_value()) progress.first_dispatch_time = now;
-  progress.last_attempt = Attempt{.schedule_time = progress.schedule_time, .dispatch_time = now};
+  progress.last_attempt = Attempt{.schedule_time = scheduled, .dispatch_time = now};
   state.ledger.PutProgress(queue.incarnation(), task, progress);
 
   const auto [it, is_first] = queue.in_flight_tasks.try_emplace(task.body->sequence);

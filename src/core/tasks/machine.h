@@ -96,8 +96,9 @@ class TaskMachine {
   /// Creates the tasks that can be created and their operation in one step. `call` has the queue,
   /// id, kind, version and start time of the call. If an operation of this name exists, it is the
   /// result, and nothing changes.
-  /// Errors: the first task's when the queue exists and no task could be created; no operation is
-  /// stored then.
+  /// Errors: if the queue exists and no task could be created, the first error of a task other than
+  /// INVALID_ARGUMENT; no operation is stored then. In strict mode, ALREADY_EXISTS is not an error
+  /// of this call, but only a failure in the stored operation.
   StatusOr<BatchResult> CreateTasks(const Operation& call, const std::vector<BatchTask>& tasks,
                                     Time now);
   /// Stores the operation of a batch whose tasks had a command each; repeated calls are as above.

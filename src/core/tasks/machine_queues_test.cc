@@ -43,8 +43,8 @@ TEST(MachineQueues, ASecondCreateIsRefused) {
 
 TEST(MachineQueues, BurstIsDerivedFromTheRate) {
   MachineHarness h;
-  const std::pair<double, int> cases[] = {{0.25, 10}, {1, 10},  {5, 10},
-                                          {51, 11},   {52, 11}, {500, 100}};
+  const std::pair<double, int> cases[] = {{0.25, 10}, {1, 10},  {5, 10},   {54, 10},
+                                          {55, 11},   {77, 15}, {333, 66}, {500, 100}};
   for (const auto& [rate, burst] : cases) {
     const auto queue =
         h.UpdateQueue(fmt::format("q{}", burst), {.max_dispatches_per_second = rate});

@@ -156,8 +156,24 @@ TEST_F(MachineRetry, RetriesContinuePastMaxAttemptsUntilMaxRetryDuration) {
     ++attempts;
   }
   EXPECT_EQ(h.ended()[0].end, TaskEnd::kExhausted);
-  EXPECT_EQ(h.now(), first + absl::Seconds(60)) << "no attempt follows its end";
-  EXPECT_EQ(attempts, 60);
+  EXPECT_EQ(h.now(), first + absl::Seconds(60)) << "the failure at the limit is final";
+  EXPECT_EQ(attempts, 61);
+}
+
+TEST_F(MachineRetry, ARetryThatIsDueAfterMaxRetryDurationIsStillMade) {
+  CreateQueue({.max_attempts = -1,
+               .max_retry_duration = absl::Seconds(3),
+               .min_backoff = absl::Seconds(2),
+               .max_backoff = absl::Seconds(2)});
+  CreateTask();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    h.RespondFirst(500);
+    h.Restart();
+    h.RunFor(absl::Seconds(2));
+    ASSERT_EQ(h.open().size(), 1u) << attempt;
+  }
+  h.RespondFirst(500);
+  EXPECT_TRUE(IsGone());
 }
 
 TEST_F(MachineRetry, WithoutAnyLimitRetriesContinueUntilTheTaskExpires) {

@@ -36,6 +36,7 @@ TEST_F(MachineRunTask, SendsATaskDueTomorrowNowAndOnlyOnce) {
   ASSERT_TRUE(running.ok());
   EXPECT_EQ(running->progress.dispatch_count, 1);
   EXPECT_EQ(running->progress.schedule_time, h.now());
+  EXPECT_EQ(VisibleScheduleTime(running->progress), running->body->schedule_time);
   EXPECT_EQ(running->progress.last_attempt->dispatch_time, h.now());
   EXPECT_FALSE(running->progress.last_attempt->response_time.has_value());
   ASSERT_EQ(h.open().size(), 1u);

@@ -153,10 +153,18 @@ struct TaskProgress {
   friend bool operator==(const TaskProgress&, const TaskProgress&) = default;
 };
 
+/// The schedule time that clients see. RunTask makes a task due, but they see the earlier time
+/// until the attempt has ended.
+[[nodiscard]] inline Time VisibleScheduleTime(const TaskProgress& progress) {
+  const std::optional<Attempt>& last = progress.last_attempt;
+  return last && !last->response_time ? last->schedule_time : progress.schedule_time;
+}
+
 /// A task in memory. The cache, attempts in flight and replies share its body.
 struct Task {
   std::shared_ptr<const TaskBody> body;
   TaskProgress progress;
+  QueueTargets queue_targets = {};  // only in the results of commands
 };
 
 /// A task whose attempts are exhausted, kept for inspection and redrive. The task's sequence

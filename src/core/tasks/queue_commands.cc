@@ -14,8 +14,24 @@ namespace sluice::core {
 
 namespace {
 
+constexpr std::size_t kDeletedQueuesMax = 100;
+
 Window NewWindow(const TaskLimits& limits) {
   return Window(std::max<std::size_t>(1, limits.window_rows_max), limits.window_rows_low);
+}
+
+/// Strict mode reserves names unless the operator has turned that off, so this refuses nothing.
+void ReportReusedName(const MachineState& state, const QueueName& name, Time now) {
+  const Compatibility& compatibility = state.limits.compatibility;
+  const bool is_reused = std::ranges::any_of(state.deleted_queues, [&](const auto& deleted) {
+    return deleted.first == name && now < deleted.second + kGoogleQueueNameReservation;
+  });
+  if (!is_reused) return;
+  compatibility
+      .Refuse("deleted-queue-name",
+              FailedPrecondition("queue {} was deleted less than {} ago", name.ToString(),
+                                 absl::FormatDuration(kGoogleQueueNameReservation)))
+      .IgnoreError();
 }
 
 }  // namespace
@@ -39,6 +55,7 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
                           MergeQueueConfig(name, DefaultQueueConfig(state.limits), settings,
                                            state.limits, /*is_new=*/true));
 
+  ReportReusedName(state, name, now);
   if (reserved_until.has_value()) {
     state.catalogue.Release(name);
     state.ledger.EraseQueueReservation(name);
@@ -79,6 +96,9 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
     const Time until = FloorToMicros(now + state.limits.queue_name_reservation);
     state.ledger.PutQueueReservation(name, until);
     state.catalogue.Reserve(name, until);
+  } else {
+    if (state.deleted_queues.size() == kDeletedQueuesMax) state.deleted_queues.pop_front();
+    state.deleted_queues.emplace_back(name, now);
   }
   if (queue->counters.task_count > 0) {
     state.effects.ended.push_back(

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/tasks/error_field.h"
+#include "core/tasks/google_rules.h"
 #include "core/tasks/target_config.h"
 
 namespace sluice::core {
@@ -134,7 +135,8 @@ std::int32_t DerivedBurst(double dispatches_per_second, const TaskLimits& limits
   // NaN cannot be converted; CheckRateLimits refuses it.
   if (!(dispatches_per_second > 0)) return kDerivedBurstMin;
   const double span = absl::ToDoubleSeconds(limits.derived_burst_span);
-  const double burst = std::ceil(std::min(dispatches_per_second * span, kMax));
+  // The product may be slightly below a whole number that it stands for.
+  const double burst = std::floor(std::min(dispatches_per_second * span + 1e-9, kMax));
   return std::max(kDerivedBurstMin, static_cast<std::int32_t>(burst));
 }
 
@@ -197,6 +199,7 @@ StatusOr<QueueConfig> MergeQueueConfig(const QueueName& queue, const QueueConfig
   if (patch.targets != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(config.targets,
                             MergeTargets(owner, queue.location, config.targets, *patch.targets));
+    SLUICE_RETURN_IF_ERROR(CheckTargetsAsGoogle(owner, *patch.targets, limits.compatibility));
   }
   return config;
 }

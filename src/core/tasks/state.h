@@ -6,6 +6,9 @@
 //
 // Threading: one thread, that of the machine.
 
+#include <deque>
+#include <utility>
+
 #include "core/clock_doubt.h"
 #include "core/tasks/catalogue.h"
 #include "core/tasks/dead_letter_index.h"
@@ -53,6 +56,9 @@ struct MachineState {
   TombstoneSweep tombstones;
   DeadLetterIndex dead_letters;
   OperationIndex operations;
+  /// The latest deleted queues whose names are not reserved, with the time of their deletion. Only
+  /// for the warning that Google would refuse to reuse them.
+  std::deque<std::pair<QueueName, Time>> deleted_queues;
 };
 
 }  // namespace sluice::core

@@ -92,7 +92,7 @@ struct UriOverride {
 struct HttpTarget {
   UriOverride uri;
   std::optional<HttpMethod> method;
-  std::vector<Header> headers;  // in the order given
+  std::vector<Header> headers;  // in the order given; an empty one is an override without header
   Token token;
   friend bool operator==(const HttpTarget&, const HttpTarget&) = default;
 };
@@ -103,6 +103,8 @@ class QueueTargets {
   struct Settings {
     HttpTarget http;
     AppEngineRouting app_engine;
+    /// The client set an HTTP target without fields. Only when nothing else is set.
+    bool has_empty_http = false;
     friend bool operator==(const Settings&, const Settings&) = default;
   };
 
@@ -150,6 +152,8 @@ struct TargetPatch {
   std::optional<std::string> service;
   std::optional<std::string> version;
   std::optional<std::string> instance;
+  /// Set if the HTTP target is replaced as a whole: whether the new one is present.
+  std::optional<bool> has_http;
 };
 
 }  // namespace sluice::core

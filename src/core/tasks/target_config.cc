@@ -13,7 +13,6 @@ namespace sluice::core {
 
 namespace {
 
-constexpr std::int64_t kPortMax = 65535;
 constexpr std::size_t kShownBytesMax = 100;
 // The limit of a URL.
 constexpr std::size_t kTextBytesMax = kUrlLengthMax;
@@ -47,22 +46,21 @@ Status CheckLength(std::string_view owner, std::string_view field, std::string_v
                          text.size(), kTextBytesMax);
 }
 
-Status CheckTokenPart(std::string_view owner, std::string_view field, std::string_view text) {
+Status CheckAccount(std::string_view owner, std::string_view field, std::string_view text) {
   if (text.empty()) return InvalidArgument("{}: http_target.{} is required", owner, field);
   return CheckLength(owner, field, text);
 }
 
-/// The token of a queue must be complete.
 Status CheckToken(std::string_view owner, const Token& token) {
   if (const auto* oauth = std::get_if<OAuthToken>(&token)) {
     SLUICE_RETURN_IF_ERROR(
-        CheckTokenPart(owner, "oauth_token.service_account_email", oauth->service_account_email));
-    return CheckTokenPart(owner, "oauth_token.scope", oauth->scope);
+        CheckAccount(owner, "oauth_token.service_account_email", oauth->service_account_email));
+    return CheckLength(owner, "oauth_token.scope", oauth->scope);
   }
   if (const auto* oidc = std::get_if<OidcToken>(&token)) {
     SLUICE_RETURN_IF_ERROR(
-        CheckTokenPart(owner, "oidc_token.service_account_email", oidc->service_account_email));
-    return CheckTokenPart(owner, "oidc_token.audience", oidc->audience);
+        CheckAccount(owner, "oidc_token.service_account_email", oidc->service_account_email));
+    return CheckLength(owner, "oidc_token.audience", oidc->audience);
   }
   return absl::OkStatus();
 }
@@ -91,9 +89,9 @@ Status CheckUri(std::string_view owner, const UriOverride& uri) {
   SLUICE_RETURN_IF_ERROR(CheckLength(owner, "uri_override.host", uri.host.value_or("")));
   SLUICE_RETURN_IF_ERROR(CheckLength(owner, "uri_override.path_override", uri.path.value_or("")));
   SLUICE_RETURN_IF_ERROR(CheckLength(owner, "uri_override.query_override", uri.query.value_or("")));
-  if (uri.port.has_value() && (*uri.port < 0 || *uri.port > kPortMax)) {
-    return InvalidArgument("{}: {}.port must be in [0, {}], got {}", owner, kParent, kPortMax,
-                           *uri.port);
+  // Like Google, this accepts ports above 65535. Attempts to reach them fail.
+  if (uri.port.has_value() && *uri.port < 0) {
+    return InvalidArgument("{}: {}.port must not be negative, got {}", owner, kParent, *uri.port);
   }
   return absl::OkStatus();
 }
@@ -112,23 +110,20 @@ Status CheckNewText(std::string_view owner, std::string_view field,
 Status CheckHeaders(std::string_view owner, const std::vector<Header>& headers) {
   constexpr std::string_view kField = "http_target.header_overrides";
   std::size_t bytes = 0;
-  for (auto header = headers.begin(); header != headers.end(); ++header) {
-    if (!IsValidHeaderName(header->name)) {
+  for (const Header& header : headers) {
+    if (!IsValidHeaderName(header.name) && header != Header{}) {
       return InvalidArgument("{}: {}: \"{}\" is not a header name that HTTP allows", owner, kField,
-                             Shown(header->name));
+                             Shown(header.name));
     }
-    if (!IsValidHeaderValue(header->value)) {
+    // Line breaks are stored, and sent as spaces.
+    std::string sent = header.value;
+    std::ranges::replace_if(sent, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    if (!IsValidHeaderValue(sent)) {
       return InvalidArgument("{}: {}: the value of \"{}\" holds a control character", owner, kField,
-                             Shown(header->name));
+                             Shown(header.name));
     }
-    const bool is_duplicate = std::any_of(headers.begin(), header, [&](const Header& earlier) {
-      return IsSameHeader(earlier.name, header->name);
-    });
-    if (is_duplicate) {
-      return InvalidArgument("{}: {}: \"{}\" is given twice", owner, kField, Shown(header->name));
-    }
-    bytes += header->name.size() + header->value.size();
-    // Checked in the loop, so that the search for duplicates stays short.
+    // An empty override counts as a byte, so that their number is limited, too.
+    bytes += std::max<std::size_t>(1, header.name.size() + header.value.size());
     if (bytes >= kHeaderOverrideBytesMax) {
       return InvalidArgument("{}: {}: names and values must stay below {} bytes", owner, kField,
                              kHeaderOverrideBytesMax);
@@ -181,6 +176,8 @@ StatusOr<QueueTargets> MergeTargets(std::string_view owner, const LocationName& 
   SLUICE_RETURN_IF_ERROR(
       CheckRouting(fmt::format("{}: app_engine_routing_override", owner), routing));
   routing.host = routing.names_nothing() ? std::string() : AppEngineHost(location, routing);
+  settings.has_empty_http = patch.has_http.value_or(settings.has_empty_http) &&
+                            http == HttpTarget{} && routing.names_nothing();
   return QueueTargets(std::move(settings));
 }
 

@@ -33,6 +33,14 @@ TEST(TargetConfig, NothingSetIsNothingStored) {
           ->empty());
 }
 
+TEST(TargetConfig, AnEmptyHttpTargetIsKeptUntilSomethingIsSet) {
+  const auto empty = Merge({.has_http = true});
+  EXPECT_TRUE(empty->get().has_empty_http);
+  EXPECT_TRUE(Merge({.service = ""}, *empty)->get().has_empty_http);
+  EXPECT_FALSE(Merge({.host = "h"}, *empty)->get().has_empty_http);
+  EXPECT_TRUE(Merge({.has_http = false}, *empty)->empty());
+}
+
 TEST(TargetConfig, APatchChangesOnlyWhatItNames) {
   const auto first = Merge({.host = "a", .port = 8080, .method = HttpMethod::kGet});
   const auto second = Merge({.host = "b", .port = std::optional<std::int64_t>()}, *first);
@@ -45,9 +53,8 @@ TEST(TargetConfig, APatchChangesOnlyWhatItNames) {
 TEST(TargetConfig, AnEmptyHostAndANegativePortAreRefusedButNotPortZero) {
   ExpectRefused({.host = ""}, "uri_override.host");
   ExpectRefused({.port = -1}, "uri_override.port");
-  ExpectRefused({.port = 65536}, "65536");
   EXPECT_EQ(Merge({.port = 0})->http().uri.port, 0);
-  EXPECT_TRUE(Merge({.port = 65535}).ok());
+  EXPECT_TRUE(Merge({.port = 65536}).ok());
 }
 
 TEST(TargetConfig, AHostHasNoOtherPartsOfAUrl) {
@@ -73,11 +80,11 @@ TEST(TargetConfig, AControlCharacterInAPathOrQueryIsRefusedWhereItIsSet) {
   EXPECT_EQ(changed->http().uri.path, "/a\x1b");
 }
 
-TEST(TargetConfig, AQueuesTokenIsComplete) {
+TEST(TargetConfig, AQueuesTokenNeedsOnlyAnAccount) {
   ExpectRefused({.oidc_audience = "aud"}, "oidc_token.service_account_email");
-  ExpectRefused({.oidc_email = "a@b"}, "oidc_token.audience");
+  EXPECT_EQ(Merge({.oidc_email = "a@b"})->http().token, Token(OidcToken{"a@b", ""}));
   ExpectRefused({.oauth_scope = "s"}, "oauth_token.service_account_email");
-  ExpectRefused({.oauth_email = "a@b"}, "oauth_token.scope");
+  EXPECT_EQ(Merge({.oauth_email = "a@b"})->http().token, Token(OAuthToken{"a@b", ""}));
   EXPECT_EQ(Merge({.oidc_email = "a@b", .oidc_audience = "aud"})->http().token,
             Token(OidcToken{"a@b", "aud"}));
 }
@@ -122,8 +129,10 @@ TEST(TargetConfig, HeaderOverridesAreReplacedAsAWhole) {
 TEST(TargetConfig, HeaderOverridesMustBeHeadersAndStayBelowTheirLimit) {
   ExpectRefused({.headers = {{{"a b", "1"}}}}, "header_overrides");
   ExpectRefused({.headers = {{{"", "1"}}}}, "header_overrides");
-  ExpectRefused({.headers = {{{"a", "1\r\nb: 2"}}}}, "header_overrides");
-  ExpectRefused({.headers = {{{"a", "1"}, {"A", "2"}}}}, "given twice");
+  ExpectRefused({.headers = {{{"a", "1\x1b"}}}}, "header_overrides");
+  const std::vector<Header> odd = {{"a", "1\r\n2"}, {"A", "2"}, {}};
+  EXPECT_EQ(Merge({.headers = odd})->http().headers, odd);
+  ExpectRefused({.headers = std::vector<Header>(kHeaderOverrideBytesMax)}, "81920");
   ExpectRefused({.headers = {{{"a", std::string(kHeaderOverrideBytesMax - 1, 'x')}}}}, "81920");
   EXPECT_TRUE(Merge({.headers = {{{"a", std::string(kHeaderOverrideBytesMax - 2, 'x')}}}}).ok());
 }

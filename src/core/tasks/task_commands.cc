@@ -70,7 +70,9 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, Duratio
     Sequence& floor = queue.counters.lookalike_floor;
     if (name.lookalike != 0 && (floor == 0 || name.lookalike < floor)) floor = name.lookalike;
   }
-  Task created{.body = body, .progress = TaskProgress{.schedule_time = plan.schedule_time}};
+  Task created{.body = body,
+               .progress = TaskProgress{.schedule_time = plan.schedule_time},
+               .queue_targets = queue.queue.config.targets};
   AddTask(state, queue, std::move(body));
   return created;
 }
@@ -88,6 +90,7 @@ StatusOr<Task> CreateTask(MachineState& state, const QueueName& queue_name, NewT
 
 StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTask(state, name, now));
+  found.task.queue_targets = found.queue->queue.config.targets;
   return std::move(found.task);
 }
 
@@ -107,6 +110,7 @@ StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
         name.ToString(), attempts_max);
   }
   Task started = BeginAttempt(state, *found.queue, found.task, /*is_forced=*/true, now);
+  started.queue_targets = found.queue->queue.config.targets;
   UpdateTimer(state, *found.queue);
   return started;
 }
@@ -118,6 +122,7 @@ StatusOr<TaskListing> BeginListing(const MachineState& state, const QueueName& n
       .first = std::max(queue->counters.body_floor, queue->queue.purged_through + 1),
       .purged_through = queue->queue.purged_through,
       .created_after = now - queue->queue.config.task_ttl,
+      .targets = queue->queue.config.targets,
   };
 }
 

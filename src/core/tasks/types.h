@@ -24,6 +24,9 @@ namespace sluice::core {
 /// A schedule time may exceed its limit by this much: client clocks differ.
 inline constexpr Duration kScheduleAheadSlack = absl::Seconds(10);
 
+/// How long Google reserves the name of a deleted queue.
+inline constexpr Duration kGoogleQueueNameReservation = absl::Hours(24 * 3);
+
 /// Server-wide settings of the task service.
 struct TaskLimits {
   double dispatches_per_second_max = 500;          // highest rate a queue may ask for
@@ -110,7 +113,8 @@ struct BatchTask {
 };
 struct BatchResult {
   Operation operation;
-  std::vector<Task> tasks;  // those of operation.created; empty for a repeated call
+  std::vector<Task> tasks;   // those of operation.created; empty for a repeated call
+  bool is_repeated = false;  // the operation is that of an earlier call with the same id
 };
 
 /// How an attempt ended.
@@ -211,6 +215,7 @@ struct TaskListing {
   Sequence first = 0;  // no live task has a lower one
   Sequence purged_through = 0;
   Time created_after;  // tasks created at this time or earlier are expired
+  QueueTargets targets = {};
 };
 
 /// The answer to FindOldest.

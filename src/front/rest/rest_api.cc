@@ -226,8 +226,14 @@ void RestApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   if (!effective_method.ok()) return refuse(effective_method.status());
   const auto segments =
       static_cast<std::size_t>(std::count(request.path.begin(), request.path.end(), '/'));
+  bool has_custom_verb = false;  // then the verb is not a part of the last id
   for (const Route& route : routes_) {
-    if (route.path.segment_count() != segments || route.verb != *effective_method) continue;
+    if (has_custom_verb && !route.path.has_verb()) break;
+    if (route.path.segment_count() != segments) continue;
+    if (route.verb != *effective_method) {
+      if (route.path.has_verb() && route.path.Match(request.path)) has_custom_verb = true;
+      continue;
+    }
     const std::optional<std::vector<PathBinding>> bindings = route.path.Match(request.path);
     if (!bindings) continue;
     if (!parameters.ok()) return refuse(parameters.status());

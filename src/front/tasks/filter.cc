@@ -118,7 +118,8 @@ class Lexer {
 
 class Parser {
  public:
-  Parser(std::string_view text, const Descriptor& message) : lexer_(text), message_(message) {}
+  Parser(std::string_view text, const Descriptor& message, const Compatibility& compatibility)
+      : lexer_(text), message_(message), compatibility_(compatibility) {}
 
   StatusOr<NodePtr> Run() {
     SLUICE_RETURN_IF_ERROR(Advance());
@@ -221,6 +222,11 @@ class Parser {
     auto condition = FilterCondition::Make(message_, field.text, op, token_.text,
                                            token_.kind == TokenKind::kQuoted);
     if (!condition.ok()) return SyntaxError(field.position, Message(condition.status()));
+    if (condition->has_enum_number()) {
+      SLUICE_RETURN_IF_ERROR(compatibility_.Refuse(
+          "enum-number-in-filter",
+          SyntaxError(token_.position, "an enum value must be given by its name")));
+    }
     SLUICE_RETURN_IF_ERROR(Advance());
     auto node = std::make_unique<Node>();
     node->kind = Node::Kind::kCondition;
@@ -235,6 +241,7 @@ class Parser {
 
   Lexer lexer_;
   const Descriptor& message_;
+  const Compatibility& compatibility_;
   Token token_;
   int depth_ = 0;
 };
@@ -267,13 +274,14 @@ Filter::~Filter() = default;
 Filter::Filter(Filter&&) noexcept = default;
 Filter& Filter::operator=(Filter&&) noexcept = default;
 
-StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message) {
+StatusOr<Filter> Filter::Parse(std::string_view text, const Descriptor& message,
+                               const Compatibility& compatibility) {
   if (text.size() > kFilterBytesMax) {
     return api::AtField(kFilterField, InvalidArgument("{} has {} bytes; allowed are {}",
                                                       kFilterField, text.size(), kFilterBytesMax));
   }
   Filter filter;
-  SLUICE_ASSIGN_OR_RETURN(filter.root_, Parser(text, message).Run());
+  SLUICE_ASSIGN_OR_RETURN(filter.root_, Parser(text, message, compatibility).Run());
   return filter;
 }
 

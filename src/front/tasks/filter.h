@@ -14,7 +14,7 @@
 //   `:` on a string matches a substring. FIELD:* matches if the field is set.
 //   Strings are compared case-insensitively for ASCII letters. Times are in RFC 3339 format,
 //   durations like 3.5s, enums are names or numbers.
-//   A condition on a field of an absent message is false, also with !=.
+//   Field names are in snake_case or camelCase, in any case. An unset field compares as its zero.
 //
 // Not supported: text without a field, regular expressions, lists of values, functions.
 //
@@ -23,6 +23,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/compatibility.h"
 #include "google/protobuf/message.h"
 #include "sluice/status.h"
 
@@ -40,7 +41,8 @@ class Filter {
   Filter& operator=(Filter&&) noexcept;
 
   /// Errors: INVALID_ARGUMENT with the position of the syntax error.
-  static StatusOr<Filter> Parse(std::string_view text, const google::protobuf::Descriptor& message);
+  static StatusOr<Filter> Parse(std::string_view text, const google::protobuf::Descriptor& message,
+                                const Compatibility& compatibility = {});
 
   [[nodiscard]] bool matches_everything() const { return root_ == nullptr; }
 

@@ -41,6 +41,8 @@ class FilterCondition {
 
   /// The first field of the path.
   [[nodiscard]] const google::protobuf::FieldDescriptor& root() const { return *path_.front(); }
+  /// Whether an enum value was given as a number.
+  [[nodiscard]] bool has_enum_number() const { return has_enum_number_; }
 
  private:
   struct AnyValue {};  // FIELD:*
@@ -57,6 +59,7 @@ class FilterCondition {
   std::vector<const google::protobuf::FieldDescriptor*> path_;
   FilterOperator op_ = FilterOperator::kEqual;
   Value value_;
+  bool has_enum_number_ = false;
 };
 
 }  // namespace sluice::front

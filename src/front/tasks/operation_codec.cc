@@ -27,11 +27,14 @@ bool HasFailed(const core::Operation& operation) {
 
 template <typename Metadata>
 void EncodeMetadata(const core::Operation& operation, google::protobuf::Any* out) {
+  // A deletion is partially successful even if all of its requests failed.
+  const bool is_failed =
+      operation.kind == core::Operation::Kind::kCreateTasks && HasFailed(operation);
   Metadata metadata;
   api::EncodeTime(operation.start_time, metadata.mutable_start_time());
   api::EncodeTime(operation.end_time, metadata.mutable_end_time());
   metadata.set_state(operation.failures.empty() ? Metadata::SUCCEEDED
-                     : HasFailed(operation)     ? Metadata::FAILED
+                     : is_failed                ? Metadata::FAILED
                                                 : Metadata::PARTIALLY_SUCCEEDED);
   for (const core::Operation::Failure& failure : operation.failures) {
     (*metadata.mutable_failed_requests())[static_cast<std::int32_t>(failure.index)] =
@@ -62,15 +65,16 @@ void EncodeCreated(const core::Operation& operation, std::vector<typename Api::T
 
 template <typename Api>
 void EncodeOperation(const core::Operation& operation, std::vector<typename Api::Task> created,
-                     google::longrunning::Operation* out) {
+                     const Compatibility& compatibility, google::longrunning::Operation* out) {
   out->set_name(operation.name().ToString());
   out->set_done(true);
   if (operation.kind == core::Operation::Kind::kCreateTasks) {
     EncodeMetadata<typename Api::BatchCreateTasksMetadata>(operation, out->mutable_metadata());
-    if (HasFailed(operation)) {
-      *out->mutable_error() = EncodeFailure(operation.failures.front());
-    } else {
+    if (!HasFailed(operation)) {
       EncodeCreated<Api>(operation, std::move(created), out->mutable_response());
+    } else if (!compatibility.Follow("failed-batch",
+                                     "a failed batch would have neither a response nor an error")) {
+      *out->mutable_error() = EncodeFailure(operation.failures.front());
     }
     return;
   }
@@ -84,17 +88,18 @@ void EncodeOperation(const core::Operation& operation, std::vector<typename Api:
   }
 }
 
-void EncodeOperation(const core::Operation& operation, google::longrunning::Operation* out) {
+void EncodeOperation(const core::Operation& operation, const Compatibility& compatibility,
+                     google::longrunning::Operation* out) {
   if (operation.api == core::Operation::Api::kV2) {
-    EncodeOperation<ApiV2>(operation, {}, out);
+    EncodeOperation<ApiV2>(operation, {}, compatibility, out);
   } else {
-    EncodeOperation<ApiV2Beta3>(operation, {}, out);
+    EncodeOperation<ApiV2Beta3>(operation, {}, compatibility, out);
   }
 }
 
 template void EncodeOperation<ApiV2>(const core::Operation&, std::vector<ApiV2::Task>,
-                                     google::longrunning::Operation*);
+                                     const Compatibility&, google::longrunning::Operation*);
 template void EncodeOperation<ApiV2Beta3>(const core::Operation&, std::vector<ApiV2Beta3::Task>,
-                                          google::longrunning::Operation*);
+                                          const Compatibility&, google::longrunning::Operation*);
 
 }  // namespace sluice::front

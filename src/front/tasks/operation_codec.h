@@ -7,6 +7,7 @@
 
 #include <vector>
 
+#include "base/compatibility.h"
 #include "core/tasks/operation.h"
 #include "front/tasks/api.h"
 #include "google/longrunning/operations.pb.h"
@@ -17,9 +18,10 @@ namespace sluice::front {
 /// times.
 template <typename Api>
 void EncodeOperation(const core::Operation& operation, std::vector<typename Api::Task> created,
-                     google::longrunning::Operation* out);
+                     const Compatibility& compatibility, google::longrunning::Operation* out);
 
 /// For the API version that created the operation.
-void EncodeOperation(const core::Operation& operation, google::longrunning::Operation* out);
+void EncodeOperation(const core::Operation& operation, const Compatibility& compatibility,
+                     google::longrunning::Operation* out);
 
 }  // namespace sluice::front

@@ -35,7 +35,9 @@ void OperationsService::GetOperation(longrunning::GetOperationRequest& request,
     if (!name.ok()) return flow_.End(context, api::AtField("name", name.status()));
     SubmitCommand(*engine_, flow_, context, engine::GetOperation{*std::move(name)}, kOperationType,
                   [this, &response](const CallFlow::Context& last_context, engine::Result& result) {
-                    EncodeOperation(Expect<core::Operation>(result), &response);
+                    const auto& operation = Expect<core::Operation>(result);
+                    EncodeOperation(operation, compatibility_, &response);
+                    if (responses_ != nullptr) responses_->Complete(operation, &response);
                     flow_.End(last_context, absl::OkStatus());
                   });
   };
@@ -44,9 +46,11 @@ void OperationsService::GetOperation(longrunning::GetOperationRequest& request,
 
 void OperationsService::Refuse(const Method& method, std::string_view resource, Call& call) {
   flow_.Begin(method, resource, call, [this](const CallFlow::Context& context) {
-    flow_.End(context, Unimplemented("{}.{} is not supported: operations of Cloud Tasks can be got "
-                                     "with GetOperation, and have ended then",
-                                     context.method->service, context.method->name));
+    flow_.End(context,
+              Status(absl::StatusCode::kPermissionDenied,
+                     fmt::format("{}.{} is not available: operations of Cloud Tasks are done when "
+                                 "their call returns, and support only GetOperation",
+                                 context.method->service, context.method->name)));
   });
 }
 

@@ -22,7 +22,9 @@ class OperationsService {
  public:
   explicit OperationsService(const TasksDependencies& dependencies)
       : engine_(dependencies.engine),
-        flow_(dependencies.gate, dependencies.observer, dependencies.access) {}
+        flow_(dependencies.gate, dependencies.observer, dependencies.access),
+        compatibility_(dependencies.compatibility),
+        responses_(dependencies.batch_responses) {}
   OperationsService(const OperationsService&) = delete;
   OperationsService& operator=(const OperationsService&) = delete;
 
@@ -32,7 +34,7 @@ class OperationsService {
   void GetOperation(longrunning::GetOperationRequest& request, longrunning::Operation& response,
                     Call& call);
 
-  // --- Not implemented: UNIMPLEMENTED with the name of the method ---
+  // --- Not implemented: PERMISSION_DENIED, as in Google's service ---
   void ListOperations(longrunning::ListOperationsRequest& request,
                       longrunning::ListOperationsResponse& response, Call& call);
   void DeleteOperation(longrunning::DeleteOperationRequest& request,
@@ -47,6 +49,8 @@ class OperationsService {
 
   engine::Engine* const engine_;
   CallFlow flow_;
+  const Compatibility compatibility_;
+  const BatchResponses* const responses_;
 };
 
 }  // namespace sluice::front

@@ -41,12 +41,19 @@ struct RetrySpans {
 };
 
 template <typename RetryConfig>
-StatusOr<RetrySpans> ReadSpans(const RetryConfig& in, std::string_view parent) {
+StatusOr<RetrySpans> ReadSpans(const RetryConfig& in, std::string_view parent,
+                               const Compatibility& compatibility) {
   const auto path = [parent](std::string_view leaf) { return fmt::format("{}.{}", parent, leaf); };
   RetrySpans spans;
   SLUICE_ASSIGN_OR_RETURN(spans.max_retry_duration,
                           ReadSpan(in.has_max_retry_duration(), in.max_retry_duration(),
                                    Precision::kSeconds, path("max_retry_duration")));
+  if (in.max_retry_duration().nanos() != 0) {
+    const std::string field = path("max_retry_duration");
+    SLUICE_RETURN_IF_ERROR(compatibility.Refuse(
+        "fractional-retry-duration",
+        api::AtField(field, InvalidArgument("{} must be a whole number of seconds", field))));
+  }
   SLUICE_ASSIGN_OR_RETURN(spans.min_backoff, ReadSpan(in.has_min_backoff(), in.min_backoff(),
                                                       Precision::kMicros, path("min_backoff")));
   SLUICE_ASSIGN_OR_RETURN(spans.max_backoff, ReadSpan(in.has_max_backoff(), in.max_backoff(),
@@ -57,10 +64,6 @@ StatusOr<RetrySpans> ReadSpans(const RetryConfig& in, std::string_view parent) {
 // Pull queues are not supported.
 Status CheckType(tasks_v2beta3::Queue::Type type) {
   constexpr std::string_view kField = "queue.type";
-  if (!tasks_v2beta3::Queue::Type_IsValid(type)) {
-    return api::AtField(kField,
-                        InvalidArgument("{}: {} names no type", kField, static_cast<int>(type)));
-  }
   if (type != tasks_v2beta3::Queue::PULL) return absl::OkStatus();
   return api::AtField(kField,
                       Unimplemented("{} is PULL; this server has PUSH queues only", kField));
@@ -99,10 +102,11 @@ Status DecodeBetaSettings(const tasks_v2beta3::Queue& queue, const api::FieldSel
 
 template <typename Queue>
 StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
-                                               const api::FieldSelection& selection) {
+                                               const api::FieldSelection& selection,
+                                               const Compatibility& compatibility) {
   static const core::QueueConfig kDefaults;
   core::QueuePatch patch;
-  SLUICE_ASSIGN_OR_RETURN(patch.targets, DecodeQueueTargets(queue, selection));
+  SLUICE_ASSIGN_OR_RETURN(patch.targets, DecodeQueueTargets(queue, selection, compatibility));
 
   const auto& rate = queue.rate_limits();
   if (selection.Includes("rate_limits.max_dispatches_per_second")) {
@@ -121,7 +125,8 @@ StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
 
   const auto& retry = queue.retry_config();
   if (selection.Overlaps("retry_config")) {
-    SLUICE_ASSIGN_OR_RETURN(const RetrySpans spans, ReadSpans(retry, "queue.retry_config"));
+    SLUICE_ASSIGN_OR_RETURN(const RetrySpans spans,
+                            ReadSpans(retry, "queue.retry_config", compatibility));
     if (selection.Includes("retry_config.max_attempts")) {
       patch.max_attempts = OrDefault(retry.max_attempts(), kDefaults.retry.max_attempts);
     }
@@ -193,7 +198,8 @@ void EncodeQueueStats(const core::QueueStats& stats, Queue* out) {
 }
 
 template <typename RetryConfig>
-StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_view field) {
+StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_view field,
+                                           const Compatibility& compatibility) {
   const auto path = [field](std::string_view leaf) { return fmt::format("{}.{}", field, leaf); };
   if (in.max_attempts() < -1) {
     return api::AtField(path("max_attempts"),
@@ -206,7 +212,7 @@ StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_vi
                                         "negative",
                                         field, in.max_doublings()));
   }
-  SLUICE_ASSIGN_OR_RETURN(const RetrySpans spans, ReadSpans(in, field));
+  SLUICE_ASSIGN_OR_RETURN(const RetrySpans spans, ReadSpans(in, field, compatibility));
   core::RetryPatch retry;
   if (in.max_attempts() != 0) retry.max_attempts = in.max_attempts();
   if (in.max_doublings() != 0) retry.max_doublings = in.max_doublings();
@@ -229,18 +235,21 @@ void EncodeRetry(const core::RetryConfig& retry, RetryConfig* out) {
 }
 
 template StatusOr<core::QueuePatch> DecodeQueueSettings(const tasks_v2::Queue&,
-                                                        const api::FieldSelection&);
+                                                        const api::FieldSelection&,
+                                                        const Compatibility&);
 template void EncodeQueue(const core::Queue&, tasks_v2::Queue*);
 template void EncodeQueueStats(const core::QueueStats&, tasks_v2::Queue*);
-template StatusOr<core::RetryPatch> DecodeTaskRetry(const tasks_v2::RetryConfig&, std::string_view);
+template StatusOr<core::RetryPatch> DecodeTaskRetry(const tasks_v2::RetryConfig&, std::string_view,
+                                                    const Compatibility&);
 template void EncodeRetry(const core::RetryConfig&, tasks_v2::RetryConfig*);
 
 template StatusOr<core::QueuePatch> DecodeQueueSettings(const tasks_v2beta3::Queue&,
-                                                        const api::FieldSelection&);
+                                                        const api::FieldSelection&,
+                                                        const Compatibility&);
 template void EncodeQueue(const core::Queue&, tasks_v2beta3::Queue*);
 template void EncodeQueueStats(const core::QueueStats&, tasks_v2beta3::Queue*);
 template StatusOr<core::RetryPatch> DecodeTaskRetry(const tasks_v2beta3::RetryConfig&,
-                                                    std::string_view);
+                                                    std::string_view, const Compatibility&);
 template void EncodeRetry(const core::RetryConfig&, tasks_v2beta3::RetryConfig*);
 
 }  // namespace sluice::front

@@ -8,6 +8,7 @@
 // Threading: thread-safe.
 
 #include "api/field_mask.h"
+#include "base/compatibility.h"
 #include "core/tasks/model.h"
 #include "core/tasks/types.h"
 #include "front/tasks/api.h"
@@ -20,7 +21,8 @@ namespace sluice::front {
 /// values; UNIMPLEMENTED for pull queues.
 template <typename Queue>
 StatusOr<core::QueuePatch> DecodeQueueSettings(const Queue& queue,
-                                               const api::FieldSelection& selection);
+                                               const api::FieldSelection& selection,
+                                               const Compatibility& compatibility = {});
 
 template <typename Queue>
 void EncodeQueue(const core::Queue& queue, Queue* out);
@@ -31,7 +33,8 @@ void EncodeQueueStats(const core::QueueStats& stats, Queue* out);
 /// A task's own retry settings; the core takes unset ones from the task's queue.
 /// Errors: INVALID_ARGUMENT naming the field below `field`.
 template <typename RetryConfig>
-StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_view field);
+StatusOr<core::RetryPatch> DecodeTaskRetry(const RetryConfig& in, std::string_view field,
+                                           const Compatibility& compatibility = {});
 
 template <typename RetryConfig>
 void EncodeRetry(const core::RetryConfig& retry, RetryConfig* out);

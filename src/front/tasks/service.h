@@ -25,6 +25,7 @@
 #include "front/call_flow.h"
 #include "front/call_gate.h"
 #include "front/tasks/api.h"
+#include "front/tasks/batch_responses.h"
 #include "front/tasks/service_accounts.h"
 #include "front/tasks/task_codec.h"
 
@@ -52,6 +53,7 @@ struct TasksDependencies {
   std::vector<std::string> service_accounts = {};  // empty: all are accepted
   CallAccess* access = nullptr;                    // optional; null: all callers may do everything
   Compatibility compatibility = {};
+  BatchResponses* batch_responses = nullptr;  // optional
 };
 
 template <typename Api>
@@ -98,8 +100,8 @@ class TasksService {
                   Call& call);
 
   // --- Batches. The operation is done when the call returns ---
-  /// Errors: INVALID_ARGUMENT for invalid names and parents; the error of the first task if the
-  /// queue exists and no task was created. Otherwise the operation contains the errors.
+  /// Errors: INVALID_ARGUMENT for invalid names and parents. If the queue exists and no task was
+  /// created, the first other error of a task. Otherwise the operation contains the errors.
   void BatchCreateTasks(typename Api::BatchCreateTasksRequest& request,
                         google::longrunning::Operation& response, Call& call);
   void BatchDeleteTasks(typename Api::BatchDeleteTasksRequest& request,
@@ -133,8 +135,6 @@ class TasksService {
 
   void SubmitForQueue(const Context& context, engine::Command command,
                       typename Api::Queue& response);
-  void SubmitForTask(const Context& context, engine::Command command, TaskView view,
-                     typename Api::Task& response);
   // For commands whose only argument is the name of a queue or a task.
   template <typename Command, typename Request>
   void QueueCall(const Method& method, Request& request, typename Api::Queue& response, Call& call);
@@ -155,6 +155,10 @@ class TasksService {
   void SubmitBatch(const Context& context, NewBatch batch,
                    typename Api::BatchCreateTasksRequest& request,
                    google::longrunning::Operation& response);
+  /// Encodes the result of a batch, or returns the error of the call.
+  Status EncodeBatch(NewBatch& batch, const core::BatchResult& result,
+                     typename Api::BatchCreateTasksRequest& request,
+                     google::longrunning::Operation& response);
   StatusOr<std::shared_ptr<Deletion>> DecodeBatchDelete(
       const typename Api::BatchDeleteTasksRequest& request);
   void Delete(const Context& context, const std::shared_ptr<Deletion>& deletion,
@@ -168,6 +172,7 @@ class TasksService {
   CallAccess* const access_;
   const ServiceAccounts accounts_;
   const Compatibility compatibility_;
+  BatchResponses* const batch_responses_;
 };
 
 extern template class TasksService<ApiV2>;

@@ -7,13 +7,15 @@
 // even if the first reply was lost. Each delete is a command of its own, since deletes are
 // idempotent.
 
+#include <algorithm>
 #include <atomic>
-#include <cctype>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "api/errors.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
@@ -26,20 +28,20 @@
 namespace sluice::front {
 namespace internal {
 
-/// Parses a UUID and converts it to lower case. Empty if `text` is empty. Errors: INVALID_ARGUMENT.
-inline StatusOr<std::string> ReadRequestId(std::string_view text) {
+inline bool IsUuid(std::string_view text) {
   constexpr std::string_view kForm = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-  std::string id;
-  bool is_uuid = text.empty() || text.size() == kForm.size();
-  for (std::size_t i = 0; is_uuid && i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    is_uuid = kForm[i] == '-' ? c == '-' : std::isxdigit(c) != 0;
-    id.push_back(static_cast<char>(std::tolower(c)));
-  }
-  if (is_uuid) return id;
-  return api::AtField("request_id",
-                      InvalidArgument("request_id \"{}\" is not a UUID of the form {}",
-                                      text.substr(0, 2 * kForm.size()), kForm));
+  return std::ranges::equal(text, kForm, [](char c, char form) {
+    return form == '-' ? c == '-' : absl::ascii_isxdigit(static_cast<unsigned char>(c));
+  });
+}
+
+/// The id of the operation; empty if `text` is. UUIDs are converted to lower case.
+/// Errors: INVALID_ARGUMENT if it cannot be part of a name.
+inline StatusOr<std::string> ReadRequestId(const std::string& text, const LocationName& location) {
+  if (text.empty() || IsUuid(text)) return absl::AsciiStrToLower(text);
+  const Status status = OperationName::Parse(OperationName{location, text}.ToString()).status();
+  if (status.ok()) return text;
+  return api::AtField("request_id", InvalidArgument("request_id: {}", Message(status)));
 }
 
 /// Decodes the fields that both batch methods have.
@@ -48,7 +50,8 @@ StatusOr<core::Operation> DecodeBatch(const Request& request, core::Operation::K
                                       Time now) {
   core::Operation call;
   SLUICE_ASSIGN_OR_RETURN(call.queue, ReadQueueName(request.parent(), "parent"));
-  SLUICE_ASSIGN_OR_RETURN(call.operation_id, ReadRequestId(request.request_id()));
+  SLUICE_ASSIGN_OR_RETURN(call.operation_id,
+                          ReadRequestId(request.request_id(), call.queue.location));
   call.kind = kind;
   call.api =
       kIsBeta<typename Api::Queue> ? core::Operation::Api::kV2Beta3 : core::Operation::Api::kV2;
@@ -64,8 +67,14 @@ inline Status CheckBatchSize(int count, int count_max, std::string_view field) {
 }
 
 /// Errors: INVALID_ARGUMENT if `earlier`, which has the same request id, was a different call.
-inline Status CheckSameRequest(const core::Operation& earlier, const core::Operation& call) {
-  if (earlier.queue == call.queue && earlier.kind == call.kind) return absl::OkStatus();
+inline Status CheckRepeatedRequest(const core::Operation& earlier, const core::Operation& call,
+                                   const Compatibility& compatibility) {
+  if (earlier.queue == call.queue && earlier.kind == call.kind) {
+    return compatibility.Refuse(
+        "repeated-request-id",
+        api::AtField("request_id",
+                     InvalidArgument("request_id {} was already used", call.operation_id)));
+  }
   return api::AtField(
       "request_id",
       InvalidArgument("request_id {} is that of an earlier call, which was not {} queue "
@@ -74,6 +83,24 @@ inline Status CheckSameRequest(const core::Operation& earlier, const core::Opera
                       call.kind == core::Operation::Kind::kCreateTasks ? "to create tasks in"
                                                                        : "to delete tasks of",
                       call.queue.ToString()));
+}
+
+/// Adds `name` to the names of a batch. An empty name is that of an unnamed task.
+inline Status CheckNameIsUnique(std::string_view name, std::string_view field,
+                                const Compatibility& compatibility,
+                                std::set<std::string_view>* names) {
+  if (name.empty() || names->insert(name).second) return absl::OkStatus();
+  return compatibility.Refuse(
+      "duplicate-name-in-batch",
+      api::AtField(field, InvalidArgument("{}: \"{}\" occurs more than once", field, name)));
+}
+
+/// Errors: INVALID_ARGUMENT if `text` is not the name of a task in `queue`.
+inline StatusOr<TaskName> ReadNameToDelete(const std::string& text, const QueueName& queue) {
+  SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(text, "names"));
+  if (name.queue == queue) return name;
+  return InvalidArgument("names: \"{}\" is not a task of the parent, \"{}\"", text,
+                         queue.ToString());
 }
 
 }  // namespace internal
@@ -97,6 +124,7 @@ auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest&
       internal::DecodeBatch<Api>(request, core::Operation::Kind::kCreateTasks, clock_->Now()));
   SLUICE_RETURN_IF_ERROR(
       internal::CheckBatchSize(request.requests_size(), kBatchCreatesMax, "requests"));
+  std::set<std::string_view> names;
   for (const auto& each : request.requests()) {
     if (each.parent() != request.parent()) {
       return api::AtField("requests.parent",
@@ -106,9 +134,11 @@ auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest&
     }
     SLUICE_RETURN_IF_ERROR(
         DecodeTaskId(each.task(), batch.command.call.queue, request.parent()).status());
+    SLUICE_RETURN_IF_ERROR(internal::CheckNameIsUnique(each.task().name(), "requests.task.name",
+                                                       compatibility_, &names));
   }
   for (auto& each : *request.mutable_requests()) {
-    StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(each);
+    StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(each, compatibility_);
     core::BatchTask& task = batch.command.tasks.emplace_back();
     task.refusal = decoded.status();
     if (decoded.ok()) task.task = std::move(decoded->command.task);
@@ -161,7 +191,7 @@ void TasksService<Api>::SubmitBatch(const Context& context, NewBatch batch,
     if (each.refusal.ok()) EncodeTarget(each.task.request, batch.views[i], &batch.targets[i]);
   }
   engine::Command command = std::move(batch.command);
-  core::Operation call = std::get<engine::CreateTasks>(command).call;
+  batch.command = {.call = std::get<engine::CreateTasks>(command).call, .tasks = {}};
   SubmitCommand(
       *engine_, flow_, context, std::move(command),
       [&request](absl::StatusCode code) {
@@ -169,28 +199,48 @@ void TasksService<Api>::SubmitBatch(const Context& context, NewBatch batch,
                    ? Subject{kTaskType, request.requests(0).task().name()}
                    : Subject{kQueueType, request.parent()};
       },
-      [this, call = std::move(call), views = std::move(batch.views),
-       targets = std::move(batch.targets), &request,
-       &response](const Context& last_context, engine::Result& result) mutable {
-        const auto& [operation, tasks] = Expect<core::BatchResult>(result);
-        Status status = internal::CheckSameRequest(operation, call);
-        if (!status.ok()) return flow_.End(last_context, std::move(status));
-        std::vector<typename Api::Task> created;
-        auto failure = operation.failures.begin();
-        for (std::size_t i = 0; created.size() < tasks.size(); ++i) {
-          if (failure != operation.failures.end() && failure->index == i) {
-            ++failure;
-            continue;
-          }
-          const core::Task& task = tasks[created.size()];
-          created.push_back(std::move(targets[i]));
-          EncodeTaskFields(FullTaskName(request.parent(), task.body->task_id), task, views[i],
-                           &created.back());
-        }
-        EncodeOperation<Api>(operation, std::move(created), &response);
+      [this, sent = std::move(batch), &request, &response](const Context& last_context,
+                                                           engine::Result& result) mutable {
         // The engine replies once the record of tasks and operation is synced to the log.
-        flow_.End(last_context, absl::OkStatus());
+        flow_.End(last_context,
+                  EncodeBatch(sent, Expect<core::BatchResult>(result), request, response));
       });
+}
+
+template <typename Api>
+Status TasksService<Api>::EncodeBatch(NewBatch& batch, const core::BatchResult& result,
+                                      typename Api::BatchCreateTasksRequest& request,
+                                      google::longrunning::Operation& response) {
+  const core::Operation& operation = result.operation;
+  if (result.is_repeated) {
+    SLUICE_RETURN_IF_ERROR(
+        internal::CheckRepeatedRequest(operation, batch.command.call, compatibility_));
+  } else if (result.tasks.empty()) {
+    // In strict mode, the core stores the operation instead of returning this error.
+    for (const core::Operation::Failure& failure : operation.failures) {
+      const Status status(static_cast<absl::StatusCode>(failure.code), failure.message);
+      if (!absl::IsAlreadyExists(status)) continue;
+      return WithResourceInfo(status, kTaskType,
+                              request.requests(static_cast<int>(failure.index)).task().name());
+    }
+  }
+  std::vector<typename Api::Task> created;
+  auto failure = operation.failures.begin();
+  for (std::size_t i = 0; created.size() < result.tasks.size(); ++i) {
+    if (failure != operation.failures.end() && failure->index == i) {
+      ++failure;
+      continue;
+    }
+    const core::Task& task = result.tasks[created.size()];
+    created.push_back(std::move(batch.targets[i]));
+    EncodeTaskFields(FullTaskName(request.parent(), task.body->task_id), task, batch.views[i],
+                     &created.back());
+  }
+  EncodeOperation<Api>(operation, std::move(created), compatibility_, &response);
+  if (batch_responses_ != nullptr && !result.tasks.empty()) {
+    batch_responses_->Add(operation, response);
+  }
+  return absl::OkStatus();
 }
 
 /// The state of a BatchDeleteTasks call. Its commands end on the lane, or on the thread of the
@@ -198,8 +248,8 @@ void TasksService<Api>::SubmitBatch(const Context& context, NewBatch batch,
 template <typename Api>
 struct TasksService<Api>::Deletion {
   core::Operation call;
-  std::vector<TaskName> names;
-  std::vector<Status> outcomes;  // of each name
+  std::vector<StatusOr<TaskName>> names;  // an invalid one fails alone
+  std::vector<Status> outcomes;           // of each name
   std::atomic<std::size_t> open_count = 0;
 };
 
@@ -211,14 +261,11 @@ auto TasksService<Api>::DecodeBatchDelete(const typename Api::BatchDeleteTasksRe
       deletion->call,
       internal::DecodeBatch<Api>(request, core::Operation::Kind::kDeleteTasks, clock_->Now()));
   SLUICE_RETURN_IF_ERROR(internal::CheckBatchSize(request.names_size(), kBatchDeletesMax, "names"));
+  std::set<std::string_view> seen;
   for (const std::string& text : request.names()) {
-    SLUICE_ASSIGN_OR_RETURN(TaskName name, ReadTaskName(text, "names"));
-    if (name.queue != deletion->call.queue) {
-      return api::AtField("names",
-                          InvalidArgument("names: \"{}\" is not a task of the parent, \"{}\"", text,
-                                          request.parent()));
-    }
-    deletion->names.push_back(std::move(name));
+    deletion->names.push_back(internal::ReadNameToDelete(text, deletion->call.queue));
+    if (!deletion->names.back().ok()) continue;
+    SLUICE_RETURN_IF_ERROR(internal::CheckNameIsUnique(text, "names", compatibility_, &seen));
   }
   deletion->call.request_count = static_cast<std::uint32_t>(deletion->names.size());
   deletion->outcomes.resize(deletion->names.size());
@@ -242,7 +289,10 @@ void TasksService<Api>::BatchDeleteTasks(typename Api::BatchDeleteTasksRequest& 
         return Delete(context, deletion, response);
       }
       if (!reply.ok()) return flow_.End(context, reply.status());
-      EndDeletion(context, *deletion, Expect<core::Operation>(*reply), response);
+      const auto& earlier = Expect<core::Operation>(*reply);
+      Status status = internal::CheckRepeatedRequest(earlier, deletion->call, compatibility_);
+      if (status.ok()) EncodeOperation<Api>(earlier, {}, compatibility_, &response);
+      flow_.End(context, std::move(status));
     });
   };
   flow_.Begin(kTasksMethods<Api>[kBatchDeleteTasks], request.parent(), call, work);
@@ -267,11 +317,15 @@ void TasksService<Api>::Delete(const Context& context, const std::shared_ptr<Del
                     });
   };
   for (std::size_t i = 0; i < deletion->names.size(); ++i) {
-    engine_->Submit(engine::DeleteTask{deletion->names[i]},
-                    [deletion, i, record](const engine::Reply& reply) {
-                      deletion->outcomes[i] = reply.status();
-                      if (--deletion->open_count == 0) record();
-                    });
+    const auto finish = [deletion, i, record](const engine::Reply& reply) {
+      deletion->outcomes[i] = reply.status();
+      if (--deletion->open_count == 0) record();
+    };
+    if (const StatusOr<TaskName>& name = deletion->names[i]; name.ok()) {
+      engine_->Submit(engine::DeleteTask{*name}, finish);
+    } else {
+      finish(name.status());
+    }
   }
 }
 
@@ -279,8 +333,9 @@ template <typename Api>
 void TasksService<Api>::EndDeletion(const Context& context, const Deletion& deletion,
                                     const core::Operation& operation,
                                     google::longrunning::Operation& response) {
-  Status status = internal::CheckSameRequest(operation, deletion.call);
-  if (status.ok()) EncodeOperation<Api>(operation, {}, &response);
+  // A concurrent call with the same id may have stored its operation first.
+  Status status = internal::CheckRepeatedRequest(operation, deletion.call, {});
+  if (status.ok()) EncodeOperation<Api>(operation, {}, compatibility_, &response);
   flow_.End(context, std::move(status));
 }
 

@@ -149,7 +149,7 @@ TYPED_TEST(ServiceBatches, InvalidNamesAndParentsFailTheCall) {
        {this->Named("not a valid id"),
         this->Request("name: 'projects/p/locations/l/queues/r/tasks/t'"),
         std::string("requests { task { http_request { url: 'http://h/' } } }"),
-        std::string("request_id: 'no-uuid'"), fmt::format("request_id: '{}0'", kId)}) {
+        std::string("request_id: 'a/b'"), fmt::format("request_id: '{}'", std::string(101, 'a'))}) {
     EXPECT_TRUE(absl::IsInvalidArgument(this->Create(good + bad).status)) << bad;
   }
   EXPECT_TRUE(absl::IsInvalidArgument(this->Create("").status)) << "no request";
@@ -215,7 +215,53 @@ TYPED_TEST(ServiceBatches, ADeleteReportsMissingTasks) {
   const auto none = this->Delete({"none", "neither"});
   ASSERT_TRUE(none.ok()) << Message(none.status);
   EXPECT_EQ(none->error().code(), 10) << "ABORTED";
-  EXPECT_EQ(this->DeleteMetadata(none.response).state(), Metadata::FAILED);
+  EXPECT_EQ(this->DeleteMetadata(none.response).state(), Metadata::PARTIALLY_SUCCEEDED);
+}
+
+TYPED_TEST(ServiceBatches, AnInvalidNameInADeleteFailsAlone) {
+  ASSERT_TRUE(this->Create(this->Named("a")).ok());
+  const auto some = this->Delete({"not valid", "a"}, fmt::format("names: '{}x/tasks/a'", kQueue));
+  ASSERT_TRUE(some.ok()) << Message(some.status);
+  const auto failed = this->DeleteMetadata(some.response).failed_requests();
+  ASSERT_EQ(failed.size(), 2u);
+  EXPECT_EQ(failed.at(0).code(), 3);
+  EXPECT_EQ(failed.at(1).code(), 3);
+  EXPECT_EQ(this->TaskCount(), 0u);
+  EXPECT_EQ(this->Delete({"not valid"})->error().code(), 10) << "ABORTED";
+}
+
+TYPED_TEST(ServiceBatches, ABatchOfInvalidTasksIsAFailedOperation) {
+  const auto done = this->Create("request_id: 'import-1' " + this->Request("", "ftp://h/"));
+  ASSERT_TRUE(done.ok()) << Message(done.status);
+  EXPECT_EQ(done->name(), fmt::format("{}/operations/import-1", kLocation));
+  EXPECT_EQ(done->error().code(), 3);
+  EXPECT_EQ(this->CreateMetadata(done.response).state(),
+            TypeParam::BatchCreateTasksMetadata::FAILED);
+}
+
+TEST(BatchResponses, TheOldestAreEvictedByCountAndBySize) {
+  BatchResponses responses;
+  const auto operation_of = [](std::size_t id) {
+    return core::Operation{.operation_id = std::to_string(id), .created = {{}}};
+  };
+  const auto add = [&](std::size_t id, std::size_t bytes) {
+    Operation encoded;
+    encoded.mutable_response()->set_value(std::string(bytes, 'x'));
+    responses.Add(operation_of(id), encoded);
+  };
+  const auto bytes_of = [&](std::size_t id) {
+    Operation encoded;
+    responses.Complete(operation_of(id), &encoded);
+    return encoded.response().value().size();
+  };
+  for (std::size_t id = 0; id <= kBatchResponsesMax; ++id) add(id, 1);
+  EXPECT_EQ(bytes_of(0), 0u);
+  EXPECT_EQ(bytes_of(1), 1u);
+  add(kBatchResponsesMax, kBatchResponseBytesMax);
+  EXPECT_EQ(bytes_of(kBatchResponsesMax), kBatchResponseBytesMax);
+  EXPECT_EQ(bytes_of(kBatchResponsesMax - 1), 0u);
+  add(kBatchResponsesMax, kBatchResponseBytesMax + 1);
+  EXPECT_EQ(bytes_of(kBatchResponsesMax), 0u) << "not the response of an earlier call";
 }
 
 TYPED_TEST(ServiceBatches, ACancelledDeleteDeletesNothing) {

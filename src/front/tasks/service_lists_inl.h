@@ -26,6 +26,10 @@ namespace internal {
 // block the lane. The next page continues after them.
 inline constexpr std::size_t kFilteredScanMax = 2000;
 
+// As in Google's service, the last page with items has a token, and an empty page follows. Its
+// cursor is neither an id nor a sequence, so that a listing ends even while items are being added.
+inline constexpr std::string_view kEndCursor("\0", 1);
+
 template <typename Api>
 Listing ListingOf(const typename Api::ListQueuesRequest& request) {
   static const std::string kMethod = fmt::format("tasks.{}.ListQueues", Api::kVersion);
@@ -46,12 +50,13 @@ struct QueueListing {
 };
 
 template <typename Api>
-StatusOr<QueueListing> DecodeListQueues(const typename Api::ListQueuesRequest& request, Time now) {
+StatusOr<QueueListing> DecodeListQueues(const typename Api::ListQueuesRequest& request,
+                                        const Compatibility& compatibility, Time now) {
   QueueListing listing;
   SLUICE_ASSIGN_OR_RETURN(listing.command.parent, ReadLocationName(request.parent(), "parent"));
   SLUICE_ASSIGN_OR_RETURN(listing.page_size, PageSize(request.page_size(), kQueuesPageMax));
-  SLUICE_ASSIGN_OR_RETURN(listing.filter,
-                          Filter::Parse(request.filter(), *Api::Queue::descriptor()));
+  SLUICE_ASSIGN_OR_RETURN(
+      listing.filter, Filter::Parse(request.filter(), *Api::Queue::descriptor(), compatibility));
   SLUICE_ASSIGN_OR_RETURN(listing.shown, DecodeReadMask<Api>(request));
   SLUICE_ASSIGN_OR_RETURN(listing.command.after_id,
                           ReadPageToken(ListingOf<Api>(request), request.page_token(), now));
@@ -63,7 +68,7 @@ StatusOr<QueueListing> DecodeListQueues(const typename Api::ListQueuesRequest& r
   return listing;
 }
 
-// Encodes a page. Returns its last id, or an empty string for the last page. `stats` are in the
+// Encodes a page. Returns the cursor of the next page; empty if there is none. `stats` are in the
 // order of `queues`, but some may be missing.
 template <typename Response>
 std::string EncodeQueuePage(const std::vector<core::Queue>& queues,
@@ -84,7 +89,8 @@ std::string EncodeQueuePage(const std::vector<core::Queue>& queues,
     if (is_match && is_page_full) return last->name.queue_id;
     last = &queue;
   }
-  return queues.size() < listing.command.count_max ? std::string() : last->name.queue_id;
+  if (queues.size() == listing.command.count_max) return last->name.queue_id;
+  return std::string(response.queues().empty() ? "" : kEndCursor);
 }
 
 inline std::vector<QueueName> NamesOf(const std::vector<core::Queue>& queues) {
@@ -97,16 +103,18 @@ inline std::vector<QueueName> NamesOf(const std::vector<core::Queue>& queues) {
 struct TaskListing {
   engine::ListTasks command;
   TaskView view = TaskView::kBasic;
+  bool is_at_end = false;
 };
 
 template <typename Api>
 StatusOr<TaskListing> DecodeListTasks(const typename Api::ListTasksRequest& request, Time now) {
   TaskListing listing;
   SLUICE_ASSIGN_OR_RETURN(listing.command.queue, ReadQueueName(request.parent(), "parent"));
-  SLUICE_ASSIGN_OR_RETURN(listing.view, DecodeView(request.response_view()));
+  listing.view = DecodeView(request.response_view());
   SLUICE_ASSIGN_OR_RETURN(listing.command.count_max, PageSize(request.page_size(), kTasksPageMax));
   SLUICE_ASSIGN_OR_RETURN(const std::string cursor,
                           ReadPageToken(ListingOf<Api>(request), request.page_token(), now));
+  listing.is_at_end = cursor == kEndCursor;
   if (!cursor.empty()) {
     ByteReader reader(cursor);
     listing.command.after = reader.Varint();
@@ -142,8 +150,10 @@ void TasksService<Api>::ListQueues(typename Api::ListQueuesRequest& request,
                                    typename Api::ListQueuesResponse& response, Call& call) {
   const auto work = [this, &request, &response](const Context& context) {
     const Time now = clock_->Now();
-    StatusOr<internal::QueueListing> decoded = internal::DecodeListQueues<Api>(request, now);
-    if (!decoded.ok()) return flow_.End(context, decoded.status());
+    StatusOr<internal::QueueListing> decoded =
+        internal::DecodeListQueues<Api>(request, compatibility_, now);
+    if (!decoded.ok() || decoded->command.after_id == internal::kEndCursor)
+      return flow_.End(context, decoded.status());
     engine::ListQueues command = decoded->command;
     auto encode = [this, now, &request, &response, listing = *std::move(decoded)](
                       const Context& next_context, engine::Result& result) mutable {
@@ -174,14 +184,14 @@ void TasksService<Api>::ListTasks(typename Api::ListTasksRequest& request,
   const auto work = [this, &request, &response](const Context& context) {
     const Time now = clock_->Now();
     StatusOr<internal::TaskListing> listing = internal::DecodeListTasks<Api>(request, now);
-    if (!listing.ok()) return flow_.End(context, listing.status());
+    if (!listing.ok() || listing->is_at_end) return flow_.End(context, listing.status());
     auto encode = [this, now, view = listing->view, &request, &response](
                       const Context& last_context, engine::Result& result) {
       const core::Sequence last = internal::EncodeTaskPage(Expect<engine::TaskPage>(result),
                                                            request.parent(), view, response);
-      if (last != 0) {
+      if (last != 0 || !response.tasks().empty()) {
         std::string cursor;
-        ByteWriter(&cursor).Varint(last);
+        ByteWriter(&cursor).Varint(last);  // zero is kEndCursor
         response.set_next_page_token(MakePageToken(internal::ListingOf<Api>(request), cursor, now));
       }
       flow_.End(last_context, absl::OkStatus());

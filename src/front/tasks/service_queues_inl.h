@@ -3,13 +3,17 @@
 
 // The queue methods of the task service; included by service_versions.cc only.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "api/errors.h"
 #include "api/field_mask.h"
+#include "core/tasks/google_rules.h"
+#include "core/tasks/target_config.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -39,7 +43,8 @@ StatusOr<ShownFields> DecodeReadMask(const Request& request) {
 }
 
 template <typename Api>
-StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueRequest& request) {
+StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueRequest& request,
+                                                const Compatibility& compatibility) {
   SLUICE_ASSIGN_OR_RETURN(const LocationName parent, ReadLocationName(request.parent(), "parent"));
   if (!request.has_queue()) return api::AtField("queue", InvalidArgument("queue is required"));
   engine::CreateQueue command;
@@ -50,19 +55,56 @@ StatusOr<engine::CreateQueue> DecodeCreateQueue(const typename Api::CreateQueueR
                                         "is not the location in the queue's name (\"{}\")",
                                         request.parent(), request.queue().name()));
   }
-  SLUICE_ASSIGN_OR_RETURN(command.settings, DecodeQueueSettings(request.queue(), {}));
+  SLUICE_ASSIGN_OR_RETURN(command.settings,
+                          DecodeQueueSettings(request.queue(), {}, compatibility));
   return command;
 }
 
+/// REST converts paths to snake_case, so capitals can only come from a gRPC client.
+inline Status CheckSnakeCase(const google::protobuf::FieldMask& mask) {
+  for (const std::string& path : mask.paths()) {
+    if (std::ranges::none_of(path, absl::ascii_isupper)) continue;
+    return api::AtField(
+        "update_mask",
+        InvalidArgument("update_mask: \"{}\" must be in snake_case over gRPC", path));
+  }
+  return absl::OkStatus();
+}
+
+/// Validates the HTTP target of `queue` as if it replaced the stored one.
+template <typename Queue>
+Status CheckWholeHttpTarget(const Queue& queue, const QueueName& name) {
+  Queue target_only;
+  *target_only.mutable_http_target() = queue.http_target();
+  const Compatibility strict(true);
+  const std::string owner = fmt::format("queue {}", name.ToString());
+  SLUICE_ASSIGN_OR_RETURN(const auto patch, DecodeQueueTargets(target_only, {}, strict));
+  SLUICE_RETURN_IF_ERROR(core::MergeTargets(owner, name.location, {}, *patch).status());
+  return core::CheckTargetsAsGoogle(owner, *patch, strict);
+}
+
 template <typename Api>
-StatusOr<engine::UpdateQueue> DecodeUpdateQueue(const typename Api::UpdateQueueRequest& request) {
+StatusOr<engine::UpdateQueue> DecodeUpdateQueue(const typename Api::UpdateQueueRequest& request,
+                                                const Compatibility& compatibility) {
   if (!request.has_queue()) return api::AtField("queue", InvalidArgument("queue is required"));
   engine::UpdateQueue command;
   SLUICE_ASSIGN_OR_RETURN(command.name, ReadQueueName(request.queue().name(), "queue.name"));
   SLUICE_ASSIGN_OR_RETURN(const api::FieldSelection selection,
                           api::FieldSelection::Resolve(request.update_mask(),
                                                        *Api::Queue::descriptor(), "update_mask"));
-  SLUICE_ASSIGN_OR_RETURN(command.patch, DecodeQueueSettings(request.queue(), selection));
+  SLUICE_RETURN_IF_ERROR(
+      compatibility.Refuse("camel-case-mask", CheckSnakeCase(request.update_mask())));
+  const bool changes_nothing =
+      request.has_update_mask() && request.update_mask().paths().empty() &&
+      compatibility.Follow("empty-mask", "an update_mask without paths would change nothing");
+  if (request.queue().has_http_target() &&
+      (changes_nothing || !selection.Includes("http_target"))) {
+    SLUICE_RETURN_IF_ERROR(compatibility.Refuse(
+        "target-outside-mask", CheckWholeHttpTarget(request.queue(), command.name)));
+  }
+  if (changes_nothing) return command;
+  SLUICE_ASSIGN_OR_RETURN(command.patch,
+                          DecodeQueueSettings(request.queue(), selection, compatibility));
   return command;
 }
 
@@ -172,7 +214,8 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
   flow_.Begin(
       kTasksMethods<Api>[kCreateQueue], request.parent(), call,
       [this, &request, &response](const Context& context) {
-        StatusOr<engine::CreateQueue> command = internal::DecodeCreateQueue<Api>(request);
+        StatusOr<engine::CreateQueue> command =
+            internal::DecodeCreateQueue<Api>(request, compatibility_);
         if (!command.ok()) return flow_.End(context, command.status());
         auto& patch = command->settings.targets;
         Status status = accounts_.Check(context, patch.get());
@@ -192,7 +235,8 @@ template <typename Api>
 void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
                                     typename Api::Queue& response, Call& call) {
   const auto work = [this, &request, &response](const Context& context) {
-    StatusOr<engine::UpdateQueue> command = internal::DecodeUpdateQueue<Api>(request);
+    StatusOr<engine::UpdateQueue> command =
+        internal::DecodeUpdateQueue<Api>(request, compatibility_);
     if (!command.ok()) return flow_.End(context, command.status());
     if (Status status = accounts_.Check(context, command->patch.targets.get()); !status.ok()) {
       return flow_.End(context, std::move(status));

@@ -4,6 +4,7 @@
 // The task methods of the task service; included by service_versions.cc only.
 
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "api/errors.h"
@@ -22,13 +23,14 @@ struct NewTaskCall {
 };
 
 template <typename Request>
-StatusOr<NewTaskCall> DecodeCreateTask(Request& request) {
+StatusOr<NewTaskCall> DecodeCreateTask(Request& request, const Compatibility& compatibility) {
   NewTaskCall call;
   SLUICE_ASSIGN_OR_RETURN(call.command.queue, ReadQueueName(request.parent(), "parent"));
-  SLUICE_ASSIGN_OR_RETURN(call.view, DecodeView(request.response_view()));
+  call.view = DecodeView(request.response_view());
   if (!request.has_task()) return api::AtField("task", InvalidArgument("task is required"));
-  SLUICE_ASSIGN_OR_RETURN(call.command.task, DecodeNewTask(*request.mutable_task(),
-                                                           call.command.queue, request.parent()));
+  SLUICE_ASSIGN_OR_RETURN(
+      call.command.task,
+      DecodeNewTask(*request.mutable_task(), call.command.queue, request.parent(), compatibility));
   return call;
 }
 
@@ -38,7 +40,7 @@ template <typename Api>
 void TasksService<Api>::CreateTask(typename Api::CreateTaskRequest& request,
                                    typename Api::Task& response, Call& call) {
   const auto work = [this, &request, &response](const Context& context) {
-    StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request);
+    StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request, compatibility_);
     if (!decoded.ok()) return flow_.End(context, decoded.status());
     if (!accounts_.IsRestricted(context)) {
       return SubmitNewTask(context, std::move(decoded->command), decoded->view, request, response);
@@ -90,7 +92,7 @@ void TasksService<Api>::BufferTask(typename Api::CreateTaskRequest& request,
                                             request.parent()));
       }
       request.mutable_task()->mutable_http_request()->set_url(internal::BufferUrl(uri));
-      StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request);
+      StatusOr<internal::NewTaskCall> decoded = internal::DecodeCreateTask(request, compatibility_);
       if (!decoded.ok()) return flow_.End(next_context, decoded.status());
       SubmitNewTask(next_context, std::move(decoded->command), decoded->view, request, response);
     };
@@ -132,26 +134,19 @@ void TasksService<Api>::SubmitNewTask(const Context& context, engine::CreateTask
 }
 
 template <typename Api>
-void TasksService<Api>::SubmitForTask(const Context& context, engine::Command command,
-                                      TaskView view, typename Api::Task& response) {
-  SubmitCommand(*engine_, flow_, context, std::move(command), kTaskType,
-                [this, view, &response](const Context& last_context, engine::Result& result) {
-                  EncodeTask(std::string(last_context.resource), Expect<core::Task>(result), view,
-                             &response);
-                  flow_.End(last_context, absl::OkStatus());
-                });
-}
-
-template <typename Api>
 template <typename Command, typename Request>
 void TasksService<Api>::TaskCall(const Method& method, Request& request,
                                  typename Api::Task& response, Call& call) {
   flow_.Begin(method, request.name(), call, [this, &request, &response](const Context& context) {
     StatusOr<TaskName> name = ReadTaskName(request.name(), "name");
     if (!name.ok()) return flow_.End(context, name.status());
-    const StatusOr<TaskView> view = DecodeView(request.response_view());
-    if (!view.ok()) return flow_.End(context, view.status());
-    SubmitForTask(context, Command{*std::move(name)}, *view, response);
+    SubmitCommand(*engine_, flow_, context, Command{*std::move(name)}, kTaskType,
+                  [this, &request, &response](const Context& last_context, engine::Result& result) {
+                    EncodeTask(request.name(), Expect<core::Task>(result),
+                               DecodeView(request.response_view()), &response);
+                    if (std::is_same_v<Command, engine::RunTask>) ClearDispatchTimes(&response);
+                    flow_.End(last_context, absl::OkStatus());
+                  });
   });
 }
 

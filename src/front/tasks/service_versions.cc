@@ -22,7 +22,8 @@ TasksService<Api>::TasksService(const TasksDependencies& dependencies)
       flow_(dependencies.gate, dependencies.observer, dependencies.access),
       access_(dependencies.access),
       accounts_(dependencies.service_accounts, dependencies.access),
-      compatibility_(dependencies.compatibility) {
+      compatibility_(dependencies.compatibility),
+      batch_responses_(dependencies.batch_responses) {
   SLUICE_CHECK(engine_ != nullptr, "the service needs an engine");
   SLUICE_CHECK(clock_ != nullptr, "the service needs a clock");
 }

@@ -6,40 +6,32 @@
 
 #include "api/errors.h"
 #include "api/http_rules.h"
+#include "core/tasks/google_rules.h"
 #include "core/tasks/target_config.h"
 
 namespace sluice::front {
 namespace {
 
+constexpr std::string_view kDefaultScope = "https://www.googleapis.com/auth/cloud-platform";
+
 // The core and both API versions use the same numbers.
-StatusOr<std::optional<core::HttpMethod>> ReadMethod(int method, std::string_view field) {
-  if (method == tasks_v2::HTTP_METHOD_UNSPECIFIED) return std::optional<core::HttpMethod>();
-  if (!tasks_v2::HttpMethod_IsValid(method)) {
-    return api::AtField(field, InvalidArgument("{}: {} names no method", field, method));
+std::optional<core::HttpMethod> ReadMethod(int method) {
+  if (method == tasks_v2::HTTP_METHOD_UNSPECIFIED || !tasks_v2::HttpMethod_IsValid(method)) {
+    return std::nullopt;
   }
   return static_cast<core::HttpMethod>(method);
-}
-
-StatusOr<core::HttpMethod> MethodOrPost(int method, std::string_view field) {
-  SLUICE_ASSIGN_OR_RETURN(const std::optional<core::HttpMethod> given, ReadMethod(method, field));
-  return given.value_or(core::HttpMethod::kPost);
 }
 
 // --- A queue's HTTP target ---
 
 template <typename Uri>
-Status DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::TargetPatch* patch) {
+void DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::TargetPatch* patch) {
   const auto includes = [&selection](std::string_view leaf) {
     return selection.Includes(fmt::format("http_target.uri_override.{}", leaf));
   };
   if (includes("scheme")) {
     patch->scheme.emplace();
-    if (uri.has_scheme()) {
-      if (!Uri::Scheme_IsValid(uri.scheme())) {
-        constexpr std::string_view kField = "queue.http_target.uri_override.scheme";
-        return api::AtField(kField, InvalidArgument("{}: {} names no scheme", kField,
-                                                    static_cast<int>(uri.scheme())));
-      }
+    if (uri.has_scheme() && Uri::Scheme_IsValid(uri.scheme())) {
       patch->scheme->emplace(static_cast<core::UriScheme>(uri.scheme()));
     }
   }
@@ -61,15 +53,10 @@ Status DecodeUri(const Uri& uri, const api::FieldSelection& selection, core::Tar
   }
   if (includes("uri_override_enforce_mode")) {
     const auto mode = uri.uri_override_enforce_mode();
-    if (!Uri::UriOverrideEnforceMode_IsValid(mode)) {
-      constexpr std::string_view kField =
-          "queue.http_target.uri_override.uri_override_enforce_mode";
-      return api::AtField(kField,
-                          InvalidArgument("{}: {} names no mode", kField, static_cast<int>(mode)));
-    }
-    patch->mode = static_cast<core::UriEnforceMode>(mode);
+    patch->mode = Uri::UriOverrideEnforceMode_IsValid(mode)
+                      ? static_cast<core::UriEnforceMode>(mode)
+                      : core::UriEnforceMode::kUnspecified;
   }
-  return absl::OkStatus();
 }
 
 // An empty token is only valid if the mask names its fields, to clear them.
@@ -104,16 +91,25 @@ Status DecodeQueueTokens(const Target& target, const api::FieldSelection& select
 
 template <typename Target>
 Status DecodeHttpTarget(const Target& target, const api::FieldSelection& selection,
-                        core::TargetPatch* patch) {
-  SLUICE_RETURN_IF_ERROR(DecodeUri(target.uri_override(), selection, patch));
+                        const Compatibility& compatibility, core::TargetPatch* patch) {
+  if (target.has_uri_override() && target.uri_override().ByteSizeLong() == 0) {
+    constexpr std::string_view kField = "queue.http_target.uri_override";
+    SLUICE_RETURN_IF_ERROR(compatibility.Refuse(
+        "empty-uri-override",
+        api::AtField(kField, InvalidArgument("{} must set at least one field", kField))));
+  }
+  DecodeUri(target.uri_override(), selection, patch);
   if (selection.Includes("http_target.http_method")) {
-    SLUICE_ASSIGN_OR_RETURN(patch->method,
-                            ReadMethod(target.http_method(), "queue.http_target.http_method"));
+    patch->method.emplace(ReadMethod(target.http_method()));
   }
   if (selection.Includes("http_target.header_overrides")) {
     patch->headers.emplace();
-    for (const auto& header : target.header_overrides()) {
-      patch->headers->push_back({header.header().key(), header.header().value()});
+    for (const auto& each : target.header_overrides()) {
+      if (each.has_header() && each.header().key().empty()) {
+        constexpr std::string_view kField = "queue.http_target.header_overrides.header.key";
+        return api::AtField(kField, InvalidArgument("{} is required", kField));
+      }
+      patch->headers->push_back({each.header().key(), each.header().value()});
     }
   }
   return DecodeQueueTokens(target, selection, patch);
@@ -146,9 +142,10 @@ void EncodeHttpTarget(const core::HttpTarget& http, Target* out) {
   if (http.uri != core::UriOverride{}) EncodeUri(http.uri, out->mutable_uri_override());
   if (http.method) out->set_http_method(static_cast<decltype(out->http_method())>(*http.method));
   for (const core::Header& header : http.headers) {
-    auto* shown = out->add_header_overrides()->mutable_header();
-    shown->set_key(header.name);
-    shown->set_value(header.value);
+    auto* shown = out->add_header_overrides();
+    if (header.name.empty()) continue;
+    shown->mutable_header()->set_key(header.name);
+    shown->mutable_header()->set_value(header.value);
   }
   EncodeToken(http.token, out);
 }
@@ -188,32 +185,35 @@ StatusOr<core::Token> DecodeTaskToken(const HttpRequest& in) {
 }
 
 template <typename HttpRequest>
-StatusOr<core::HttpRequest> DecodeHttp(HttpRequest& in) {
+StatusOr<core::HttpRequest> DecodeHttp(HttpRequest& in, const Compatibility& compatibility) {
   core::HttpRequest out;
   SLUICE_RETURN_IF_ERROR(api::CheckUrl(in.url(), "task.http_request.url"));
-  SLUICE_ASSIGN_OR_RETURN(out.method,
-                          MethodOrPost(in.http_method(), "task.http_request.http_method"));
+  out.method = ReadMethod(in.http_method()).value_or(core::HttpMethod::kPost);
   SLUICE_RETURN_IF_ERROR(api::CheckBody(out.method, in.body().size(), "task.http_request.body"));
-  SLUICE_ASSIGN_OR_RETURN(out.headers,
-                          api::StoredHeaders(*in.mutable_headers(), "task.http_request.headers"));
+  SLUICE_ASSIGN_OR_RETURN(
+      out.headers,
+      api::StoredHeaders(*in.mutable_headers(), "task.http_request.headers", compatibility));
   SLUICE_ASSIGN_OR_RETURN(out.token, DecodeTaskToken(in));
   out.url = std::move(*in.mutable_url());
+  if (Status status = core::CheckTokenAsGoogle(out, compatibility); !status.ok()) {
+    return api::AtField("task.http_request", std::move(status));
+  }
   out.body = std::move(*in.mutable_body());
   return out;
 }
 
 template <typename AppEngineRequest>
-StatusOr<core::HttpRequest> DecodeAppEngine(AppEngineRequest& in, const LocationName& location) {
+StatusOr<core::HttpRequest> DecodeAppEngine(AppEngineRequest& in, const LocationName& location,
+                                            const Compatibility& compatibility) {
   core::HttpRequest out;
   constexpr std::string_view kUri = "task.app_engine_http_request.relative_uri";
   SLUICE_RETURN_IF_ERROR(api::CheckRelativeUri(in.relative_uri(), kUri));
-  SLUICE_ASSIGN_OR_RETURN(
-      out.method, MethodOrPost(in.http_method(), "task.app_engine_http_request.http_method"));
+  out.method = ReadMethod(in.http_method()).value_or(core::HttpMethod::kPost);
   SLUICE_RETURN_IF_ERROR(
       api::CheckAppEngineBody(out.method, in.body().size(), "task.app_engine_http_request.body"));
-  SLUICE_ASSIGN_OR_RETURN(out.headers,
-                          api::StoredAppEngineHeaders(*in.mutable_headers(), in.body().size(),
-                                                      "task.app_engine_http_request.headers"));
+  SLUICE_ASSIGN_OR_RETURN(out.headers, api::StoredAppEngineHeaders(
+                                           *in.mutable_headers(), in.body().size(),
+                                           "task.app_engine_http_request.headers", compatibility));
   core::AppEngineRouting& routing = out.app_engine.emplace();
   routing.service = in.app_engine_routing().service();
   routing.version = in.app_engine_routing().version();
@@ -241,14 +241,16 @@ void EncodeRequest(const core::HttpRequest& request, TaskView view, Message* out
 
 template <typename Queue>
 StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(
-    const Queue& queue, const api::FieldSelection& selection) {
+    const Queue& queue, const api::FieldSelection& selection, const Compatibility& compatibility) {
   const std::string_view routing_path = AppEngineRoutingPath(queue);
   const bool has_http = selection.Overlaps("http_target");
   const bool has_routing = selection.Overlaps(routing_path);
   if (!has_http && !has_routing) return std::shared_ptr<const core::TargetPatch>();
   auto patch = std::make_shared<core::TargetPatch>();
   if (has_http) {
-    SLUICE_RETURN_IF_ERROR(DecodeHttpTarget(queue.http_target(), selection, patch.get()));
+    SLUICE_RETURN_IF_ERROR(
+        DecodeHttpTarget(queue.http_target(), selection, compatibility, patch.get()));
+    if (selection.Includes("http_target")) patch->has_http = queue.has_http_target();
   }
   if (has_routing) {
     const auto& routing = AppEngineRoutingOf(queue);
@@ -266,7 +268,7 @@ StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(
 template <typename Queue>
 void EncodeQueueTargets(const core::QueueTargets& targets, Queue* out) {
   if (targets.empty()) return;
-  if (targets.http() != core::HttpTarget{}) {
+  if (targets.http() != core::HttpTarget{} || targets.get().has_empty_http) {
     EncodeHttpTarget(targets.http(), out->mutable_http_target());
   }
   if (!targets.app_engine().names_nothing()) {
@@ -275,10 +277,11 @@ void EncodeQueueTargets(const core::QueueTargets& targets, Queue* out) {
 }
 
 template <typename Task>
-StatusOr<core::HttpRequest> DecodeTarget(Task& task, const LocationName& location) {
-  if (task.has_http_request()) return DecodeHttp(*task.mutable_http_request());
+StatusOr<core::HttpRequest> DecodeTarget(Task& task, const LocationName& location,
+                                         const Compatibility& compatibility) {
+  if (task.has_http_request()) return DecodeHttp(*task.mutable_http_request(), compatibility);
   if (task.has_app_engine_http_request()) {
-    return DecodeAppEngine(*task.mutable_app_engine_http_request(), location);
+    return DecodeAppEngine(*task.mutable_app_engine_http_request(), location, compatibility);
   }
   return api::AtField("task.http_request",
                       InvalidArgument("task.{} is not set: a task needs an http_request or an "
@@ -301,11 +304,26 @@ void EncodeTarget(const core::HttpRequest& request, TaskView view, Task* out) {
   EncodeRequest(request, view, shown);
 }
 
-#define SLUICE_TARGET_CODEC(ns)                                                      \
-  template StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(    \
-      const ns::Queue&, const api::FieldSelection&);                                 \
-  template void EncodeQueueTargets(const core::QueueTargets&, ns::Queue*);           \
-  template StatusOr<core::HttpRequest> DecodeTarget(ns::Task&, const LocationName&); \
+template <typename Task>
+void EncodeEffectiveToken(const core::Task& task, Task* out) {
+  const core::HttpRequest& request = task.body->request;
+  if (request.app_engine) return;
+  auto* shown = out->mutable_http_request();
+  if (!task.queue_targets.empty()) EncodeToken(task.queue_targets.http().token, shown);
+  if (shown->has_oidc_token() && shown->oidc_token().audience().empty()) {
+    shown->mutable_oidc_token()->set_audience(request.url);
+  } else if (shown->has_oauth_token() && shown->oauth_token().scope().empty()) {
+    shown->mutable_oauth_token()->set_scope(std::string(kDefaultScope));
+  }
+}
+
+#define SLUICE_TARGET_CODEC(ns)                                                     \
+  template StatusOr<std::shared_ptr<const core::TargetPatch>> DecodeQueueTargets(   \
+      const ns::Queue&, const api::FieldSelection&, const Compatibility&);          \
+  template void EncodeQueueTargets(const core::QueueTargets&, ns::Queue*);          \
+  template StatusOr<core::HttpRequest> DecodeTarget(ns::Task&, const LocationName&, \
+                                                    const Compatibility&);          \
+  template void EncodeEffectiveToken(const core::Task&, ns::Task*);                 \
   template void EncodeTarget(const core::HttpRequest&, TaskView, ns::Task*)
 
 SLUICE_TARGET_CODEC(tasks_v2);

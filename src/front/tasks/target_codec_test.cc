@@ -91,6 +91,7 @@ TYPED_TEST(TargetCodec, QueueTargetsRoundTrip) {
                              })pb");
   this->ExpectRoundTrip(
       "http_target { oauth_token { service_account_email: 'a@b' scope: 'https://s' } }");
+  this->ExpectRoundTrip("http_target { header_overrides {} }");
   // Port zero, and the empty messages that gcloud sends.
   this->ExpectRoundTrip("http_target { uri_override { port: 0 } }");
   this->ExpectRoundTrip(
@@ -100,7 +101,7 @@ TYPED_TEST(TargetCodec, QueueTargetsRoundTrip) {
 
 TYPED_TEST(TargetCodec, AQueueWithoutTargetsHasNoTargetFields) {
   EXPECT_EQ(this->Encode(*this->Decode("")), "");
-  EXPECT_EQ(this->Encode(*this->Decode("http_target { uri_override {} }")), "");
+  this->ExpectRoundTrip("http_target {}");
 }
 
 TYPED_TEST(TargetCodec, TheHostOfARoutingIsOutputOnly) {
@@ -161,7 +162,7 @@ TYPED_TEST(TargetCodec, AnEmptyRoutingUnderItsMaskRemovesTheOverride) {
                   ->empty());
 }
 
-TYPED_TEST(TargetCodec, EmptyTokensAndUnknownEnumValuesAreRefused) {
+TYPED_TEST(TargetCodec, EmptyTokensAreRefusedAndUnknownEnumValuesMeanTheDefault) {
   for (const char* text : {"http_target { oidc_token {} }", "http_target { oauth_token {} }",
                            "http_target { oidc_token { audience: 'x' } }"}) {
     const Status status = this->Decode(text).status();
@@ -171,14 +172,12 @@ TYPED_TEST(TargetCodec, EmptyTokensAndUnknownEnumValuesAreRefused) {
   typename TypeParam::Queue queue;
   auto* target = queue.mutable_http_target();
   target->set_http_method(static_cast<decltype(target->http_method())>(99));
-  EXPECT_TRUE(absl::IsInvalidArgument(DecodeQueueTargets(queue, {}).status()));
-  target->clear_http_method();
   auto* uri = target->mutable_uri_override();
   uri->set_scheme(static_cast<decltype(uri->scheme())>(99));
-  EXPECT_TRUE(absl::IsInvalidArgument(DecodeQueueTargets(queue, {}).status()));
-  uri->clear_scheme();
   uri->set_uri_override_enforce_mode(static_cast<decltype(uri->uri_override_enforce_mode())>(99));
-  EXPECT_TRUE(absl::IsInvalidArgument(DecodeQueueTargets(queue, {}).status()));
+  const auto patch = DecodeQueueTargets(queue, {});
+  ASSERT_TRUE(patch.ok()) << Message(patch.status());
+  EXPECT_EQ(core::MergeTargets("q", kLocation, {}, **patch)->http(), core::HttpTarget{});
 }
 
 TYPED_TEST(TargetCodec, ATasksTokenIsKeptAndNeedsAnAccount) {

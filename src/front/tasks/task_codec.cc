@@ -65,19 +65,6 @@ void EncodeAttempt(const core::Attempt& attempt, Attempt* out) {
 
 }  // namespace
 
-StatusOr<TaskView> DecodeView(int view) {
-  switch (view) {
-    case tasks_v2::Task::VIEW_UNSPECIFIED:
-    case tasks_v2::Task::BASIC:
-      return TaskView::kBasic;
-    case tasks_v2::Task::FULL:
-      return TaskView::kFull;
-    default:
-      return api::AtField("response_view",
-                          InvalidArgument("response_view: {} names no view", view));
-  }
-}
-
 template <typename Task>
 StatusOr<std::string> DecodeTaskId(const Task& task, const QueueName& queue,
                                    std::string_view parent) {
@@ -93,20 +80,23 @@ StatusOr<std::string> DecodeTaskId(const Task& task, const QueueName& queue,
 }
 
 template <typename Task>
-StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::string_view parent) {
+StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::string_view parent,
+                                      const Compatibility& compatibility) {
   core::NewTask out;
   SLUICE_RETURN_IF_ERROR(RefusePull(task));
   SLUICE_ASSIGN_OR_RETURN(out.task_id, DecodeTaskId(task, queue, parent));
-  SLUICE_ASSIGN_OR_RETURN(out.request, DecodeTarget(task, queue.location));
+  SLUICE_ASSIGN_OR_RETURN(out.request, DecodeTarget(task, queue.location, compatibility));
   SLUICE_ASSIGN_OR_RETURN(out.dispatch_deadline,
                           DecodeDispatchDeadline(task, out.request.app_engine.has_value()));
-  if (task.has_schedule_time()) {
+  // A time before the year 1 is in the past like any other.
+  if (task.has_schedule_time() && task.schedule_time().seconds() >= api::kTimestampSecondsMin) {
     SLUICE_ASSIGN_OR_RETURN(const Time time,
                             api::DecodeTime(task.schedule_time(), "task.schedule_time"));
     out.schedule_time = FloorToMicros(time);
   }
   if (task.has_retry_config()) {
-    SLUICE_ASSIGN_OR_RETURN(out.retry, DecodeTaskRetry(task.retry_config(), "task.retry_config"));
+    SLUICE_ASSIGN_OR_RETURN(
+        out.retry, DecodeTaskRetry(task.retry_config(), "task.retry_config", compatibility));
   }
   return out;
 }
@@ -173,13 +163,16 @@ void EncodeTaskFields(std::string name, const core::Task& task, TaskView view, T
   const core::TaskBody& body = *task.body;
   const core::TaskProgress& progress = task.progress;
   out->set_name(std::move(name));
-  api::EncodeTime(progress.schedule_time, out->mutable_schedule_time());
+  EncodeEffectiveToken(task, out);
+  api::EncodeTime(core::VisibleScheduleTime(progress), out->mutable_schedule_time());
   api::EncodeTime(FloorToSeconds(body.create_time), out->mutable_create_time());
   if (body.dispatch_deadline != absl::ZeroDuration()) {
     api::EncodeSpan(body.dispatch_deadline, out->mutable_dispatch_deadline());
   }
   out->set_dispatch_count(progress.dispatch_count);
-  out->set_response_count(progress.response_count);
+  // As in the header with the execution count, 5xx counts only for App Engine.
+  out->set_response_count(body.request.app_engine ? progress.response_count
+                                                  : progress.execution_count);
   if (progress.first_dispatch_time) {
     api::EncodeTime(*progress.first_dispatch_time,
                     out->mutable_first_attempt()->mutable_dispatch_time());
@@ -224,7 +217,8 @@ std::string FullTaskName(std::string_view queue_name, std::string_view task_id) 
 
 template StatusOr<std::string> DecodeTaskId(const tasks_v2::Task&, const QueueName&,
                                             std::string_view);
-template StatusOr<core::NewTask> DecodeNewTask(tasks_v2::Task&, const QueueName&, std::string_view);
+template StatusOr<core::NewTask> DecodeNewTask(tasks_v2::Task&, const QueueName&, std::string_view,
+                                               const Compatibility&);
 template void EncodeTaskFields(std::string, const core::Task&, TaskView, tasks_v2::Task*);
 template void EncodeTask(std::string, const core::Task&, TaskView, tasks_v2::Task*);
 template void BeginNewTask(const core::NewTask&, std::string_view, TaskView, tasks_v2::Task*);
@@ -233,7 +227,7 @@ template void CompleteNewTask(const core::Task&, TaskView, tasks_v2::Task*);
 template StatusOr<std::string> DecodeTaskId(const tasks_v2beta3::Task&, const QueueName&,
                                             std::string_view);
 template StatusOr<core::NewTask> DecodeNewTask(tasks_v2beta3::Task&, const QueueName&,
-                                               std::string_view);
+                                               std::string_view, const Compatibility&);
 template void EncodeTaskFields(std::string, const core::Task&, TaskView, tasks_v2beta3::Task*);
 template void EncodeTask(std::string, const core::Task&, TaskView, tasks_v2beta3::Task*);
 template void BeginNewTask(const core::NewTask&, std::string_view, TaskView, tasks_v2beta3::Task*);

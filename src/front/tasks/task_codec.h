@@ -20,8 +20,10 @@ namespace sluice::front {
 /// The limit on the size of a task, serialized as a message.
 inline constexpr std::size_t kTaskBytesMax = 1'048'569;
 
-/// Views have the same numbers in both versions. Errors: INVALID_ARGUMENT for an unknown view.
-StatusOr<TaskView> DecodeView(int view);
+/// Views have the same numbers in both versions.
+[[nodiscard]] inline TaskView DecodeView(int view) {
+  return view == tasks_v2::Task::FULL ? TaskView::kFull : TaskView::kBasic;
+}
 
 /// The task id in `task.name`; empty if it is not set.
 /// Errors: INVALID_ARGUMENT, also for a task of another queue than `queue`.
@@ -33,7 +35,8 @@ StatusOr<std::string> DecodeTaskId(const Task& task, const QueueName& queue,
 /// settings. `parent` is the queue as named by the request.
 /// Errors: INVALID_ARGUMENT naming the field.
 template <typename Task>
-StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::string_view parent);
+StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::string_view parent,
+                                      const Compatibility& compatibility = {});
 
 /// Refuses a task whose stored form is too large. `now` stands for an unset or
 /// past schedule time, the service's defaults for unset retry settings. Errors: INVALID_ARGUMENT.
@@ -41,11 +44,17 @@ Status CheckTaskSize(const core::NewTask& task, std::string_view queue_name, Tim
 /// A cheap estimate: false if the task is certainly below kTaskBytesMax.
 [[nodiscard]] bool MayExceedTaskSize(const core::NewTask& task, std::string_view queue_name);
 
-/// Encodes all fields but the target. `name`: the full name of the task.
+/// Completes `out` after EncodeTarget. `name`: the full name of the task.
 template <typename Task>
 void EncodeTaskFields(std::string name, const core::Task& task, TaskView view, Task* out);
 template <typename Task>
 void EncodeTask(std::string name, const core::Task& task, TaskView view, Task* out);
+/// Google responds to RunTask before it records the dispatch: removes its times from `task`.
+template <typename Task>
+void ClearDispatchTimes(Task* task) {
+  task->mutable_last_attempt()->clear_dispatch_time();
+  if (task->dispatch_count() == 1) task->clear_first_attempt();
+}
 
 /// EncodeTask for a new task in two steps. The first one encodes what is known before the engine
 /// has the task, and allocates what the second one needs: arenas are slow for a second thread.

@@ -283,11 +283,11 @@ TEST(TaskCodec, SmallTasksAreNotMeasured) {
   EXPECT_TRUE(MayExceedTaskSize(task, kQueueName));
 }
 
-TEST(TaskCodec, ViewsAreKnownOrRefused) {
-  EXPECT_EQ(DecodeView(v2::Task::VIEW_UNSPECIFIED).value(), TaskView::kBasic);
-  EXPECT_EQ(DecodeView(v2::Task::BASIC).value(), TaskView::kBasic);
-  EXPECT_EQ(DecodeView(v2::Task::FULL).value(), TaskView::kFull);
-  EXPECT_TRUE(absl::IsInvalidArgument(DecodeView(static_cast<v2::Task::View>(7)).status()));
+TEST(TaskCodec, TheDefaultViewIsBasic) {
+  EXPECT_EQ(DecodeView(v2::Task::VIEW_UNSPECIFIED), TaskView::kBasic);
+  EXPECT_EQ(DecodeView(v2::Task::BASIC), TaskView::kBasic);
+  EXPECT_EQ(DecodeView(v2::Task::FULL), TaskView::kFull);
+  EXPECT_EQ(DecodeView(7), TaskView::kBasic);
 }
 
 TEST(TaskCodec, TheStepsOfANewTaskEncodeWhatEncodeTaskDoes) {

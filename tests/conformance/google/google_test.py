@@ -99,19 +99,11 @@ class Open(Google):
         self.refused(CLIENT.update_queue, queue={
             "name": self.queue, "retry_config": {"max_backoff": duration_pb2.Duration(nanos=50_000_000)}})
 
-    def test_sampling_ratio_above_one(self):
-        """A `sampling_ratio` above 1
-        Sluice: INVALID_ARGUMENT.
-        """
-        self.refused(CLIENT.update_queue, queue={
-            "name": self.queue, "stackdriver_logging_config": {"sampling_ratio": 1.5}})
-
     def test_page_sizes(self):
-        """Page sizes of 20,000 and of -1
-        Sluice: a page of at most 9,800; INVALID_ARGUMENT.
+        """A page size of 20,000
+        Sluice: a page of at most 9,800.
         """
         CLIENT.list_queues(request={"parent": PARENT, "page_size": 20_000})
-        self.refused(CLIENT.list_queues, request={"parent": PARENT, "page_size": -1})
 
     def test_malformed_filter(self):
         """A malformed filter
@@ -119,29 +111,9 @@ class Open(Google):
         """
         self.refused(CLIENT.list_queues, request={"parent": PARENT, "filter": "state = "})
 
-    def test_garbled_page_token(self):
-        """A corrupted page token
-        Sluice: INVALID_ARGUMENT.
-        """
-        self.refused(CLIENT.list_queues, request={"parent": PARENT, "page_token": "garbled"})
-
-    def test_tasks_of_a_missing_queue(self):
-        """The tasks of a missing queue
-        Sluice: NOT_FOUND.
-        """
-        with self.assertRaises(exceptions.NotFound):
-            CLIENT.list_tasks(parent=f"{PARENT}/queues/sluice-check-none")
-
-    def test_mask_of_an_unknown_path(self):
-        """An update mask with an unknown path
-        Sluice: INVALID_ARGUMENT.
-        """
-        self.refused(CLIENT.update_queue, queue={"name": self.queue},
-                     update_mask=field_mask_pb2.FieldMask(paths=["nonsense"]))
-
-    def test_purge_of_a_paused_queue_and_its_names(self):
-        """Purging a paused queue, and reusing the names of its tasks
-        Sluice: succeeds; ALREADY_EXISTS.
+    def test_names_of_purged_tasks(self):
+        """Reusing the names of purged tasks
+        Sluice: ALREADY_EXISTS.
         """
         CLIENT.pause_queue(name=self.queue)
         name = f"{self.queue}/tasks/purged"
@@ -150,15 +122,14 @@ class Open(Google):
         with self.assertRaises(exceptions.AlreadyExists):
             self.create(name=name)
 
-    def test_bodies_and_methods(self):
-        """A body with GET, and with PATCH
-        Sluice: INVALID_ARGUMENT; accepted.
+    def test_body_with_patch(self):
+        """A body with PATCH
+        Sluice: accepted.
         """
-        self.refused(self.create, {"http_method": "GET", "body": b"b"})
         self.create({"http_method": "PATCH", "body": b"b"})
 
     def test_url_and_headers(self):
-        """A URL of 2,084 characters, one with a control character, and headers of 81 KiB
+        """A URL of 2,084 characters, one with a control character, and headers of 84 KiB in total
         Sluice: INVALID_ARGUMENT.
         """
         def url(length):
@@ -166,7 +137,7 @@ class Open(Google):
         self.create(url(2083))
         self.refused(self.create, url(2084))
         self.refused(self.create, {"url": HOST + "a\nb"})
-        self.refused(self.create, {"headers": {"X-Big": "x" * (81 << 10)}})
+        self.refused(self.create, {"headers": {f"X-{each}": "x" * 4096 for each in range(21)}})
 
     def test_app_engine_uri(self):
         """An App Engine task without a relative URI, and with one without a leading slash
@@ -184,22 +155,6 @@ class Open(Google):
         self.assertEqual((routing.service, routing.version), ("worker", "v1"))
         self.assertIn("worker", routing.host)
         self.assertNotIn("ignored", routing.host)
-
-    def test_stale_etag_of_a_policy(self):
-        """Setting a policy with a stale etag
-        Sluice: ABORTED.
-        """
-        def policy(role, etag=b""):
-            return CLIENT.set_iam_policy(request=iam_policy_pb2.SetIamPolicyRequest(
-                resource=self.queue, policy=policy_pb2.Policy(
-                    etag=etag, bindings=[{"role": role, "members": ["allAuthenticatedUsers"]}])))
-        try:
-            first = policy("roles/cloudtasks.viewer")
-        except exceptions.MethodNotImplemented as error:
-            self.skipTest(str(error))
-        policy("roles/cloudtasks.enqueuer", first.etag)
-        with self.assertRaises(exceptions.Aborted):
-            policy("roles/cloudtasks.viewer", first.etag)
 
     def test_how_long_a_name_stays_taken(self):
         """How long the name of an executed task is reserved
@@ -229,10 +184,10 @@ class Recorded(Google):
     """
 
     def test_burst_of_slow_queues(self):
-        """The burst size of queues with rates of 0.25, 5 and 500 per second
-        Sluice: 10, 10 and 100.
+        """The burst size of queues with rates of 0.25, 54, 77 and 500 per second
+        Sluice: 10, 10, 15 and 100.
         """
-        for rate, burst in ((0.25, 10), (5, 10), (500, 100)):
+        for rate, burst in ((0.25, 10), (54, 10), (77, 15), (500, 100)):
             queue = CLIENT.get_queue(name=self.new_queue(rate_limits={"max_dispatches_per_second": rate}))
             self.assertEqual(queue.rate_limits.max_burst_size, burst)
 
@@ -289,6 +244,61 @@ class Recorded(Google):
         self.assertEqual((full.view, full.http_request.body), (tasks_v2.Task.View.FULL, b"body"))
         listed = CLIENT.list_tasks(request={"parent": self.queue, "response_view": tasks_v2.Task.View.FULL})
         self.assertEqual([task.http_request.body for task in listed], [b"body"])
+
+    def test_sampling_ratio_above_one(self):
+        """A `sampling_ratio` above 1
+        Sluice: INVALID_ARGUMENT.
+        """
+        self.refused(CLIENT.update_queue, queue={
+            "name": self.queue, "stackdriver_logging_config": {"sampling_ratio": 1.5}})
+
+    def test_garbled_page_token(self):
+        """A corrupted page token
+        Sluice: INVALID_ARGUMENT.
+        """
+        self.refused(CLIENT.list_queues, request={"parent": PARENT, "page_token": "garbled"})
+
+    def test_tasks_of_a_missing_queue(self):
+        """The tasks of a missing queue
+        Sluice: NOT_FOUND.
+        """
+        with self.assertRaises(exceptions.NotFound):
+            CLIENT.list_tasks(parent=f"{PARENT}/queues/sluice-check-none")
+
+    def test_mask_of_an_unknown_path(self):
+        """An update mask with an unknown path
+        Sluice: INVALID_ARGUMENT.
+        """
+        self.refused(CLIENT.update_queue, queue={"name": self.queue},
+                     update_mask=field_mask_pb2.FieldMask(paths=["nonsense"]))
+
+    def test_stale_etag_of_a_policy(self):
+        """Setting a policy with a stale etag
+        Sluice: ABORTED.
+        """
+        def policy(role, etag=b""):
+            return CLIENT.set_iam_policy(request=iam_policy_pb2.SetIamPolicyRequest(
+                resource=self.queue, policy=policy_pb2.Policy(
+                    etag=etag, bindings=[{"role": role, "members": ["allAuthenticatedUsers"]}])))
+        try:
+            first = policy("roles/cloudtasks.viewer")
+        except exceptions.MethodNotImplemented as error:
+            self.skipTest(str(error))
+        policy("roles/cloudtasks.enqueuer", first.etag)
+        with self.assertRaises(exceptions.Aborted):
+            policy("roles/cloudtasks.viewer", first.etag)
+
+    def test_negative_page_size(self):
+        """A page size of -1
+        Sluice: INVALID_ARGUMENT.
+        """
+        self.refused(CLIENT.list_queues, request={"parent": PARENT, "page_size": -1})
+
+    def test_body_with_get(self):
+        """A body with GET
+        Sluice: INVALID_ARGUMENT.
+        """
+        self.refused(self.create, {"http_method": "GET", "body": b"b"})
 
     def test_name_of_a_deleted_task(self):
         """Reusing the name of a deleted task immediately

@@ -18,7 +18,6 @@ import sys
 import unittest
 import urllib.error
 import urllib.request
-import uuid
 from concurrent import futures
 
 import grpc
@@ -98,19 +97,13 @@ class Difference(unittest.TestCase):
 class Queues(Difference):
     """Queues"""
 
-    def test_name_of_a_deleted_queue(self):
-        """The name of a deleted queue
-        Google: cannot be reused for several days (three or seven according to the documentation).
-        Sluice: can be reused immediately, unless `limits.queue_name_reservation` is set.
+    def test_backoff_precision(self):
+        """Nanoseconds in `min_backoff` and `max_backoff`
+        Google: are kept.
+        Sluice: are truncated to microseconds.
         """
-        self.create_queue()
-        self.client.delete_queue(name=self.queue)
-        self.create_queue()
-        with other_server("--limits-queue-name-reservation", "7d") as (_, client):
-            self.create_queue(client)
-            client.delete_queue(name=self.queue)
-            with self.assertRaises(exceptions.FailedPrecondition):
-                self.create_queue(client)
+        queue = self.create_queue(retry_config={"min_backoff": {"nanos": 1_234_567}})
+        self.assertEqual(tasks_v2.Queue.pb(queue).retry_config.min_backoff.nanos, 1_234_000)
 
     def test_a_new_queue_works_at_once(self):
         """A new queue
@@ -190,9 +183,9 @@ class Queues(Difference):
 class Tasks(Difference):
     """Tasks"""
 
-    def create_batch(self, *task_ids, queue=None, request_id=""):
-        queue = queue or self.queue
-        return self.client.batch_create_tasks(request={"parent": queue, "request_id": request_id, "requests": [
+    def create_batch(self, *task_ids):
+        queue = self.queue
+        return self.client.batch_create_tasks(request={"parent": queue, "requests": [
             {"parent": queue, "task": {"name": f"{queue}/tasks/{each}" if each else "",
                                        "http_request": {"url": self.target.url}}} for each in task_ids]})
 
@@ -210,27 +203,29 @@ class Tasks(Difference):
         with self.assertRaises(exceptions.AlreadyExists):
             self.create_batch("t0", "t1")
 
-    def test_the_request_id_of_a_batch(self):
-        """A batch with a repeated request id
-        Google: creates no duplicates according to the documentation, but was observed to be refused with
-            INVALID_ARGUMENT.
-        Sluice: returns the first operation, with the names and times of its tasks only.
+    def test_tasks_of_an_old_operation(self):
+        """`GetOperation` for a batch after a restart, or after 1,000 batches or 8 MiB of their responses
+        Google: returns the tasks as the batch did.
+        Sluice: returns only their names and times.
         """
-        self.create_queue()
-        request_id = str(uuid.uuid4())
-        first, second = (self.create_batch("", request_id=request_id) for _ in range(2))
-        self.assertEqual(second.operation.name, first.operation.name)
-        self.wait_for(1)
+        with other_server() as (server, client):
+            self.create_queue(client)
+            operation = client.batch_create_tasks(parent=self.queue, requests=[
+                {"parent": self.queue, "task": {"http_request": {"url": self.target.url}}}])
+            server.stop()
+            stored = connect(server.start())[0].get_operation({"name": operation.operation.name})
+            (task,) = tasks_v2.BatchCreateTasksResponse.deserialize(stored.response.value).tasks
+            self.assertEqual((task.name, "http_request" in task), (operation.result().tasks[0].name, False))
 
-    def test_a_batch_for_a_missing_queue(self):
-        """A batch for a queue that does not exist
-        Google: returns a failed operation with neither a result nor an error, which client libraries cannot handle.
-        Sluice: returns a failed operation with the error NOT_FOUND.
+    def test_oidc_token_for_this_machine(self):
+        """A task with an OIDC token and an `http://` URL to the server's own machine
+        Google: is refused.
+        Sluice: is accepted, so that local handlers need no certificate.
         """
-        operation = self.create_batch("", queue=f"{PARENT}/queues/none")
-        self.assertEqual(operation.metadata.state.name, "FAILED")
-        with self.assertRaises(exceptions.NotFound):
-            operation.result(timeout=SOON)
+        with other_server("--strict") as (_, client):
+            self.create_queue(client)
+            self.create(client, oidc_token={"service_account_email": ACCOUNT})
+            self.assertIn("Bearer ", self.wait_for(1)[0].header("Authorization"))
 
     def test_exhausted_tasks(self):
         """A task that has exhausted its attempts

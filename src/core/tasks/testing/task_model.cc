@@ -230,7 +230,7 @@ void TaskModel::Ended(const TaskEnded& ended, Time now) {
       if (!is_expected && (task.open_attempts > 0 || task.schedule_time > now)) {
         ReportError(Name(task) + " was exhausted while it waits");
       }
-      if (!IsExhausted(queue->RetryOf(task), task, now)) {
+      if (!IsExhausted(queue->RetryOf(task), task, is_expected ? now : task.last_attempt_time)) {
         ReportError(Name(task) + " was exhausted too early");
       }
       break;
@@ -273,7 +273,7 @@ void TaskModel::Started(const StartAttempt& attempt, bool is_forced, Time now) {
     if (queue.is_paused) ReportError(Name(task) + " was sent from a paused queue");
     if (task.open_attempts > 0) ReportError(Name(task) + " was sent twice at a time");
     if (task.schedule_time > now) ReportError(Name(task) + " was sent too early");
-    if (IsExhausted(queue.RetryOf(task), task, now)) {
+    if (IsExhausted(queue.RetryOf(task), task, task.last_attempt_time)) {
       ReportError(Name(task) + " was sent after its last attempt");
     }
     if (queue.tokens < 1 - kTokenSlack) ReportError(Name(task) + " was sent without a token");
@@ -296,6 +296,7 @@ void TaskModel::Started(const StartAttempt& attempt, bool is_forced, Time now) {
   // The outcome was lost in a crash.
   if (task.is_latest_open && task.open_attempts == 0) task.previous_response = 0;
   task.is_latest_open = true;
+  task.last_attempt_time = now;
   ++task.dispatch_count;
   if (!task.first_dispatch_time.has_value()) task.first_dispatch_time = now;
   ++task.open_attempts;
@@ -316,7 +317,10 @@ void TaskModel::Finished(const StartAttempt& attempt, bool is_forced, const Atte
 
   ModelTask& task = it->second;
   --task.open_attempts;
-  if (attempt.task.progress.dispatch_count == task.dispatch_count) task.is_latest_open = false;
+  if (attempt.task.progress.dispatch_count == task.dispatch_count) {
+    task.is_latest_open = false;
+    task.last_attempt_time = now;
+  }
   UpdateThrottle(*queue, outcome, now);
   const bool is_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   if (is_response && outcome.http_status / 100 == 2) return ExpectEnd(sequence, TaskEnd::kDone);

@@ -32,6 +32,7 @@ struct ModelTask {
   std::int64_t execution_count = 0;
   std::int32_t previous_response = 0;
   std::optional<Time> first_dispatch_time;
+  Time last_attempt_time;  // when the latest attempt failed, or else when it started
   int open_attempts = 0;
   bool is_latest_open = false;  // the last attempt has no outcome
 };

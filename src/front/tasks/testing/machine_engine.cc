@@ -94,7 +94,7 @@ struct TaskCommandRunner {
         page.next_after = page.tasks.back().body->sequence;
         break;
       }
-      page.tasks.push_back(it->second);
+      page.tasks.emplace_back(it->second).queue_targets = listing->targets;
     }
     return engine::Result(std::move(page));
   }
