@@ -8,5 +8,5 @@ sluice_package_libraries(sluice_avro)
 # Validation of messages with schemas. A library of its own, since nothing else needs protobuf's parser
 # for definitions.
 sluice_library(sluice_schemas
-  SOURCES avro_json.cc avro_schema.cc parse_schema.cc protobuf_schema.cc
+  SOURCES avro_json.cc avro_schema.cc encoding_hint.cc parse_schema.cc protobuf_schema.cc
   DEPS sluice_avro sluice_core sluice_base protobuf::libprotobuf)

@@ -109,14 +109,29 @@ class JsonWalk {
       const std::string& name = json.begin().key();
       if (const auto branch = type.positions.find(name); branch != type.positions.end()) {
         const AvroPath::Scope scope(&path_, "." + name);
-        return name == "null" ? path_.Error("null names no branch")
+        return name == "null" ? path_.Error("null names no branch; write it without the object")
                               : Value(type.parts[branch->second], json.begin().value());
       }
     }
     std::string names;
     for (const std::size_t part : type.parts)
       names += (names.empty() ? "" : ", ") + types_[part].name;
-    return Expect(false, "an object that names one branch of " + names, json);
+    Status mismatch = Expect(false, "an object that names one branch of " + names, json);
+    if (type.parts.empty()) return mismatch;
+    return InvalidArgument("{}; write {}", Message(mismatch), FormsOf(type));
+  }
+
+  /// How the values of a union are written.
+  [[nodiscard]] std::string FormsOf(const AvroType& type) const {
+    constexpr std::size_t kFormsMax = 5;
+    std::string forms;
+    for (std::size_t i = 0; i < type.parts.size(); ++i) {
+      if (i > 0) forms += " or ";
+      if (i == kFormsMax) return forms + "another branch in this form";
+      const AvroType& branch = types_[type.parts[i]];
+      forms += branch.kind == AvroKind::kNull ? "null" : "{\"" + branch.name + "\": VALUE}";
+    }
+    return forms;
   }
 
   Status Record(const AvroType& type, const Json& json) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/schemas/avro_types.h"
+#include "api/schemas/encoding_hint.h"
 
 namespace sluice::api {
 namespace {
@@ -13,8 +14,11 @@ class AvroSchema : public MessageSchema {
   explicit AvroSchema(AvroTypes types) : types_(std::move(types)) {}
 
   [[nodiscard]] Status Validate(std::string_view data, SchemaEncoding encoding) const override {
-    return encoding == SchemaEncoding::kJson ? ValidateAvroJson(types_, data)
-                                             : ValidateAvroBinary(types_, data);
+    return ValidateWithHint(
+        SchemaLanguage::kAvro, data, encoding, [this](std::string_view bytes, SchemaEncoding as) {
+          return as == SchemaEncoding::kJson ? ValidateAvroJson(types_, bytes)
+                                             : ValidateAvroBinary(types_, bytes);
+        });
   }
 
  private:

@@ -178,6 +178,46 @@ TEST(AvroSchema, ReportsTheFirstMismatchInJson) {
     EXPECT_THAT(JsonError(schema, json), HasSubstr(why)) << json;
 }
 
+TEST(AvroSchema, ShowsHowAUnionIsWritten) {
+  const Schema schema = Parsed(Record(R"({"name":"next","type":["null","string","R"]})"));
+  for (const char* json : {R"({"next":"x"})", R"({"next":{"R":{"next":null}}})"}) {
+    EXPECT_THAT(JsonError(schema, json),
+                testing::EndsWith(R"(; write null or {"string": VALUE} or {"n.R": VALUE})"));
+  }
+  EXPECT_THAT(JsonError(Parsed(R"(["int","long","float","double","bytes","string"])"), "1"),
+              testing::EndsWith(R"({"bytes": VALUE} or another branch in this form)"));
+}
+
+TEST(AvroSchema, NamesCommonMistakesInTheEncoding) {
+  const Schema schema =
+      Parsed(Record(R"({"name":"id","type":"int"},{"name":"note","type":["null","string"]})"));
+  const std::string record = "\x02\x02\x02x";
+  const std::vector<std::pair<std::string, std::string>> wrapped = {
+      {"Obj\x01\x02\x14" + record, "container file"},
+      {"\0\0\0\0\7"s + record, "schema registry: omit its first 5 bytes"},
+      {"\0\0\0\0\0\0\0\1\7"s + record, "schema registry: omit its first 9 bytes"},
+      {"\3\0"s + std::string(16, 'u') + record, "schema registry: omit its first 18 bytes"},
+      {"\xC3\x01ghijklmn" + record, "single-object encoding: omit its first 10 bytes"}};
+  for (const auto& [data, hint] : wrapped) {
+    EXPECT_THAT(BinaryError(schema, data), HasSubstr(hint));
+    EXPECT_THAT(JsonError(schema, data), HasSubstr(hint));
+  }
+  for (const char* json : {R"({"id":1,"note":null})", "\xEF\xBB\xBF {\"note\":\"x\"}\r\n"}) {
+    EXPECT_THAT(BinaryError(schema, json), HasSubstr("is JSON, but the encoding is BINARY"));
+  }
+  EXPECT_THAT(JsonError(schema, record), HasSubstr("binary, but the encoding is JSON"));
+}
+
+TEST(AvroSchema, GivesNoHintWithoutEvidence) {
+  const Schema schema =
+      Parsed(Record(R"({"name":"id","type":"int"},{"name":"s","type":"string"})"));
+  for (const std::string& data : {""s, "\0\x20truncated"s, "{\"id\":"s, "1\0\0\0"s}) {
+    EXPECT_THAT(BinaryError(schema, data), testing::Not(HasSubstr("the data")));
+    EXPECT_THAT(JsonError(schema, data), testing::Not(HasSubstr("the data")));
+  }
+  EXPECT_TRUE(Binary(Parsed(R"({"type":"fixed","name":"F","size":4})"), "Obj\x01").ok());
+}
+
 TEST(AvroSchema, AcceptsNumbersByValueInJson) {
   const Schema ints = Parsed(R"("int")");
   for (const char* text : {"2147483647", "-2147483648", "1.0", "1e3"})

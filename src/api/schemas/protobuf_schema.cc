@@ -16,6 +16,8 @@
 #include <map>
 #include <string>
 
+#include "api/schemas/encoding_hint.h"
+
 namespace sluice::api {
 namespace {
 
@@ -204,7 +206,15 @@ class ProtobufSchema : public MessageSchema {
   }
 
   [[nodiscard]] Status Validate(std::string_view data, SchemaEncoding encoding) const override {
-    if (encoding == SchemaEncoding::kBinary) return ValidateBinary(data);
+    return ValidateWithHint(SchemaLanguage::kProtobuf, data, encoding,
+                            [this](std::string_view bytes, SchemaEncoding as) {
+                              return as == SchemaEncoding::kJson ? ValidateJson(bytes)
+                                                                 : ValidateBinary(bytes);
+                            });
+  }
+
+ private:
+  [[nodiscard]] Status ValidateJson(std::string_view data) const {
     std::string binary;
     pb::util::JsonParseOptions strict;
     strict.ignore_unknown_fields = false;
@@ -217,7 +227,6 @@ class ProtobufSchema : public MessageSchema {
     return ValidateBinary(binary);
   }
 
- private:
   void Measure(const pb::Descriptor* type) {
     sizes_[type] = static_cast<std::int64_t>(messages_.GetPrototype(type)->SpaceUsedLong());
     for (int i = 0; i < type->nested_type_count(); ++i) Measure(type->nested_type(i));

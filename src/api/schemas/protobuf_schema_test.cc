@@ -6,6 +6,7 @@
 
 #include <random>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -114,6 +115,20 @@ TEST(ProtobufSchema, AcceptsTheJsonMappingOfProto3) {
   EXPECT_THAT(Error(schema, R"({"id":"seven"})", json), HasSubstr("seven"));
   EXPECT_THAT(Error(schema, R"({"nope":1})", json), HasSubstr("nope"));
   for (const char* text : {"", "[]", "{} {}", "{\"id\":", "1"}) Error(schema, text, json);
+}
+
+TEST(ProtobufSchema, NamesCommonMistakesInTheEncoding) {
+  const Schema schema = ParsedProtobuf(kProtobufOrder);
+  EXPECT_THAT(Error(schema, R"({"id":7})", SchemaEncoding::kBinary),
+              HasSubstr("is JSON, but the encoding is BINARY"));
+  EXPECT_THAT(Error(schema, "\x08\x07", SchemaEncoding::kJson),
+              HasSubstr("binary, but the encoding is JSON"));
+  EXPECT_THAT(Error(schema, std::string_view("\0\0\0\0\7\0\x08\x07", 8), SchemaEncoding::kBinary),
+              HasSubstr("schema registry: omit its first 6 bytes"));
+  EXPECT_THAT(Error(schema, "\xEF\xBB\xBF{}", SchemaEncoding::kJson), HasSubstr("byte order mark"));
+  for (const char* text : {"", R"({"id":)", R"({"nope":1})"}) {
+    EXPECT_THAT(Error(schema, text, SchemaEncoding::kJson), testing::Not(HasSubstr("the data")));
+  }
 }
 
 TEST(ProtobufSchema, ChecksBinaryAndRequiredFields) {
