@@ -20,8 +20,8 @@ HttpResponse Document(std::string body) {
   return response;
 }
 
-HttpResponse Keys(dispatch::TokenIssuer& issuer) {
-  StatusOr<std::string> keys = issuer.KeySet();
+HttpResponse Keys(dispatch::TokenIssuer& issuer, bool is_pem) {
+  StatusOr<std::string> keys = is_pem ? issuer.Certificates() : issuer.KeySet();
   return keys.ok() ? Document(*std::move(keys)) : ErrorResponse(keys.status());
 }
 
@@ -35,7 +35,8 @@ void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
     return responder.Send(Document(issuer_->DiscoveryDocument()));
   }
   auto waiting = std::make_shared<net::HttpResponder>(std::move(responder));
-  worker_->Post([this, waiting] { waiting->Send(Keys(*issuer_)); });
+  const bool is_pem = request.path == dispatch::kCertificatesPath;
+  worker_->Post([this, waiting, is_pem] { waiting->Send(Keys(*issuer_, is_pem)); });
 }
 
 }  // namespace sluice::admin

@@ -21,7 +21,8 @@ class IssuerApi final : public net::HttpHandler {
       : issuer_(issuer), worker_(worker) {}
 
   [[nodiscard]] static bool Owns(std::string_view path) {
-    return path == dispatch::kDiscoveryPath || path == dispatch::kKeysPath;
+    return path == dispatch::kDiscoveryPath || path == dispatch::kKeysPath ||
+           path == dispatch::kCertificatesPath;
   }
   /// Requires: Owns(request.path).
   void Handle(net::HttpRequest request, net::HttpResponder responder) override;

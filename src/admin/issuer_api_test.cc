@@ -39,20 +39,24 @@ class IssuerApiTest : public ::testing::Test {
   IssuerApi api_{&issuer_, &worker_};
 };
 
-TEST_F(IssuerApiTest, OwnsOnlyItsTwoPaths) {
+TEST_F(IssuerApiTest, OwnsOnlyItsPaths) {
   EXPECT_TRUE(IssuerApi::Owns("/.well-known/openid-configuration"));
   EXPECT_TRUE(IssuerApi::Owns("/jwks"));
+  EXPECT_TRUE(IssuerApi::Owns("/certs"));
   EXPECT_FALSE(IssuerApi::Owns("/jwks/"));
   EXPECT_FALSE(IssuerApi::Owns("/"));
 }
 
-TEST_F(IssuerApiTest, BothDocumentsMayBeCachedForAnHour) {
+TEST_F(IssuerApiTest, AllDocumentsMayBeCachedForAnHour) {
   const auto discovery = Call("GET", "/.well-known/openid-configuration");
   EXPECT_EQ(discovery.status, 200);
   EXPECT_EQ(Json::parse(discovery.body)["issuer"], "http://localhost:8085");
   const auto keys = Call("GET", "/jwks");
   EXPECT_EQ(Json::parse(keys.body)["keys"].size(), 1u);
-  for (const auto& response : {discovery, keys}) {
+  const auto certificates = Call("GET", "/certs");
+  const std::string id = Json::parse(keys.body)["keys"][0]["kid"];
+  EXPECT_TRUE(Json::parse(certificates.body).contains(id));
+  for (const auto& response : {discovery, keys, certificates}) {
     ASSERT_EQ(response.headers.size(), 1u);
     EXPECT_EQ(response.headers[0].value, "public, max-age=3600");
     EXPECT_TRUE(response.content_type.starts_with("application/json"));

@@ -8,6 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 #include <openssl/sha.h>
+#include <openssl/x509.h>
 
 #include <array>
 #include <utility>
@@ -42,6 +43,36 @@ std::string Thumbprint(const PublicKey& key) {
   return Base64Url(std::string(digest.begin(), digest.end()));
 }
 
+std::string TextOf(BIO* memory) {
+  char* data = nullptr;
+  const long size = BIO_get_mem_data(memory, &data);
+  return {data, static_cast<std::size_t>(size)};
+}
+
+/// Google publishes certificates, and some of its libraries cannot read a bare public key. This one
+/// depends only on the key, so it is the same on every node and after a restart. It does not expire
+/// (RFC 5280, 4.1.2.5): a key is valid while it is published.
+StatusOr<std::string> CertificateOf(EVP_PKEY* key, const std::string& id) {
+  const std::unique_ptr<X509, net::FreeWith<X509_free>> owned(X509_new());
+  const std::unique_ptr<X509_NAME, net::FreeWith<X509_NAME_free>> name(X509_NAME_new());
+  const net::BioPtr bio(BIO_new(BIO_s_mem()));
+  X509* const certificate = owned.get();
+  const std::vector<unsigned char> common_name(id.begin(), id.end());
+  const bool is_written =
+      certificate != nullptr && name != nullptr && bio != nullptr &&
+      X509_NAME_add_entry_by_NID(name.get(), NID_commonName, MBSTRING_ASC, common_name.data(),
+                                 static_cast<int>(common_name.size()), -1, 0) == 1 &&
+      X509_set_subject_name(certificate, name.get()) == 1 &&
+      X509_set_issuer_name(certificate, name.get()) == 1 &&
+      ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
+      ASN1_TIME_set_string_X509(X509_getm_notBefore(certificate), "19700101000000Z") == 1 &&
+      ASN1_TIME_set_string_X509(X509_getm_notAfter(certificate), "99991231235959Z") == 1 &&
+      X509_set_pubkey(certificate, key) == 1 && X509_sign(certificate, key, EVP_sha256()) > 0 &&
+      PEM_write_bio_X509(bio.get(), certificate) == 1;
+  if (!is_written) return Internal("cannot certify a signing key: {}", TakeOpenSslError());
+  return TextOf(bio.get());
+}
+
 }  // namespace
 
 SigningKey::SigningKey(std::shared_ptr<evp_pkey_st> key, PublicKey public_key, Time created)
@@ -55,6 +86,7 @@ StatusOr<SigningKey> SigningKey::Make(std::shared_ptr<evp_pkey_st> key, Time cre
     return DataLoss("the signing key is not an RSA key");
   }
   public_key.id = Thumbprint(public_key);
+  SLUICE_ASSIGN_OR_RETURN(public_key.certificate, CertificateOf(key.get(), public_key.id));
   return SigningKey(std::move(key), std::move(public_key), created);
 }
 
@@ -76,9 +108,7 @@ StatusOr<std::string> SigningKey::ToPem() const {
       1) {
     return Internal("cannot write a signing key: {}", TakeOpenSslError());
   }
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &data);
-  return std::string(data, static_cast<std::size_t>(size));
+  return TextOf(bio.get());
 }
 
 StatusOr<std::string> SigningKey::Sign(std::string_view text) const {

@@ -16,11 +16,12 @@ struct evp_pkey_st;
 
 namespace sluice::dispatch {
 
-/// The public key with the members of a JWK.
+/// The public key as the members of a JWK, and as a certificate.
 struct PublicKey {
   std::string id;  // thumbprint (RFC 7638)
   std::string modulus;
-  std::string exponent;  // both base64url
+  std::string exponent;     // both base64url
+  std::string certificate;  // X.509 in PEM, self-signed
 };
 
 class SigningKey {

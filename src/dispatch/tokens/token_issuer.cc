@@ -125,4 +125,11 @@ StatusOr<std::string> TokenIssuer::KeySet() {
   return Dump(set);
 }
 
+StatusOr<std::string> TokenIssuer::Certificates() {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<PublicKey> keys, keys_->Published(clock_->Now()));
+  Json certificates = Json::object();
+  for (const PublicKey& key : keys) certificates[key.id] = key.certificate;
+  return Dump(certificates);
+}
+
 }  // namespace sluice::dispatch

@@ -30,6 +30,7 @@ inline constexpr std::string_view kDefaultScope = "https://www.googleapis.com/au
 
 inline constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 inline constexpr std::string_view kKeysPath = "/jwks";
+inline constexpr std::string_view kCertificatesPath = "/certs";
 
 class TokenIssuer final : public TokenSource {
  public:
@@ -47,6 +48,8 @@ class TokenIssuer final : public TokenSource {
   /// JSON as in OpenID Connect Discovery; KeySet: as in RFC 7517.
   [[nodiscard]] std::string DiscoveryDocument();
   StatusOr<std::string> KeySet();
+  /// The keys of KeySet as Google's libraries read them: a JSON object of PEM certificates by id.
+  StatusOr<std::string> Certificates();
 
  private:
   // Kind, account, and audience or scope.

@@ -193,6 +193,18 @@ TEST_F(TokenIssuerTest, KeysSurviveARestart) {
   ClaimsOf(token);
 }
 
+TEST_F(TokenIssuerTest, EachPublishedKeyHasACertificateThatSurvivesARestart) {
+  Bearer(kOidcToken);
+  clock_.now += absl::Hours(24 * 30) - kPublishAhead;
+  const Json certificates = Json::parse(issuer_->Certificates().value());
+  ASSERT_EQ(certificates.size(), 2u);
+  for (const std::string& id : KeyIds()) {
+    EXPECT_TRUE(certificates.at(id).get<std::string>().starts_with("-----BEGIN CERTIFICATE-----"));
+  }
+  Start();
+  EXPECT_EQ(Json::parse(issuer_->Certificates().value()), certificates);
+}
+
 TEST_F(TokenIssuerTest, AKeyIsOnDiskBeforeItSigns) {
   Bearer(kOidcToken);
   const auto text = env::ReadFile(files_, std::string(kPath), 1 << 20);

@@ -14,7 +14,7 @@ import {Server, waitUntil} from './server.mjs';
 const require = createRequire(path.join(process.env.SLUICE_NODE_MODULES, 'anchor.js'));
 const {CloudTasksClient} = require('@google-cloud/tasks');
 const grpc = require('@grpc/grpc-js');
-const {GoogleAuth, PassThroughClient} = require('google-auth-library');
+const {GoogleAuth, OAuth2Client, PassThroughClient} = require('google-auth-library');
 
 const IS_REST = process.env.SLUICE_TRANSPORT === 'rest';
 const PARENT = 'projects/p/locations/l';
@@ -79,6 +79,24 @@ test('a task reaches its target with body, method and headers', async () => {
   assert.equal(header('X-Mine'), 'kept');
   assert.equal(header('X-CloudTasks-QueueName'), 'send');
   assert.equal(header('X-CloudTasks-TaskName'), task.name.split('/').pop());
+});
+
+test('the auth library verifies a token with the keys at /certs', async () => {
+  await client.createTask({parent: await newQueue('token'), task: {httpRequest: {
+    url: url('/token'), oidcToken: {serviceAccountEmail: 'worker@shop.example', audience: 'shop'}}}});
+  await waitUntil(() => arrived('/token').length === 1, () => 'the task did not arrive');
+  const [{raw}] = arrived('/token');
+  const idToken = raw[raw.indexOf('Authorization') + 1].split(' ')[1];
+  const issuer = `http://${server.address}`;
+  const verifier = new OAuth2Client(
+      {issuers: [issuer], endpoints: {oauth2FederatedSignonPemCertsUrl: `${issuer}/certs`}});
+  const ticket = await verifier.verifyIdToken({idToken, audience: 'shop'});
+  assert.equal(ticket.getPayload().email, 'worker@shop.example');
+  const [head, , signature] = idToken.split('.');
+  const claims = Buffer.from(JSON.stringify({...ticket.getPayload(), email: 'boss@shop.example'}));
+  await assert.rejects(
+      verifier.verifyIdToken({idToken: `${head}.${claims.toString('base64url')}.${signature}`, audience: 'shop'}),
+      /Invalid token signature/);
 });
 
 test('a name is taken once', async () => {
