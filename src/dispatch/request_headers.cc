@@ -6,9 +6,12 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
 #include "dispatch/delivery_marks.h"
@@ -87,18 +90,56 @@ const core::Header* Find(const std::vector<core::Header>& headers, std::string_v
   return found == headers.end() ? nullptr : &*found;
 }
 
-/// The task's headers, overridden by the queue's, without those reserved for the service.
+/// Of the names with the prefix of Cloud Tasks, only those that the service may set are reserved,
+/// whether or not this attempt has them.
+bool IsReserved(std::string_view name) {
+  constexpr std::string_view kPrefix = "X-CloudTasks-";
+  if (!IsSameHeader(name.substr(0, kPrefix.size()), kPrefix)) return IsServiceHeader(name);
+  const Family& own = kHttpFamily;
+  const std::array names = {own.queue_name,      own.task_name, own.retry_count,
+                            own.execution_count, own.eta,       own.previous_response,
+                            own.retry_reason};
+  return std::any_of(names.begin(), names.end(),
+                     [name](std::string_view each) { return IsSameHeader(each, name); });
+}
+
+/// A queue may store a value with line breaks. They and other control bytes become spaces.
+Status AddOverride(std::string_view name, std::string value, HeaderLines* headers) {
+  std::replace_if(
+      value.begin(), value.end(), [](char c) { return !IsValidHeaderValue({&c, 1}); }, ' ');
+  return headers->Add(name, value);
+}
+
+/// The task's headers, overridden by the queue's, without those reserved for the service. Of
+/// several overrides with one name the last applies; one without a valid name is skipped.
 Status AddCallers(const std::vector<core::Header>& task, const std::vector<core::Header>& queue,
                   HeaderLines* headers) {
+  struct Override {
+    const core::Header* header = nullptr;
+    bool is_added = false;
+  };
+  std::map<std::string, Override> overrides;  // by name in lower case
+  for (const core::Header& header : queue) {
+    if (!IsValidHeaderName(header.name) || IsReserved(header.name)) continue;
+    overrides[absl::AsciiStrToLower(header.name)].header = &header;
+  }
+  const auto find = [&overrides](const std::string& name) -> Override* {
+    if (overrides.empty()) return nullptr;
+    const auto entry = overrides.find(absl::AsciiStrToLower(name));
+    return entry == overrides.end() ? nullptr : &entry->second;
+  };
   for (const core::Header& header : task) {
-    if (IsServiceHeader(header.name)) continue;
-    const core::Header* replaced = queue.empty() ? nullptr : Find(queue, header.name);
-    SLUICE_RETURN_IF_ERROR(
-        headers->Add(header.name, replaced != nullptr ? replaced->value : header.value));
+    if (Override* const found = find(header.name); found != nullptr) {
+      found->is_added = true;
+      SLUICE_RETURN_IF_ERROR(AddOverride(header.name, found->header->value, headers));
+    } else if (!IsReserved(header.name)) {
+      SLUICE_RETURN_IF_ERROR(headers->Add(header.name, header.value));
+    }
   }
   for (const core::Header& header : queue) {
-    if (IsServiceHeader(header.name) || Find(task, header.name) != nullptr) continue;
-    SLUICE_RETURN_IF_ERROR(headers->Add(header.name, header.value));
+    const Override* const found = find(header.name);
+    if (found == nullptr || found->header != &header || found->is_added) continue;
+    SLUICE_RETURN_IF_ERROR(AddOverride(header.name, header.value, headers));
   }
   return {};
 }

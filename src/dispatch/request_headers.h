@@ -15,7 +15,7 @@
 namespace sluice::dispatch {
 
 /// Appends the headers of an attempt, which its dispatch_count includes, except for Authorization
-/// with a token. Errors: INVALID_ARGUMENT for a stored header that is not valid.
+/// with a token. Errors: INVALID_ARGUMENT for a header of the task that is not valid.
 Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers);
 
 }  // namespace sluice::dispatch

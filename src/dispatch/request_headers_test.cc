@@ -124,6 +124,7 @@ TEST(RequestHeaders, StoredServiceHeadersAreReplacedOrDropped) {
   const Headers headers = HeadersOf({.stored = {{"Connection", "close"},
                                                 {"Content-Length", "7"},
                                                 {"Host", "elsewhere"},
+                                                {"Trailer", "X-Sum"},
                                                 {"Transfer-Encoding", "chunked"},
                                                 {"User-Agent", "mine"},
                                                 {"X-AppEngine-B", "1"},
@@ -153,6 +154,37 @@ TEST(RequestHeaders, AQueuesHeaderReplacesTheTasksOrIsAdded) {
   const Headers callers(headers.begin(), headers.begin() + 3);
   EXPECT_EQ(callers, (Headers{{"X-Kept", "1"}, {"x-replaced", "3"}, {"X-Added", "4"}}));
   for (const auto& [name, value] : headers) EXPECT_NE(value, "forged") << name;
+}
+
+TEST(RequestHeaders, OnlyTheServicesOwnCloudTasksHeadersAreReserved) {
+  std::vector<core::Header> forged;
+  for (const char* name : {"QueueName", "taskname", "TaskRetryCount", "TaskExecutionCount",
+                           "TASKETA", "TaskPreviousResponse", "TaskRetryReason"}) {
+    forged.push_back({std::string("x-cloudtasks-") + name, "forged"});
+  }
+  for (const bool is_app_engine : {false, true}) {
+    Case sent{.progress = ProgressAtAttempt(1), .is_app_engine = is_app_engine};
+    Headers expected = HeadersOf(sent);
+    sent.stored = sent.overrides = forged;
+    sent.stored.push_back({"X-CloudTasks-Projectname", "shop"});
+    expected.insert(expected.begin(), {"X-CloudTasks-Projectname", "shop"});
+    EXPECT_EQ(HeadersOf(sent), expected);
+  }
+}
+
+TEST(RequestHeaders, AQueuesOverridesCannotBreakTheRequest) {
+  const Headers headers = HeadersOf({.stored = {{"X-Task", "0"}},
+                                     .progress = ProgressAtAttempt(1),
+                                     .overrides = {{"x-task", "1"},
+                                                   {"X-Twice", "1"},
+                                                   {"", ""},
+                                                   {"X-Bad\r\nName", "1"},
+                                                   {"X-TASK", "2\n3"},
+                                                   {"x-twice", "2"},
+                                                   {"X-CloudTasks-Own", "a\r\nHost: b\n"}}});
+  const Headers callers(headers.begin(), headers.end() - 6);
+  EXPECT_EQ(callers,
+            (Headers{{"X-Task", "2 3"}, {"x-twice", "2"}, {"X-CloudTasks-Own", "a  Host: b"}}));
 }
 
 core::TaskProgress AppEngineProgress(std::int32_t number, std::int32_t responses,
