@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <fstream>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dispatch/http_client.h"
@@ -89,6 +90,33 @@ TEST_F(HttpClientTest, CredentialsAreRemovedWhenTheHostChanges) {
   EXPECT_EQ(request.CountHeader("Authorization"), 0u);
   EXPECT_EQ(request.CountHeader("Cookie"), 0u);
   EXPECT_EQ(request.Header("X-A"), "1");
+}
+
+TEST_F(HttpClientTest, InStrictModeEachHopContinuesFromThePreviousOne) {
+  options_.transfer.redirects_max = kRedirectsMax;
+  options_.transfer.compatibility = Compatibility(/*is_strict=*/true);
+  const auto other = HttpTarget::Start();
+  const std::string without_scheme = other->Url("/c/d").substr(std::string_view("http:").size());
+  target_->Script({{.status = 307, .headers = {{"Location", "b"}}},
+                   {.status = 302, .headers = {{"Location", without_scheme}}}});
+  other->Script({{.status = 308, .headers = {{"Location", "../e?f"}}}});
+  EXPECT_EQ(Send({.url = target_->Url("/dir/a"),
+                  .headers = {{"Authorization", "Bearer t"}, {"Content-Type", "text/plain"}},
+                  .body = "body"})
+                .http_status,
+            200);
+  const ReceivedRequest second = target_->requests().at(1);
+  EXPECT_EQ(second.target, "/dir/b");
+  EXPECT_EQ(second.body, "body");
+  EXPECT_EQ(second.Header("Authorization"), "Bearer t");
+  EXPECT_EQ(other->requests().at(1).head,
+            "GET /e?f HTTP/1.1\r\nHost: 127.0.0.1:" + std::to_string(other->port()) + "\r\n\r\n");
+}
+
+TEST_F(HttpClientTest, AnEmptyLocationIsNotFollowed) {
+  options_.transfer.redirects_max = 1;
+  target_->Script({{.status = 302, .headers = {{"Location", ""}}}});
+  EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 302);
 }
 
 TEST_F(HttpClientTest, TheNumberOfRedirectsIsLimited) {

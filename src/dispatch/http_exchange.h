@@ -17,6 +17,11 @@
 
 namespace sluice::dispatch {
 
+[[nodiscard]] inline bool HasBody(core::HttpMethod method) {
+  return method == core::HttpMethod::kPost || method == core::HttpMethod::kPut ||
+         method == core::HttpMethod::kPatch;
+}
+
 /// What to send. `headers` is empty when Describe is called.
 struct HttpRequestParts {
   core::HttpMethod method = core::HttpMethod::kPost;

@@ -23,6 +23,7 @@ constexpr long kKeepAliveIdleSeconds = 60;
 // time fails. libcurl counts whole seconds and still reuses a connection at this age.
 constexpr long kReuseIdleSecondsMax = 3;
 constexpr std::int32_t kFinalStatusMin = 200;
+constexpr std::int32_t kRedirectStatusMin = 300;
 constexpr std::int32_t kStatusForbidden = 403;
 // Behind a proxy, the local name servers may not respond for external names at all.
 constexpr Duration kLookupTimeout = absl::Seconds(5);
@@ -32,11 +33,6 @@ constexpr auto kLookupLifetime = std::chrono::seconds(60);  // as in libcurl's D
 char kNoAccept[] = "Accept:";
 char kNoContentType[] = "Content-Type:";
 char kNoExpect[] = "Expect:";
-
-bool HasBody(core::HttpMethod method) {
-  return method == core::HttpMethod::kPost || method == core::HttpMethod::kPut ||
-         method == core::HttpMethod::kPatch;
-}
 
 /// Messages may quote bytes from the network, and are stored in fields that must be UTF-8.
 std::string Bounded(std::string message) {
@@ -137,7 +133,7 @@ bool HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
   }
   time_left_ = parts_.deadline;
   time_used_ = absl::ZeroDuration();
-  redirects_left_ = parts_.may_redirect ? std::min(options_.redirects_max, kRedirectsMax) : 0;
+  redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
   return StartHop();
 }
 
@@ -295,13 +291,15 @@ bool HttpTransfer::Continue(CURLcode code) {
 }
 
 bool HttpTransfer::FollowsRedirect() {
-  if (redirects_left_ == 0 || result_.kind != HttpResult::Kind::kResponse) return false;
+  if (!parts_.may_redirect || result_.http_status < kRedirectStatusMin) return false;
   curl_header* location = nullptr;
   if (curl_easy_header(easy_, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK) {
     return false;
   }
-  std::optional<Redirect> redirect =
-      FollowRedirect(parts_.method, parts_.url, result_.http_status, location->value);
+  if (options_.redirects_max == 0) ReportUnfollowedRedirect(location->value);
+  if (redirects_left_ == 0) return false;
+  std::optional<Redirect> redirect = FollowRedirect(parts_.method, parts_.url, result_.http_status,
+                                                    location->value, options_.compatibility);
   if (!redirect.has_value()) return false;
   time_used_ = result_.latency;
   time_left_ = parts_.deadline - time_used_;
@@ -318,6 +316,15 @@ bool HttpTransfer::FollowsRedirect() {
     headers_.Remove("Cookie");
   }
   return StartHop();
+}
+
+void HttpTransfer::ReportUnfollowedRedirect(std::string_view location) const {
+  if (!FollowRedirect(parts_.method, parts_.url, result_.http_status, location).has_value()) return;
+  // The setting decides, also in strict mode, which only changes its default.
+  static_cast<void>(options_.compatibility.Follow(
+      "redirect", fmt::format("{} responded with {}, which fails the attempt; Google follows the "
+                              "redirect (see dispatch.follow_redirects)",
+                              Origin(parts_.url), result_.http_status)));
 }
 
 void HttpTransfer::SetResult(CURLcode code) {

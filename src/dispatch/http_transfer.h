@@ -24,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/compatibility.h"
 #include "dispatch/curl_reactor.h"
 #include "dispatch/header_lines.h"
 #include "dispatch/http_exchange.h"
@@ -42,7 +43,8 @@ struct HttpTransferOptions {
   /// Response bodies are discarded; after this many bytes the connection is closed.
   std::size_t response_body_bytes_max = 1u << 20;
   std::size_t response_head_bytes_max = 256u << 10;
-  int redirects_max = 0;  // 0: a redirect is a response like any other; at most 3
+  int redirects_max = 0;        // 0: a redirect is a response like any other; at most 3
+  Compatibility compatibility;  // how redirects are followed
 };
 
 inline constexpr int kRedirectsMax = 3;
@@ -91,6 +93,7 @@ class HttpTransfer {
   void StartLookup();
   bool MayConnect(const sockaddr* address);
   bool FollowsRedirect();
+  void ReportUnfollowedRedirect(std::string_view location) const;
   void SetResult(CURLcode code);
   [[nodiscard]] bool IsConnectTimeout() const;
   [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;

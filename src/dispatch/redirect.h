@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides whether to follow a redirect, and with which request. Off by default; few hops, absolute
-// http and https locations only.
+// Decides whether to follow a redirect, and with which request. Only http and https locations are
+// followed.
 //
-// libcurl's own redirects turn a POST into a GET for most codes. A 200 for that GET would complete
-// a task whose handler never received its body.
+// Google turns a POST into a GET after 301 and 302. A 200 for that GET completes a task whose
+// handler never received its body, so only strict mode does the same.
 //
 // Pure functions; any thread.
 
@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/compatibility.h"
 #include "core/tasks/model.h"
 
 namespace sluice::dispatch {
@@ -26,11 +27,12 @@ struct Redirect {
   bool is_same_origin = false;
 };
 
-/// The next request after a response with `status` and `location` to a request for `url`. 301, 302,
-/// 307 and 308 keep method and body, 303 changes the method to GET (HEAD stays HEAD). Nothing for
-/// other statuses and for a location that is not an absolute http or https URL.
+/// The next request after a response with `status` and `location` to a request for `url`. 303
+/// changes the method to GET (HEAD stays HEAD), and in strict mode so do 301 and 302 for a POST.
+/// Otherwise 301, 302, 307 and 308 keep method and body. Nothing for other statuses, and for a
+/// location that is empty or does not resolve to an http or https URL.
 [[nodiscard]] std::optional<Redirect> FollowRedirect(core::HttpMethod method, std::string_view url,
-                                                     std::int32_t status,
-                                                     std::string_view location);
+                                                     std::int32_t status, std::string_view location,
+                                                     const Compatibility& compatibility = {});
 
 }  // namespace sluice::dispatch

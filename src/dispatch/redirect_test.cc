@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <utility>
 
 namespace sluice::dispatch {
 namespace {
@@ -39,9 +40,34 @@ TEST(Redirect, OtherStatusesAreNotRedirects) {
   }
 }
 
-TEST(Redirect, OnlyAbsoluteHttpLocationsAreFollowed) {
-  for (const char* location :
-       {"/y", "y", "", "//b/y", "ftp://a/y", "file:///etc/passwd", "https://", "https://a/%zz"}) {
+TEST(Redirect, InStrictModeAMovedPostBecomesAGet) {
+  const auto next = [](HttpMethod method, int status) {
+    const Redirect redirect =
+        FollowRedirect(method, kFrom, status, "/y", Compatibility(/*is_strict=*/true)).value();
+    return std::pair(redirect.method, redirect.is_body_kept);
+  };
+  for (const int status : {301, 302, 303}) {
+    EXPECT_EQ(next(HttpMethod::kPost, status), std::pair(HttpMethod::kGet, false)) << status;
+  }
+  for (const int status : {307, 308}) {
+    EXPECT_EQ(next(HttpMethod::kPost, status), std::pair(HttpMethod::kPost, true)) << status;
+  }
+  EXPECT_EQ(next(HttpMethod::kPut, 302), std::pair(HttpMethod::kPut, true));
+}
+
+TEST(Redirect, ARelativeLocationIsResolvedAndEncoded) {
+  const Redirect same = FollowRedirect(HttpMethod::kPost, kFrom, 302, "y z").value();
+  EXPECT_EQ(same.url, "https://a/y%20z");
+  EXPECT_EQ(same.method, HttpMethod::kPost);
+  EXPECT_TRUE(same.is_same_origin);
+  const Redirect other = FollowRedirect(HttpMethod::kPost, kFrom, 302, "//b/y").value();
+  EXPECT_EQ(other.url, "https://b/y");
+  EXPECT_FALSE(other.is_same_origin);
+}
+
+TEST(Redirect, OnlyHttpLocationsAreFollowed) {
+  for (const char* location : {"", "\r", "///y", "http:y", "ftp://a/y", "file:///etc/passwd",
+                               "https://", "https://a/%zz"}) {
     EXPECT_FALSE(FollowRedirect(HttpMethod::kPost, kFrom, 302, location).has_value()) << location;
   }
 }

@@ -15,6 +15,28 @@ bool IsHexDigit(char c) { return absl::ascii_isxdigit(static_cast<unsigned char>
 
 bool IsPlain(char c) { return c > 0x20 && c < 0x7f; }
 
+/// The first segment of a relative path cannot have a colon.
+bool StartsWithScheme(std::string_view reference) {
+  const std::size_t end = reference.find_first_of(":/?#");
+  return end != std::string_view::npos && reference[end] == ':';
+}
+
+/// Requires: `path` is empty or starts with a slash.
+std::string WithoutDotSegments(std::string_view path) {
+  std::string result;
+  while (!path.empty()) {
+    const std::string_view segment = path.substr(0, path.find('/', 1));  // with its leading slash
+    path.remove_prefix(segment.size());
+    if (segment != "/." && segment != "/..") {
+      result += segment;
+      continue;
+    }
+    if (segment == "/.." && !result.empty()) result.resize(result.rfind('/'));
+    if (path.empty()) result += '/';
+  }
+  return result;
+}
+
 }  // namespace
 
 StatusOr<std::string> UrlForRequest(std::string_view url) {
@@ -47,6 +69,36 @@ StatusOr<std::string> UrlForRequest(std::string_view url) {
       AppendPercentEncoded(rest.substr(i, 1), "", &result);
     }
   }
+  return result;
+}
+
+std::string ResolveReference(std::string_view base, std::string_view reference) {
+  if (StartsWithScheme(reference)) return std::string(reference);
+  const UrlParts from = SplitUrl(base);
+  std::string_view authority = from.authority;
+  std::string_view rest = reference.substr(0, reference.find('#'));
+  std::string_view base_rest = from.PathAndQuery();
+  if (rest.starts_with("//")) {
+    const UrlParts to = SplitUrl(rest);
+    authority = to.authority;
+    rest = to.rest;
+    base_rest = {};
+  }
+  const std::string_view base_path = base_rest.substr(0, base_rest.find('?'));
+  const std::string_view path = rest.substr(0, rest.find('?'));
+  const std::string_view query = rest.substr(path.size());  // with its question mark
+
+  std::string result(from.prefix);
+  result += authority;
+  if (path.empty()) {
+    result += query.empty() ? base_rest : base_path;
+  } else if (path.starts_with('/')) {
+    result += WithoutDotSegments(path);
+  } else {
+    std::string merged(base_path.substr(0, base_path.rfind('/')));
+    result += WithoutDotSegments(merged.append("/").append(path));
+  }
+  result += query;
   return result;
 }
 

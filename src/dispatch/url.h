@@ -2,7 +2,7 @@
 #pragma once
 
 // Turns a task's URL, which is stored as the client sent it, into one that is valid in a request
-// line.
+// line, and resolves the location of a redirect.
 //
 // Pure functions; any thread.
 
@@ -18,6 +18,10 @@ namespace sluice::dispatch {
 /// http and https, an empty host, a space or control byte in the host, and a `%` without two hex
 /// digits (as in Google's service, such a task is accepted and its attempts fail).
 [[nodiscard]] StatusOr<std::string> UrlForRequest(std::string_view url);
+
+/// Resolves `reference` against the http or https URL `base` (RFC 3986, section 5.2), without the
+/// fragment. A reference with a scheme is returned unchanged. Validates and encodes nothing.
+[[nodiscard]] std::string ResolveReference(std::string_view base, std::string_view reference);
 
 /// `scheme://host[:port]` for messages, without user, path and query, which may have secrets. Empty
 /// if `url` is not an http or https URL.

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/url.h"
 
@@ -49,6 +51,49 @@ TEST(Url, PathAndQueryCannotBreakTheRequestLine) {
       EXPECT_LT(c, 0x7f) << byte;
     }
   }
+}
+
+// The examples of RFC 3986, section 5.4, without their fragments.
+TEST(Url, ReferencesAreResolvedAsInTheStandard) {
+  const std::vector<std::pair<std::string, std::string>> paths = {
+      {"g", "/b/c/g"},
+      {"./g", "/b/c/g"},
+      {"g/", "/b/c/g/"},
+      {"/g", "/g"},
+      {"?y", "/b/c/d;p?y"},
+      {"g?y", "/b/c/g?y"},
+      {"#s", "/b/c/d;p?q"},
+      {"g?y#s", "/b/c/g?y"},
+      {";x", "/b/c/;x"},
+      {"", "/b/c/d;p?q"},
+      {".", "/b/c/"},
+      {"./", "/b/c/"},
+      {"..", "/b/"},
+      {"../g", "/b/g"},
+      {"../..", "/"},
+      {"../../../g", "/g"},
+      {"/./g", "/g"},
+      {"/../g", "/g"},
+      {"g.", "/b/c/g."},
+      {"..g", "/b/c/..g"},
+      {"./g/.", "/b/c/g/"},
+      {"g/../h", "/b/c/h"},
+      {"g?y/../x", "/b/c/g?y/../x"},
+      {"g#s/../x", "/b/c/g"},
+  };
+  for (const auto& [reference, path] : paths) {
+    EXPECT_EQ(ResolveReference("http://a/b/c/d;p?q", reference), "http://a" + path) << reference;
+  }
+  EXPECT_EQ(ResolveReference("http://a/b/c/d;p?q", "//g"), "http://g");
+  EXPECT_EQ(ResolveReference("http://a/b/c/d;p?q", "g:h"), "g:h");
+}
+
+TEST(Url, OnlyAReferenceWithAHostChangesTheHost) {
+  EXPECT_EQ(ResolveReference("http://a", "@b"), "http://a/@b");
+  EXPECT_EQ(ResolveReference("http://a?x/y", ".b"), "http://a/.b");
+  EXPECT_EQ(ResolveReference("http://a/x", "/..//b"), "http://a//b");
+  EXPECT_EQ(ResolveReference("http://a/x", "/in?next=http://b/"), "http://a/in?next=http://b/");
+  EXPECT_EQ(ResolveReference("https://u:p@a/x?k", "//b:1/c/../d"), "https://b:1/d");
 }
 
 TEST(Url, TheFragmentIsDropped) {
