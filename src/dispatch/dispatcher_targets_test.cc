@@ -7,8 +7,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dispatch/task_dispatcher.h"
@@ -107,6 +109,51 @@ TEST_F(TaskDispatcherTest, AMethodWithoutABodyDropsTheTasksBody) {
   EXPECT_EQ(target_->requests()[1].method, "DELETE");
   EXPECT_EQ(target_->requests()[2].method, "OPTIONS");
   for (const auto& request : target_->requests()) EXPECT_EQ(request.body, "");
+}
+
+TEST_F(TaskDispatcherTest, InStrictModeAMethodWithoutABodyFailsATaskWithOne) {
+  targets_options_.compatibility = Compatibility(/*is_strict=*/true);
+  queue_targets_.http.method = core::HttpMethod::kGet;
+  EXPECT_EQ(Run().http_status, 200);
+  body_.request.body = "body";
+  const core::AttemptOutcome outcome = Run();
+  EXPECT_EQ(outcome.kind, Kind::kConnectionFailed);
+  EXPECT_THAT(outcome.message, HasSubstr("my-queue overrides the method with GET"));
+  EXPECT_EQ(target_->request_count(), 1u);
+  queue_targets_.http.method = core::HttpMethod::kPatch;
+  EXPECT_EQ(Run().http_status, 200);
+}
+
+TEST_F(TaskDispatcherTest, InStrictModeIfNotExistsAddsNoQueryToAPath) {
+  const auto sent_for = [this](std::string_view path) {
+    body_.request.url = target_->Url(path);
+    EXPECT_EQ(Run().http_status, 200);
+    return target_->requests().back().target;
+  };
+  queue_targets_.http.uri = {
+      .path = "/y", .query = "q=2", .mode = core::UriEnforceMode::kIfNotExists};
+  EXPECT_EQ(sent_for("/x"), "/x?q=2");
+  dispatcher_.reset();
+  targets_options_.compatibility = Compatibility(/*is_strict=*/true);
+  EXPECT_EQ(sent_for("/x"), "/x");
+  EXPECT_EQ(sent_for("/x?k=1"), "/x?k=1");
+  EXPECT_EQ(sent_for(""), "/y?q=2");
+  queue_targets_.http.uri.mode = core::UriEnforceMode::kAlways;
+  EXPECT_EQ(sent_for("/x"), "/y?q=2");
+}
+
+TEST_F(TaskDispatcherTest, AnImpossiblePortFailsTheAttempt) {
+  // Truncated to 16 or 32 bits, the last two would be the port of the target.
+  const std::int64_t own = target_->port();
+  for (const std::int64_t port :
+       {std::int64_t{65536}, -own, own + 65536, own + (std::int64_t{1} << 32)}) {
+    queue_targets_.http.uri.port = port;
+    const core::AttemptOutcome outcome = Run();
+    EXPECT_EQ(outcome.kind, Kind::kConnectionFailed);
+    EXPECT_THAT(outcome.message,
+                HasSubstr(fmt::format(":{}: the port is not a number from 1 to 65535", port)));
+  }
+  EXPECT_EQ(target_->connection_count(), 0u);
 }
 
 class DispatcherAppEngineTest : public TaskDispatcherTest {

@@ -40,7 +40,11 @@ std::shared_ptr<Route> RouteCache::Find(std::string_view url) {
 Route RouteCache::MakeRoute(const std::string& origin) const {
   const std::unique_ptr<CURLU, void (*)(CURLU*)> url(curl_url(), &curl_url_cleanup);
   SLUICE_CHECK(url != nullptr, "cannot create a libcurl URL");
-  const bool is_url = curl_url_set(url.get(), CURLUPART_URL, origin.c_str(), 0) == CURLUE_OK;
+  const CURLUcode parsed = curl_url_set(url.get(), CURLUPART_URL, origin.c_str(), 0);
+  if (parsed == CURLUE_BAD_PORT_NUMBER) {
+    return {.failure = "the port is not a number from 1 to 65535"};
+  }
+  const bool is_url = parsed == CURLUE_OK;
   const std::string host = is_url ? UrlPart(url.get(), CURLUPART_HOST, CURLU_PUNYCODE) : "";
   if (host.empty()) return {.failure = "the URL has no valid host and port"};
 

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/target.h"
 
+#include <fmt/format.h>
+
+#include <variant>
+
+#include "dispatch/http_exchange.h"
 #include "dispatch/uri_override.h"
 #include "dispatch/url.h"
 
@@ -23,6 +28,30 @@ StatusOr<Target> AppEngineTarget(const core::StartAttempt& attempt, const Target
   return target;
 }
 
+StatusOr<std::string> OverriddenUrl(const core::StartAttempt& attempt,
+                                    const TargetOptions& options) {
+  const std::string& url = attempt.task.body->request.url;
+  core::UriOverride uri = attempt.targets.http().uri;
+  if (AddsQueryToPath(url, uri) &&
+      options.compatibility.Follow(
+          "override-query",
+          fmt::format("queue {}: with IF_NOT_EXISTS, Google adds no query to a URL that has a path",
+                      attempt.queue.queue_id))) {
+    uri.query.reset();
+  }
+  return OverrideUrl(url, uri, options.empty_override_clears);
+}
+
+/// By default, the HTTP client omits a body that the queue's method does not allow.
+Status CheckOverriddenMethod(const core::StartAttempt& attempt, core::HttpMethod method,
+                             const Compatibility& compatibility) {
+  if (HasBody(method) || attempt.task.body->request.body.empty()) return {};
+  return compatibility.Refuse(
+      "override-body",
+      InvalidArgument("queue {} overrides the method with {}, which cannot have the task's body",
+                      attempt.queue.queue_id, core::MethodName(method)));
+}
+
 }  // namespace
 
 StatusOr<Target> TargetOf(const core::StartAttempt& attempt, const TargetOptions& options) {
@@ -33,11 +62,12 @@ StatusOr<Target> TargetOf(const core::StartAttempt& attempt, const TargetOptions
   if (queue.uri == core::UriOverride{}) {
     SLUICE_ASSIGN_OR_RETURN(target.url, UrlForRequest(task.request.url));
   } else {
-    SLUICE_ASSIGN_OR_RETURN(const std::string url, OverrideUrl(task.request.url, queue.uri,
-                                                               options.empty_override_clears));
+    SLUICE_ASSIGN_OR_RETURN(const std::string url, OverriddenUrl(attempt, options));
     SLUICE_ASSIGN_OR_RETURN(target.url, UrlForRequest(url));
   }
-  // The HTTP client omits the body for methods without one.
+  if (queue.method.has_value()) {
+    SLUICE_RETURN_IF_ERROR(CheckOverriddenMethod(attempt, *queue.method, options.compatibility));
+  }
   target.method = queue.method.value_or(task.request.method);
   target.deadline = task.dispatch_deadline;
   return target;

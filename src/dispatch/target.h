@@ -33,7 +33,8 @@ struct Target {
   bool may_redirect = true;  // if the server follows redirects at all
 };
 
-/// Errors: as UrlForRequest; NOT_FOUND for an App Engine service without an address.
+/// Errors: as UrlForRequest; NOT_FOUND for an App Engine service without an address; in strict
+/// mode, INVALID_ARGUMENT for a task with a body whose queue sets a method without one.
 [[nodiscard]] StatusOr<Target> TargetOf(const core::StartAttempt& attempt,
                                         const TargetOptions& options);
 

@@ -71,4 +71,12 @@ StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride&
   return result;
 }
 
+bool AddsQueryToPath(std::string_view url, const core::UriOverride& uri) {
+  if (uri.mode != core::UriEnforceMode::kIfNotExists || !uri.query || uri.query->empty()) {
+    return false;
+  }
+  const std::string_view rest = SplitUrl(url).PathAndQuery();
+  return !rest.empty() && rest.find('?') == std::string_view::npos;
+}
+
 }  // namespace sluice::dispatch

@@ -22,4 +22,8 @@ namespace sluice::dispatch {
 [[nodiscard]] StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride& uri,
                                                 bool empty_clears);
 
+/// Whether IF_NOT_EXISTS makes OverrideUrl add a query to a URL that has a path. Google treats such
+/// a URL as complete.
+[[nodiscard]] bool AddsQueryToPath(std::string_view url, const core::UriOverride& uri);
+
 }  // namespace sluice::dispatch

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The outbound policy, proxies and certificates of tasks and pushes, with the real server on loopback.
+"""The outbound policy, redirects, tokens, proxies and certificates of tasks and pushes, with the real server on loopback.
 
     tests/admin/deliveries_test.py --server build/sluice
 """
@@ -15,6 +15,9 @@ import sys
 import tempfile
 import unittest
 from unittest import mock
+
+import google.auth.transport.requests
+import google.oauth2.id_token
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from certificates import Authority  # noqa: E402
@@ -114,6 +117,78 @@ class Policy(DeliveryTest):
         self.create_task(server, f"http://{server.address}/v2/{QUEUE}/tasks",
                          json.dumps({"task": {"httpRequest": {"url": target.url}}}).encode())
         wait_until(target.count, SOON, server.output)
+
+
+class StrictMode(DeliveryTest):
+    def moved_target(self):
+        return self.target(answer=lambda request: (302, {"Location": "new"}) if request.path == "/old" else 200)
+
+    def assert_requests(self, server, target, expected):
+        wait_until(lambda: target.count() >= len(expected), SOON, server.output)
+        self.assertEqual([(each.method, each.path, each.body) for each in target.requests[:len(expected)]], expected)
+
+    def assert_logged(self, server, text):
+        wait_until(lambda: text in server.output(), SOON, server.output)
+        self.assertEqual(server.output().count(text), 1)
+
+    def test_by_default_a_redirect_fails_and_is_logged_once(self):
+        server, target = self.start(), self.moved_target()
+        self.create_task(server, target.url + "/old", b"x")
+        self.assert_requests(server, target, [("POST", "/old", b"x")] * 3)
+        self.assert_logged(server, "Google follows the redirect")
+
+    def test_the_setting_alone_keeps_the_body(self):
+        server, target = self.start("--dispatch-follow-redirects"), self.moved_target()
+        self.create_task(server, target.url + "/old", b"x")
+        self.assert_requests(server, target, [("POST", "/old", b"x"), ("POST", "/new", b"x")])
+        self.assert_logged(server, "Google follows with a GET")
+
+    def test_strict_mode_follows_with_a_get_but_not_for_a_push(self):
+        server, target, endpoint = self.start("--strict"), self.moved_target(), self.moved_target()
+        self.create_task(server, target.url + "/old", b"x")
+        self.assert_requests(server, target, [("POST", "/old", b"x"), ("GET", "/new", b"")])
+        self.push(server, endpoint.url + "/old", b"x")
+        self.assert_requests(server, endpoint, [("POST", "/old", b"x")] * 2)
+
+    def test_a_redirect_that_becomes_a_get_is_denied_by_the_admin_api(self):
+        server = self.start("--strict")
+        redirect = self.target(answer=lambda _: (302, {"Location": f"//{server.address}/admin/v1/history"}))
+        self.assert_explained(server, self.create_task(server, redirect.url),
+                              "denied by the default rule for Sluice's admin API")
+
+    def override(self, server):
+        uri = {"queryOverride": {"queryParams": "k=1"}, "uriOverrideEnforceMode": "IF_NOT_EXISTS"}
+        self.call(server, "PATCH", f"/v2/{QUEUE}?updateMask=httpTarget",
+                  {"httpTarget": {"uriOverride": uri, "httpMethod": "GET"}})
+
+    def test_by_default_overrides_that_differ_are_logged(self):
+        server, target = self.start(), self.target()
+        self.override(server)
+        self.create_task(server, target.url + "/own", b"x")
+        self.assert_requests(server, target, [("GET", "/own?k=1", b"")])
+        self.assert_logged(server, "override-query")
+        self.assert_logged(server, "override-body")
+
+    def test_strict_mode_applies_overrides_as_google_does(self):
+        server, target = self.start("--strict"), self.target()
+        self.override(server)
+        self.assert_explained(server, self.create_task(server, target.url, b"x"), "cannot have the task's body")
+        self.create_task(server, target.url + "/own")
+        self.assert_requests(server, target, [("GET", "/own", b"")])
+
+
+class Tokens(DeliveryTest):
+    def test_googles_library_verifies_a_token_with_the_certificates(self):
+        server, target = self.start(), self.target()
+        request = {"url": target.url + "/x", "oidcToken": {"serviceAccountEmail": "worker@shop.example"}}
+        self.call(server, "POST", f"/v2/{QUEUE}/tasks", {"task": {"httpRequest": request}})
+        wait_until(target.count, SOON, server.output)
+        token = target.requests[0].header("Authorization").removeprefix("Bearer ")
+        transport = google.auth.transport.requests.Request()
+        transport.session.trust_env = False  # no proxy
+        claims = google.oauth2.id_token.verify_token(token, transport, audience=request["url"],
+                                                     certs_url=f"http://{server.address}/certs")
+        self.assertEqual(claims["email"], "worker@shop.example")
 
 
 class Company(DeliveryTest):
