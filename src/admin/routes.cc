@@ -16,6 +16,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/"}},                                  // served by the server itself,
       {{"GET",    "/.well-known/openid-configuration"}},  // by IssuerApi
       {{"GET",    "/jwks"}},
+      {{"GET",    "/certs"}},
       {{"GET",    "/ui*"}},                               // and by pages::Pages
       {{"GET",    "/healthz"}, &GetHealth, kNodeLocal | kAnyPhase},
 

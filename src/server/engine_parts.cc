@@ -81,7 +81,8 @@ std::vector<std::string> FaultMethodNames() {
   return {names.begin(), names.end()};
 }
 
-dispatch::TargetOptions TargetOptionsOf(const config::ServerOptions& options) {
+dispatch::TargetOptions TargetOptionsOf(const Context& context) {
+  const config::ServerOptions& options = context.options;
   dispatch::TargetOptions targets;
   StatusOr<dispatch::AppEngineTable> table =
       dispatch::MakeAppEngineTable(options.app_engine_targets);
@@ -89,7 +90,7 @@ dispatch::TargetOptions TargetOptionsOf(const config::ServerOptions& options) {
   targets.app_engine = *std::move(table);
   targets.app_engine_deadline = options.app_engine_dispatch_deadline;
   targets.empty_override_clears = options.dispatch_empty_override_clears;
-  targets.compatibility = Compatibility(options.strict);
+  targets.compatibility = context.compatibility;
   return targets;
 }
 
@@ -168,25 +169,30 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
   return std::nullopt;
 }
 
+std::optional<Failure> MakeLogWriter(Context& context, PartObjects& objects) {
+  context.log_writer = MakeThread(objects, "log-writer");
+  context.compatibility = Compatibility(
+      context.options.strict,
+      objects.Make<telemetry::CompatibilityLog>(*context.host.log, *context.log_writer));
+  return std::nullopt;
+}
+
 std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
   const dispatch::DispatchTokens tokens{context.issuer, context.token_worker};
   dispatch::HttpClient::Options client = context.settings.delivery;
+  client.transfer.compatibility = context.compatibility;
   client.in_flight_max =
       static_cast<std::size_t>(options.limits.in_flight_max) + core::kForcedAttemptsMax;
   context.dispatcher =
-      objects.Make<dispatch::TaskDispatcher>(client, TargetOptionsOf(options), tokens);
+      objects.Make<dispatch::TaskDispatcher>(client, TargetOptionsOf(context), tokens);
   client.in_flight_max = options.message_limits.pushes_max;
   context.push_sender = objects.Make<dispatch::PushSender>(client, tokens);
   return std::nullopt;
 }
 
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
-  context.log_writer = MakeThread(objects, "log-writer");
   context.readiness = objects.Make<Readiness>(*context.host.log, *context.log_writer);
-  context.compatibility = Compatibility(
-      context.options.strict,
-      objects.Make<telemetry::CompatibilityLog>(*context.host.log, *context.log_writer));
   context.engine_dependencies->dispatcher =
       objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
   return std::nullopt;

@@ -104,6 +104,7 @@ struct Context {
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);
 std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects);
 std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects);
+std::optional<Failure> MakeLogWriter(Context& context, PartObjects& objects);
 std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects);
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects);
 std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects);

@@ -100,6 +100,8 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       // Stops after the dispatchers, which then drop the attempts that still wait for a token, and
       // before anything is destroyed: its jobs call the dispatchers and the cluster node.
       {.start = OpenTokenIssuer, .stop = [](Context& context) { context.token_worker->Stop(); }},
+      // The dispatchers report differences from Google to it. The event log stops its thread.
+      {.start = MakeLogWriter},
       // They run until the engine has stopped waiting for attempts, and report no outcome to a
       // destroyed engine.
       {.start = MakeDispatchers, .stop = StopDispatchers},

@@ -204,7 +204,7 @@ class Access(unittest.TestCase):
             self.publish(self.publisher(None, certificate=other))
 
     def test_http_paths_need_their_roles(self):
-        for path in ("/", "/healthz", "/jwks"):
+        for path in ("/", "/healthz", "/jwks", "/certs"):
             self.assertEqual(self.http(path)[0], 200, path)
         for path in ("/metrics", "/admin/v1/time", "/v1/projects/p/topics", "/admin/v1/unknown", "/unknown"):
             status, headers = self.http(path)

@@ -132,7 +132,7 @@ class ThreeNodes(ClusterTest):
         self.wait_receivers(subscription, 0)
 
     def test_rest_and_pages_are_the_same_on_a_standby(self):
-        for path in (f"/v2/{QUEUE}?prettyPrint=false", f"/v2/{QUEUE}-none", "/ui/", "/jwks", "/nothing"):
+        for path in (f"/v2/{QUEUE}?prettyPrint=false", f"/v2/{QUEUE}-none", "/ui/", "/jwks", "/certs", "/nothing"):
             self.assertEqual(self.standby.http("GET", path), self.owner.http("GET", path))
         for headers in ({"Host": "other.example"}, {"Origin": "http://other.example"}, {"Sluice-Forwarded": "x"}):
             self.assertEqual(self.standby.http("GET", f"/v2/{QUEUE}", headers=headers)[0], 403)

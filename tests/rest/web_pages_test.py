@@ -93,7 +93,7 @@ class WebPages(unittest.TestCase):
 
     def test_health_checks_and_keys_are_there_under_any_name(self):
         server = self.start()
-        for path in ("/", "/healthz", "/jwks", "/.well-known/openid-configuration"):
+        for path in ("/", "/healthz", "/jwks", "/certs", "/.well-known/openid-configuration"):
             self.assertEqual(self.ask(server, "GET", path, Host="balancer.example").status, 200, path)
 
     def test_an_address_for_others_has_any_name_but_no_pages(self):
