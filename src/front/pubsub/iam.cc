@@ -6,11 +6,10 @@
 #include "base/text.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/iam_policy.h"
+#include "front/tasks/iam_policy_rules.h"
 
 namespace sluice::front {
 namespace {
-
-constexpr std::string_view kPermissionPrefix = "pubsub.";
 
 StatusOr<core::MessageResource> ReadResource(std::string_view text) {
   const auto read = [&](auto name) -> StatusOr<core::MessageResource> {
@@ -33,20 +32,21 @@ std::string EtagOf(const core::MessagePolicy& policy) {
   return fmt::format("{:016x}", policy.revision);
 }
 
-void EncodePolicy(const core::MessagePolicy& policy, google::iam::v1::Policy* out) {
-  *out = Stored(policy);
+void EncodePolicy(const core::MessagePolicy& policy, int version, bool has_access_control,
+                  google::iam::v1::Policy* out) {
+  *out = ViewOfPolicy(Stored(policy), version, has_access_control);
   out->set_etag(EtagOf(policy));
 }
 
 // The new policy in its stored form.
 StatusOr<std::string> MergedPolicy(const core::MessagePolicy& present,
-                                   const google::iam::v1::SetIamPolicyRequest& request) {
+                                   const google::iam::v1::SetIamPolicyRequest& request,
+                                   const Compatibility& compatibility) {
   const std::string& etag = request.policy().etag();
   if (!etag.empty() && etag != EtagOf(present)) {
     return Aborted("policy.etag is not that of the present policy: read it again");
   }
-  SLUICE_ASSIGN_OR_RETURN(const auto merged, MergePolicy(Stored(present), request));
-  SLUICE_RETURN_IF_ERROR(CheckPolicy(merged));
+  SLUICE_ASSIGN_OR_RETURN(const auto merged, ChangePolicy(Stored(present), request, compatibility));
   return merged.SerializeAsString();
 }
 
@@ -60,20 +60,17 @@ void PubsubIamService::GetIamPolicy(google::iam::v1::GetIamPolicyRequest& reques
       [this, &request, &response](const Context& context, const core::MessageResource& resource) {
         SubmitAndEnd<core::MessagePolicy>(
             context, engine::GetMessagePolicy{resource}, TypeOf(resource),
-            [&request, &response](const core::MessagePolicy& policy) {
-              EncodePolicy(policy, &response);
-              return CheckRequestedVersion(request.options().requested_policy_version(), response);
+            [this, &request, &response](const core::MessagePolicy& policy) {
+              EncodePolicy(policy, request.options().requested_policy_version(),
+                           parts_.access != nullptr, &response);
+              return CheckRequestedVersion(request.options());
             });
       });
 }
 
 void PubsubIamService::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& request,
                                     google::iam::v1::Policy& response, Call& call) {
-  const auto decode = [&request]() -> StatusOr<core::MessageResource> {
-    SLUICE_ASSIGN_OR_RETURN(core::MessageResource resource, ReadResource(request.resource()));
-    if (request.has_policy()) return resource;
-    return UnlessMissing(resource, api::AtField("policy", InvalidArgument("policy is required")));
-  };
+  const auto decode = [&request] { return ReadResource(request.resource()); };
   // Reads the policy first, since the mask may exclude parts of it. The revision detects a
   // concurrent change.
   Begin(method::kSetIamPolicy, request.resource(), call, decode,
@@ -82,13 +79,16 @@ void PubsubIamService::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& reques
               context, engine::GetMessagePolicy{resource}, TypeOf(resource),
               [this, &request, &response, resource](const Context& next_context,
                                                     const core::MessagePolicy& present) {
-                StatusOr<std::string> merged = MergedPolicy(present, request);
+                StatusOr<std::string> merged =
+                    MergedPolicy(present, request, parts_.options.compatibility);
                 if (!merged.ok()) return End(next_context, merged.status());
                 SubmitAndEnd<core::MessagePolicy>(
                     next_context,
                     engine::SetMessagePolicy{resource, *std::move(merged), present.revision},
-                    TypeOf(resource), [&response](const core::MessagePolicy& policy) {
-                      EncodePolicy(policy, &response);
+                    TypeOf(resource),
+                    [this, &request, &response](const core::MessagePolicy& policy) {
+                      EncodePolicy(policy, request.policy().version(), parts_.access != nullptr,
+                                   &response);
                     });
               });
         });
@@ -97,13 +97,10 @@ void PubsubIamService::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& reques
 void PubsubIamService::TestIamPermissions(google::iam::v1::TestIamPermissionsRequest& request,
                                           google::iam::v1::TestIamPermissionsResponse& response,
                                           Call& call) {
-  const auto decode = [&request]() -> StatusOr<engine::GetMessagePolicy> {
+  const auto decode = [this, &request]() -> StatusOr<engine::GetMessagePolicy> {
     SLUICE_ASSIGN_OR_RETURN(core::MessageResource resource, ReadResource(request.resource()));
-    for (const std::string& permission : request.permissions()) {
-      if (permission.find('*') == std::string::npos) continue;
-      return api::AtField("permissions",
-                          InvalidArgument("permissions: \"{}\" has a wildcard", permission));
-    }
+    SLUICE_RETURN_IF_ERROR(
+        CheckTestedPermissions(request, IsPubsubPermission, parts_.options.compatibility));
     return engine::GetMessagePolicy{std::move(resource)};
   };
   const auto respond = [this, &request, &response](const Context& context,
@@ -114,8 +111,7 @@ void PubsubIamService::TestIamPermissions(google::iam::v1::TestIamPermissionsReq
     const auto policy =
         Stored(std::get<core::MessagePolicy>(std::get<engine::MessageResult>(*reply)));
     for (std::string& permission : *request.mutable_permissions()) {
-      if (std::string_view(permission).starts_with(kPermissionPrefix) &&
-          flow_.IsHeld(context, permission, policy)) {
+      if (IsPubsubPermission(permission) && flow_.IsHeld(context, permission, policy)) {
         response.add_permissions(std::move(permission));
       }
     }

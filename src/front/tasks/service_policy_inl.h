@@ -3,12 +3,15 @@
 
 // Access policies and encryption keys; included by service_versions.cc only.
 
+#include <set>
+#include <string>
 #include <utility>
 
 #include "api/errors.h"
 #include "api/field_mask.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/iam_policy.h"
+#include "front/tasks/iam_policy_rules.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
 #include "front/tasks/service.h"
@@ -22,17 +25,18 @@ inline google::iam::v1::Policy StoredPolicy(const core::Queue& queue) {
   return policy;
 }
 
-inline void EncodePolicy(const core::Queue& queue, google::iam::v1::Policy* out) {
-  *out = StoredPolicy(queue);
+inline void EncodePolicy(const core::Queue& queue, int version, bool has_access_control,
+                         google::iam::v1::Policy* out) {
+  *out = ViewOfPolicy(StoredPolicy(queue), version, has_access_control);
   out->set_etag(core::PolicyEtag(queue));
 }
 
 /// Decodes the new policy of `queue`. The core checks the etag.
 inline StatusOr<engine::SetAccessPolicy> DecodeSetPolicy(
-    const core::Queue& queue, const google::iam::v1::SetIamPolicyRequest& request) {
+    const core::Queue& queue, const google::iam::v1::SetIamPolicyRequest& request,
+    const Compatibility& compatibility) {
   SLUICE_ASSIGN_OR_RETURN(const google::iam::v1::Policy policy,
-                          MergePolicy(StoredPolicy(queue), request));
-  SLUICE_RETURN_IF_ERROR(CheckPolicy(policy));
+                          ChangePolicy(StoredPolicy(queue), request, compatibility));
   const std::string& etag = request.policy().etag();
   return engine::SetAccessPolicy{queue.name, policy.SerializeAsString(),
                                  etag.empty() ? core::PolicyEtag(queue) : etag};
@@ -46,13 +50,13 @@ void TasksService<Api>::GetIamPolicy(google::iam::v1::GetIamPolicyRequest& reque
   const auto work = [this, &request, &response](const Context& context) {
     StatusOr<QueueName> name = ReadQueueName(request.resource(), "resource");
     if (!name.ok()) return flow_.End(context, name.status());
-    SubmitCommand(
-        *engine_, flow_, context, engine::GetQueue{*std::move(name)}, kQueueType,
-        [this, &request, &response](const Context& last_context, engine::Result& result) {
-          internal::EncodePolicy(Expect<core::Queue>(result), &response);
-          flow_.End(last_context,
-                    CheckRequestedVersion(request.options().requested_policy_version(), response));
-        });
+    SubmitCommand(*engine_, flow_, context, engine::GetQueue{*std::move(name)}, kQueueType,
+                  [this, &request, &response](const Context& last_context, engine::Result& result) {
+                    internal::EncodePolicy(Expect<core::Queue>(result),
+                                           request.options().requested_policy_version(),
+                                           access_ != nullptr, &response);
+                    flow_.End(last_context, CheckRequestedVersion(request.options()));
+                  });
   };
   flow_.Begin(kTasksMethods<Api>[kGetIamPolicy], request.resource(), call, work);
 }
@@ -65,17 +69,17 @@ void TasksService<Api>::SetIamPolicy(google::iam::v1::SetIamPolicyRequest& reque
   const auto work = [this, &request, &response](const Context& context) {
     StatusOr<QueueName> name = ReadQueueName(request.resource(), "resource");
     if (!name.ok()) return flow_.End(context, name.status());
-    if (!request.has_policy()) {
-      return flow_.End(context, api::AtField("policy", InvalidArgument("policy is required")));
-    }
     auto change = [this, &request, &response](const Context& next_context, engine::Result& result) {
-      auto command = internal::DecodeSetPolicy(Expect<core::Queue>(result), request);
+      auto command =
+          internal::DecodeSetPolicy(Expect<core::Queue>(result), request, compatibility_);
       if (!command.ok()) return flow_.End(next_context, command.status());
-      SubmitCommand(*engine_, flow_, next_context, *std::move(command), kQueueType,
-                    [this, &response](const Context& last_context, engine::Result& changed) {
-                      internal::EncodePolicy(Expect<core::Queue>(changed), &response);
-                      flow_.End(last_context, absl::OkStatus());
-                    });
+      SubmitCommand(
+          *engine_, flow_, next_context, *std::move(command), kQueueType,
+          [this, &request, &response](const Context& last_context, engine::Result& changed) {
+            internal::EncodePolicy(Expect<core::Queue>(changed), request.policy().version(),
+                                   access_ != nullptr, &response);
+            flow_.End(last_context, absl::OkStatus());
+          });
     };
     SubmitCommand(*engine_, flow_, context, engine::GetQueue{*std::move(name)}, kQueueType,
                   std::move(change));
@@ -92,25 +96,26 @@ void TasksService<Api>::TestIamPermissions(google::iam::v1::TestIamPermissionsRe
   const auto work = [this, &request, &response](const Context& context) {
     StatusOr<QueueName> name = ReadQueueName(request.resource(), "resource");
     if (!name.ok()) return flow_.End(context, name.status());
-    for (const std::string& permission : request.permissions()) {
-      if (permission.find('*') == std::string::npos) continue;
-      return flow_.End(
-          context, api::AtField("permissions",
-                                InvalidArgument("permissions: \"{}\" has a wildcard", permission)));
-    }
+    const Status valid = CheckTestedPermissions(request, IsQueuePermission, compatibility_);
+    if (!valid.ok()) return flow_.End(context, valid);
     engine_->Submit(engine::GetQueue{*std::move(name)}, [this, context, &request,
                                                          &response](const engine::Reply& reply) {
       if (absl::IsNotFound(reply.status())) {
-        return flow_.End(context, absl::OkStatus());
+        // Only a caller who may read the queue learns that it is missing.
+        const bool may_know = flow_.IsHeld(context, "cloudtasks.queues.get", {});
+        const Status missing =
+            may_know ? WithResourceInfo(reply.status(), kQueueType, context.resource) : Status();
+        return flow_.End(context, compatibility_.Refuse("iam-missing-queue", missing));
       }
       if (!reply.ok()) return flow_.End(context, reply.status());
       const google::iam::v1::Policy policy = internal::StoredPolicy(std::get<core::Queue>(*reply));
-      for (std::string& permission : *request.mutable_permissions()) {
-        if (!IsPermission(permission) || !flow_.IsHeld(context, permission, policy)) {
-          continue;
+      std::set<std::string> held;
+      for (const std::string& permission : request.permissions()) {
+        if (IsQueuePermission(permission) && flow_.IsHeld(context, permission, policy)) {
+          held.insert(permission);
         }
-        response.add_permissions(std::move(permission));
       }
+      for (const std::string& permission : held) response.add_permissions(permission);
       flow_.End(context, absl::OkStatus());
     });
   };

@@ -35,6 +35,18 @@ class ServicePolicy : public ServiceTest<Api> {
     EXPECT_TRUE(held.ok()) << held.status;
     return {held->permissions().begin(), held->permissions().end()};
   }
+  template <typename Request, typename Response>
+  Status InvokeStrict(void (Service::*method)(Request&, Response&, Call&),
+                      const std::string& text) {
+    Service strict(
+        {.engine = &this->engine_, .clock = &this->clock_, .compatibility = Compatibility(true)});
+    Request request;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
+    Response response;
+    RecordedCall call;
+    (strict.*method)(request, response, call);
+    return call.end.value_or(Internal("the call has not ended"));
+  }
 };
 
 using Versions = ::testing::Types<ApiV2, ApiV2Beta3>;
@@ -96,8 +108,8 @@ TYPED_TEST(ServicePolicy, InvalidPoliciesAndVersionsAreRefused) {
   ASSERT_TRUE(this->CreateQueue("q").ok());
   const std::string condition =
       "bindings { role: 'r' members: 'm' condition { expression: 'true' } }";
-  for (const std::string& bad : {std::string("version: 2"), std::string("bindings { role: 'r' }"),
-                                 std::string("bindings { members: 'm' }"), condition}) {
+  for (const std::string& bad :
+       {std::string("version: 2"), std::string("bindings { members: 'm' }"), condition}) {
     EXPECT_TRUE(absl::IsInvalidArgument(this->Set(bad).status)) << bad;
   }
   std::string many = "bindings { role: 'r' ";
@@ -105,7 +117,8 @@ TYPED_TEST(ServicePolicy, InvalidPoliciesAndVersionsAreRefused) {
   EXPECT_TRUE(this->Set(many + "}").ok());
   EXPECT_TRUE(absl::IsInvalidArgument(this->Set(many + "members: 'm' }").status));
   ASSERT_TRUE(this->Set(condition + "version: 3").ok());
-  EXPECT_TRUE(absl::IsInvalidArgument(this->Get().status));
+  EXPECT_TRUE(this->Get()->bindings(0).has_condition());
+  EXPECT_FALSE(this->Get("options { requested_policy_version: 1 }")->bindings(0).has_condition());
   EXPECT_TRUE(this->Get("options { requested_policy_version: 3 }").ok());
   EXPECT_TRUE(absl::IsInvalidArgument(this->Get("options { requested_policy_version: 2 }").status));
 }
@@ -119,6 +132,31 @@ TYPED_TEST(ServicePolicy, PermissionsAreHeldOnQueuesThatExist) {
   const auto wild = this->Invoke(&TestFixture::Service::TestIamPermissions,
                                  kResource + "permissions: 'cloudtasks.*'");
   EXPECT_TRUE(absl::IsInvalidArgument(wild.status));
+}
+
+TYPED_TEST(ServicePolicy, HeldPermissionsAreSorted) {
+  ASSERT_TRUE(this->CreateQueue("q").ok());
+  EXPECT_THAT(this->Test("permissions: ['cloudtasks.tasks.run', 'cloudtasks.queues.get']"),
+              ElementsAre("cloudtasks.queues.get", "cloudtasks.tasks.run"));
+}
+
+TYPED_TEST(ServicePolicy, ARequestWithoutAPolicyRemovesTheBindings) {
+  ASSERT_TRUE(this->CreateQueue("q").ok());
+  EXPECT_EQ(this->Set(kViewer)->version(), 1);
+  ASSERT_TRUE(this->Invoke(&TestFixture::Service::SetIamPolicy, kResource).ok());
+  EXPECT_EQ(this->Get()->bindings_size(), 0);
+  EXPECT_EQ(this->Get()->version(), 1);
+}
+
+TYPED_TEST(ServicePolicy, StrictModeRefusesWhatGoogleRefuses) {
+  using Service = typename TestFixture::Service;
+  const std::string asked = kResource + "permissions: 'cloudtasks.tasks.run'";
+  EXPECT_TRUE(absl::IsNotFound(this->InvokeStrict(&Service::TestIamPermissions, asked)));
+  ASSERT_TRUE(this->CreateQueue("q").ok());
+  EXPECT_TRUE(this->InvokeStrict(&Service::TestIamPermissions, asked).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(this->InvokeStrict(&Service::TestIamPermissions, kResource)));
+  EXPECT_TRUE(absl::IsInvalidArgument(this->InvokeStrict(
+      &Service::SetIamPolicy, kResource + "policy { bindings { role: 'r' members: 'm' } }")));
 }
 
 TYPED_TEST(ServicePolicy, MissingQueuesHaveNoPolicy) {
