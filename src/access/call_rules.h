@@ -164,6 +164,15 @@ inline constexpr std::array kPolicyRules{
     CallRule{.method = "TestIamPermissions", .need = CallRule::Need::kIdentity},
 };
 
+// --- Projects, over REST only. A response has nothing that does not follow from the request. ---
+
+inline constexpr std::array kProjectRules{
+    CallRule{.method = "GetProject", .need = CallRule::Need::kIdentity},
+};
+inline constexpr std::array kBillingRules{
+    CallRule{.method = "GetProjectBillingInfo", .need = CallRule::Need::kIdentity},
+};
+
 // --- gRPC's own services ---
 
 inline constexpr std::array kHealthRules{
@@ -184,6 +193,8 @@ inline constexpr std::array kServiceRules{
     ServiceRules{"google.pubsub.v1.Subscriber", kSubscriberRules},
     ServiceRules{"google.pubsub.v1.SchemaService", kSchemaRules},
     ServiceRules{"google.iam.v1.IAMPolicy", kPolicyRules},
+    ServiceRules{"google.cloudresourcemanager.v1.Projects", kProjectRules},
+    ServiceRules{"google.cloud.billing.v1.CloudBilling", kBillingRules},
     ServiceRules{"grpc.health.v1.Health", kHealthRules},
     ServiceRules{"grpc.reflection.v1.ServerReflection", kReflectionRules},
     ServiceRules{"grpc.reflection.v1alpha.ServerReflection", kReflectionRules},
