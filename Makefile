@@ -112,6 +112,7 @@ benchmarks: build ## build the programs that bench/run needs
 
 soak: benchmarks ## the long tests; the variables SLUICE_SOAK_* in this file set their length
 	@tools/bootstrap rust
+	@tools/bootstrap terraform
 	@tools/bootstrap release
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""OpenTofu with Google's provider creates, changes, imports and destroys resources, and then plans nothing.
+
+Everything runs in a network namespace that has only loopback, so nothing can reach Google or a registry.
+Run: terraform_test.py --server BINARY --tofu PREFIX --mode default|strict
+`tools/bootstrap terraform` installs the prefix .deps/tofu. Exit code 77: it is missing, or namespaces are not allowed.
+"""
+
+import argparse
+import fcntl
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import struct
+import subprocess
+import sys
+import unittest
+import urllib.request
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "support"))
+from server import Server, scratch  # noqa: E402
+
+OPTIONS = None
+SKIPPED = 77
+COMMAND_SECONDS = 240
+PAGE = HERE.parents[1] / "docs/operations/terraform.md"
+UNSHARE = ["unshare", "--map-root-user", "--net"]
+COLLECTIONS = {"queues": "v2/projects/shop/locations/europe-west1", "topics": "v1/projects/shop",
+               "subscriptions": "v1/projects/shop", "schemas": "v1/projects/shop"}
+
+
+def import_id(kind, attributes):
+    """The id of an IAM member or binding has slashes where its import id has spaces."""
+    if not kind.endswith(("_iam_member", "_iam_binding")):
+        return attributes["id"]
+    resource = attributes["id"].partition("/" + attributes["role"])[0]
+    return " ".join(filter(None, [resource, attributes["role"], attributes.get("member")]))
+
+
+class Terraform(unittest.TestCase):
+    def setUp(self):
+        data = self.enterContext(scratch())
+        strict = ["--strict"] if OPTIONS.mode == "strict" else []
+        self.server = Server(OPTIONS.server, data, "--pubsub-accept-exports", *strict).start()
+        self.addCleanup(self.server.stop)
+        self.folder = pathlib.Path(data).with_name("module")
+        self.folder.mkdir()
+        provider = re.search(r"```hcl\n(.*?)```", PAGE.read_text(), re.DOTALL)[1]
+        (self.folder / "provider.tf").write_text(provider.replace("127.0.0.1:8085", self.server.address))
+        # The provider does not import labels, so its own one would be a change after each import.
+        (self.folder / "override.tf").write_text('provider "google" {\n  add_terraform_attribution_label = false\n}\n')
+
+    def init(self, configuration):
+        shutil.copy(HERE / configuration, self.folder)
+        # conda-forge installs the provider under the name of Terraform's registry.
+        plugins = self.folder.with_name("plugins")
+        shutil.copytree(OPTIONS.tofu / "plugins/registry.terraform.io", plugins / "registry.opentofu.org",
+                        copy_function=os.symlink)
+        self.tofu("init", f"-plugin-dir={plugins}")
+
+    def tofu(self, *arguments, changed=False, code=0):
+        environment = {"PATH": os.defpath, "HOME": str(self.folder), "CHECKPOINT_DISABLE": "1", "TF_INPUT": "0",
+                       "TF_CLI_ARGS": "-no-color", "TF_VAR_changed": json.dumps(changed)}
+        done = subprocess.run([OPTIONS.tofu / "bin/tofu", *arguments], cwd=self.folder, env=environment, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=COMMAND_SECONDS)
+        self.assertEqual(done.returncode, code, f"tofu {' '.join(arguments)}:\n{done.stdout}")
+        return done.stdout
+
+    def converge(self, summary, changed=False):
+        """Applies the configuration with that summary, after which the plan must be empty."""
+        output = self.tofu("apply", "-auto-approve", changed=changed)
+        self.assertTrue(f"Resources: {summary}." in output, f"expected {summary}:\n{output}")
+        self.tofu("plan", "-detailed-exitcode", changed=changed)
+
+    def get(self, path):
+        with urllib.request.urlopen(f"http://{self.server.address}/{path}", timeout=20) as response:
+            return json.load(response)
+
+    def names_on_server(self):
+        return {each["name"] for collection, parent in COLLECTIONS.items()
+                for each in self.get(f"{parent}/{collection}").get(collection, [])}
+
+    def replace_state_with_imports(self):
+        state = self.folder / "terraform.tfstate"
+        blocks = [f'import {{\n  to = {each["type"]}.{each["name"]}\n'
+                  f'  id = "{import_id(each["type"], each["instances"][0]["attributes"])}"\n}}\n'
+                  for each in json.loads(state.read_text())["resources"] if each["mode"] == "managed"]
+        (self.folder / "imports.tf").write_text("".join(blocks))
+        state.unlink()
+
+    def test_resources_are_created_changed_imported_and_destroyed(self):
+        self.init("main.tf")
+        resources = re.findall(r'^resource "(\w+)"(.*?)^}', (HERE / "main.tf").read_text(), re.DOTALL | re.MULTILINE)
+        changing = [kind for kind, body in resources if "var.changed" in body or "policy_data" in body]
+        self.converge(f"{len(resources)} added, 0 changed, 0 destroyed")
+        self.assertEqual(len(self.names_on_server()), sum("_iam_" not in kind for kind, _ in resources))
+        number = self.get("v1/projects/shop")["projectNumber"]
+        self.assertEqual(self.get("v1/projects/shop/topics/dead:getIamPolicy")["bindings"][0]["members"],
+                         [f"serviceAccount:service-{number}@gcp-sa-pubsub.iam.gserviceaccount.com"])
+
+        self.converge(f"0 added, {len(changing)} changed, 0 destroyed", changed=True)
+
+        self.server.stop()
+        self.server.start(self.server.port)
+        self.replace_state_with_imports()
+        self.converge(f"{len(resources)} imported, 0 added, 0 changed, 0 destroyed", changed=True)
+
+        (self.folder / "imports.tf").unlink()
+        self.tofu("destroy", "-auto-approve", changed=True)
+        self.assertEqual(self.names_on_server(), set())
+
+    def test_a_condition_is_kept_or_in_strict_mode_refused(self):
+        self.init("condition.tf")
+        if OPTIONS.mode == "strict":
+            self.assertRegex(self.tofu("apply", "-auto-approve", code=1), r"cannot\s+have\s+conditions")
+        else:
+            self.converge("2 added, 0 changed, 0 destroyed")
+        self.tofu("destroy", "-auto-approve")
+        self.assertEqual(self.names_on_server(), set())
+
+
+def skip(reason):
+    print(f"skipped: {reason}")
+    sys.exit(SKIPPED)
+
+
+def start_loopback():
+    """As `ip link set lo up`, without that package."""
+    set_interface_flags, up = 0x8914, 1  # SIOCSIFFLAGS, IFF_UP
+    with socket.socket() as any_socket:
+        fcntl.ioctl(any_socket, set_interface_flags, struct.pack("16sH22x", b"lo", up))
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--server", required=True)
+    parser.add_argument("--tofu", required=True, type=lambda text: pathlib.Path(text).resolve())
+    parser.add_argument("--mode", required=True, choices=["default", "strict"])
+    parser.add_argument("--unshared", action="store_true", help=argparse.SUPPRESS)
+    OPTIONS, rest = parser.parse_known_args()
+    if not (OPTIONS.tofu / "bin/tofu").exists():
+        skip("OpenTofu is not installed; run tools/bootstrap terraform")
+    if not OPTIONS.unshared:
+        if subprocess.run([*UNSHARE, "true"]).returncode != 0:
+            skip("this user cannot create a network namespace")
+        os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--unshared"])
+    if [name for _, name in socket.if_nameindex()] != ["lo"]:
+        skip("the network namespace has other interfaces than loopback")
+    start_loopback()
+    unittest.main(argv=[sys.argv[0], *rest])
