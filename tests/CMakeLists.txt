@@ -216,7 +216,7 @@ sluice_test(released_program_31e0897
   SOURCES released/program_31e0897_test.cc released/public_headers_test.cc
   DEPS sluice_sink_client sluice_gcp_grpc)
 
-foreach(suite bad_input web_pages firebase)
+foreach(suite bad_input web_pages firebase iam)
   sluice_binary_test(rest_${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/rest/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"

@@ -14,15 +14,16 @@ sluice_library(sluice_front
     json/json_reader.cc json/json_strings.cc json/json_times.cc json/json_types.cc json/json_writer.cc json/message_json.cc
     json/protobuf_json.cc json/timestamp_check.cc
     rest/firebase_rest.cc rest/gzip.cc rest/json_text.cc rest/path_template.cc rest/query_fields.cc rest/rest_api.cc
-    rest/tasks_rest.cc
+    rest/projects_rest.cc rest/tasks_rest.cc
     tasks/batch_responses.cc
-    tasks/filter.cc tasks/filter_condition.cc tasks/grpc.cc tasks/iam_policy.cc tasks/locations.cc tasks/names.cc
+    tasks/filter.cc tasks/filter_condition.cc tasks/grpc.cc tasks/iam_policy.cc tasks/iam_policy_rules.cc
+    tasks/locations.cc tasks/names.cc
     tasks/operation_codec.cc tasks/operations.cc tasks/page_token.cc tasks/queue_codec.cc
     tasks/service_accounts.cc tasks/service_versions.cc
     tasks/target_codec.cc tasks/task_codec.cc
   DEPS
     sluice_access sluice_api sluice_proto_messages sluice_listener sluice_net sluice_commands sluice_core sluice_env
-    sluice_base nlohmann_json::nlohmann_json
+    sluice_base sluice_proto_projects_messages nlohmann_json::nlohmann_json
     absl::any_invocable absl::cord absl::flat_hash_map absl::strings simdjson::simdjson
     ZLIB::ZLIB)
 
@@ -56,7 +57,7 @@ sluice_test(front_test
     errors_test.cc cluster/proof_test.cc cluster/roster_test.cc cluster/router_test.cc json/message_json_test.cc
     rest/firebase_rest_test.cc rest/gzip_test.cc rest/path_template_test.cc rest/query_fields_test.cc
     rest/rest_api_test.cc tasks/fields_test.cc tasks/filter_test.cc tasks/grpc_v2_test.cc
-    tasks/locations_test.cc tasks/page_token_test.cc tasks/queue_codec_test.cc
+    tasks/iam_policy_test.cc tasks/locations_test.cc tasks/page_token_test.cc tasks/queue_codec_test.cc
     tasks/service_batches_test.cc tasks/service_policy_test.cc tasks/service_v2_calls_test.cc
     tasks/service_v2_queues_test.cc tasks/service_v2_tasks_test.cc tasks/service_v2beta3_test.cc
     tasks/target_codec_test.cc tasks/task_codec_test.cc

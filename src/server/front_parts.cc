@@ -14,6 +14,7 @@
 #include "front/pubsub/grpc.h"
 #include "front/pubsub/rest.h"
 #include "front/rest/firebase_rest.h"
+#include "front/rest/projects_rest.h"
 #include "front/rest/tasks_rest.h"
 #include "front/tasks/grpc.h"
 #include "front/tasks/locations.h"
@@ -74,6 +75,7 @@ struct ApiServices {
   front::OperationsService* operations = nullptr;
   front::PubsubServices* pubsub = nullptr;
   front::FirebaseTasks* firebase = nullptr;
+  front::ProjectsService* projects = nullptr;
 };
 
 ApiServices MakeServices(const Context& context, PartObjects& objects) {
@@ -103,6 +105,7 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
       context.engine, context.clock, context.schema_worker, context.faults, context.rpc_recorder,
       ack_ids, pubsub, access, options.tokens_service_accounts});
+  services.projects = objects.Make<front::ProjectsService>(access);
   services.firebase =
       objects.Make<front::FirebaseTasks>(services.tasks, options.firebase_functions_url);
   return services;
@@ -116,6 +119,7 @@ std::unique_ptr<front::RestApi> MakeRestApi(const ApiServices& services, env::Ex
   front::AddTasks(services.tasks_beta, rest.get());
   front::AddLocations(services.locations, rest.get());
   services.firebase->AddTo(rest.get());
+  services.projects->AddTo(rest.get());
   front::AddOperations(services.operations, rest.get());
   return rest;
 }

@@ -272,7 +272,7 @@ TEST_F(PolicyTest, RequiresItsResource) {
   ASSERT_TRUE(tested.ok());
   EXPECT_THAT(tested->permissions(), IsEmpty());
   EXPECT_EQ(Iam(&PubsubIamService::GetIamPolicy, "resource: 'x'").status().code(), kInvalid);
-  EXPECT_EQ(Iam(&PubsubIamService::SetIamPolicy, Resource("topics/top")).status().code(), kInvalid);
+  EXPECT_TRUE(Iam(&PubsubIamService::SetIamPolicy, Resource("topics/top")).ok());
   EXPECT_EQ(
       Iam(&PubsubIamService::TestIamPermissions, Resource("topics/top") + "permissions: 'pubsub.*'")
           .status()

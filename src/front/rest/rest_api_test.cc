@@ -141,7 +141,7 @@ TEST_F(RestApiTest, ParametersAreMergedWithTheBody) {
            R"({"permissions": ["cloudtasks.queues.get"]})", "permissions=cloudtasks.tasks.create");
   ASSERT_EQ(lists.status, 200) << lists.body;
   EXPECT_EQ(lists.body["permissions"],
-            Json::array({"cloudtasks.tasks.create", "cloudtasks.queues.get"}));
+            Json::array({"cloudtasks.queues.get", "cloudtasks.tasks.create"}));
 }
 
 TEST_F(RestApiTest, EnumsAreNumbersOnRequest) {

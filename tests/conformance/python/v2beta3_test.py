@@ -4,6 +4,7 @@ Run: v2beta3_test.py --server BINARY [--transport grpc|rest]
 """
 
 import argparse
+import os
 import sys
 import unittest
 import uuid
@@ -235,9 +236,12 @@ class V2Beta3(unittest.TestCase):
             none.result(timeout=SOON)
 
     def test_policies(self):
-        missing = self.client.test_iam_permissions(
-            request={"resource": self.queue, "permissions": ["cloudtasks.queues.get"]})
-        self.assertEqual(list(missing.permissions), [])
+        asked = {"resource": self.queue, "permissions": ["cloudtasks.queues.get"]}
+        if os.environ.get("SLUICE_STRICT") == "true":
+            with self.assertRaises(exceptions.NotFound):
+                self.client.test_iam_permissions(request=asked)
+        else:
+            self.assertEqual(list(self.client.test_iam_permissions(request=asked).permissions), [])
         self.create_queue()
         policy = self.client.get_iam_policy(request={"resource": self.queue})
         self.assertEqual(list(policy.bindings), [])
