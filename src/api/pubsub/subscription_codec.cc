@@ -37,14 +37,14 @@ constexpr Duration kBackoffMax = absl::Seconds(600);
 constexpr Duration kExpirationMin = absl::Hours(24);
 constexpr Duration kExpirationMax = absl::Hours(24 * 366 * 100);
 constexpr std::string_view kVersionAttribute = "x-goog-version";
-constexpr std::string_view kVersion = "v1";
 
 // --- Encoding ---
 
 void EncodePush(const core::PushTarget& push, pubsub::PushConfig* out) {
   out->set_push_endpoint(push.endpoint);
-  // The version is returned even if it was not set.
-  (*out->mutable_attributes())[std::string(kVersionAttribute)] = kVersion;
+  if (!push.version.empty()) {
+    (*out->mutable_attributes())[std::string(kVersionAttribute)] = push.version;
+  }
   if (push.is_unwrapped) {
     out->mutable_no_wrapper()->set_write_metadata(push.writes_metadata);
   }
@@ -56,7 +56,8 @@ void EncodePush(const core::PushTarget& push, pubsub::PushConfig* out) {
 
 void EncodeSubscriptionConfig(const core::SubscriptionConfig& config, pubsub::Subscription* out) {
   SLUICE_CHECK(out->ParseFromString(config.shown), "the stored message must parse");
-  out->mutable_push_config();
+  // Earlier releases stored a version for subscriptions that are pulled.
+  out->mutable_push_config()->Clear();
   if (config.push) EncodePush(*config.push, out->mutable_push_config());
   out->set_ack_deadline_seconds(config.ack_deadline_seconds);
   out->set_retain_acked_messages(config.retains_acked);
@@ -95,15 +96,9 @@ bool IsCallable(std::string_view url) {
   return port.empty() || ParseNumber<std::uint16_t>(port).has_value();
 }
 
-// An unset version keeps its value, even if the subscription changes to pull.
-void KeepVersion(const core::SubscriptionConfig& present, pubsub::PushConfig* changed) {
-  if (changed->attributes_size() > 0) return;
-  pubsub::Subscription shown;
-  EncodeSubscriptionConfig(present, &shown);
-  *changed->mutable_attributes() = shown.push_config().attributes();
-}
-
-StatusOr<std::optional<core::PushTarget>> DecodePush(const pubsub::PushConfig& in) {
+/// Empty if it is not set.
+StatusOr<std::string> DecodePushVersion(const pubsub::PushConfig& in) {
+  std::string version;
   for (const auto& [key, value] : in.attributes()) {
     if (key != kVersionAttribute) {
       return AtField("push_config.attributes",
@@ -111,15 +106,21 @@ StatusOr<std::optional<core::PushTarget>> DecodePush(const pubsub::PushConfig& i
                                      "{}",
                                      key.substr(0, 100), kVersionAttribute));
     }
-    if (value == "v1beta1" || value == "v1beta2") {
-      return NotSupported("push_config.attributes", "an envelope older than v1");
+    if (value == "v1beta1") return NotSupported("push_config.attributes", "the v1beta1 envelope");
+    // Both name the same envelope.
+    if (value != "v1" && value != "v1beta2") {
+      return AtField(
+          "push_config.attributes",
+          InvalidArgument("push_config.attributes: {} is \"{}\"; it may be v1 or v1beta2",
+                          kVersionAttribute, value.substr(0, 100)));
     }
-    if (value != kVersion) {
-      return AtField("push_config.attributes",
-                     InvalidArgument("push_config.attributes: {} is \"{}\"; it may be {}",
-                                     kVersionAttribute, value.substr(0, 100), kVersion));
-    }
+    version = value;
   }
+  return version;
+}
+
+StatusOr<std::optional<core::PushTarget>> DecodePush(const pubsub::PushConfig& in) {
+  SLUICE_ASSIGN_OR_RETURN(std::string version, DecodePushVersion(in));
   if (in.push_endpoint().empty()) {
     if (in.has_oidc_token() || in.has_no_wrapper()) {
       return AtField("push_config.push_endpoint",
@@ -138,7 +139,7 @@ StatusOr<std::optional<core::PushTarget>> DecodePush(const pubsub::PushConfig& i
   push.endpoint = in.push_endpoint();
   push.is_unwrapped = in.has_no_wrapper();
   push.writes_metadata = in.no_wrapper().write_metadata();
-  if (in.attributes_size() > 0) push.version = kVersion;
+  push.version = std::move(version);
   if (in.has_oidc_token()) {
     if (in.oidc_token().service_account_email().empty()) {
       return AtField("push_config.oidc_token.service_account_email",
@@ -274,9 +275,6 @@ StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription
   }
   pubsub::Subscription shown;
   *shown.mutable_labels() = in.labels();
-  if (!config.push && in.push_config().attributes_size() > 0) {
-    *shown.mutable_push_config()->mutable_attributes() = in.push_config().attributes();
-  }
   config.shown = shown.SerializeAsString();
   return config;
 }
@@ -288,7 +286,6 @@ core::SubscriptionChange DecodeSubscriptionUpdate(
     EncodeSubscriptionConfig(present, &merged);
     SLUICE_RETURN_IF_ERROR(MergeByMask(request.update_mask(), request.subscription(),
                                        kMutableSubscriptionFields, &merged));
-    KeepVersion(present, merged.mutable_push_config());
     return DecodeSubscription(merged);
   };
 }
@@ -297,8 +294,12 @@ core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push) 
   return [push](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
     pubsub::Subscription changed;
     EncodeSubscriptionConfig(present, &changed);
-    *changed.mutable_push_config() = push;
-    KeepVersion(present, changed.mutable_push_config());
+    pubsub::PushConfig wanted = push;
+    // Unlike an update, ModifyPushConfig keeps a version that it does not name.
+    if (wanted.attributes().empty()) {
+      *wanted.mutable_attributes() = changed.push_config().attributes();
+    }
+    *changed.mutable_push_config() = std::move(wanted);
     return DecodeSubscription(changed);
   };
 }

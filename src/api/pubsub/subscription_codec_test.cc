@@ -325,18 +325,41 @@ TEST_F(SubscriptionUpdate, SwitchesBetweenPushAndPull) {
             kInvalid);
 }
 
-TEST_F(SubscriptionUpdate, KeepsAnUnsetPushVersion) {
-  const auto version_of = [](const pubsub::Subscription& shown) {
-    return shown.push_config().attributes().at("x-goog-version");
-  };
-  EXPECT_EQ(version_of(Shown(present_)), "v1") << "the default";
-  const pubsub::Subscription pulls = Shown(*DecodePushConfigUpdate({})(present_));
-  EXPECT_EQ(pulls.push_config().push_endpoint(), "");
-  EXPECT_EQ(version_of(pulls), "v1");
-  EXPECT_EQ(version_of(*Update("", "paths: 'push_config'")), "v1");
-  const auto again = DecodeSubscription(pulls);
-  ASSERT_TRUE(again.ok()) << "an encoded subscription must be a valid request: " << again.status();
-  EXPECT_EQ(version_of(Shown(*again)), "v1");
+TEST_F(SubscriptionUpdate, ReturnsAPushVersionOnlyIfItWasSet) {
+  EXPECT_TRUE(Shown(present_).push_config().attributes().empty());
+  EXPECT_TRUE(Update("", "paths: 'labels'")->push_config().attributes().empty());
+  const auto changed =
+      Update("push_config { attributes { key: 'x-goog-version' value: 'v1beta2' } }",
+             "paths: 'push_config.attributes'");
+  ASSERT_TRUE(changed.ok()) << changed.status();
+  EXPECT_EQ(changed->push_config().attributes().at("x-goog-version"), "v1beta2");
+}
+
+TEST_F(SubscriptionUpdate, RemovesAPushVersionButModifyPushConfigKeepsIt) {
+  present_.push->version = "v1";
+  EXPECT_EQ(Update("", "paths: 'labels'")->push_config().attributes_size(), 1);
+  EXPECT_EQ(Update("push_config { push_endpoint: 'http://h/' }", "paths: 'push_config'")
+                ->push_config()
+                .attributes_size(),
+            0);
+  const auto moved = DecodePushConfigUpdate(Read<pubsub::PushConfig>("push_endpoint: 'http://i/'"));
+  EXPECT_EQ(moved(present_)->push->version, "v1");
+}
+
+TEST_F(SubscriptionUpdate, AChangeToPullLeavesAnEmptyPushConfig) {
+  present_.push->version = "v1";
+  EXPECT_EQ(Shown(*DecodePushConfigUpdate({})(present_)).push_config().ByteSizeLong(), 0U);
+  EXPECT_EQ(Update("", "paths: 'push_config'")->push_config().ByteSizeLong(), 0U);
+  EXPECT_EQ(Update("", "paths: 'push_config.push_endpoint'")->push_config().ByteSizeLong(), 0U);
+}
+
+TEST(SubscriptionCodec, HidesTheVersionThatEarlierReleasesStoredAfterAChangeToPull) {
+  core::SubscriptionConfig config;
+  config.shown = Read<pubsub::Subscription>(R"(labels { key: "k" value: "v" }
+      push_config { attributes { key: "x-goog-version" value: "v1" } })")
+                     .SerializeAsString();
+  EXPECT_EQ(Shown(config).push_config().ByteSizeLong(), 0U);
+  EXPECT_EQ(Shown(config).labels_size(), 1);
 }
 
 // --- Snapshots ---

@@ -60,7 +60,7 @@ StatusOr<std::variant<Time, SnapshotName>> DecodeSeekTarget(const pubsub::SeekRe
 bool ReturnsImmediately(const pubsub::PullRequest& request) { return request.return_immediately(); }
 #pragma GCC diagnostic pop
 
-/// Not operator==: any update may fill in the version of the envelope.
+/// Not operator==: the envelope has no bearing on the token.
 bool HasSameTokenAndEndpoint(const std::optional<core::PushTarget>& a,
                              const std::optional<core::PushTarget>& b) {
   return a && b && a->endpoint == b->endpoint &&

@@ -87,11 +87,12 @@ class Google(unittest.TestCase):
             SUBSCRIBER.acknowledge(subscription=subscription, ack_ids=[ack_id])
         self.assertEqual(google_info(refused.exception).reason, "EXACTLY_ONCE_ACKID_FAILURE")
 
-    def test_the_version_of_pushes_outlives_them(self):
+    def test_a_push_configuration_has_no_version_that_was_not_set(self):
         subscription = self.subscribe(push_config={"push_endpoint": "https://sluice-check.invalid/"})
+        self.assertEqual(dict(SUBSCRIBER.get_subscription(subscription=subscription).push_config.attributes), {})
         SUBSCRIBER.modify_push_config(subscription=subscription, push_config={})
         told = SUBSCRIBER.get_subscription(subscription=subscription).push_config
-        self.assertEqual((told.push_endpoint, dict(told.attributes)), ("", {"x-goog-version": "v1"}))
+        self.assertEqual((told.push_endpoint, dict(told.attributes)), ("", {}))
 
 
 def main():
