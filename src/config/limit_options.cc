@@ -75,6 +75,10 @@ void AddMessaging(std::vector<Option>* table) {
                    "Status of a failed acknowledgement under exactly-once delivery; the latter is "
                    "Google's.",
                    &O::pubsub, &P::is_ack_failure_invalid_argument));
+  add(SwitchOption("pubsub.accept_exports",
+                   "Store the settings of export and ingestion instead of refusing them; they stay "
+                   "inactive.",
+                   &O::pubsub, &P::accepts_exports));
   add(DurationOption(
       "pubsub.pull_wait", absl::ZeroDuration(), absl::Hours(1),
       "Maximum time that a pull waits for its first message; under virtual time it never "

@@ -20,6 +20,8 @@ struct PubsubOptions {
   bool is_ack_failure_invalid_argument = false;
   /// Whether ModifyAckDeadline rejects 1 to 9 seconds.
   bool is_modack_range_strict = false;
+  /// Whether the settings of export and ingestion are stored instead of refused. They are inactive.
+  bool accepts_exports = false;
   /// The longest time that a pull waits for its first message.
   Duration pull_wait = absl::Seconds(5);
   std::size_t publish_bytes_max = kPublishBytesDefault;

@@ -6,6 +6,8 @@
 
 #include "api/http_rules.h"
 #include "api/pubsub/fields.h"
+#include "api/pubsub/inactive_settings.h"
+#include "api/pubsub/strict_rules.h"
 #include "api/time_codec.h"
 #include "base/text.h"
 #include "core/messages/filter.h"
@@ -191,24 +193,6 @@ StatusOr<core::MessageRetryPolicy> DecodeRetry(const pubsub::RetryPolicy& in) {
   return retry;
 }
 
-Status CheckWhatIsNotBuilt(const pubsub::Subscription& in) {
-  const int targets = (in.push_config().push_endpoint().empty() ? 0 : 1) +
-                      (in.has_bigquery_config() ? 1 : 0) + (in.has_cloud_storage_config() ? 1 : 0) +
-                      (in.has_bigtable_config() ? 1 : 0);
-  if (targets > 1) {
-    return InvalidArgument(
-        "a subscription has at most one of push_config, bigquery_config, cloud_storage_config and "
-        "bigtable_config");
-  }
-  if (in.has_bigquery_config()) return NotSupported("bigquery_config", "export to BigQuery");
-  if (in.has_cloud_storage_config()) {
-    return NotSupported("cloud_storage_config", "export to Cloud Storage");
-  }
-  if (in.has_bigtable_config()) return NotSupported("bigtable_config", "export to Bigtable");
-  if (in.message_transforms_size() > 0) return NotSupported("message_transforms", "a transform");
-  return absl::OkStatus();
-}
-
 StatusOr<std::optional<Duration>> DecodeExpiration(const pubsub::Subscription& in) {
   if (!in.has_expiration_policy()) return std::optional(core::kExpirationDefault);
   if (!in.expiration_policy().has_ttl()) return std::optional<Duration>();
@@ -228,22 +212,13 @@ StatusOr<std::int32_t> DecodeAckDeadline(std::int32_t seconds) {
   return seconds;
 }
 
-}  // namespace
-
-void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out) {
-  EncodeSubscriptionConfig(subscription.config, out);
-  out->set_name(subscription.name.ToString());
-  out->set_topic(subscription.is_topic_deleted ? std::string(kDeletedTopic)
-                                               : subscription.topic.ToString());
-  out->set_detached(subscription.is_detached);
-  if (subscription.topic_retention) {
-    EncodeSpan(*subscription.topic_retention, out->mutable_topic_message_retention_duration());
-  }
-  out->set_state(pubsub::Subscription::ACTIVE);
-}
-
-StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& in) {
-  SLUICE_RETURN_IF_ERROR(CheckWhatIsNotBuilt(in));
+/// `present` is null for a new subscription.
+StatusOr<core::SubscriptionConfig> DecodeSubscriptionConfig(const pubsub::Subscription& in,
+                                                            const core::SubscriptionConfig* present,
+                                                            const PubsubOptions& options) {
+  pubsub::Subscription before;
+  if (present != nullptr) EncodeSubscriptionConfig(*present, &before);
+  SLUICE_ASSIGN_OR_RETURN(pubsub::Subscription shown, DecodeInactiveSettings(in, before, options));
   SLUICE_RETURN_IF_ERROR(CheckLabels(in.labels(), "labels"));
   core::SubscriptionConfig config;
   SLUICE_ASSIGN_OR_RETURN(config.ack_deadline_seconds,
@@ -273,25 +248,47 @@ StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription
                    InvalidArgument("enable_exactly_once_delivery cannot be combined with "
                                    "push_config.push_endpoint"));
   }
-  pubsub::Subscription shown;
+  SLUICE_RETURN_IF_ERROR(CheckSubscriptionRules(config, present, options.compatibility));
   *shown.mutable_labels() = in.labels();
   config.shown = shown.SerializeAsString();
   return config;
 }
 
-core::SubscriptionChange DecodeSubscriptionUpdate(
-    const pubsub::UpdateSubscriptionRequest& request) {
-  return [request](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
+}  // namespace
+
+void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out) {
+  EncodeSubscriptionConfig(subscription.config, out);
+  out->set_name(subscription.name.ToString());
+  out->set_topic(subscription.is_topic_deleted ? std::string(kDeletedTopic)
+                                               : subscription.topic.ToString());
+  out->set_detached(subscription.is_detached);
+  if (subscription.topic_retention) {
+    EncodeSpan(*subscription.topic_retention, out->mutable_topic_message_retention_duration());
+  }
+  SetStates(out);
+}
+
+StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription,
+                                                      const PubsubOptions& options) {
+  return DecodeSubscriptionConfig(subscription, nullptr, options);
+}
+
+core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request,
+                                                  const PubsubOptions& options) {
+  return [request,
+          options](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
     pubsub::Subscription merged;
     EncodeSubscriptionConfig(present, &merged);
     SLUICE_RETURN_IF_ERROR(MergeByMask(request.update_mask(), request.subscription(),
                                        kMutableSubscriptionFields, &merged));
-    return DecodeSubscription(merged);
+    return DecodeSubscriptionConfig(merged, &present, options);
   };
 }
 
-core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push) {
-  return [push](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
+core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push,
+                                                const PubsubOptions& options) {
+  return [push,
+          options](const core::SubscriptionConfig& present) -> StatusOr<core::SubscriptionConfig> {
     pubsub::Subscription changed;
     EncodeSubscriptionConfig(present, &changed);
     pubsub::PushConfig wanted = push;
@@ -300,7 +297,7 @@ core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push) 
       *wanted.mutable_attributes() = changed.push_config().attributes();
     }
     *changed.mutable_push_config() = std::move(wanted);
-    return DecodeSubscription(changed);
+    return DecodeSubscriptionConfig(changed, &present, options);
   };
 }
 

@@ -7,6 +7,7 @@
 
 #include <string>
 
+#include "api/pubsub/options.h"
 #include "core/messages/machine.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
@@ -16,11 +17,14 @@ namespace pubsub = google::pubsub::v1;
 
 void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out);
 /// Decodes everything except the names.
-StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription);
+StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription,
+                                                      const PubsubOptions& options = {});
 /// Returns a function that applies the update to the current configuration.
-core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request);
+core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request,
+                                                  const PubsubOptions& options = {});
 /// The same for a new push target. An empty one changes the subscription to pull.
-core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push);
+core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push,
+                                                const PubsubOptions& options = {});
 
 void EncodeSnapshot(const core::Snapshot& snapshot, pubsub::Snapshot* out);
 /// Encodes the labels of a snapshot, which the core stores without interpreting them.

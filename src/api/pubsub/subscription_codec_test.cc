@@ -219,7 +219,7 @@ TEST(SubscriptionCodec, RefusesUnsupportedFields) {
   EXPECT_EQ(CodeOf("bigquery_config {}"), kUnimplemented);
   EXPECT_EQ(CodeOf("cloud_storage_config {}"), kUnimplemented);
   EXPECT_EQ(CodeOf("bigtable_config {}"), kUnimplemented);
-  EXPECT_EQ(CodeOf("message_transforms { disabled: true }"), kUnimplemented);
+  EXPECT_EQ(CodeOf("message_transforms { javascript_udf {} }"), kUnimplemented);
   EXPECT_EQ(CodeOf("bigquery_config {} cloud_storage_config {}"), kInvalid);
   EXPECT_EQ(CodeOf("bigtable_config {} push_config { push_endpoint: 'http://h/' }"), kInvalid);
 }
@@ -304,9 +304,7 @@ TEST_F(SubscriptionUpdate, ValidatesTheResult) {
   EXPECT_EQ(Update("bigquery_config { table: 't' }", "paths: 'bigquery_config'").status().code(),
             kInvalid)
       << "it pushes";
-  EXPECT_EQ(Update("message_transforms { disabled: true }", "paths: 'message_transforms'")
-                .status()
-                .code(),
+  EXPECT_EQ(Update("message_transforms {}", "paths: 'message_transforms'").status().code(),
             kUnimplemented);
 }
 

@@ -2,6 +2,8 @@
 #include "api/pubsub/topic_codec.h"
 
 #include "api/pubsub/fields.h"
+#include "api/pubsub/inactive_settings.h"
+#include "api/pubsub/strict_rules.h"
 #include "api/time_codec.h"
 
 namespace sluice::api {
@@ -57,11 +59,12 @@ StatusOr<core::SchemaSettings> DecodeSettings(const pubsub::SchemaSettings& in,
   return settings;
 }
 
-StatusOr<core::TopicConfig> Decode(const pubsub::Topic& topic, const core::TopicConfig* present) {
-  if (topic.has_ingestion_data_source_settings()) {
-    return NotSupported("ingestion_data_source_settings", "ingestion");
-  }
-  if (topic.message_transforms_size() > 0) return NotSupported("message_transforms", "a transform");
+/// `present` is null for a new topic.
+StatusOr<core::TopicConfig> Decode(const pubsub::Topic& topic, const core::TopicConfig* present,
+                                   const PubsubOptions& options) {
+  pubsub::Topic before;
+  if (present != nullptr) EncodeTopicConfig(*present, &before);
+  SLUICE_ASSIGN_OR_RETURN(pubsub::Topic shown, DecodeInactiveSettings(topic, before, options));
   SLUICE_RETURN_IF_ERROR(CheckLabels(topic.labels(), "labels"));
   if (topic.has_message_storage_policy() &&
       topic.message_storage_policy().allowed_persistence_regions().empty()) {
@@ -77,7 +80,9 @@ StatusOr<core::TopicConfig> Decode(const pubsub::Topic& topic, const core::Topic
   if (topic.has_schema_settings()) {
     SLUICE_ASSIGN_OR_RETURN(config.schema, DecodeSettings(topic.schema_settings(), present));
   }
-  pubsub::Topic shown;
+  if (topic.kms_key_name() != before.kms_key_name()) {
+    SLUICE_RETURN_IF_ERROR(CheckKeyNameRule(topic.kms_key_name(), options.compatibility));
+  }
   *shown.mutable_labels() = topic.labels();
   if (topic.has_message_storage_policy()) {
     *shown.mutable_message_storage_policy() = topic.message_storage_policy();
@@ -92,20 +97,21 @@ StatusOr<core::TopicConfig> Decode(const pubsub::Topic& topic, const core::Topic
 void EncodeTopic(const core::Topic& topic, pubsub::Topic* out) {
   EncodeTopicConfig(topic.config, out);
   out->set_name(topic.name.ToString());
-  out->set_state(pubsub::Topic::ACTIVE);
+  SetStates(out);
 }
 
-StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic) {
-  return Decode(topic, nullptr);
+StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic, const PubsubOptions& options) {
+  return Decode(topic, nullptr, options);
 }
 
-core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request) {
-  return [request](const core::TopicConfig& present) -> StatusOr<core::TopicConfig> {
+core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request,
+                                    const PubsubOptions& options) {
+  return [request, options](const core::TopicConfig& present) -> StatusOr<core::TopicConfig> {
     pubsub::Topic topic;
     EncodeTopicConfig(present, &topic);
     SLUICE_RETURN_IF_ERROR(
         MergeByMask(request.update_mask(), request.topic(), kMutableTopicFields, &topic));
-    return Decode(topic, &present);
+    return Decode(topic, &present, options);
   };
 }
 

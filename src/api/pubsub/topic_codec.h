@@ -5,6 +5,7 @@
 //
 // Threading: thread-safe. Failure: INVALID_ARGUMENT or UNIMPLEMENTED naming the field.
 
+#include "api/pubsub/options.h"
 #include "core/messages/machine.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
@@ -17,8 +18,10 @@ inline constexpr std::string_view kDeletedSchema = "_deleted-schema_";
 
 void EncodeTopic(const core::Topic& topic, pubsub::Topic* out);
 /// Decodes everything except the name.
-StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic);
+StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic,
+                                        const PubsubOptions& options = {});
 /// Returns a function that applies the update to the current configuration.
-core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request);
+core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request,
+                                    const PubsubOptions& options = {});
 
 }  // namespace sluice::api

@@ -117,7 +117,7 @@ TEST(TopicCodec, RequiresTheEncodingAndTheNameOfASchema) {
 TEST(TopicCodec, RefusesUnsupportedFields) {
   EXPECT_EQ(CodeOf("ingestion_data_source_settings {}"), kUnimplemented);
   EXPECT_EQ(CodeOf("message_transforms { javascript_udf { code: 'x' } }"), kUnimplemented);
-  EXPECT_EQ(CodeOf("message_transforms { disabled: true }"), kUnimplemented);
+  EXPECT_EQ(CodeOf("message_transforms { disabled: true } message_transforms {}"), kUnimplemented);
 }
 
 // --- Updates ---
@@ -187,9 +187,7 @@ TEST_F(TopicUpdate, ValidatesTheResult) {
           .status()
           .code(),
       kInvalid);
-  EXPECT_EQ(Update("message_transforms { disabled: true }", "paths: 'message_transforms'")
-                .status()
-                .code(),
+  EXPECT_EQ(Update("message_transforms {}", "paths: 'message_transforms'").status().code(),
             kUnimplemented);
   EXPECT_EQ(Update("ingestion_data_source_settings {}", "paths: 'ingestion_data_source_settings'")
                 .status()

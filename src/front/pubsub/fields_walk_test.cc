@@ -14,12 +14,12 @@ namespace {
 
 const FieldWalk::NonDefaultValues kNonDefaultValues = {
     {"Topic.ingestion_data_source_settings", "ingestion_data_source_settings {}"},
-    {"Topic.message_transforms", "message_transforms { disabled: true }"},
+    {"Topic.message_transforms", "message_transforms {}"},
     {"Topic.message_retention_duration", "message_retention_duration { seconds: 700 }"},
     {"SchemaSettings.schema", "schema: 'projects/p/schemas/aaa'"},
     {"SchemaSettings.encoding", "encoding: BINARY"},
     {"Subscription.topic", "topic: 'projects/p/topics/dead'"},
-    {"Subscription.message_transforms", "message_transforms { disabled: true }"},
+    {"Subscription.message_transforms", "message_transforms {}"},
     {"Subscription.bigquery_config", "bigquery_config {}"},
     {"Subscription.cloud_storage_config", "cloud_storage_config {}"},
     {"Subscription.bigtable_config", "bigtable_config {}"},

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/pubsub/message_codec.h"
+#include "api/pubsub/strict_rules.h"
 #include "api/pubsub/topic_codec.h"
 #include "front/pubsub/methods.h"
 
@@ -21,9 +22,9 @@ auto EncodeTopicTo(pubsub::Topic& response) {
 }  // namespace
 
 void PublisherService::CreateTopic(pubsub::Topic& request, pubsub::Topic& response, Call& call) {
-  const auto decode = [&request]() -> StatusOr<engine::CreateTopic> {
+  const auto decode = [this, &request]() -> StatusOr<engine::CreateTopic> {
     SLUICE_ASSIGN_OR_RETURN(TopicName name, api::ReadName<TopicName>(request.name(), "name"));
-    SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, api::DecodeTopic(request));
+    SLUICE_ASSIGN_OR_RETURN(core::TopicConfig config, api::DecodeTopic(request, parts_.options));
     return engine::CreateTopic{std::move(name), std::move(config)};
   };
   Serve<core::Topic>(method::kCreateTopic, {api::kTopicType, request.name()}, call, decode,
@@ -32,10 +33,10 @@ void PublisherService::CreateTopic(pubsub::Topic& request, pubsub::Topic& respon
 
 void PublisherService::UpdateTopic(pubsub::UpdateTopicRequest& request, pubsub::Topic& response,
                                    Call& call) {
-  const auto decode = [&request]() -> StatusOr<engine::UpdateTopic> {
+  const auto decode = [this, &request]() -> StatusOr<engine::UpdateTopic> {
     SLUICE_ASSIGN_OR_RETURN(TopicName name,
                             api::ReadName<TopicName>(request.topic().name(), "topic.name"));
-    return engine::UpdateTopic{std::move(name), api::DecodeTopicUpdate(request)};
+    return engine::UpdateTopic{std::move(name), api::DecodeTopicUpdate(request, parts_.options)};
   };
   Serve<core::Topic>(method::kUpdateTopic, {api::kTopicType, request.topic().name()}, call, decode,
                      EncodeTopicTo(response));
@@ -98,6 +99,8 @@ void PublisherService::Publish(pubsub::PublishRequest& request, pubsub::PublishR
     SLUICE_ASSIGN_OR_RETURN(TopicName topic, api::ReadName<TopicName>(request.topic(), "topic"));
     SLUICE_RETURN_IF_ERROR(UnlessMissing(
         topic, api::CheckMessages(request.messages(), parts_.options.publish_bytes_max)));
+    SLUICE_RETURN_IF_ERROR(
+        UnlessMissing(topic, api::CheckPublishRules(request.messages(), parts_.options)));
     return topic;
   };
   Begin(method::kPublish, request.topic(), call, decode,

@@ -105,7 +105,7 @@ void SubscriberService::CreateSubscription(pubsub::Subscription& request,
         SubscriptionName name,
         ReadNewName<SubscriptionName>(request.name(), topic.project, "subscription"));
     SLUICE_ASSIGN_OR_RETURN(core::SubscriptionConfig config,
-                            UnlessMissing(topic, api::DecodeSubscription(request)));
+                            UnlessMissing(topic, api::DecodeSubscription(request, parts_.options)));
     SLUICE_RETURN_IF_ERROR(accounts_.Check({&call, &method::kCreateSubscription, {}}, config.push));
     return engine::CreateSubscription{std::move(name), std::move(topic), std::move(config)};
   };
@@ -129,9 +129,9 @@ void SubscriberService::UpdateSubscription(pubsub::UpdateSubscriptionRequest& re
   const auto decode = [this, &name, &request, &call]() -> StatusOr<engine::UpdateSubscription> {
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName sub,
                             api::ReadName<SubscriptionName>(name, "subscription.name"));
-    return engine::UpdateSubscription{std::move(sub),
-                                      WithAccountCheck({&call, &method::kUpdateSubscription, {}},
-                                                       api::DecodeSubscriptionUpdate(request))};
+    return engine::UpdateSubscription{
+        std::move(sub), WithAccountCheck({&call, &method::kUpdateSubscription, {}},
+                                         api::DecodeSubscriptionUpdate(request, parts_.options))};
   };
   Serve<core::Subscription>(method::kUpdateSubscription, {api::kSubscriptionType, name}, call,
                             decode, EncodeTo(response));
@@ -160,8 +160,9 @@ void SubscriberService::ModifyPushConfig(pubsub::ModifyPushConfigRequest& reques
   const auto decode = [this, &request, &call]() -> StatusOr<engine::UpdateSubscription> {
     SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ReadSubscription(request));
     return engine::UpdateSubscription{
-        std::move(name), WithAccountCheck({&call, &method::kModifyPushConfig, {}},
-                                          api::DecodePushConfigUpdate(request.push_config()))};
+        std::move(name),
+        WithAccountCheck({&call, &method::kModifyPushConfig, {}},
+                         api::DecodePushConfigUpdate(request.push_config(), parts_.options))};
   };
   Serve<core::Subscription>(method::kModifyPushConfig,
                             {api::kSubscriptionType, request.subscription()}, call, decode,

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of undocumented behaviour of Pub/Sub, to be run against Google's service: the order of errors, and the limit on
-the size of acknowledgement requests.
+"""Tests of undocumented behaviour of Pub/Sub, to be run against Google's service: the order of errors, the limit on
+the size of acknowledgement requests, and rules of strict mode.
 
     google_pubsub_test.py                     uses your project; exits with 77 (skipped) without one
     google_pubsub_test.py --server BINARY     uses Sluice, where all tests must pass
@@ -27,6 +27,7 @@ SKIPPED = 77
 PROJECT = None
 PUBLISHER = None
 SUBSCRIBER = None
+IS_PERMISSIVE = False  # Sluice without strict mode
 LIMIT = 524_288
 
 
@@ -94,15 +95,31 @@ class Google(unittest.TestCase):
         told = SUBSCRIBER.get_subscription(subscription=subscription).push_config
         self.assertEqual((told.push_endpoint, dict(told.attributes)), ("", {}))
 
+    def assert_refused_by_google(self, error, call):
+        if IS_PERMISSIVE:
+            call()
+        else:
+            self.assertRaises(error, call)
+
+    def test_the_default_retention_is_above_a_short_expiration(self):
+        self.assert_refused_by_google(
+            exceptions.InvalidArgument, lambda: self.subscribe(expiration_policy={"ttl": {"seconds": 86400}}))
+
+    def test_a_publish_has_one_ordering_key(self):
+        messages = [{"data": b"1", "ordering_key": "k"}, {"data": b"2"}]
+        self.assert_refused_by_google(
+            exceptions.FailedPrecondition, lambda: PUBLISHER.publish(topic=self.topic, messages=messages))
+
 
 def main():
-    global PROJECT, PUBLISHER, SUBSCRIBER
+    global PROJECT, PUBLISHER, SUBSCRIBER, IS_PERMISSIVE
     parser = argparse.ArgumentParser()
     parser.add_argument("--server")
     known, rest = parser.parse_known_args()
     arguments = [sys.argv[0], *rest]
     if known.server:
         PROJECT = "projects/p"
+        IS_PERMISSIVE = os.environ.get("SLUICE_STRICT") != "true"
         with scratch() as data:
             server = Server(known.server, data, "--pubsub-ack-failure-status", "INVALID_ARGUMENT").start()
             clients = Clients(server.address)

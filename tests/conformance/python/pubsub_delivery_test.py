@@ -5,6 +5,7 @@ generated Python client and virtual time.
 Run: pubsub_delivery_test.py --server BINARY
 """
 
+import os
 import pathlib
 import sys
 
@@ -16,6 +17,9 @@ from pubsub import PubsubTest, failed_ids, google_info, ids, main, texts  # noqa
 
 PERMANENT = "PERMANENT_FAILURE_INVALID_ACK_ID"
 UNORDERED = "TRANSIENT_FAILURE_UNORDERED_ACK_ID"
+STRICT = os.environ.get("SLUICE_STRICT") == "true"
+ACK_FAILURE = exceptions.InvalidArgument if STRICT else exceptions.FailedPrecondition
+REASONS = ["EXACTLY_ONCE_ACKID_FAILURE", PERMANENT] if STRICT else [PERMANENT, "EXACTLY_ONCE_ACKID_FAILURE"]
 
 
 def duration(seconds):
@@ -69,11 +73,13 @@ class Leases(VirtualTime):
         self.new_pair()
         self.publish("m")
         got = self.pull_one("m")
-        for bad in (-1, 601):
+        for bad in (-1, 1, 9, 601) if STRICT else (-1, 601):
             with self.refused(exceptions.InvalidArgument):
                 self.modack([got], bad)
-        self.modack([got], 5)
-        self.advance(4.9)
+        self.advance(1)  # so that the new deadline differs from the first
+        shortest = 10 if STRICT else 5
+        self.modack([got], shortest)
+        self.advance(shortest - 0.1)
         self.assert_away()
         self.advance(0.35)
         self.modack([self.pull_one("m")], 600)
@@ -120,10 +126,10 @@ class Leases(VirtualTime):
 
 class ExactlyOnce(VirtualTime):
     def assert_stale(self, call, stale):
-        with self.assertRaises((exceptions.FailedPrecondition, exceptions.InvalidArgument)) as raised:
+        with self.assertRaises(ACK_FAILURE) as raised:
             call()
         info = google_info(raised.exception)
-        self.assertEqual(info.reason, PERMANENT)
+        self.assertEqual(info.reason, REASONS[0])
         self.assertEqual(info.domain, "pubsub.googleapis.com")
         self.assertEqual(failed_ids(raised.exception), {each: PERMANENT for each in ids(stale)})
         return raised.exception
@@ -180,7 +186,7 @@ class ExactlyOnce(VirtualTime):
         self.new_pair(enable_exactly_once_delivery=True, enable_message_ordering=True)
         self.publish("1", "2", ordering_key="k")
         first, second = self.pull_until(2)
-        with self.assertRaises((exceptions.FailedPrecondition, exceptions.InvalidArgument)) as raised:
+        with self.assertRaises(ACK_FAILURE) as raised:
             self.ack([second])
         self.assertEqual(failed_ids(raised.exception), {second.ack_id: UNORDERED})
         self.ack([first])
@@ -188,14 +194,13 @@ class ExactlyOnce(VirtualTime):
         self.advance(700)
         self.assert_away()
 
-    def test_the_status_of_the_seeds_with_googles_details(self):
+    def test_the_order_of_the_reasons_follows_the_status(self):
         self.new_pair(enable_exactly_once_delivery=True)
         self.publish("m")
         stale = self.pull_one("m")
         self.nack([stale])
         error = self.assert_stale(lambda: self.ack([stale]), [stale])
-        self.assertIsInstance(error, exceptions.FailedPrecondition)
-        self.assertEqual([each.reason for each in error.details], [PERMANENT, "EXACTLY_ONCE_ACKID_FAILURE"])
+        self.assertEqual([each.reason for each in error.details], REASONS)
 
 
 class Order(VirtualTime):

@@ -3,6 +3,7 @@
 Run: pubsub_resources_test.py --server BINARY
 """
 
+import os
 import pathlib
 import sys
 
@@ -12,9 +13,10 @@ from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PushConfig
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PROJECT, PubsubTest, main, texts  # noqa: E402
+from pubsub import PROJECT, PubsubTest, http_call, main, texts  # noqa: E402
 
 DAY = 86400
+STRICT = os.environ.get("SLUICE_STRICT") == "true"
 
 
 def seconds(count):
@@ -177,6 +179,16 @@ class Subscriptions(PubsubTest):
         self.assertEqual(shortest.expiration_policy.ttl.total_seconds(), DAY)
         self.assertEqual(self.make().expiration_policy.ttl.total_seconds(), 2678400)
 
+    def test_a_retention_above_the_expiration(self):
+        self.new_pair(expiration_policy={"ttl": seconds(7 * DAY)})
+        request = {"subscription": {"name": self.subscription, "message_retention_duration": seconds(8 * DAY)},
+                   "update_mask": {"paths": ["message_retention_duration"]}}
+        if STRICT:
+            with self.assertRaisesRegex(exceptions.InvalidArgument, "is above expiration_policy.ttl"):
+                self.subscriber.update_subscription(request=request)
+        else:
+            self.assertEqual(self.subscriber.update_subscription(request=request).message_retention_duration.days, 8)
+
     def test_a_subscription_of_another_project(self):
         self.new_topic()
         other = self.subscription.replace(PROJECT, "projects/q")
@@ -326,6 +338,42 @@ class Subscriptions(PubsubTest):
             self.new_subscription(message_transforms=script)
         with self.refused(exceptions.NotFound):
             self.subscriber.get_subscription(subscription=self.subscription)
+
+
+class InactiveSettings(PubsubTest):
+    ARGUMENTS = ("--pubsub-accept-exports",)
+
+    def ok(self, method, path, body=None):
+        status, response = http_call(self.server, method, path, body)
+        self.assertEqual(status, 200, response)
+        return response
+
+    def warnings(self, name):
+        return [each["reason"] for each in self.ok("GET", f"/admin/v1/explain/{name}")["warnings"]]
+
+    def test_they_outlive_a_restart_and_the_subscription_can_be_pulled(self):
+        source = {"bucket": "in", "textFormat": {"delimiter": ""}, "minimumObjectCreateTime": "2030-01-01T00:00:00Z"}
+        export = {"bucket": "out", "maxDuration": "300s", "maxBytes": "1000", "avroConfig": {}}
+        transforms = [{"javascriptUdf": {"functionName": "f", "code": "function f(m) {}"}, "disabled": True},
+                      {"aiInference": {"endpoint": "e", "unstructuredInference": {"parameters": {"a": [1, None]}}},
+                       "disabled": True}]
+        self.ok("PUT", f"/v1/{self.topic}",
+                {"ingestionDataSourceSettings": {"cloudStorage": source}, "messageTransforms": transforms})
+        self.ok("PUT", f"/v1/{self.subscription}", {"topic": self.topic, "cloudStorageConfig": export})
+        self.publish("m")
+        self.kill_and_start()
+
+        topic, subscription = self.ok("GET", f"/v1/{self.topic}"), self.ok("GET", f"/v1/{self.subscription}")
+        self.assertEqual(topic["ingestionDataSourceSettings"], {"cloudStorage": {**source, "state": "BUCKET_NOT_FOUND"}})
+        self.assertEqual(topic["messageTransforms"], transforms)
+        self.assertEqual(subscription["cloudStorageConfig"], {**export, "state": "NOT_FOUND"})
+        self.assertEqual(self.warnings(self.topic), ["INGESTION_INACTIVE"])
+        self.assertEqual(self.warnings(self.subscription), ["EXPORT_INACTIVE"])
+        self.assertEqual(texts(self.pull_until(1)), ["m"])
+
+        self.ok("PATCH", f"/v1/{self.topic}?updateMask=ingestionDataSourceSettings", {"topic": {}})
+        self.ok("PATCH", f"/v1/{self.subscription}?updateMask=cloudStorageConfig", {"subscription": {}})
+        self.assertEqual(self.warnings(self.topic) + self.warnings(self.subscription), [])
 
 
 if __name__ == "__main__":
