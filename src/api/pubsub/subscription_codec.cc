@@ -10,6 +10,7 @@
 #include "api/pubsub/strict_rules.h"
 #include "api/time_codec.h"
 #include "base/text.h"
+#include "base/url.h"
 #include "core/messages/filter.h"
 
 namespace sluice::api {
@@ -90,8 +91,7 @@ void EncodeSubscriptionConfig(const core::SubscriptionConfig& config, pubsub::Su
 bool IsCallable(std::string_view url) {
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f; };
   if (!std::all_of(url.begin(), url.end(), is_plain)) return false;
-  url.remove_prefix(url.find("://") + 3);
-  const std::string_view authority = url.substr(0, url.find_first_of("/?#"));
+  const std::string_view authority = SplitUrl(url).HostAndPort();
   const std::size_t colon = authority.rfind(':');
   if (colon == std::string_view::npos || colon < authority.rfind(']') + 1) return true;
   const std::string_view port = authority.substr(colon + 1);
