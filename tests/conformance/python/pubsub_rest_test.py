@@ -3,11 +3,14 @@
 Run: pubsub_rest_test.py --server BINARY
 """
 
+import os
 import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from pubsub import PROJECT, PubsubTest, http_call, main  # noqa: E402
+
+STRICT = os.environ.get("SLUICE_STRICT") == "true"
 
 
 class Rest(PubsubTest):
@@ -115,11 +118,11 @@ class Rest(PubsubTest):
         [got] = self.rest_pull()
         self.ok("POST", f"/v1/{self.subscription}:modifyAckDeadline",
                 {"ackIds": [got["ackId"]], "ackDeadlineSeconds": 0})
-        error = self.assert_error(400, "FAILED_PRECONDITION", "POST",
+        error = self.assert_error(400, "INVALID_ARGUMENT" if STRICT else "FAILED_PRECONDITION", "POST",
                                   f"/v1/{self.subscription}:acknowledge", {"ackIds": [got["ackId"]]})
         first = error["details"][0]
         self.assertEqual(first["@type"], "type.googleapis.com/google.rpc.ErrorInfo")
-        self.assertEqual(first["reason"], "PERMANENT_FAILURE_INVALID_ACK_ID")
+        self.assertEqual(first["reason"], "EXACTLY_ONCE_ACKID_FAILURE" if STRICT else "PERMANENT_FAILURE_INVALID_ACK_ID")
         self.assertEqual(first["metadata"], {got["ackId"]: "PERMANENT_FAILURE_INVALID_ACK_ID"})
 
     def test_every_route_of_topics_and_subscriptions(self):
