@@ -14,11 +14,13 @@ sluice_library(sluice_api_pubsub
   SOURCES
     pubsub/ack_id_sealer.cc pubsub/fields.cc pubsub/message_codec.cc pubsub/schema_cache.cc
     pubsub/schema_codec.cc pubsub/subscription_codec.cc pubsub/topic_codec.cc
+    pubsub/inactive_settings.cc pubsub/strict_rules.cc
   DEPS sluice_api sluice_schemas sluice_core sluice_env sluice_proto_pubsub_messages OpenSSL::Crypto)
 
 sluice_test(api_test
   SOURCES
     field_mask_test.cc http_rules_test.cc pubsub/ack_id_sealer_test.cc pubsub/message_codec_test.cc
-    pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc schemas/avro_binary_test.cc
+    pubsub/subscription_codec_test.cc pubsub/topic_codec_test.cc
+    pubsub/inactive_settings_test.cc pubsub/strict_rules_test.cc schemas/avro_binary_test.cc
     schemas/avro_schema_test.cc schemas/protobuf_schema_test.cc
   DEPS sluice_api_pubsub)

@@ -98,6 +98,7 @@ void PrintQueue(const Json& response) {
 void PrintTopic(const Json& response) {
   PrintLine("{}", response.value("name", ""));
   PrintLine("  {}", response.value("summary", ""));
+  PrintReasons(response, "warnings");
   PrintLine("  {} messages published; retention {}", response.value("messages_published", 0),
             Retention(response));
 }

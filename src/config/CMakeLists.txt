@@ -9,7 +9,8 @@ find_package(yaml-cpp REQUIRED)
 sluice_library(sluice_config
   SOURCES
     access_bindings.cc access_option_table.cc access_options.cc cluster_option_table.cc config.cc
-    dispatch_option_table.cc engine_call.cc key_text.cc limit_options.cc messaging_declarations.cc option_table.cc
+    dispatch_option_table.cc engine_call.cc key_text.cc limit_options.cc messaging_declarations.cc
+    messaging_rules.cc option_table.cc
     queue_apply.cc queue_list.cc queue_settings.cc resource_yaml.cc server_options.cc short_declarations.cc
     yaml_reader.cc
   DEPS

@@ -37,6 +37,13 @@ StatusOr<T> AskEngine(engine::Engine& engine, engine::MessageCommand command) {
   return std::get<T>(std::get<engine::MessageResult>(*std::move(reply)));
 }
 
+/// The real options are not known yet; CheckMessaging applies them.
+api::PubsubOptions OptionsWhileParsing() {
+  api::PubsubOptions options;
+  options.accepts_exports = true;
+  return options;
+}
+
 class MessagingApplier {
  public:
   explicit MessagingApplier(engine::Engine& engine) : engine_(engine) {}
@@ -146,7 +153,7 @@ StatusOr<TopicDeclaration> ReadTopic(std::string_view json) {
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &topic));
   TopicDeclaration declared;
   SLUICE_ASSIGN_OR_RETURN(declared.name, api::ReadName<TopicName>(topic.name(), "name"));
-  SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeTopic(topic));
+  SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeTopic(topic, OptionsWhileParsing()));
   return declared;
 }
 
@@ -157,7 +164,8 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json) {
   SLUICE_ASSIGN_OR_RETURN(declared.name,
                           api::ReadName<SubscriptionName>(subscription.name(), "name"));
   SLUICE_ASSIGN_OR_RETURN(declared.topic, api::ReadName<TopicName>(subscription.topic(), "topic"));
-  SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeSubscription(subscription));
+  SLUICE_ASSIGN_OR_RETURN(declared.config,
+                          api::DecodeSubscription(subscription, OptionsWhileParsing()));
   return declared;
 }
 

@@ -6,6 +6,7 @@
 #include <future>
 #include <utility>
 
+#include "config/messaging_rules.h"
 #include "server/declarations.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
@@ -18,6 +19,13 @@ constexpr Duration kLastAttemptsGrace = absl::Seconds(1);
 /// For the calls that are about to reach the engine of an owner that hands over.
 constexpr auto kHandOverDrain = std::chrono::milliseconds(50);
 
+/// Logs what Google would refuse in the declared topics and subscriptions.
+void ReportDeclaredMessaging(const config::Config& config, const Context& context) {
+  IgnoreError(
+      config::CheckMessaging(config.messaging, context.options.pubsub, context.compatibility),
+      "LoadSettings has refused what is an error");
+}
+
 std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /*objects*/) {
   const config::Config& config = context.settings.config;
   if (!context.is_standby) {
@@ -29,6 +37,7 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
     // declaration no longer fits, and only a running server can be repaired.
     ApplyDeclaredMessaging(config, *context.engine, *context.host.log);
   }
+  ReportDeclaredMessaging(config, context);
   WarnOfUnlistedAccounts(config, context.options, *context.host.log);
   return std::nullopt;
 }
@@ -173,6 +182,7 @@ void Server::Reload(const Settings& settings) {
   for (const std::string& key : Differences(context_.options, settings.options)) {
     log.Warn("option_needs_restart", {{"key", key}});
   }
+  ReportDeclaredMessaging(settings.config, context_);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
   if (context_.is_standby) {
     context_.settings.config = settings.config;

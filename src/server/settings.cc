@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/settings.h"
 
+#include "config/messaging_rules.h"
 #include "config/option_table.h"
 #include "config/short_declarations.h"
 #include "env/file_system.h"
@@ -60,6 +61,8 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
   SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
   SLUICE_RETURN_IF_ERROR(config::CheckQueues(settings.config, settings.options.limits));
+  SLUICE_RETURN_IF_ERROR(config::CheckMessaging(settings.config.messaging, settings.options.pubsub,
+                                                Compatibility(settings.options.strict)));
   if (settings.is_access_controlled() && config.bindings.empty()) {
     return InvalidArgument(
         "access.bindings: the configuration file has none, so every request would be denied; "

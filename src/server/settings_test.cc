@@ -62,6 +62,28 @@ TEST_F(SettingsTest, StrictModeChangesOnlyTheDefaultsThatAreNotSet) {
               ElementsAre("config", "strict", "dispatch.follow_redirects"));
 }
 
+TEST_F(SettingsTest, DeclaredMessagingFollowsTheOptionsOfFlags) {
+  WriteConfig(R"(
+topics:
+  - name: projects/p/topics/top
+    ingestionDataSourceSettings: {cloudStorage: {bucket: imports}}
+subscriptions:
+  - name: projects/p/subscriptions/sub
+    topic: projects/p/topics/top
+    expirationPolicy: {ttl: 1d}
+    bigqueryConfig: {table: p.d.t}
+)");
+  flags_ = {{"config", "c.yaml"}};
+  const std::string refusal(Message(Load().status()));
+  EXPECT_THAT(refusal, HasSubstr("projects/p/topics/top: ingestion_data_source_settings"));
+  EXPECT_THAT(refusal, HasSubstr("projects/p/subscriptions/sub: bigquery_config"));
+  flags_["pubsub.accept_exports"] = "true";
+  EXPECT_TRUE(Load().ok());
+  flags_["strict"] = "true";
+  EXPECT_THAT(std::string(Message(Load().status())),
+              HasSubstr("projects/p/subscriptions/sub: message_retention_duration (7d) is above"));
+}
+
 TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
   variables_ = {{"HTTPS_PROXY", "proxy.example:3128"}, {"no_proxy", "10.*"}};
   EXPECT_FALSE(Load()->delivery.proxies.for_https.has_value());

@@ -12,6 +12,7 @@
 #include "admin/explain/message_waits.h"
 #include "admin/explain/task.h"
 #include "admin/submit_all.h"
+#include "api/pubsub/inactive_settings.h"
 #include "base/text.h"
 #include "base/value_text.h"
 
@@ -109,6 +110,11 @@ Json WarningsOf(const core::SubscriptionExplanation& e) {
                       topic));
     }
   }
+  if (const std::string_view field = api::ExportField(e.resource.config); !field.empty()) {
+    warn("EXPORT_INACTIVE",
+         fmt::format("its {} is inactive: messages stay in the backlog until they are pulled",
+                     field));
+  }
   if (e.retention < e.resource.config.retention) {
     warn("RETENTION_CUT",
          fmt::format("messages are kept for {}, not {}: pubsub.retention_max",
@@ -138,6 +144,12 @@ Json TopicToJson(const core::TopicExplanation& e, Time now) {
                {"subscriptions", e.subscriptions},
                {"snapshots", e.snapshots},
                {"messages_published", e.end}};
+  json["warnings"] = Json::array();
+  if (api::HasIngestion(e.resource.config)) {
+    json["warnings"].push_back(
+        {{"reason", "INGESTION_INACTIVE"},
+         {"text", "its ingestion is inactive: it receives only published messages"}});
+  }
   if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
   if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept);
   if (e.subscriptions > 0) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/pubsub/strict_rules.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -16,6 +15,7 @@
 #include "api/errors.h"
 #include "api/pubsub/fields.h"
 #include "base/server_address.h"
+#include "base/text.h"
 #include "base/url.h"
 #include "base/value_text.h"
 
@@ -71,23 +71,14 @@ Status CheckRetentionWithinExpiration(const core::SubscriptionConfig& config) {
 }
 
 Status CheckEmailField(std::string_view account, std::string_view field) {
-  const std::vector<std::string> parts = PartsOf(account, '@');
-  const bool is_plain =
-      std::all_of(account.begin(), account.end(), [](char c) { return c > ' ' && c < 0x7f; });
-  if (is_plain && parts.size() == 2 && !parts[0].empty() && !parts[1].starts_with('.') &&
-      !parts[1].ends_with('.') && parts[1].find('.') != std::string::npos) {
-    return absl::OkStatus();
-  }
+  if (IsEmailAddress(account)) return absl::OkStatus();
   return FieldMust(field, "be an email address");
 }
 
 bool PushesToThisMachine(std::string_view endpoint) {
   const std::string_view address = SplitUrl(endpoint).HostAndPort();
-  if (address.starts_with("[::1]")) return true;
-  std::string host(address.substr(0, address.find(':')));
-  absl::AsciiStrToLower(&host);
-  return host == "localhost" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+  const std::size_t host_end = address.starts_with('[') ? address.find(']') + 1 : address.find(':');
+  return IsLoopbackHost(address.substr(0, host_end));
 }
 
 Status CheckPushTokenUrl(std::string_view endpoint) {

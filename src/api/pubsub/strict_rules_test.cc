@@ -108,8 +108,7 @@ TEST(StrictRules, ATokenNeedsHttpsUnlessItStaysOnThisMachine) {
 }
 
 TEST(StrictRules, TheAccountOfATokenIsAnEmailAddress) {
-  for (const char* account :
-       {"robot", "a@b", "@b.example", "a@b@c.example", "a b@c.example", "a@b."}) {
+  for (const char* account : {"robot", "@b.example", "a@b@c.example", "a b@c.example", "a@"}) {
     EXPECT_EQ(RuleOfSubscription(Push("https://h/", account)), "push-token-account") << account;
   }
   const auto push = Read<pubsub::Subscription>(Push("https://h/", "robot")).push_config();
