@@ -78,6 +78,12 @@ sluice_binary_test(conformance_go BOTH_MODES
 sluice_binary_test(pubsub_rust BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/rust/run" "${SLUICE_DEPS_DIR}/rust" "$<TARGET_FILE:sluice>"
   LABELS soak-only TIMEOUT 300 SKIP 77)
+foreach(mode default strict)
+  sluice_binary_test(terraform_${mode}
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/terraform/terraform_test.py"
+      --server "$<TARGET_FILE:sluice>" --tofu "${SLUICE_DEPS_DIR}/tofu" --mode ${mode}
+    LABELS soak-only TIMEOUT 900 SKIP 77)
+endforeach()
 sluice_binary_test(conformance_java BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/java/run" "${SLUICE_DEPS_DIR}/java/lib"
     "$<TARGET_FILE:sluice>" ConformanceTest PubsubTest

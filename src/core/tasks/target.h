@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -36,10 +37,12 @@ struct Header {
   friend bool operator==(const Header&, const Header&) = default;
 };
 
+inline constexpr std::string_view kDefaultScope = "https://www.googleapis.com/auth/cloud-platform";
+
 /// An access token of an account.
 struct OAuthToken {
   std::string service_account_email;
-  std::string scope;  // empty: the default scope
+  std::string scope;  // empty: kDefaultScope
   friend bool operator==(const OAuthToken&, const OAuthToken&) = default;
 };
 

@@ -52,7 +52,7 @@ StatusOr<std::string> TokenIssuer::Bearer(const core::Token& token, std::string_
   CacheKey key;
   if (const auto* oauth = std::get_if<core::OAuthToken>(&token)) {
     key = {token.index(), oauth->service_account_email,
-           oauth->scope.empty() ? std::string(kDefaultScope) : oauth->scope};
+           oauth->scope.empty() ? std::string(core::kDefaultScope) : oauth->scope};
   } else {
     const auto& oidc = std::get<core::OidcToken>(token);
     key = {token.index(), oidc.service_account_email,

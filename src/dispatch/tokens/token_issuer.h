@@ -26,7 +26,6 @@ namespace sluice::dispatch {
 inline constexpr Duration kTokenLifetime = absl::Hours(1);
 /// A cached token that expires sooner than this is not used.
 inline constexpr Duration kTokenReserve = absl::Minutes(15);
-inline constexpr std::string_view kDefaultScope = "https://www.googleapis.com/auth/cloud-platform";
 
 inline constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
 inline constexpr std::string_view kKeysPath = "/jwks";

@@ -12,8 +12,6 @@
 namespace sluice::front {
 namespace {
 
-constexpr std::string_view kDefaultScope = "https://www.googleapis.com/auth/cloud-platform";
-
 // The core and both API versions use the same numbers.
 std::optional<core::HttpMethod> ReadMethod(int method) {
   if (method == tasks_v2::HTTP_METHOD_UNSPECIFIED || !tasks_v2::HttpMethod_IsValid(method)) {
@@ -313,7 +311,7 @@ void EncodeEffectiveToken(const core::Task& task, Task* out) {
   if (shown->has_oidc_token() && shown->oidc_token().audience().empty()) {
     shown->mutable_oidc_token()->set_audience(request.url);
   } else if (shown->has_oauth_token() && shown->oauth_token().scope().empty()) {
-    shown->mutable_oauth_token()->set_scope(std::string(kDefaultScope));
+    shown->mutable_oauth_token()->set_scope(std::string(core::kDefaultScope));
   }
 }
 

@@ -299,6 +299,18 @@ class Sending(Difference):
             client.create_task(parent=self.queue, task=request)
             self.assertEqual(self.wait_for(1)[0].path, "/work")
 
+    def test_long_chain_of_redirects(self):
+        """Redirects that are followed
+        Google: have no documented limit.
+        Sluice: are limited to three per attempt.
+        """
+        self.target.answer = lambda request: (307, {"Location": request.path + "x"})
+        with other_server("--strict") as (_, client):
+            self.create_queue(client, retry_config={"max_attempts": 1})
+            self.create(client)
+            wait_until(lambda: not list(client.list_tasks(parent=self.queue)), SOON, lambda: "the task remains")
+        self.assertEqual([request.path for request in self.target.requests], ["/", "/x", "/xx", "/xxx"])
+
     def test_issuer_of_tokens(self):
         """Identity tokens
         Google: are issued by `https://accounts.google.com`.

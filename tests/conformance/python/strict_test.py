@@ -19,6 +19,7 @@ import grpc
 from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
+from google.iam.v1 import policy_pb2
 from google.protobuf import field_mask_pb2
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
@@ -252,6 +253,74 @@ class Strict(BothModes):
             batch = mode.batch("", url="ftp://h/")
             return batch.metadata.state.name, batch.operation.WhichOneof("result")
         self.differs("failed-batch", outcome, ("FAILED", "error"), ("FAILED", None))
+
+    def test_redirects(self):
+        """A redirect from an HTTP target
+        Google: is followed; after 301 and 302, a POST becomes a GET without a body.
+        Sluice: fails the attempt. With `dispatch.follow_redirects` it is followed, and a POST keeps its body.
+        """
+        def requests(mode):
+            target = self.target()
+            target.answer = lambda request: (302, {"Location": "new"}) if request.path == "/old" else 200
+            mode.update(["retry_config"], retry_config={"max_attempts": 1})
+            mode.create(url=target.url + "/old", body=b"order")
+            wait_until(lambda: not list(mode.client.list_tasks(parent=mode.queue)), SOON, lambda: "the task remains")
+            return [(each.method, each.path) for each in target.requests]
+        self.differs("redirect", requests, [("POST", "/old")], [("POST", "/old"), ("GET", "/new")])
+
+    def test_query_override(self):
+        """A query override with `IF_NOT_EXISTS`, for a URL that has a path and no query
+        Google: is not applied.
+        Sluice: is applied.
+        """
+        def path(mode):
+            target = self.target()
+            mode.update(["http_target"], http_target={"uri_override": {
+                "query_override": {"query_params": "k=1"}, "uri_override_enforce_mode": "IF_NOT_EXISTS"}})
+            mode.create(url=target.url + "/own")
+            wait_until(target.count, SOON, lambda: "the task did not arrive")
+            return target.requests[0].path
+        self.differs("override-query", path, "/own?k=1", "/own")
+
+    def test_method_override(self):
+        """A task with a body in a queue that overrides the method with GET
+        Google: fails at each attempt.
+        Sluice: is sent without its body.
+        """
+        counts = []
+        for mode in MODES:
+            target = self.target()
+            mode.update(["http_target", "retry_config"], http_target={"http_method": "GET"},
+                        retry_config={"max_attempts": 1})
+            mode.create(url=target.url, body=b"order")
+            wait_until(lambda mode=mode: not list(mode.client.list_tasks(parent=mode.queue)), SOON,
+                       lambda: "the task remains")
+            counts.append(target.count())
+        self.assertEqual(counts, [1, 0])
+        self.logged_once("override-body", "Google would refuse this")
+
+    def test_policy(self):
+        """A policy with a malformed role or member, or with a condition
+        Google: is refused.
+        Sluice: is stored.
+        """
+        valid = {"role": "roles/cloudtasks.viewer", "members": ["user:ann@shop.example"]}
+        for rule, change in (("iam-role", {"role": "viewer"}), ("iam-member", {"members": ["ann@shop.example"]}),
+                             ("iam-condition", {"condition": {"title": "t", "expression": "true"}})):
+            policy = policy_pb2.Policy(version=3, bindings=[{**valid, **change}])
+            self.refused(rule, lambda mode, policy=policy: mode.client.set_iam_policy(
+                request={"resource": mode.queue, "policy": policy}))
+
+    def test_tested_permissions(self):
+        """`TestIamPermissions` without permissions, with one that queues do not have, or for a missing queue
+        Google: is refused; for the missing queue with NOT_FOUND.
+        Sluice: does not return these permissions.
+        """
+        def test(permissions, suffix=""):
+            return lambda mode: mode.client.test_iam_permissions(
+                request={"resource": mode.queue + suffix, "permissions": permissions})
+        self.refused("iam-permissions", test([]), test(["compute.disks.list"]))
+        self.refused("iam-missing-queue", test(["cloudtasks.tasks.run"], "-none"), error=exceptions.NotFound)
 
 
 class SameInBothModes(BothModes):
