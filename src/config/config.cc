@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/config.h"
 
+#include <absl/strings/ascii.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/text_encoding.h"
+#include "base/value_text.h"
 #include "config/access_bindings.h"
 #include "config/option_table.h"
+#include "config/other_files.h"
 #include "config/queue_list.h"
 #include "config/queue_settings.h"
 #include "config/yaml_reader.h"
+#include "core/tasks/queue_config.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
 
@@ -19,40 +26,106 @@ namespace {
 
 namespace pubsub = google::pubsub::v1;
 
-constexpr std::string_view kQueuesKey = "queues";
 constexpr std::string_view kSchemasKey = "schemas";
 constexpr std::string_view kTopicsKey = "topics";
 constexpr std::string_view kSubscriptionsKey = "subscriptions";
+constexpr std::array kListKeys = {kQueuesKey, kAppEngineQueuesKey, kSchemasKey, kTopicsKey,
+                                  kSubscriptionsKey};
+// The other top-level keys of App Engine's queue.yaml.
+constexpr std::string_view kStorageLimitKey = "total_storage_limit";
+constexpr std::string_view kApplicationKey = "application";
+constexpr std::string_view kResumeKey = "resume_paused_queues";
+
+ServerOptions OptionsOfFile(const Config& config) {
+  ServerOptions options;
+  SLUICE_CHECK(ApplySettings(config, &options).ok(), "each setting was checked when it was read");
+  return options;
+}
 
 /// Fills a Config from the tree of a file.
 class ConfigReader {
  public:
-  ConfigReader(YamlReader* reader, Config* config) : reader_(*reader), config_(*config) {}
+  ConfigReader(YamlReader* reader, Config* config)
+      : reader_(*reader), config_(*config), notes_(&config->notes) {}
 
-  void Read(const YAML::Node& root) {
+  void Read(const YAML::Node& root, const ResolveOptions& resolve) {
     if (root.IsNull()) return;  // an empty file declares nothing
-    reader_.ReadMap(
-        root, "",
-        [&](const std::string& key, const YAML::Node& node, const FilePosition& position) {
-          MessagingDeclarations& messaging = config_.messaging;
-          if (key == kQueuesKey) {
-            config_.queues = ReadQueueList(node, &reader_);
-          } else if (key == kSchemasKey) {
-            ReadResources(node, kSchemasKey, *pubsub::Schema::descriptor(), &ReadSchema,
-                          &messaging.schemas);
-          } else if (key == kTopicsKey) {
-            ReadResources(node, kTopicsKey, *pubsub::Topic::descriptor(), &ReadTopic,
-                          &messaging.topics);
-          } else if (key == kSubscriptionsKey) {
-            ReadResources(node, kSubscriptionsKey, *pubsub::Subscription::descriptor(),
-                          &ReadSubscription, &messaging.subscriptions);
-          } else {
-            ReadOption(key, node, position);
-          }
-        });
+    if (RefuseOtherFile(root)) return;
+    reader_.ReadMap(root, "",
+                    [this](const std::string& key, const YAML::Node& node,
+                           const FilePosition& position) { ReadKey(key, node, position); });
+    options_ = resolve ? resolve(config_) : OptionsOfFile(config_);
+    options_.limits.compatibility = Compatibility(options_.strict, &notes_);
+    ReadLists();
   }
 
  private:
+  /// A list of resources. It is read after the options, wherever they are in the file.
+  struct List {
+    std::string key;
+    YAML::Node node;
+    FilePosition position;
+  };
+
+  bool RefuseOtherFile(const YAML::Node& root) {
+    if (!root.IsMap()) return false;
+    for (const auto& pair : root) {
+      if (!pair.first.IsScalar()) continue;
+      if (const auto advice = AdviceForKey(pair.first.Scalar(), pair.second)) {
+        reader_.AddError(reader_.PositionOf(pair.first.Mark()), std::string(*advice));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  void ReadKey(const std::string& key, const YAML::Node& node, const FilePosition& position) {
+    if (std::ranges::find(kListKeys, key) != kListKeys.end()) {
+      lists_.push_back({key, node, position});
+    } else if (key == kStorageLimitKey) {
+      notes_.AddIgnored(position, key + " has no effect; only disk or memory limit the tasks");
+    } else if (key == kApplicationKey) {
+      notes_.AddIgnored(position, key + " has no effect; project sets the project of the queues");
+    } else if (key == kResumeKey) {
+      ReadResume(node, position);
+    } else {
+      ReadOption(key, node, position);
+    }
+  }
+
+  /// Accepts the booleans of YAML 1.1, such as `False` and `no`, as App Engine does.
+  void ReadResume(const YAML::Node& node, const FilePosition& position) {
+    resume_position_ = position;
+    if (node.IsNull() || YAML::convert<bool>::decode(node, resumes_)) return;
+    reader_.AddError(reader_.PositionOf(node.Mark()),
+                     fmt::format("{}: must be true or false", kResumeKey));
+  }
+
+  void ReadLists() {
+    QueueListReader queues(options_, resumes_, &reader_, &notes_);
+    MessagingDeclarations& messaging = config_.messaging;
+    for (const List& list : lists_) {
+      if (list.key == kSchemasKey) {
+        ReadResources(list.node, list.key, *pubsub::Schema::descriptor(), &ReadSchema,
+                      &messaging.schemas);
+      } else if (list.key == kTopicsKey) {
+        ReadResources(list.node, list.key, *pubsub::Topic::descriptor(), &ReadTopic,
+                      &messaging.topics);
+      } else if (list.key == kSubscriptionsKey) {
+        ReadResources(list.node, list.key, *pubsub::Subscription::descriptor(), &ReadSubscription,
+                      &messaging.subscriptions);
+      } else {
+        queues.Read(list.key, list.node, list.position);
+      }
+    }
+    config_.queues = queues.Finish();
+    const auto is_app_engine = [](const List& each) { return each.key == kAppEngineQueuesKey; };
+    if (resume_position_.has_value() && std::ranges::none_of(lists_, is_app_engine)) {
+      notes_.AddIgnored(*resume_position_,
+                        fmt::format("{} has no effect without the list queue", kResumeKey));
+    }
+  }
+
   void ReadOption(const std::string& key, const YAML::Node& node, const FilePosition& position) {
     if (key == kAccessBindingsKey) {
       config_.bindings = ReadAccessBindings(node, &reader_);
@@ -87,8 +160,8 @@ class ConfigReader {
                                           "or subscriptions, which are lists: \"- name:\"",
                                           key));
     }
-    std::vector<std::string_view> known = {kQueuesKey, kSchemasKey, kTopicsKey, kSubscriptionsKey,
-                                           kAccessBindingsKey};
+    std::vector<std::string_view> known(kListKeys.begin(), kListKeys.end());
+    known.insert(known.end(), {kAccessBindingsKey, kStorageLimitKey, kResumeKey});
     for (const Option& option : Options()) {
       if (option.is_in_file) known.push_back(option.key);
     }
@@ -98,6 +171,10 @@ class ConfigReader {
   /// The text that the option's `set` parses; nothing after an error.
   std::optional<std::string> ReadValue(const Option& option, const YAML::Node& node,
                                        const std::string& key) {
+    if (option.kind == OptionKind::kSwitch && node.IsScalar()) {  // YAML has True and TRUE, too
+      std::string lower = absl::AsciiStrToLower(node.Scalar());
+      if (ParseBool(lower).ok()) return lower;
+    }
     if (option.kind != OptionKind::kList || !node.IsSequence()) {
       return reader_.ReadScalar(node, key, option.value_form);
     }
@@ -119,7 +196,7 @@ class ConfigReader {
   template <typename Declaration>
   void ReadResources(const YAML::Node& node, std::string_view list,
                      const google::protobuf::Descriptor& type,
-                     StatusOr<Declaration> (*read)(std::string_view),
+                     StatusOr<Declaration> (*read)(std::string_view, const ServerOptions&),
                      std::vector<Declaration>* declared) {
     if (node.IsNull()) return;
     if (!node.IsSequence()) {
@@ -127,45 +204,64 @@ class ConfigReader {
           reader_.PositionOf(node.Mark()),
           fmt::format("{}: must be a list, each entry beginning with \"- name:\"", list));
     }
-    std::set<std::string> names;
+    std::map<std::string, FilePosition> names;
     std::size_t index = 0;
     for (const auto& item : node) {
       const std::string path = fmt::format("{}[{}]", list, index++);
       const std::optional<std::string> json = reader_.ReadResource(item, type, path);
       if (!json.has_value()) continue;
       const FilePosition position = reader_.PositionOf(item.Mark());
-      StatusOr<Declaration> declaration = read(*json);
+      StatusOr<Declaration> declaration = read(*json, options_);
       if (!declaration.ok()) {
         reader_.AddError(position, fmt::format("{}: {}", path, Message(declaration.status())));
-      } else if (!names.insert(declaration->name.ToString()).second) {
-        reader_.AddError(position, fmt::format("{}.name: {} is already declared", path,
-                                               declaration->name.ToString()));
-      } else {
+        continue;
+      }
+      const auto [earlier, is_new] = names.emplace(declaration->name.ToString(), position);
+      if (is_new) {
         declared->push_back(*std::move(declaration));
+      } else {
+        reader_.AddError(position, fmt::format("{}.name: {} is already declared at {}", path,
+                                               earlier->first, earlier->second.ToString()));
       }
     }
   }
 
   YamlReader& reader_;
   Config& config_;
+  NoteCollector notes_;
+  ServerOptions options_;  // once all settings are read
+  std::vector<List> lists_;
+  bool resumes_ = true;
+  std::optional<FilePosition> resume_position_;
 };
+
+/// The engine has the limit, which depends on the limit of the rate.
+Status CheckBurst(const QueueDeclaration& queue, const core::TaskLimits& limits) {
+  core::QueuePatch patch;
+  patch.max_burst_size = queue.settings.max_burst_size;
+  return core::MergeQueueConfig(queue.name, core::DefaultQueueConfig(limits), patch, limits,
+                                /*is_new=*/true)
+      .status();
+}
 
 }  // namespace
 
-StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name) {
+StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name,
+                             const ResolveOptions& resolve) {
   if (text.size() > kConfigBytesMax) {
     return InvalidArgument("{}: {} bytes; a configuration file has at most {}", file_name,
                            text.size(), kConfigBytesMax);
   }
   const StatusOr<std::string> yaml = TextFileToUtf8(text);
   if (!yaml.ok()) return InvalidArgument("{}: {}", file_name, Message(yaml.status()));
+  if (const auto advice = AdviceForXml(*yaml)) return InvalidArgument("{}: {}", file_name, *advice);
   if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(*yaml)) {
     return InvalidArgument("{}:{}: not UTF-8; save the file as UTF-8", file_name, *line);
   }
   Config config;
   YamlReader reader(file_name);
   SLUICE_RETURN_IF_ERROR(reader.Read(
-      *yaml, [&](const YAML::Node& root) { ConfigReader(&reader, &config).Read(root); }));
+      *yaml, [&](const YAML::Node& root) { ConfigReader(&reader, &config).Read(root, resolve); }));
   return config;
 }
 
@@ -187,14 +283,19 @@ Status CheckQueues(const Config& config, const core::TaskLimits& limits) {
                          auto max, std::string_view limit) {
     if (!value.has_value() || *value <= max) return;
     errors += fmt::format("{}{}: {} of {}: {} is above {} {}", errors.empty() ? "" : "\n",
-                          queue.positions.find(path)->second.ToString(), path,
-                          queue.name.ToString(), *value, limit, max);
+                          queue.PositionOf(path).ToString(), path, queue.name.ToString(), *value,
+                          limit, max);
   };
   for (const QueueDeclaration& queue : config.queues) {
     check(queue, queue.settings.max_dispatches_per_second, "rate_limits.max_dispatches_per_second",
           limits.dispatches_per_second_max, "limits.dispatches_per_second_max");
     check(queue, queue.settings.max_concurrent_dispatches, "rate_limits.max_concurrent_dispatches",
           limits.concurrent_dispatches_max, "limits.concurrent_dispatches_max");
+    if (const Status burst = CheckBurst(queue, limits); !burst.ok()) {
+      errors +=
+          fmt::format("{}{}: {}", errors.empty() ? "" : "\n",
+                      queue.PositionOf("rate_limits.max_burst_size").ToString(), Message(burst));
+    }
   }
   if (config.queues.size() > limits.queues_max) {
     errors += fmt::format("{}queues: {} declared, above limits.queues_max {}",

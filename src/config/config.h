@@ -2,6 +2,7 @@
 #pragma once
 
 // The configuration file: server options, and declared queues, topics, subscriptions and schemas.
+// App Engine's queue.yaml is such a file.
 // ParseConfig checks all that can be known from the text and reports all errors together, each with
 // file, line, column, key, value and what is allowed. It opens no file and changes no server:
 // queue_apply.h and messaging_declarations.h create what is declared.
@@ -9,6 +10,7 @@
 // Threading: pure functions. Failure: INVALID_ARGUMENT.
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "access/policy.h"
 #include "config/file_position.h"
 #include "config/messaging_declarations.h"
+#include "config/notes.h"
 #include "config/queue_declaration.h"
 #include "config/server_options.h"
 #include "core/tasks/types.h"
@@ -37,10 +40,17 @@ struct Config {
   std::vector<access::Binding> bindings;
   std::vector<QueueDeclaration> queues;
   MessagingDeclarations messaging;
+  std::vector<Note> notes;
 };
 
-/// `file_name` is only for messages. Errors: INVALID_ARGUMENT, one line for each error.
-StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name);
+/// Returns the options of the server, given the settings of the file. Resources depend on them,
+/// for instance on `project`, and flags and variables may override the file.
+using ResolveOptions = std::function<ServerOptions(const Config&)>;
+
+/// `file_name` is only for messages. Without `resolve`, only the file sets options.
+/// Errors: INVALID_ARGUMENT, one line for each error.
+StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name,
+                             const ResolveOptions& resolve = nullptr);
 
 /// Sets the options that the file has. Errors: INVALID_ARGUMENT.
 Status ApplySettings(const Config& config, ServerOptions* options);

@@ -180,6 +180,27 @@ TEST(Config, FilesInUtf16AreRead) {
   EXPECT_TRUE(ParseConfig("\xef\xbb\xbfin_memory: true\n", kFile).ok());
 }
 
+TEST(Config, SwitchesHaveEverySpellingOfYaml) {
+  ServerOptions options;
+  options.in_memory = true;
+  const Config config = ParseConfig("strict: True\nin_memory: FALSE\n", kFile).value();
+  ASSERT_TRUE(ApplySettings(config, &options).ok());
+  EXPECT_TRUE(options.strict);
+  EXPECT_FALSE(options.in_memory);
+  EXPECT_THAT(ErrorsOf("strict: Yes\n"), HasSubstr("\"Yes\" is not true or false"));
+}
+
+TEST(Config, ACodeFenceIsNamedAsTheCause) {
+  EXPECT_THAT(ErrorsOf("```yaml\nstrict: true\n```\n"), HasSubstr("line 1 is a code fence"));
+}
+
+TEST(Config, AFractionalRetryDurationIsRefusedOnlyInStrictMode) {
+  const std::string text = "queues: [{name: q, retry_config: {max_retry_duration: 1.5s}}]\n";
+  EXPECT_EQ(ParseConfig(text, kFile).value().notes.at(0).rule, "fractional-retry-duration");
+  EXPECT_THAT(ErrorsOf(text + "strict: true\n"),
+              HasSubstr(":1:55: queues[0].retry_config.max_retry_duration: must be a whole"));
+}
+
 TEST(Config, AListWithAnEmptyEntryIsNotAnEmptyList) {
   EXPECT_EQ(ErrorsOf("tokens: {service_accounts: ['']}\n"),
             "sluice.yaml:1:29: tokens.service_accounts: an entry is empty");
@@ -219,7 +240,7 @@ TEST(Config, AnInvalidValueIsReportedWithPositionKeyValueAndWhatIsAllowed) {
                      "    rate_limits:\n"
                      "      max_dispatches_per_second: 0\n"),
             "sluice.yaml:4:34: queues[0].rate_limits.max_dispatches_per_second: 0 is outside "
-            "0.001 to 1000000000");
+            "1e-09 to 1000000000");
 }
 
 TEST(Config, UnknownKeysAreRefusedWithASuggestion) {

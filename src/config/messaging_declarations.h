@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/message_names.h"
+#include "config/server_options.h"
 #include "core/messages/resources.h"
 #include "core/messages/schema.h"
 #include "engine/engine.h"
@@ -33,10 +34,11 @@ struct SubscriptionDeclaration {
   core::SubscriptionConfig config;
 };
 
-// Parse the JSON of a resource.
-StatusOr<SchemaDeclaration> ReadSchema(std::string_view json);
-StatusOr<TopicDeclaration> ReadTopic(std::string_view json);
-StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json);
+// Parse the JSON of a resource. Its name and its references to other resources may be short.
+StatusOr<SchemaDeclaration> ReadSchema(std::string_view json, const ServerOptions& options = {});
+StatusOr<TopicDeclaration> ReadTopic(std::string_view json, const ServerOptions& options = {});
+StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
+                                                   const ServerOptions& options = {});
 
 struct MessagingDeclarations {
   std::vector<SchemaDeclaration> schemas;

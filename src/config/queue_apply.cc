@@ -113,6 +113,8 @@ class QueueApplier {
         owners.push_back(i);
       } else if (!found[i].ok()) {
         Fail(&work, found[i].status());
+      } else if (work.declaration->is_implied) {
+        continue;
       } else if (auto update = Difference(std::get<core::Queue>(*found[i]), &work)) {
         commands.emplace_back(*std::move(update));
         owners.push_back(i);
@@ -164,6 +166,8 @@ class QueueApplier {
 
   void Fail(Work* work, const Status& status) {
     work->is_failed = true;
+    // Its name is reserved because a client deleted it, and the file does not ask for it.
+    if (work->declaration->is_implied && absl::IsFailedPrecondition(status)) return;
     report_->failures.push_back(fmt::format("{}: queue {}: {}",
                                             work->declaration->position.ToString(),
                                             work->declaration->name.ToString(), Message(status)));

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An entry of `queues` in the configuration file. Plain values.
+// An entry of `queues` or `queue` in the configuration file. Plain values.
 
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/names.h"
 #include "config/file_position.h"
@@ -23,6 +24,15 @@ struct QueueDeclaration {
   std::optional<core::QueueState> state;  // kRunning or kPaused
   /// Where the value of each declared setting is, by the setting's key.
   std::map<std::string, FilePosition, std::less<>> positions;
+  /// App Engine's queue `default`, if the file omits it. It is created if possible, never updated,
+  /// and replaced by any other declaration of its name.
+  bool is_implied = false;
+
+  /// The position of the entry if the setting is not in it.
+  [[nodiscard]] const FilePosition& PositionOf(std::string_view key) const {
+    const auto found = positions.find(key);
+    return found == positions.end() ? position : found->second;
+  }
 };
 
 }  // namespace sluice::config

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/queue_settings.h"
 
+#include <algorithm>
 #include <limits>
 #include <memory>
 #include <string>
@@ -8,6 +9,7 @@
 #include <utility>
 
 #include "base/value_text.h"
+#include "config/full_name.h"
 #include "config/key_text.h"
 #include "core/tasks/target_config.h"
 #include "front/rest/json_text.h"
@@ -17,10 +19,10 @@ namespace sluice::config {
 namespace {
 
 using QueuePatch = core::QueuePatch;
-using Set = std::function<Status(QueueDeclaration&, std::string_view)>;
+using Set = std::function<Status(QueueDraft&, std::string_view)>;
 
 constexpr std::int64_t kInt32Max = std::numeric_limits<std::int32_t>::max();
-constexpr double kRateMin = 0.001;
+constexpr double kRateMin = 1e-9;  // one attempt in 32 years
 constexpr double kRateMax = 1e9;
 constexpr Duration kDay = absl::Hours(24);
 constexpr Duration kForever = absl::Hours(24 * 3650);
@@ -42,7 +44,7 @@ constexpr std::string_view kRouting = "app_engine_routing_override";
 /// Stores in `settings`.
 template <typename Parse, typename Member>
 Set Store(Parse parse, Member member) {
-  return StoreIn(parse, &QueueDeclaration::settings, member);
+  return StoreIn(parse, &QueueDraft::queue, &QueueDeclaration::settings, member);
 }
 
 /// App Engine's numbers without a unit.
@@ -50,6 +52,13 @@ StatusOr<Duration> ParseSeconds(std::string_view text) {
   SLUICE_ASSIGN_OR_RETURN(const double seconds,
                           ParseDouble(text, 0, absl::ToDoubleSeconds(kForever)));
   return absl::Trunc(absl::Seconds(seconds), absl::Microseconds(1));
+}
+
+/// No task lives longer than kForever, so a higher limit means the same.
+StatusOr<Duration> ParseAgeLimit(std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(const Duration limit,
+                          ParseDuration(text, absl::ZeroDuration(), absl::InfiniteDuration()));
+  return std::min(limit, kForever);
 }
 
 StatusOr<core::QueueState> ParseState(std::string_view text) {
@@ -69,8 +78,9 @@ StatusOr<std::int64_t> ParseRetryLimit(std::string_view text) {
   return retries + 1;
 }
 
-/// `5/s`, `10/m`. Zero is stored and pauses the queue in FinishQueue.
+/// `5/s`, `10/m`. Zero needs no unit; it is stored and pauses the queue in FinishQueue.
 StatusOr<double> ParseRate(std::string_view text) {
+  if (text == "0") return 0.0;
   const std::size_t slash = text.find('/');
   const std::string unit(slash == std::string_view::npos ? "" : text.substr(slash + 1));
   const StatusOr<Duration> span =
@@ -89,7 +99,12 @@ StatusOr<double> ParseRate(std::string_view text) {
   return rate;
 }
 
-Status SetMode(QueueDeclaration& /*queue*/, std::string_view text) {
+Status SetName(QueueDraft& draft, std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(draft.queue.name, QueueName::Parse(FullQueueName(*draft.options, text)));
+  return {};
+}
+
+Status SetMode(QueueDraft& /*draft*/, std::string_view text) {
   if (text == "push" || text == "PUSH") return {};
   return InvalidArgument("\"{}\": only push queues are supported", text);
 }
@@ -110,23 +125,23 @@ void SetRouting(QueueDeclaration& queue, std::string service, std::string versio
   queue.settings.targets = targets;
 }
 
-Status SetRoutingOverride(QueueDeclaration& queue, std::string_view json) {
+Status SetRoutingOverride(QueueDraft& draft, std::string_view json) {
   front::tasks_v2::AppEngineRouting routing;
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &routing));
-  SetRouting(queue, routing.service(), routing.version(), routing.instance());
+  SetRouting(draft.queue, routing.service(), routing.version(), routing.instance());
   return {};
 }
 
 /// `service` or `version.service`.
-Status SetTarget(QueueDeclaration& queue, std::string_view text) {
+Status SetTarget(QueueDraft& draft, std::string_view text) {
   const std::size_t dot = text.rfind('.');
   const bool has_version = dot != std::string_view::npos;
-  SetRouting(queue, std::string(text.substr(has_version ? dot + 1 : 0)),
+  SetRouting(draft.queue, std::string(text.substr(has_version ? dot + 1 : 0)),
              std::string(text.substr(0, has_version ? dot : 0)), "");
   return {};
 }
 
-Status SetHttpTarget(QueueDeclaration& queue, std::string_view json) {
+Status SetHttpTarget(QueueDraft& draft, std::string_view json) {
   front::tasks_v2::Queue whole;
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, whole.mutable_http_target()));
   google::protobuf::FieldMask mask;
@@ -137,10 +152,10 @@ Status SetHttpTarget(QueueDeclaration& queue, std::string_view json) {
   SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<const core::TargetPatch> http,
                           front::DecodeQueueTargets(whole, selection));
   const auto targets = std::make_shared<core::TargetPatch>(*http);
-  const std::shared_ptr<const core::TargetPatch> before = CopyTargets(queue);
+  const std::shared_ptr<const core::TargetPatch> before = CopyTargets(draft.queue);
   std::tie(targets->service, targets->version, targets->instance) =
       std::tie(before->service, before->version, before->instance);
-  queue.settings.targets = targets;
+  draft.queue.settings.targets = targets;
   return {};
 }
 
@@ -151,6 +166,10 @@ QueueSetting Synonym(std::string_view key, std::string_view form, std::string_vi
 }
 QueueSetting Setting(std::string_view key, std::string_view form, std::string_view help, Set set) {
   return Synonym(key, form, help, key, std::move(set));
+}
+QueueSetting Ignored(std::string_view key, std::string_view form, std::string_view help,
+                     std::string_view warning) {
+  return {{key, OptionKind::kValue, form, help, nullptr, {}}, "", nullptr, warning};
 }
 /// A message of the API.
 QueueSetting Map(std::string_view key, std::string_view help, std::string_view sets,
@@ -163,9 +182,8 @@ std::vector<QueueSetting> MakeSettings() {
   using namespace front::tasks_v2;
   constexpr Duration kZero = absl::ZeroDuration();
   return {
-      Setting("name", "projects/P/locations/L/queues/Q",
-              "Full resource name. Required, and unique in the file.",
-              StoreIn(QueueName::Parse, &QueueDeclaration::name)),
+      Setting(kQueueNameKey, "Q or projects/P/locations/L/queues/Q",
+              "Required, and unique in the file.", SetName),
       Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
               Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
       Setting(
@@ -188,7 +206,7 @@ std::vector<QueueSetting> MakeSettings() {
       Setting(kDoublings, "N", "How many times the backoff doubles before it grows linearly.",
               Store(IntegerIn(0, kInt32Max), &QueuePatch::max_doublings)),
       Setting(kState, kQueueStates, "Applied at start and reload; left alone when not declared.",
-              StoreIn(ParseState, &QueueDeclaration::state)),
+              StoreIn(ParseState, &QueueDraft::queue, &QueueDeclaration::state)),
       Setting(kSampling, "NUMBER", "Share of attempts that are logged.",
               Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
       Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
@@ -208,15 +226,15 @@ std::vector<QueueSetting> MakeSynonyms() {
   return {
       Synonym("rate", "N/s, N/m, N/h, N/d", "The rate limit. 0/s pauses the queue.", kRate,
               Store(ParseRate, &QueuePatch::max_dispatches_per_second)),
-      Synonym("bucket_size", "N", "`max_burst_size`.", kBurst,
-              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
-      Synonym("max_concurrent_requests", "N", "`max_concurrent_dispatches`.", kConcurrency,
-              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
+      Synonym("bucket_size", "N", "`max_burst_size`; 0 is the same as no value.", kBurst,
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_burst_size)),
+      Synonym("max_concurrent_requests", "N",
+              "`max_concurrent_dispatches`; 0 is the same as no value.", kConcurrency,
+              Store(IntegerIn(0, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
       Synonym("retry_parameters.task_retry_limit", "N", "Retries, so one less than `max_attempts`.",
               kAttempts, Store(ParseRetryLimit, &QueuePatch::max_attempts)),
       Synonym("retry_parameters.task_age_limit", "DURATION", "`max_retry_duration`.",
-              kRetryDuration,
-              Store(DurationIn(absl::ZeroDuration(), kForever), &QueuePatch::max_retry_duration)),
+              kRetryDuration, Store(ParseAgeLimit, &QueuePatch::max_retry_duration)),
       Synonym("retry_parameters.min_backoff_seconds", "NUMBER", "`min_backoff`.", kMinBackoff,
               Store(ParseSeconds, &QueuePatch::min_backoff)),
       Synonym("retry_parameters.max_backoff_seconds", "NUMBER", "`max_backoff`.", kMaxBackoff,
@@ -233,8 +251,10 @@ std::vector<QueueSetting> MakeSynonyms() {
       Map("app_engine_http_queue.app_engine_routing_override",
           "`app_engine_routing_override`, as v2beta3 prints it.", kRouting,
           front::tasks_v2::AppEngineRouting::descriptor(), SetRoutingOverride),
-      Synonym("purge_time", "TIME", "Ignored: an output field of the API.", "", nullptr),
-      Synonym("stats", "MAP", "Ignored: an output field of the API.", "", nullptr),
+      Ignored("acl", "LIST", "Ignored, with a warning.",
+              "acl has no effect; access.bindings controls the access to queues"),
+      Ignored("purge_time", "TIME", "Ignored: an output field of the API.", ""),
+      Ignored("stats", "MAP", "Ignored: an output field of the API.", ""),
   };
 }
 
@@ -283,6 +303,8 @@ void FinishQueue(QueueDeclaration* queue,
     settings.max_dispatches_per_second.reset();
     queue->state = core::QueueState::kPaused;
   }
+  if (settings.max_burst_size == 0) settings.max_burst_size.reset();
+  if (settings.max_concurrent_dispatches == 0) settings.max_concurrent_dispatches.reset();
   if (settings.min_backoff && settings.max_backoff &&
       *settings.min_backoff > *settings.max_backoff) {
     report(kMinBackoff,

@@ -13,6 +13,7 @@
 
 #include "base/option_row.h"
 #include "config/queue_declaration.h"
+#include "config/server_options.h"
 
 namespace google::protobuf {
 class Descriptor;
@@ -20,10 +21,19 @@ class Descriptor;
 
 namespace sluice::config {
 
+inline constexpr std::string_view kQueueNameKey = "name";
+
+/// An entry that is being read.
+struct QueueDraft {
+  const ServerOptions* options = nullptr;  // for short names and strict mode
+  QueueDeclaration queue;
+};
+
 /// Keys are in snake_case. `set` gets a map as the API's JSON.
-struct QueueSetting : OptionRow<QueueDeclaration> {
-  std::string_view sets;  // the key of the setting that this sets; empty: output, ignored
+struct QueueSetting : OptionRow<QueueDraft> {
+  std::string_view sets;  // the key of the setting that this sets; empty: it is ignored
   const google::protobuf::Descriptor* type = nullptr;  // of a map
+  std::string_view warning{};  // if it is ignored although its author expects an effect
 };
 
 [[nodiscard]] const std::vector<QueueSetting>& QueueSettings();

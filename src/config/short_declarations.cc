@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "config/full_name.h"
 #include "config/option_types.h"
 #include "config/queue_settings.h"
 
@@ -99,19 +100,19 @@ Status AddTopics(std::string_view project, const std::vector<std::string>& entri
 }
 
 /// `entry` is `QUEUE[:RATE]`.
-Status AddQueue(std::string_view project, std::string_view entry,
+Status AddQueue(const ServerOptions& options, std::string_view entry,
                 std::vector<QueueDeclaration>* declared) {
   // The project of a full name may have a colon.
   const std::size_t collection = entry.find(kQueueCollection);
   const std::size_t colon = entry.find(':', collection == std::string_view::npos ? 0 : collection);
   const std::string_view name = entry.substr(0, colon);
-  QueueDeclaration queue;
+  QueueDraft draft{&options, {}};
+  QueueDeclaration& queue = draft.queue;
   queue.position.file = kQueueSource;
-  SLUICE_ASSIGN_OR_RETURN(
-      queue.name,
-      QueueName::Parse(name.starts_with("projects/")
-                           ? std::string(name)
-                           : fmt::format("projects/{}/locations/local/queues/{}", project, name)));
+  SLUICE_ASSIGN_OR_RETURN(queue.name, QueueName::Parse(FullQueueName(options, name)));
+  std::erase_if(*declared, [&](const QueueDeclaration& each) {
+    return each.is_implied && each.name == queue.name;
+  });
   if (IsDeclared(*declared, queue.name)) {
     return InvalidArgument("{} is already declared", queue.name.ToString());
   }
@@ -120,7 +121,7 @@ Status AddQueue(std::string_view project, std::string_view entry,
     const bool has_unit = rate.find('/') != std::string_view::npos;
     const QueueSetting* const setting =
         FindQueueSetting(has_unit ? "rate" : "rate_limits.max_dispatches_per_second");
-    SLUICE_RETURN_IF_ERROR(setting->set(queue, rate));
+    SLUICE_RETURN_IF_ERROR(setting->set(draft, rate));
     queue.positions.emplace(setting->sets, queue.position);
     FinishQueue(&queue, [](std::string_view /*key*/, const std::string& /*text*/) {
       SLUICE_CHECK(false, "a rate alone contradicts nothing");
@@ -130,10 +131,10 @@ Status AddQueue(std::string_view project, std::string_view entry,
   return {};
 }
 
-Status DeclareQueues(std::string_view project, const std::vector<std::string>& entries,
+Status DeclareQueues(const ServerOptions& options, const std::vector<std::string>& entries,
                      std::vector<QueueDeclaration>* declared) {
   for (const std::string& entry : entries) {
-    const Status status = AddQueue(project, entry, declared);
+    const Status status = AddQueue(options, entry, declared);
     if (!status.ok()) return InvalidArgument("\"{}\": {}", entry, Message(status));
   }
   return {};
@@ -162,7 +163,7 @@ StatusOr<std::vector<std::string>> ParseShortTopics(std::string_view text) {
 StatusOr<std::vector<std::string>> ParseShortQueues(std::string_view text) {
   SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> entries, ParseEntries(text));
   std::vector<QueueDeclaration> scratch;
-  SLUICE_RETURN_IF_ERROR(DeclareQueues(kAnyProject, entries, &scratch));
+  SLUICE_RETURN_IF_ERROR(DeclareQueues(ServerOptions(), entries, &scratch));
   return entries;
 }
 
@@ -170,7 +171,7 @@ Status AddShortDeclarations(const ServerOptions& options, std::vector<QueueDecla
                             MessagingDeclarations* messaging) {
   Status status = AddTopics(options.project, options.topics, messaging);
   if (!status.ok()) return InvalidArgument("--topics or SLUICE_TOPICS: {}", Message(status));
-  status = DeclareQueues(options.project, options.queues, queues);
+  status = DeclareQueues(options, options.queues, queues);
   if (!status.ok()) return InvalidArgument("{}: {}", kQueueSource, Message(status));
   return {};
 }

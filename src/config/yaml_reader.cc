@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/yaml_reader.h"
 
-#include <fmt/ranges.h>
+#include <fmt/format.h>
 #include <yaml-cpp/eventhandler.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <sstream>
 
@@ -16,9 +17,9 @@ namespace {
 
 constexpr std::size_t kErrorsShownMax = 20;
 
-// Characters that an editor shows as plain spaces and YAML does not accept as such, in the line of
-// an error or the one before, which may have caused it. `line` counts from zero.
-std::string InvisibleCause(std::string_view text, std::size_t line) {
+// What YAML does not accept and a reader overlooks, in the line of an error or the one before,
+// which may have caused it. `line` counts from zero.
+std::string LikelyCause(std::string_view text, std::size_t line) {
   for (std::size_t number = 0; number <= line && !text.empty(); ++number) {
     const std::string_view current = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(current.size() + 1, text.size()));
@@ -27,6 +28,9 @@ std::string InvisibleCause(std::string_view text, std::size_t line) {
             .starts_with('\t')) {
       return " (a line is indented with a tab; YAML requires spaces)";
     }
+    if (current.starts_with("```")) {
+      return fmt::format(" (line {} is a code fence of Markdown; remove it)", number + 1);
+    }
     if (current.find("\xc2\xa0") != std::string_view::npos) {
       return fmt::format(" (line {} has a no-break space, U+00A0)", number + 1);
     }
@@ -34,26 +38,37 @@ std::string InvisibleCause(std::string_view text, std::size_t line) {
   return "";
 }
 
-// Remembers where the last document begins and ignores all other events.
+// Remembers where the last document begins and whether it has content; ignores all else.
 class DocumentStart final : public YAML::EventHandler {
  public:
-  void OnDocumentStart(const YAML::Mark& mark) override { last_ = mark; }
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    last_ = mark;
+    is_empty_ = true;
+  }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
   void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
   void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                const std::string&) override {}
+                const std::string&) override {
+    is_empty_ = false;
+  }
   void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                       YAML::EmitterStyle::value) override {}
+                       YAML::EmitterStyle::value) override {
+    is_empty_ = false;
+  }
   void OnSequenceEnd() override {}
   void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                  YAML::EmitterStyle::value) override {}
+                  YAML::EmitterStyle::value) override {
+    is_empty_ = false;
+  }
   void OnMapEnd() override {}
 
   [[nodiscard]] const YAML::Mark& last() const { return last_; }
+  [[nodiscard]] bool is_empty() const { return is_empty_; }
 
  private:
   YAML::Mark last_;
+  bool is_empty_ = true;
 };
 
 // YAML::LoadAll does not return for some invalid text (that begins with a comma): its parser
@@ -63,7 +78,10 @@ std::optional<YAML::Mark> SecondDocument(const std::string& yaml) {
   YAML::Parser parser(stream);
   DocumentStart start;
   if (!parser.HandleNextDocument(start) || !parser.HandleNextDocument(start)) return {};
-  return start.last();
+  const YAML::Mark second = start.last();
+  // A final `---` begins a document, but one without content.
+  if (start.is_empty() && !parser.HandleNextDocument(start)) return {};
+  return second;
 }
 
 }  // namespace
@@ -80,19 +98,21 @@ Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
     const bool has_mark = !error.mark.is_null();
     return InvalidArgument(
         "{}: not YAML: {}{}", has_mark ? PositionOf(error.mark).ToString() : file_name_, error.msg,
-        has_mark ? InvisibleCause(yaml, static_cast<std::size_t>(error.mark.line)) : "");
+        has_mark ? LikelyCause(yaml, static_cast<std::size_t>(error.mark.line)) : "");
   }
   return Errors();
 }
 
 void YamlReader::AddError(const FilePosition& position, const std::string& text) {
   ++error_count_;
-  if (errors_.size() < kErrorsShownMax) {
-    // Such characters often leave valid YAML with a different structure.
-    const std::string cause =
-        position.line > 0 ? InvisibleCause(yaml_, static_cast<std::size_t>(position.line - 1)) : "";
-    errors_.push_back(fmt::format("{}: {}{}", position.ToString(), text, cause));
+  if (errors_.size() == kErrorsShownMax) {
+    if (position.line >= errors_.rbegin()->first) return;
+    errors_.erase(std::prev(errors_.end()));
   }
+  // Such characters often leave valid YAML with a different structure.
+  const std::string cause =
+      position.line > 0 ? LikelyCause(yaml_, static_cast<std::size_t>(position.line - 1)) : "";
+  errors_.emplace(position.line, fmt::format("{}: {}{}", position.ToString(), text, cause));
 }
 
 void YamlReader::AddUnknownKey(const FilePosition& position, std::string_view key,
@@ -148,7 +168,8 @@ std::optional<std::string> YamlReader::ReadResource(const YAML::Node& node,
 
 Status YamlReader::Errors() const {
   if (error_count_ == 0) return {};
-  std::string text = fmt::format("{}", fmt::join(errors_, "\n"));
+  std::string text;
+  for (const auto& [line, error] : errors_) text += (text.empty() ? "" : "\n") + error;
   if (error_count_ > errors_.size()) {
     text += fmt::format("\n... and {} more", error_count_ - errors_.size());
   }

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -34,7 +35,8 @@ class YamlReader {
   explicit YamlReader(std::string_view file_name) : file_name_(file_name) {}
 
   /// Parses the text of a file, which must be one document, and calls `on_root`. Returns an error
-  /// if that is not possible; otherwise all that were added with AddError, one a line.
+  /// if that is not possible; otherwise all that were added with AddError, in the order of the
+  /// file.
   Status Read(const std::string& yaml, const OnRoot& on_root);
 
   void AddError(const FilePosition& position, const std::string& text);
@@ -61,8 +63,8 @@ class YamlReader {
   [[nodiscard]] Status Errors() const;
 
   const std::string file_name_;
-  std::string_view yaml_;            // during Read
-  std::vector<std::string> errors_;  // the first ones
+  std::string_view yaml_;                   // during Read
+  std::multimap<int, std::string> errors_;  // the first ones, by line
   std::size_t error_count_ = 0;
 };
 

@@ -21,15 +21,33 @@ Status ApplyFlags(const FlagValues& flags, config::ServerOptions* options) {
   return {};
 }
 
+/// Applies the file, the environment and the flags, in this order, to `options`.
+StatusOr<config::ServerOptions> Overridden(config::ServerOptions options,
+                                           const config::Config& file,
+                                           const ReadVariable& read_variable,
+                                           const FlagValues& flags) {
+  SLUICE_RETURN_IF_ERROR(config::ApplySettings(file, &options));
+  SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &options));
+  SLUICE_RETURN_IF_ERROR(ApplyFlags(flags, &options));
+  return options;
+}
+
+StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
+                                             const ReadVariable& read_variable,
+                                             const FlagValues& flags) {
+  StatusOr<config::ServerOptions> options = Overridden({}, file, read_variable, flags);
+  if (!options.ok() || !options->strict) return options;
+  return Overridden(config::StrictDefaults(), file, read_variable, flags);
+}
+
 }  // namespace
 
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
                                 env::FileSystem& files) {
   // Environment and flags are read twice: first for the name of the file, then to override its
   // values.
-  config::ServerOptions above_file;
-  SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &above_file));
-  SLUICE_RETURN_IF_ERROR(ApplyFlags(flags, &above_file));
+  SLUICE_ASSIGN_OR_RETURN(const config::ServerOptions above_file,
+                          Overridden({}, {}, read_variable, flags));
 
   Settings settings;
   if (!above_file.config.empty()) {
@@ -39,18 +57,13 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
       return InvalidArgument("configuration file {}: {}", above_file.config,
                              Message(text.status()));
     }
-    SLUICE_ASSIGN_OR_RETURN(settings.config, config::ParseConfig(*text, above_file.config));
+    const auto resolve = [&](const config::Config& file) {
+      return FinalOptions(file, read_variable, flags).value_or(above_file);  // errors: see below
+    };
+    SLUICE_ASSIGN_OR_RETURN(settings.config,
+                            config::ParseConfig(*text, above_file.config, resolve));
   }
-  const auto override_defaults = [&]() -> Status {
-    SLUICE_RETURN_IF_ERROR(config::ApplySettings(settings.config, &settings.options));
-    SLUICE_RETURN_IF_ERROR(config::ApplyEnvironment(read_variable, &settings.options));
-    return ApplyFlags(flags, &settings.options);
-  };
-  SLUICE_RETURN_IF_ERROR(override_defaults());
-  if (settings.options.strict) {
-    settings.options = config::StrictDefaults();
-    SLUICE_RETURN_IF_ERROR(override_defaults());
-  }
+  SLUICE_ASSIGN_OR_RETURN(settings.options, FinalOptions(settings.config, read_variable, flags));
   // A data directory on the command line overrides in_memory of the file.
   if (flags.contains("data_dir")) settings.options.in_memory = false;
   config::Config& config = settings.config;
@@ -75,9 +88,28 @@ std::vector<std::string> Differences(const config::ServerOptions& running,
                                      const config::ServerOptions& wanted) {
   std::vector<std::string> keys;
   for (const config::Option& option : config::Options()) {
+    if (option.key == "project" || option.key == "location") continue;  // part of the declarations
     if (option.show(running) != option.show(wanted)) keys.emplace_back(option.key);
   }
   return keys;
+}
+
+void LogNotes(const config::Config& file, const Compatibility& compatibility,
+              telemetry::Logger& log) {
+  for (const config::Note& note : file.notes) {
+    // The results do not matter: the file has been accepted.
+    switch (note.kind) {
+      case config::Note::Kind::kIgnored:
+        log.Warn("setting_ignored", {{"reason", note.text}});
+        break;
+      case config::Note::Kind::kWouldRefuse:
+        static_cast<void>(compatibility.Refuse(note.rule, InvalidArgument("{}", note.text)));
+        break;
+      case config::Note::Kind::kWouldDiffer:
+        static_cast<void>(compatibility.Follow(note.rule, note.text));
+        break;
+    }
+  }
 }
 
 }  // namespace sluice::server

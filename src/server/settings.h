@@ -12,10 +12,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/compatibility.h"
 #include "config/config.h"
 #include "config/server_options.h"
 #include "dispatch/http_client.h"
 #include "sluice/status.h"
+#include "telemetry/logging.h"
 
 namespace sluice::env {
 class FileSystem;
@@ -43,8 +45,12 @@ struct Settings {
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
                                 env::FileSystem& files);
 
-/// Keys of server options that differ. A reload cannot change them.
+/// Keys of server options that differ and that a reload cannot change.
 [[nodiscard]] std::vector<std::string> Differences(const config::ServerOptions& running,
                                                    const config::ServerOptions& wanted);
+
+/// Logs the warnings about a valid file. `compatibility` reports each of its rules once.
+void LogNotes(const config::Config& file, const Compatibility& compatibility,
+              telemetry::Logger& log);
 
 }  // namespace sluice::server

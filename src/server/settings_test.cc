@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "env/sim/file_system.h"
+#include "env/virtual_clock.h"
+#include "telemetry/compatibility_log.h"
 
 namespace sluice::server {
 namespace {
@@ -175,6 +177,38 @@ TEST_F(SettingsTest, FlagsAndVariablesDeclareResourcesInAdditionToTheFile) {
   variables_["SLUICE_TOPICS"] = "a";
   EXPECT_THAT(std::string(Message(Load().status())),
               HasSubstr("environment variable SLUICE_TOPICS: \"a\""));
+}
+
+TEST_F(SettingsTest, ShortNamesInTheFileFollowTheFinalProjectAndLocation) {
+  WriteConfig("project: file\nlocation: eu\nqueues: [{name: mail}]\ntopics: [{name: orders}]\n");
+  flags_ = {{"config", "c.yaml"}, {"queues", "reports"}};
+  const Settings first = Load().value();
+  EXPECT_EQ(first.config.queues.at(0).name.ToString(), "projects/file/locations/eu/queues/mail");
+  EXPECT_EQ(first.config.queues.at(1).name.location, first.config.queues[0].name.location);
+  variables_ = {{"SLUICE_PROJECT", "variable"}, {"SLUICE_LOCATION", "us"}};
+  EXPECT_EQ(Load()->config.messaging.topics.at(0).name.ToString(),
+            "projects/variable/topics/orders");
+  flags_["project"] = "flag";
+  EXPECT_EQ(Load()->config.queues.at(0).name.ToString(), "projects/flag/locations/us/queues/mail");
+  EXPECT_THAT(Differences(first.options, Load()->options), ElementsAre()) << "a reload uses them";
+  flags_["queues"] = "mail";
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("queues/mail is already declared"));
+}
+
+TEST_F(SettingsTest, NotesAreLoggedAndTheStrictFlagAppliesToTheFile) {
+  WriteConfig("total_storage_limit: 1G\nqueue: [{name: mail}]\n");
+  flags_ = {{"config", "c.yaml"}};
+  env::VirtualClock clock(absl::UnixEpoch());
+  std::vector<std::string> lines;
+  telemetry::Logger log(telemetry::LogLevel::kInfo, telemetry::LogFormat::kText, clock,
+                        [&](std::string_view line) { lines.emplace_back(line); });
+  env::InlineExecutor writer;
+  telemetry::CompatibilityLog observer(log, writer);
+  LogNotes(Load().value().config, Compatibility(false, &observer), log);
+  EXPECT_THAT(lines, ElementsAre(::testing::ContainsRegex("setting_ignored.*c.yaml:1:1: total_"),
+                                 ::testing::ContainsRegex("google_would_refuse.*c.yaml:2:9")));
+  flags_["strict"] = "true";
+  EXPECT_THAT(std::string(Message(Load().status())), HasSubstr("c.yaml:2:9: queue[0].rate"));
 }
 
 TEST_F(SettingsTest, DifferencesNameTheKeys) {
