@@ -6,9 +6,12 @@ data_dir: sluice-data
 log:
   level: info
 
+# The full name of a queue is projects/demo/locations/local/queues/NAME.
+project: demo
+
 queues:
   # At most ten requests a second reach the target, three at the same time.
-  - name: projects/demo/locations/local/queues/orders
+  - name: orders
     rate_limits:
       max_dispatches_per_second: 10
       max_concurrent_dispatches: 3
@@ -19,5 +22,5 @@ queues:
       max_doublings: 4
 
   # Paused: tasks are accepted and kept, and sent once somebody resumes the queue.
-  - name: projects/demo/locations/local/queues/nightly
+  - name: nightly
     state: PAUSED
