@@ -4,6 +4,6 @@ listen: 127.0.0.1:8085
 data_dir: /var/lib/sluice
 
 # queues:
-#   - name: projects/local/locations/local/queues/mail
+#   - name: mail
 #     rate_limits:
 #       max_dispatches_per_second: 10

@@ -27,7 +27,10 @@ void ShortNames::AddProjectOption(CLI::App* command) {
 
 void ShortNames::AddLocationOptions(CLI::App* command) {
   AddProjectOption(command);
-  command->add_option("--location", location_, "Location for short names")->capture_default_str();
+  const char* const given = std::getenv("SLUICE_LOCATION");  // NOLINT(concurrency-mt-unsafe)
+  if (given != nullptr && *given != '\0') location_ = given;
+  command->add_option("--location", location_, "Location for short names [SLUICE_LOCATION]")
+      ->capture_default_str();
 }
 
 std::string ShortNames::Project(std::string_view text) const {

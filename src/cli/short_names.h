@@ -19,7 +19,7 @@ class ShortNames {
  public:
   /// `--project`; its default is SLUICE_PROJECT or "local". This must outlive the parser.
   void AddProjectOption(CLI::App* command);
-  /// Also `--location`.
+  /// Also `--location`; its default is SLUICE_LOCATION or "local".
   void AddLocationOptions(CLI::App* command);
 
   /// `projects/PROJECT`, from a text that may be empty, an id or a full name.

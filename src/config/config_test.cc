@@ -201,6 +201,12 @@ TEST(Config, AFractionalRetryDurationIsRefusedOnlyInStrictMode) {
               HasSubstr(":1:55: queues[0].retry_config.max_retry_duration: must be a whole"));
 }
 
+TEST(Config, TheTargetOfAQueueIsHeldToTheRulesOfTheApiInStrictMode) {
+  const std::string text = "queues: [{name: q, http_target: {uri_override: {}}}]\n";
+  EXPECT_EQ(ParseConfig(text, kFile).value().notes.at(0).rule, "empty-uri-override");
+  EXPECT_THAT(ErrorsOf(text + "strict: true\n"), HasSubstr(":1:33: queues[0].http_target: "));
+}
+
 TEST(Config, AListWithAnEmptyEntryIsNotAnEmptyList) {
   EXPECT_EQ(ErrorsOf("tokens: {service_accounts: ['']}\n"),
             "sluice.yaml:1:29: tokens.service_accounts: an entry is empty");

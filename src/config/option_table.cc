@@ -38,13 +38,13 @@ std::string ListenText(const std::vector<ListenAddress>& addresses) {
   return fmt::format("{}", fmt::join(texts, ","));
 }
 
+StatusOr<std::string> ParseLocationId(std::string_view id) {
+  SLUICE_RETURN_IF_ERROR(LocationName::Parse(fmt::format("projects/p/locations/{}", id)).status());
+  return std::string(id);
+}
+
 StatusOr<std::vector<std::string>> ParseLocations(std::string_view text) {
-  const auto parse_id = [](std::string_view id) -> StatusOr<std::string> {
-    SLUICE_RETURN_IF_ERROR(
-        LocationName::Parse(fmt::format("projects/p/locations/{}", id)).status());
-    return std::string(id);
-  };
-  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> ids, ParseList(text, parse_id));
+  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> ids, ParseList(text, ParseLocationId));
   if (ids.empty()) return InvalidArgument("name at least one location");
   return ids;
 }
@@ -111,8 +111,12 @@ void AddResources(std::vector<Option>* table) {
                  "Queues to create, each with its rate, such as 10/s. In the file: a list of "
                  "resources.",
                  ParseShortQueues, &O::queues));
-  add(ParsedTextOption("project", "PROJECT", "The project of these topics and queues.",
-                       ParseProject, &O::project));
+  table->push_back(ParsedTextOption("project", "PROJECT",
+                                    "The project of declared resources with short names.",
+                                    ParseProject, &O::project));
+  table->push_back(ParsedTextOption("location", "ID",
+                                    "The location of declared queues with short names.",
+                                    ParseLocationId, &O::location));
 }
 
 void AddStorageAndProcess(std::vector<Option>* table) {

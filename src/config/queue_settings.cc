@@ -149,8 +149,9 @@ Status SetHttpTarget(QueueDraft& draft, std::string_view json) {
   SLUICE_ASSIGN_OR_RETURN(
       const api::FieldSelection selection,
       api::FieldSelection::Resolve(mask, *front::tasks_v2::Queue::descriptor(), kHttpTarget));
-  SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<const core::TargetPatch> http,
-                          front::DecodeQueueTargets(whole, selection));
+  SLUICE_ASSIGN_OR_RETURN(
+      const std::shared_ptr<const core::TargetPatch> http,
+      front::DecodeQueueTargets(whole, selection, draft.options->limits.compatibility));
   const auto targets = std::make_shared<core::TargetPatch>(*http);
   const std::shared_ptr<const core::TargetPatch> before = CopyTargets(draft.queue);
   std::tie(targets->service, targets->version, targets->instance) =

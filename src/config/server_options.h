@@ -52,8 +52,9 @@ struct ServerOptions {
   UiMode ui = UiMode::kOn;
   std::string port_file;
   std::vector<std::string> locations = {"local"};  // for ListLocations
-  std::string project = "local";                   // of short names in the next two
-  std::vector<std::string> topics;                 // see short_declarations.h
+  std::string project = "local";                   // of short names; see full_name.h
+  std::string location = "local";
+  std::vector<std::string> topics;  // see short_declarations.h
   std::vector<std::string> queues;
   std::string data_dir = "sluice-data";
   bool in_memory = false;

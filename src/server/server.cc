@@ -38,6 +38,7 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
     ApplyDeclaredMessaging(config, *context.engine, *context.host.log);
   }
   ReportDeclaredMessaging(config, context);
+  LogNotes(config, context.compatibility, *context.host.log);
   WarnOfUnlistedAccounts(config, context.options, *context.host.log);
   return std::nullopt;
 }
@@ -183,6 +184,7 @@ void Server::Reload(const Settings& settings) {
     log.Warn("option_needs_restart", {{"key", key}});
   }
   ReportDeclaredMessaging(settings.config, context_);
+  LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
   if (context_.is_standby) {
     context_.settings.config = settings.config;

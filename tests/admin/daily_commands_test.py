@@ -152,6 +152,7 @@ class DailyCommands(unittest.TestCase):
 
     def test_flags_override_the_environment(self):
         self.sluice("queues", "create", "q", "--project", "other-project", "--location", "here")
+        self.assertIn("/locations/here/", self.sluice("queues", "show", "q", "--project", "other-project", SLUICE_LOCATION="here"))
         (queue,) = self.objects("queues", "list", "other-project")
         self.assertEqual(queue["name"], "projects/other-project/locations/here/queues/q")
         self.assertEqual(self.objects("queues", "list"), [])
