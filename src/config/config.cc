@@ -231,7 +231,7 @@ class ConfigReader {
   NoteCollector notes_;
   ServerOptions options_;  // once all settings are read
   std::vector<List> lists_;
-  bool resumes_ = true;
+  bool resumes_ = false;  // unlike at Google: a restart must not undo an operator's pause
   std::optional<FilePosition> resume_position_;
 };
 

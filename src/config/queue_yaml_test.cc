@@ -163,11 +163,12 @@ TEST_F(QueueYamlTest, RatesHaveEveryUnit) {
   }
 }
 
-TEST_F(QueueYamlTest, ARateOfZeroPausesAndAnotherResumes) {
+TEST_F(QueueYamlTest, ARateOfZeroPausesAndAnotherResumesOnlyOnRequest) {
   for (const std::string_view zero : {"rate: 0/s", "rate: 0", "rate: 0.0/d"}) {
     EXPECT_EQ(Mail(zero).state, core::QueueState::kPaused) << zero;
+    EXPECT_EQ(Mail("rate: 1/s").state, core::QueueState::kPaused);
     EXPECT_EQ(Mail("rate: 1/s\nresume_paused_queues: False").state, core::QueueState::kPaused);
-    EXPECT_EQ(Mail("rate: 1/s").state, core::QueueState::kRunning);
+    EXPECT_EQ(Mail("rate: 1/s\nresume_paused_queues: true").state, core::QueueState::kRunning);
   }
 }
 
