@@ -76,6 +76,11 @@ void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& opti
                                     {"advice", "raise the hard limit (ulimit -n, LimitNOFILE=)"}});
 }
 
+void PrintReady(const config::ServerOptions& options, const server::Server& server) {
+  Print(stdout,
+        ReadyMessage(options.ready_message, server.port()) + ReadyLine(server.addresses().front()));
+}
+
 void PrintStartupMessage(const server::Settings& settings, const server::Server& server) {
   StartupInfo info;
   info.options = &settings.options;
@@ -89,8 +94,11 @@ void PrintStartupMessage(const server::Settings& settings, const server::Server&
   info.is_source_tree = settings.options.config.ends_with(kQuickstartName);
   info.has_examples = info.is_source_tree || ::isatty(STDOUT_FILENO) == 1;
   Print(stdout, StartupMessage(info));
-  const auto last_line = settings.options.cluster.is_on() ? StandbyLine : ReadyLine;
-  Print(stdout, last_line(server.addresses().front()));
+  if (settings.options.cluster.is_on()) {
+    Print(stdout, StandbyLine(server.addresses().front()));
+  } else {
+    PrintReady(settings.options, server);
+  }
 }
 
 void Reload(const FlagValues& flags, env::FileSystem& files, telemetry::Logger& log,
@@ -186,7 +194,7 @@ ExitCode Serve(const FlagValues& flags) {
     }
     if (const auto failure = server.TakeOver()) return FailServer(*failure);
     log.Info("ready", {{"address", address}, {"version", kVersion}});
-    Print(stdout, ReadyLine(address));
+    PrintReady(options, server);
   }
   log.Info("stopping", {{"grace", absl::FormatDuration(options.shutdown_grace)}});
   server.Stop();

@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "cli/version.h"
 
 namespace sluice::cli {
@@ -135,6 +136,11 @@ std::string StartupMessage(const StartupInfo& input) {
 
 std::string ReadyLine(std::string_view address) {
   return fmt::format("sluice: ready on {}\n", address);
+}
+
+std::string ReadyMessage(std::string_view text, std::uint16_t port) {
+  if (text.empty()) return "";
+  return absl::StrReplaceAll(std::string(text), {{"{port}", std::to_string(port)}}) + "\n";
 }
 
 std::string StandbyLine(std::string_view address) {

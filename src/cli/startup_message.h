@@ -6,6 +6,7 @@
 //
 // Pure functions.
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,8 @@ struct StartupInfo {
 
 [[nodiscard]] std::string StartupMessage(const StartupInfo& input);
 [[nodiscard]] std::string ReadyLine(std::string_view address);
+/// The option `ready_message` as it is printed, before the ready line.
+[[nodiscard]] std::string ReadyMessage(std::string_view text, std::uint16_t port);
 /// Printed instead of the ready line by a node of a cluster, until it takes over.
 [[nodiscard]] std::string StandbyLine(std::string_view address);
 

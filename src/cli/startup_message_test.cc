@@ -14,6 +14,11 @@ TEST(StartupMessage, TheReadyLineHasTheFormatThatScriptsExpect) {
   EXPECT_EQ(ReadyLine("127.0.0.1:8085"), "sluice: ready on 127.0.0.1:8085\n");
 }
 
+TEST(StartupMessage, TheReadyMessageHasThePort) {
+  EXPECT_EQ(ReadyMessage("up on {port} {other}", 80), "up on 80 {other}\n");
+  EXPECT_EQ(ReadyMessage("", 80), "");
+}
+
 TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
   config::ServerOptions options;
   const std::vector<std::string> addresses = {"127.0.0.1:8085", "[::1]:8086"};

@@ -76,8 +76,9 @@ void AddListener(std::vector<Option>* table) {
   add(NotInFile(
       TextOption("config", "FILE", "Configuration file (YAML); reloaded on SIGHUP.", &O::config)));
   add(MakeOption("listen", OptionKind::kList, "HOST:PORT",
-                 "Addresses to listen on; port 0 picks a free port.", ParseListen, ListenText,
-                 &O::listen));
+                 "Addresses to listen on; port 0 picks a free port. :PORT and [::]:PORT include "
+                 "IPv4 and IPv6.",
+                 ParseListen, ListenText, &O::listen));
   add(SwitchOption("allow_plaintext_remote",
                    "Serve without TLS on an address that other machines reach.",
                    &O::allow_plaintext_remote));
@@ -99,6 +100,10 @@ void AddListener(std::vector<Option>* table) {
   add(NotInFile(TextOption("port_file", "FILE",
                            "Write the first listener's port here once ready, atomically.",
                            &O::port_file)));
+  add(NotInFile(TextOption("ready_message", "TEXT",
+                           "Print this once ready, for tools that wait for a certain text; {port} "
+                           "is the first listener's port.",
+                           &O::ready_message)));
 }
 
 void AddResources(std::vector<Option>* table) {

@@ -100,7 +100,11 @@ TEST(ServerOptions, AddressesAreParsedAndLoopbackIsRecognized) {
   EXPECT_FALSE(ListenAddress::Parse("0.0.0.0:1")->is_loopback());
   EXPECT_FALSE(ListenAddress::Parse("127.example.com:1")->is_loopback());
   EXPECT_EQ(ListenAddress::Parse("[::1]:0")->ToString(), "[::1]:0");
-  for (const std::string_view text : {"", "8085", ":8085", "::1:8085", "h:65536", "h:", "h:x"}) {
+  EXPECT_EQ(ListenAddress::Parse(":8085")->ToString(), ":8085");
+  EXPECT_TRUE(ListenAddress::Parse(":8085")->is_wildcard());
+  EXPECT_FALSE(ListenAddress::Parse(":8085")->is_loopback());
+  EXPECT_TRUE(ListenAddress::Parse("[::ffff:127.0.0.1]:1")->is_loopback());
+  for (const std::string_view text : {"", "8085", "[]:8085", "::1:8085", "h:65536", "h:", "h:x"}) {
     EXPECT_FALSE(ListenAddress::Parse(text).ok()) << text;
   }
 }

@@ -1,12 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/server_options.h"
 
+#include <sys/socket.h>
+
 #include <utility>
 
 #include "base/value_text.h"
+#include "net/socket_address.h"
 
 namespace sluice::config {
 namespace {
+
+/// `127.0.0.1` for `::ffff:127.0.0.1`; other hosts stay as they are.
+std::string Unmapped(const std::string& host) {
+  const auto address = net::SocketAddress::OfLiteral(host, 0);
+  if (!address || address->family() != AF_INET) return host;
+  const std::string text = address->ToString();
+  return text.substr(0, text.rfind(':'));
+}
 
 Status CheckAlone(const ServerOptions& options) {
   const ClusterOptions& cluster = options.cluster;
@@ -72,15 +83,16 @@ StatusOr<ListenAddress> ListenAddress::Parse(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return refuse("it has no port");
   std::string_view host = text.substr(0, colon);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
+  if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
+  } else if (host == "[]") {
+    return refuse("its brackets are empty");
   } else if (host.find(':') != std::string_view::npos) {
     return refuse("an IPv6 address must be in brackets");
   }
-  if (host.empty()) return refuse("it has no host");
   const StatusOr<std::int64_t> port = ParseInteger(text.substr(colon + 1), 0, 65535);
   if (!port.ok()) return refuse(fmt::format("port {}", Message(port.status())));
-  return ListenAddress{std::string(host), static_cast<std::uint16_t>(*port)};
+  return ListenAddress{Unmapped(std::string(host)), static_cast<std::uint16_t>(*port)};
 }
 
 std::string ListenAddress::ToString() const {

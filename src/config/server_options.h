@@ -28,16 +28,18 @@ namespace sluice::config {
 enum class UiMode : std::uint8_t { kOn, kReadOnly, kOff };
 
 struct ListenAddress {
-  std::string host = "127.0.0.1";  // without brackets, also for IPv6
+  std::string host = "127.0.0.1";  // without brackets, also for IPv6; empty: all addresses
   std::uint16_t port = 8085;       // 0: any free one
 
-  /// `HOST:PORT` or `[IPV6]:PORT`. Errors: INVALID_ARGUMENT.
+  /// `HOST:PORT`, `[IPV6]:PORT` or `:PORT`. Errors: INVALID_ARGUMENT.
   static StatusOr<ListenAddress> Parse(std::string_view text);
   [[nodiscard]] std::string ToString() const;
   /// Reachable from this machine only.
   [[nodiscard]] bool is_loopback() const { return IsLoopbackHost(host); }
   /// All addresses of this machine; not an address to connect to.
-  [[nodiscard]] bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
+  [[nodiscard]] bool is_wildcard() const {
+    return host.empty() || host == "0.0.0.0" || host == "::";
+  }
   friend bool operator==(const ListenAddress&, const ListenAddress&) = default;
 };
 
@@ -51,6 +53,7 @@ struct ServerOptions {
   AccessOptions access;
   UiMode ui = UiMode::kOn;
   std::string port_file;
+  std::string ready_message;
   std::vector<std::string> locations = {"local"};  // for ListLocations
   std::string project = "local";                   // of short names; see full_name.h
   std::string location = "local";

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "listener/bound_sockets.h"
 #include "listener/grpc_reflection.h"
 #include "listener/tls.h"
 #include "net/byte_stream.h"
@@ -12,24 +13,21 @@
 namespace sluice::listener {
 namespace {
 
-StatusOr<std::vector<ListenSocket>> Bind(const PortServerOptions& options) {
+StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options) {
   if (options.listen.empty()) return InvalidArgument("no listen address is given");
-  std::vector<ListenSocket> sockets;
+  std::vector<ListenEntry> entries;
   for (const std::string& text : options.listen) {
-    SLUICE_ASSIGN_OR_RETURN(const net::SocketAddress address, net::SocketAddress::Parse(text));
-    const bool is_loopback = address.IsLoopback();
-    const bool is_cleartext_allowed = is_loopback || options.is_remote_plaintext_allowed;
-    if (!is_cleartext_allowed && !options.tls) {
+    SLUICE_ASSIGN_OR_RETURN(const ListenEntry entry, ListenEntry::Parse(text));
+    if (!entry.address.IsLoopback() && !options.is_remote_plaintext_allowed && !options.tls) {
       return FailedPrecondition(
           "listen address {} is reachable from other machines and no TLS certificate is "
           "configured; configure one, listen on a loopback address, or allow plain text for "
           "other machines explicitly",
           text);
     }
-    SLUICE_ASSIGN_OR_RETURN(net::UniqueFd fd, net::BindAndListen(address));
-    sockets.push_back({std::move(fd), is_cleartext_allowed, options.tls.has_value(), is_loopback});
+    entries.push_back(entry);
   }
-  return sockets;
+  return BindSockets(entries);
 }
 
 StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& files) {
@@ -69,11 +67,14 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
   if (options.tls) {
     SLUICE_RETURN_IF_ERROR(server->ReloadTls());
   }
-  SLUICE_ASSIGN_OR_RETURN(std::vector<ListenSocket> sockets, Bind(options));
-  for (const ListenSocket& socket : sockets) {
-    SLUICE_ASSIGN_OR_RETURN(const net::SocketAddress bound, net::BoundAddress(socket.fd.get()));
-    if (server->addresses_.empty()) server->port_ = bound.Port();
-    server->addresses_.push_back(bound.ToString());
+  SLUICE_ASSIGN_OR_RETURN(std::vector<BoundSocket> bound, Bind(options));
+  server->port_ = bound.front().address.Port();
+  std::vector<ListenSocket> sockets;
+  for (BoundSocket& socket : bound) {
+    server->addresses_.push_back(socket.address.ToString());
+    const bool is_loopback = socket.address.IsLoopback();
+    sockets.push_back({std::move(socket.fd), is_loopback || options.is_remote_plaintext_allowed,
+                       options.tls.has_value(), is_loopback});
   }
   if (options.on_bound) options.on_bound(server->port_);
   server->health_.AddTo(&methods);

@@ -31,6 +31,17 @@ T As(const sockaddr_storage& storage) {
 SocketAddress::SocketAddress(const sockaddr* address, socklen_t length) : length_(length) {
   SLUICE_CHECK(length <= sizeof storage_, "socket address longer than any the kernel has");
   std::memcpy(&storage_, address, length);
+  if (family() != AF_INET6) return;
+  // An IPv4-mapped address is the IPv4 address in its last four bytes.
+  const auto v6 = As<sockaddr_in6>(storage_);
+  if (!IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr)) return;
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  v4.sin_port = v6.sin6_port;
+  std::memcpy(&v4.sin_addr, &v6.sin6_addr.s6_addr[12], sizeof v4.sin_addr);
+  storage_ = {};
+  std::memcpy(&storage_, &v4, sizeof v4);
+  length_ = sizeof v4;
 }
 
 StatusOr<SocketAddress> SocketAddress::Parse(std::string_view text) {
@@ -48,7 +59,7 @@ StatusOr<SocketAddress> SocketAddress::Parse(std::string_view text) {
   const bool is_bracketed = host.front() == '[' && host.back() == ']';
   if (is_bracketed) host = host.substr(1, host.size() - 2);
   const std::optional<SocketAddress> address = OfLiteral(host, *port);
-  if (address && address->family() == (is_bracketed ? AF_INET6 : AF_INET)) return *address;
+  if (address && is_bracketed == (host.find(':') != std::string::npos)) return *address;
   return InvalidArgument(
       "listen address \"{}\": the host is neither an IPv4 address, an IPv6 address in brackets, "
       "nor localhost",

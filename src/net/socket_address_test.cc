@@ -31,9 +31,17 @@ TEST(ListenAddress, OnlyLoopbackIsLoopback) {
     EXPECT_TRUE(SocketAddress::Parse(text)->IsLoopback()) << text;
   }
   for (const char* text :
-       {"0.0.0.0:1", "128.0.0.1:1", "[::]:1", "[::2]:1", "[::ffff:127.0.0.1]:1"}) {
+       {"0.0.0.0:1", "128.0.0.1:1", "[::]:1", "[::2]:1", "[::ffff:10.0.0.1]:1"}) {
     EXPECT_FALSE(SocketAddress::Parse(text)->IsLoopback()) << text;
   }
+}
+
+TEST(ListenAddress, AnIpv4MappedAddressIsIpv4) {
+  const auto address = SocketAddress::Parse("[::ffff:127.0.0.1]:80");
+  ASSERT_TRUE(address.ok()) << Message(address.status());
+  EXPECT_EQ(address->ToString(), "127.0.0.1:80");
+  EXPECT_TRUE(address->IsLoopback());
+  EXPECT_TRUE(BindAndListen(*SocketAddress::Parse("[::ffff:7f00:1]:0")).ok());
 }
 
 TEST(ListenAddress, PortZeroIsReplacedByTheBoundPort) {
