@@ -98,7 +98,8 @@ int FailOutput(const std::error_code& error) {
   return static_cast<int>(ExitCode::kFailure);
 }
 
-/// Help and version also end parsing, but are not failures.
+/// Help and version also end parsing, but are not failures unless a word is unknown: the parser
+/// reads `-host` as `-h` and more.
 int FailParse(CLI::App& app, const CLI::ParseError& error,
               const std::vector<std::string>& arguments) {
   app.failure_message([&arguments](const CLI::App* failed, const CLI::Error& why) {
@@ -106,7 +107,9 @@ int FailParse(CLI::App& app, const CLI::ParseError& error,
     return fmt::format("sluice: {}\nRun with --help for more information.\n",
                        Printable(unknown.empty() ? why.what() : unknown));
   });
-  return static_cast<int>(app.exit(error) == 0 ? ExitCode::kOk : ExitCode::kUsage);
+  const int code =
+      HasUnknownWord(app, arguments) ? app.exit(CLI::ExtrasError(arguments)) : app.exit(error);
+  return static_cast<int>(code == 0 ? ExitCode::kOk : ExitCode::kUsage);
 }
 
 std::string VersionLine() { return fmt::format("sluice {} ({})", kVersion, kCommit); }

@@ -84,6 +84,18 @@ StatusOr<runner::GivenOptions> ReadFlags(const std::vector<std::string>& argumen
   return given;
 }
 
+/// For the flags beside --help, whose values are not read.
+Status CheckFlagsExist(const std::vector<std::string>& arguments) {
+  SLUICE_ASSIGN_OR_RETURN(const runner::GivenOptions flags, ReadFlags(arguments));
+  for (const auto& [key, value] : flags) {
+    const bool is_header =
+        key.starts_with(runner::kHttpHeaders) || key.starts_with(runner::kAppEngineHeaders);
+    if (is_header || key == "config" || FindRow(runner::Options(), key) != nullptr) continue;
+    return InvalidArgument("unknown flag --{}", key);
+  }
+  return {};
+}
+
 /// Whether a flag overrides an option from the file. Header names are case-insensitive, and one
 /// option may set all headers.
 bool Replaces(std::string_view flag, std::string_view in_file) {
@@ -235,7 +247,10 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
 }  // namespace
 
 ExitCode Sink(const std::vector<std::string>& arguments) {
-  if (std::find(arguments.begin(), arguments.end(), "--help") != arguments.end()) {
+  if (std::vector<std::string> others = arguments; std::erase(others, "--help") > 0) {
+    if (const Status known = CheckFlagsExist(others); !known.ok()) {
+      return FailSink(ExitCode::kUsage, known);
+    }
     PrintHelp();
     return ExitCode::kOk;
   }

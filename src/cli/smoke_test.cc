@@ -172,6 +172,15 @@ TEST_F(SmokeTest, UsageErrorsHaveTheirExitCodeAndNameTheError) {
   EXPECT_THAT(flag.output(), HasSubstr("--durability"));
   Process unknown({"serve", "--no-such-flag"});
   EXPECT_EQ(unknown.Wait(), Code(ExitCode::kUsage));
+  for (const char* command : {"serve", "version", "topics", "publish", "consume", "sink"}) {
+    Process like_help({command, "-host", "127.0.0.1"});
+    EXPECT_EQ(like_help.Wait(), Code(ExitCode::kUsage)) << command;
+    EXPECT_THAT(like_help.output(), HasSubstr("-host"));
+    Process with_help({command, "--no-such-flag=1", "--help"});
+    EXPECT_EQ(with_help.Wait(), Code(ExitCode::kUsage)) << command;
+    Process help({command, "--help"});
+    EXPECT_EQ(help.Wait(), Code(ExitCode::kOk)) << command;
+  }
   Process remote({"serve", "--listen", "0.0.0.0:0", "--in-memory"});
   EXPECT_EQ(remote.Wait(), Code(ExitCode::kUsage));
   EXPECT_THAT(remote.output(), HasSubstr("allow_plaintext_remote"));

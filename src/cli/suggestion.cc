@@ -53,14 +53,20 @@ std::string UnknownFlag(const std::string& flag, const CLI::App& app) {
   return fmt::format("unknown flag {}{}", flag, DidYouMean(flag, {names.begin(), names.end()}));
 }
 
-}  // namespace
+/// `-` and negative numbers are values.
+bool IsFlagWord(std::string_view word) {
+  return word.size() > 1 && word.front() == '-' && (word[1] < '0' || word[1] > '9');
+}
 
-std::string UnknownWord(const CLI::App& app, const std::vector<std::string>& arguments) {
-  const CLI::App* at = &app;
+/// Leaves `at` at the last command that it has passed, or null after `--`.
+std::string FirstUnknownWord(const std::vector<std::string>& arguments, const CLI::App*& at) {
   for (auto word = arguments.begin(); word != arguments.end(); ++word) {
-    if (*word == kFlagBegin) return "";  // the rest are values
+    if (*word == kFlagBegin) {  // the rest are values
+      at = nullptr;
+      break;
+    }
     const std::vector<const CLI::App*> commands = CommandsOf(*at);
-    if (word->starts_with(kFlagBegin) || (word->starts_with('-') && !commands.empty())) {
+    if (IsFlagWord(*word) || (word->starts_with('-') && !commands.empty())) {
       const std::size_t equals = word->find('=');
       const std::string flag = word->substr(0, equals);
       const CLI::Option* option = at->get_option_no_throw(flag);
@@ -74,6 +80,20 @@ std::string UnknownWord(const CLI::App& app, const std::vector<std::string>& arg
     if (command == commands.end()) return UnknownCommand(*word, commands);
     at = *command;
   }
+  return "";
+}
+
+}  // namespace
+
+bool HasUnknownWord(const CLI::App& app, const std::vector<std::string>& arguments) {
+  const CLI::App* at = &app;
+  return !FirstUnknownWord(arguments, at).empty();
+}
+
+std::string UnknownWord(const CLI::App& app, const std::vector<std::string>& arguments) {
+  const CLI::App* at = &app;
+  std::string unknown = FirstUnknownWord(arguments, at);
+  if (!unknown.empty() || at == nullptr) return unknown;
   const std::vector<const CLI::App*> commands = CommandsOf(*at);
   if (commands.empty()) return "";
   return fmt::format("missing command; expected one of {}", fmt::join(NamesOf(commands), ", "));

@@ -15,4 +15,7 @@ namespace sluice::cli {
 [[nodiscard]] std::string UnknownWord(const CLI::App& app,
                                       const std::vector<std::string>& arguments);
 
+/// Whether one of `arguments` is neither a command nor a flag at its position.
+[[nodiscard]] bool HasUnknownWord(const CLI::App& app, const std::vector<std::string>& arguments);
+
 }  // namespace sluice::cli

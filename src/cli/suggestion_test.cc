@@ -42,6 +42,15 @@ TEST_F(Suggestion, AMistypedFlagGetsASuggestion) {
   EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--unheard-of"}), "unknown flag --unheard-of");
 }
 
+TEST_F(Suggestion, AWordWithOneDashIsAFlagUnlessItIsANumber) {
+  EXPECT_EQ(UnknownWord(app_, {"serve", "-host", "a"}), "unknown flag -host");
+  EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "-server", "a"}),
+            "unknown flag -server; did you mean --server?");
+  EXPECT_TRUE(HasUnknownWord(app_, {"serve", "--help", "-x"}));
+  EXPECT_FALSE(HasUnknownWord(app_, {"tasks", "-h"}));
+  EXPECT_FALSE(HasUnknownWord(app_, {"tasks", "list", "-", "-5", "--server", "-host"}));
+}
+
 TEST_F(Suggestion, ValuesAreNotCheckedAsCommands) {
   EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--server", "--odd", "show"}), "");
   EXPECT_EQ(UnknownWord(app_, {"tasks", "list", "--json", "tassk"}), "");
