@@ -38,6 +38,12 @@ def needed(file: pathlib.Path) -> list[str]:
     return re.findall(r"\(NEEDED\).*\[(.*)\]", _read(file, "--dynamic"))
 
 
+def build_id(file: pathlib.Path) -> str | None:
+    """The same for a file and its stripped copy."""
+    found = re.search(r"Build ID: (\w+)", _read(file, "--notes"))
+    return found[1] if found else None
+
+
 def search_path(file: pathlib.Path) -> list[str]:
     """The entries of RPATH and RUNPATH."""
     paths = re.findall(r"\((?:RPATH|RUNPATH)\).*\[(.*)\]", _read(file, "--dynamic"))

@@ -9,7 +9,6 @@ import argparse
 import os
 import pathlib
 import re
-import signal
 import subprocess
 import sys
 import tarfile
@@ -143,55 +142,9 @@ def test_virtual_time(sluice_server):
     def image_root(self, root):
         return unpack_image(self.package("*-image.tar"), run("dpkg", "--print-architecture").strip(), root)
 
-    def start_image(self, root, environment, command):
-        """Starts a command in the image's files, as an engine does."""
-        for name in ("proc", "dev"):
-            (root / name).mkdir(exist_ok=True)
-        mounts = f'mount --make-rprivate / && for each in proc dev; do mount --rbind /$each "{root}/$each"; done'
-        process = subprocess.Popen(
-            ["unshare", "--mount", "sh", "-c", f'{mounts} && exec chroot --userspec=65532:65532 "{root}" "$@"', "sh",
-             "/bin/env", "-i", *environment, *command],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        end_with_the_test(process)
-        return process
-
-    def stop(self, process):
-        process.send_signal(signal.SIGTERM)
-        process.stdout.read()
-        self.assertEqual(process.wait(timeout=30), 0)
-
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
-    def test_the_image_runs_a_server_and_stands_in_for_googles_emulator(self):
-        root = pathlib.Path(self.folder.name, "root")
-        settings = self.image_root(root)
-        self.assertEqual(settings["User"], "65532:65532")
-        ports = re.findall(r"0\.0\.0\.0:(\d+)", " ".join(settings["Env"]))
-        self.assertEqual([f"{port}/tcp" for port in ports], list(settings["ExposedPorts"]))
-        on_free_ports = [re.sub(r"0\.0\.0\.0:\d+", "127.0.0.1:0", each) for each in settings["Env"]]
-        compose = (ROOT / "packaging/image/compose.yaml").read_text()
-        declared = ["=".join(each) for each in re.findall(r"^ +(SLUICE_\w+): (\S+)", compose, re.M)]
-        process = self.start_image(root, [*on_free_ports, *declared], settings["Cmd"])
-        addresses = []
-        for line in process.stdout:
-            addresses += re.findall(r"listening +(127\.0\.0\.1:\d+)", line)
-            if "ready on" in line:
-                break
-        self.assertEqual(len(addresses), len(ports))
-        for address in addresses:
-            health = [word.replace("127.0.0.1:8085", address) for word in settings["Healthcheck"]["Test"][1:]]
-            run("chroot", root, "/bin/busybox", *health)
-        use_official_clients(addresses[1])
-        self.stop(process)
-
-        # As Testcontainers starts it, and with the variables of images of the emulator.
-        declared = ["PUBSUB_PROJECT1=demo,orders:worker", "SLUICE_PROJECT=demo", "SLUICE_QUEUES=mail"]
-        emulator = "exec gcloud beta emulators pubsub start --host-port=127.0.0.1:0 --project=test"
-        process = self.start_image(root, [*settings["Env"], *declared], ["/bin/sh", "-c", emulator])
-        for line in process.stdout:
-            if started := re.search(r"Server started, listening on (\d+)", line):
-                break
-        use_official_clients(f"127.0.0.1:{started[1]}")
-        self.stop(process)
+    def test_the_image_runs_a_server_and_stands_in_for_the_emulators(self):
+        run(sys.executable, ROOT / "tests" / "packaging" / "image_test.py", "--image", self.package("*-image.tar"))
 
     def test_the_debian_package_has_its_parts(self):
         contents = run("dpkg-deb", "--contents", self.package("*.deb"))
@@ -250,6 +203,7 @@ def test_virtual_time(sluice_server):
         self.assertEqual(complete("sluice", "top"), ["topics"])
         self.assertEqual(complete("sluice", "topics", ""), ["create", "list", "show", "delete"])
         self.assertEqual(complete("sluice", "queues", "list", "--pro"), ["--project"])
+        self.assertEqual(complete("sluice", "sink", "--from", "a.json", "--conf"), ["--config"])
 
 
 if __name__ == "__main__":

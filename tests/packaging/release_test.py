@@ -105,8 +105,9 @@ class Release(unittest.TestCase):
                      f" ${{LD_PRELOAD:+-E LD_PRELOAD={cls.folder}/clock-arm64.so}}")
         elif kind == "image":
             start = f"{root}/lib64/ld-linux-x86-64.so.2 --library-path {root}/lib/x86_64-linux-gnu"
+        program = cls.prefixes[kind, architecture] / ("libexec/sluice" if kind == "image" else "bin/sluice")
         launcher = root.with_suffix(".sh")
-        launcher.write_text(f'#!/bin/sh\nexec {start} {cls.prefixes[kind, architecture]}/bin/sluice "$@"\n')
+        launcher.write_text(f'#!/bin/sh\nexec {start} {program} "$@"\n')
         launcher.chmod(0o755)
         return launcher
 
@@ -125,6 +126,18 @@ class Release(unittest.TestCase):
                 wait_until(target.count, 60, server.output)
                 self.assertEqual(target.requests[0].path, "/hello")
                 server.stop()
+
+    @unittest.skipIf(os.getuid() != 0, "only root may change the root")
+    def test_the_image_stands_in_for_the_emulators(self):
+        run(sys.executable, ROOT / "tests/packaging/image_test.py", "--image", self.package("*-image.tar"))
+
+    def test_the_arm64_image_has_all_libraries_of_its_programs(self):
+        root = self.folder / "image-arm64"
+        for name in ("bash", "curl", "getent", "nc"):
+            listed = run("qemu-aarch64", "-L", root, "-E", "LD_TRACE_LOADED_OBJECTS=1", root / "usr/bin" / name)
+            self.assertIn("libc.so.6", listed)
+            for path in re.findall(r"=> (\S+)", listed):
+                self.assertTrue((root / path.lstrip("/")).exists(), f"{name}: {listed}")
 
     def test_each_package_opens_the_released_data(self):
         for key, launcher in self.launchers.items():
