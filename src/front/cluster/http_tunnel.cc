@@ -59,6 +59,9 @@ class TunnelCall final : public net::GrpcUnaryCall {
       PackContent(&response, &call_->response_);
       call_->Done();
     }
+    void WhenClientLeaves(std::function<void()> callback) override {
+      call_->on_abandoned_ = std::move(callback);
+    }
 
    private:
     TunnelCall* const call_;
@@ -77,6 +80,10 @@ class TunnelCall final : public net::GrpcUnaryCall {
     // The handler may go on after its response, with which this object goes.
     handle_(std::exchange(request_, {}), net::HttpResponder(std::make_shared<Responder>(this)));
   }
+  void OnAbandoned() override {
+    // The callback may respond, which destroys this object.
+    if (const auto callback = std::exchange(on_abandoned_, nullptr)) callback();
+  }
   void Respond(net::GrpcCall* call) override {
     call->Send(net::ToGrpcPayload(response_));
     call->Finish({});
@@ -85,6 +92,7 @@ class TunnelCall final : public net::GrpcUnaryCall {
   const HandleRequest& handle_;
   net::HttpRequest request_;
   wire::ForwardResponse response_;
+  std::function<void()> on_abandoned_;
 };
 
 class TunnelEnd final : public net::GrpcMethod {
@@ -98,15 +106,16 @@ class TunnelEnd final : public net::GrpcMethod {
 
 }  // namespace
 
-void SendThroughTunnel(Route& route, net::HttpRequest request, Duration timeout,
-                       absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done) {
+std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
+    Route& route, net::HttpRequest request, Duration timeout,
+    absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done) {
   wire::ForwardRequest packed;
   packed.set_method(request.method);
   packed.set_path(request.path);
   packed.set_query(request.query);
   PackContent(&request, &packed);
   const net::PeerInfo client{.address = request.peer, .certificate_name = request.certificate_name};
-  route.channel.Call(
+  return route.channel.Call(
       route.Request(kForwardPath, client, timeout), net::ToGrpcPayload(packed),
       [done = std::move(done)](const net::GrpcStatus& status, std::string_view bytes) mutable {
         done(UnpackResponse(status, bytes));

@@ -17,8 +17,9 @@
 namespace sluice::front::cluster {
 
 /// The standby's end. `done` gets the owner's response, or UNAVAILABLE.
-void SendThroughTunnel(Route& route, net::HttpRequest request, Duration timeout,
-                       absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done);
+std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
+    Route& route, net::HttpRequest request, Duration timeout,
+    absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done);
 
 using HandleRequest = std::function<void(net::HttpRequest, net::HttpResponder)>;
 

@@ -10,6 +10,7 @@
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"
 #include "net/grpc_function.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
 namespace {
@@ -23,6 +24,30 @@ bool HasProofHeader(const net::HeaderBlock& headers) {
   }
   return false;
 }
+
+/// Cancels a call that may not have started yet.
+class LateCancellation {
+ public:
+  void Attach(const std::shared_ptr<net::GrpcClientCall>& call) {
+    env::MutexLock lock(mutex_);
+    call_ = call;
+    const bool is_cancelled = is_cancelled_;
+    lock.Unlock();
+    if (is_cancelled) call->Cancel();
+  }
+  void Cancel() {
+    env::MutexLock lock(mutex_);
+    is_cancelled_ = true;
+    const std::shared_ptr<net::GrpcClientCall> call = call_.lock();
+    lock.Unlock();
+    if (call != nullptr) call->Cancel();
+  }
+
+ private:
+  env::Mutex mutex_;
+  std::weak_ptr<net::GrpcClientCall> call_ ABSL_GUARDED_BY(mutex_);
+  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;
+};
 
 }  // namespace
 
@@ -59,14 +84,23 @@ net::GrpcMethods Router::Wrap(net::GrpcMethods local, HandleRequest handle) {
   return methods;
 }
 
-void Router::Forward(net::HttpRequest request, net::HttpResponder responder) {
+void Router::Forward(net::HttpRequest request, net::HttpResponder responder,
+                     bool ends_with_client) {
   ++forwarded_;
+  std::shared_ptr<LateCancellation> cancellation;
+  if (ends_with_client) {
+    cancellation = std::make_shared<LateCancellation>();
+    responder.WhenClientLeaves([cancellation] { cancellation->Cancel(); });
+  }
   auto done = [responder = std::move(responder)](StatusOr<net::HttpResponse> response) mutable {
     responder.Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
   };
-  link_.Await([request = std::move(request), done = std::move(done)](const RouteOr& route) mutable {
+  link_.Await([request = std::move(request), done = std::move(done),
+               cancellation](const RouteOr& route) mutable {
     if (!route.ok()) return done(route.status());
-    SendThroughTunnel(**route, std::move(request), absl::InfiniteDuration(), std::move(done));
+    const auto call =
+        SendThroughTunnel(**route, std::move(request), absl::InfiniteDuration(), std::move(done));
+    if (cancellation != nullptr) cancellation->Attach(call);
   });
 }
 

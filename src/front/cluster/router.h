@@ -34,8 +34,10 @@ class Router final : private net::GrpcGuard {
   /// `handle` gets the HTTP requests that these forward. Requires: called once.
   [[nodiscard]] net::GrpcMethods Wrap(net::GrpcMethods local, HandleRequest handle);
 
-  /// Lets the owner serve an HTTP request; 503 if none does.
-  void Forward(net::HttpRequest request, net::HttpResponder responder);
+  /// Lets the owner serve an HTTP request; 503 if none does. With `ends_with_client`, it is
+  /// cancelled there when the client leaves; then requires: called within HttpHandler::Handle.
+  void Forward(net::HttpRequest request, net::HttpResponder responder,
+               bool ends_with_client = false);
 
   /// This node has taken over.
   void BeginServing();

@@ -110,7 +110,16 @@ struct RoutedServer {
       : router({.self = {name, "1.0", 2}, .wait_max = wait_max}, &node, loop) {
     net::GrpcMethods local;
     local.Add(kScript, std::make_unique<ScriptMethod>(&counts));
-    *server.methods() = router.Wrap(std::move(local), [](const auto& request, auto responder) {
+    *server.methods() = router.Wrap(std::move(local), [this](const auto& request, auto responder) {
+      if (request.body == "hold") {
+        const auto held = std::make_shared<net::HttpResponder>(std::move(responder));
+        held->WhenClientLeaves([this, held] {
+          held->Send({});
+          --counts.held;
+        });
+        ++counts.held;
+        return;
+      }
       responder.Send(
           {418, "a/b", request.headers,
            fmt::format("{} {} {}", request.peer, request.certificate_name, request.body)});
@@ -190,6 +199,25 @@ TEST_F(RouterTest, AnHttpRequestKeepsItsClient) {
   EXPECT_EQ(response->status, 418);
   EXPECT_EQ(response->headers.at(0).value, "1");
   EXPECT_EQ(response->body, "client:5 shop \xff");
+}
+
+class LeavingClient final : public net::HttpResponder::Target {
+ public:
+  void Respond(net::HttpResponse response) override { status = response.status; }
+  void WhenClientLeaves(std::function<void()> callback) override { leave = std::move(callback); }
+  std::atomic<int> status = 0;
+  std::function<void()> leave;
+};
+
+TEST_F(RouterTest, AWaitingHttpRequestEndsAtTheOwnerWhenItsClientLeaves) {
+  Elect(owner_);
+  net::HttpRequest request;
+  request.body = "hold";
+  const auto leaving = std::make_shared<LeavingClient>();
+  standby_.router.Forward(request, net::HttpResponder(leaving), /*ends_with_client=*/true);
+  ASSERT_TRUE(Eventually([&] { return owner_.counts.held == 1; }));
+  leaving->leave();
+  EXPECT_TRUE(Eventually([&] { return owner_.counts.held == 0 && leaving->status == 503; }));
 }
 
 TEST_F(RouterTest, ACancellationReachesTheOwner) {
