@@ -33,6 +33,11 @@ dispatch::Destination Requested(const net::HttpRequest& request, std::uint16_t d
 
 std::optional<net::HttpResponse> DenyDelivery(const net::HttpRequest& request,
                                               const dispatch::OutboundPolicy& policy) {
+  if (IsEmulatorPath(request.path) && IsDelivery(request)) {
+    // Without kDeliveryDeniedHeader, for which the sender would suggest an allow rule.
+    return ErrorResponse(
+        absl::PermissionDeniedError("tasks and pushes cannot call " + request.path));
+  }
   if (!request.path.starts_with("/admin/") || !IsDelivery(request)) return std::nullopt;
   const dispatch::Destination over_http = Requested(request, 80);
   if (policy.AllowsAdminApi(over_http) || policy.AllowsAdminApi(Requested(request, 443))) {

@@ -10,13 +10,19 @@
 // Threading: pure.
 
 #include <optional>
+#include <string_view>
 
 #include "dispatch/outbound_policy.h"
 #include "net/http.h"
 
 namespace sluice::admin {
 
-/// The response to a delivery that `policy` denies; nothing for other requests.
+/// The paths that Google's emulator has, too. No rule opens them to deliveries.
+[[nodiscard]] inline bool IsEmulatorPath(std::string_view path) {
+  return path == "/reset" || path == "/shutdown";
+}
+
+/// The response to a delivery that is denied; nothing for other requests.
 [[nodiscard]] std::optional<net::HttpResponse> DenyDelivery(const net::HttpRequest& request,
                                                             const dispatch::OutboundPolicy& policy);
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -63,6 +64,27 @@ StatusOr<std::string> BackupDirectory(const Request& request) {
     return InvalidArgument("dir: must be an absolute path");
   }
   return dir;
+}
+
+/// For /reset and /shutdown. Clients of Google's emulator send them without a content type.
+Status CheckEmulatorCall(const Context& api, const Request& request, bool is_available) {
+  if (!is_available) {
+    return FailedPrecondition(
+        "{} is only for test servers with --in-memory; this server has a data directory, and no "
+        "single request may erase its data or stop it",
+        request.path);
+  }
+  if (!request.is_loopback_listener && !api.parts.allows_remote_reset) {
+    return absl::PermissionDeniedError(
+        fmt::format("{} is off on addresses that other machines reach; start the server with "
+                    "--allow-remote-reset",
+                    request.path));
+  }
+  // A caller that names a project or a queue does not expect to lose everything.
+  if (!request.query.empty() || request.body.find_first_not_of("{} \t\r\n") != std::string::npos) {
+    return InvalidArgument("{} takes no arguments: it applies to the whole server", request.path);
+  }
+  return {};
 }
 
 }  // namespace
@@ -212,6 +234,32 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
             [&api, fault, respond](const std::vector<engine::Reply>& replies) {
               respond(fault->Finish(replies[0], *api.parts.faults));
             });
+}
+
+// --- Waiting, reset and shutdown ---
+
+void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder) {
+  api.waits.Begin(request.body, std::move(responder));
+}
+
+void ResetData(Context& api, const Request& request, const Respond& respond) {
+  const Status allowed = CheckEmulatorCall(api, request, api.parts.reset != nullptr);
+  if (!allowed.ok()) return respond(ErrorResponse(allowed));
+  api.parts.backup_worker->Post([&api, respond] {
+    const StatusOr<std::vector<std::string>> failures = api.parts.reset();
+    if (!failures.ok()) return respond(ErrorResponse(failures.status()));
+    Json body = {{"status", "reset"}};
+    if (!failures->empty()) body["not_created"] = *failures;
+    respond(JsonResponse(200, body));
+  });
+}
+
+void ShutDown(Context& api, const Request& request, const Respond& respond) {
+  const Status allowed = CheckEmulatorCall(api, request, api.parts.request_stop != nullptr);
+  if (!allowed.ok()) return respond(ErrorResponse(allowed));
+  if (api.parts.log != nullptr) api.parts.log->Info("shutdown_requested", {{"peer", request.peer}});
+  respond(JsonResponse(200, {{"status", "stopping"}}));
+  api.parts.request_stop();
 }
 
 // --- Backup and cluster ---

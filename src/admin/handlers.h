@@ -10,9 +10,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "admin/explain/messages.h"
+#include "admin/idle_waits.h"
 #include "admin/json_response.h"
 #include "admin/overview.h"
 #include "dispatch/outbound_policy.h"
@@ -48,10 +51,15 @@ struct Dependencies {
   std::function<telemetry::MetricsInput()> collect_stats;
   const telemetry::History* history = nullptr;  // null: none is kept
   env::Executor* worker = nullptr;              // renders responses
-  env::Executor* backup_worker = nullptr;       // blocks on disk I/O
+  env::Executor* backup_worker = nullptr;       // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
   const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
   dispatch::OutboundPolicy outbound_policy;
+  /// These two are null if the server has a data directory. `reset` blocks, and returns the errors
+  /// of declared resources.
+  std::function<StatusOr<std::vector<std::string>>()> reset;
+  std::function<void()> request_stop;
+  bool allows_remote_reset = false;
 };
 
 struct Context {
@@ -60,6 +68,7 @@ struct Context {
   const Dependencies parts;
   MessageExplainer messages{*parts.engine, *parts.worker};
   Overview overview{*parts.engine, *parts.worker};
+  IdleWaits waits{*parts.engine, *parts.worker};
   std::atomic<Phase> phase = Phase::kStarting;
   std::atomic<bool> is_space_low = false;
   std::atomic<bool> is_backup_running = false;
@@ -91,6 +100,12 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond);
 void GetCluster(Context& api, const Request& request, const Respond& respond);
 void HandOver(Context& api, const Request& request, const Respond& respond);
 void RaiseFormat(Context& api, const Request& request, const Respond& respond);
+void ResetData(Context& api, const Request& request, const Respond& respond);
+void ShutDown(Context& api, const Request& request, const Respond& respond);
+
+/// May take long, so it has its own limit of requests, and ends when its client leaves.
+using Waiting = void (*)(Context&, const Request&, net::HttpResponder);
+void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder);
 
 /// UNAVAILABLE while the server starts or stops.
 Status CheckPhase(const Context& api);

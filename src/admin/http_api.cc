@@ -62,12 +62,20 @@ bool HttpApi::IsAboutNode(std::string_view path) {
   });
 }
 
+void HttpApi::SetPhase(Phase phase) {
+  context_.phase = phase;
+  if (phase == Phase::kStopping) context_.waits.Stop();
+}
+
 void HttpApi::Handle(HttpRequest request, net::HttpResponder responder) {
   const RouteMatch match = MatchRoute(request);
   std::optional<HttpResponse> response = CheckRequest(context_, request, match);
   if (!response.has_value()) {
     if (const auto* deferred = std::get_if<handlers::Deferred>(&match.route->handler)) {
       return Defer(*deferred, request, std::move(responder));
+    }
+    if (const auto* waiting = std::get_if<handlers::Waiting>(&match.route->handler)) {
+      return (*waiting)(context_, request, std::move(responder));
     }
     response = std::get<handlers::Immediate>(match.route->handler)(context_, request);
   }

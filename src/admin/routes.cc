@@ -29,6 +29,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters},
+      {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle},
       {{"GET",    "/admin/v1/time",                 P("sluice.time.get")},                                &GetTime},
       {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock},
       {{"GET",    "/admin/v1/faults",               P("sluice.faults.get")},                              &ListFaults},
@@ -40,6 +41,10 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/cluster",              P("sluice.cluster.get")},                             &GetCluster},
       {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver},
       {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat},
+
+      // The paths of Google's emulator.
+      {{"POST",   "/reset",                         P("sluice.server.reset")},                            &ResetData, kNodeLocal | kChecksBody},
+      {{"POST",   "/shutdown",                      P("sluice.server.shutdown")},                         &ShutDown, kNodeLocal | kChecksBody},
 
       // Unknown custom verbs, which end in 404.
       {{"POST",   "/admin/v1/cluster:*",            P("sluice.cluster.update")}},

@@ -21,13 +21,14 @@ struct Route {
     kNone = 0,
     kNodeLocal = 1,     // concerns the node that receives it, so a standby does not forward it
     kAnyPhase = 2,      // also served while the server starts or stops
-    kChecksBody = 4,    // the handler calls CheckBody itself
+    kChecksBody = 4,    // the handler checks the body itself
     kAlwaysDenied = 8,  // by access control, like a request without a route
   };
 
   access::RouteRule rule;
   /// Without a handler, HttpApi responds with 404.
-  std::variant<std::monostate, handlers::Immediate, handlers::Deferred> handler = {};
+  std::variant<std::monostate, handlers::Immediate, handlers::Deferred, handlers::Waiting> handler =
+      {};
   int flags = kNone;
 
   [[nodiscard]] bool has(Flags flag) const { return (flags & flag) != 0; }

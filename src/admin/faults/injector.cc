@@ -33,7 +33,7 @@ void FaultInjector::Handle(FaultRule::When when, const front::CallInfo& call, Co
   }
   Verdict verdict = Decide(when, call);
   Duration wait = verdict.delay + verdict.hold;
-  if (wait > absl::ZeroDuration() && timer_.queued() >= kCallsHeldMax) {
+  if (wait > absl::ZeroDuration() && verdict.held->timer.queued() >= kCallsHeldMax) {
     wait = absl::ZeroDuration();
     if (verdict.status.ok()) {
       verdict.status =
@@ -44,16 +44,19 @@ void FaultInjector::Handle(FaultRule::When when, const front::CallInfo& call, Co
     proceed(std::move(verdict.status));
     return;
   }
-  timer_.PostAfter(wait,
-                   [proceed = std::move(proceed), status = std::move(verdict.status)]() mutable {
-                     proceed(std::move(status));
-                   });
+  HeldCalls* const held = verdict.held.get();  // outlives the jobs of its timer
+  held->timer.PostAfter(
+      wait, [held, proceed = std::move(proceed), status = std::move(verdict.status)]() mutable {
+        if (status.ok() && held->is_reset) status = Unavailable("the server was reset");
+        proceed(std::move(status));
+      });
 }
 
 FaultInjector::Verdict FaultInjector::Decide(FaultRule::When when, const front::CallInfo& call) {
   Verdict verdict;
   const Time now = clock_.Now();
   const env::MutexLock lock(mutex_);
+  verdict.held = held_;
   for (ActiveRule& active : rules_) {
     FaultRule& rule = active.rule;
     if (rule.when != when || (rule.method != "*" && rule.method != call.method->name)) continue;
@@ -127,9 +130,27 @@ std::size_t FaultInjector::RemoveAll() {
   return count;
 }
 
+void FaultInjector::Reset() {
+  env::MutexLock lock(mutex_);
+  rules_.clear();
+  has_rules_.store(false, std::memory_order_release);
+  next_id_ = 1;  // which calls a probability hits depends on the id
+  const std::shared_ptr<HeldCalls> held = std::exchange(held_, std::make_shared<HeldCalls>());
+  lock.Unlock();
+  held->is_reset = true;
+  held->timer.Stop();
+}
+
 void FaultInjector::Stop() {
   RemoveAll();
-  timer_.Stop();
+  Held()->timer.Stop();
+}
+
+std::size_t FaultInjector::held_count() const { return Held()->timer.queued(); }
+
+std::shared_ptr<FaultInjector::HeldCalls> FaultInjector::Held() const {
+  const env::MutexLock lock(mutex_);
+  return held_;
 }
 
 }  // namespace sluice::admin

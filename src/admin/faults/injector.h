@@ -17,6 +17,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -59,27 +60,39 @@ class FaultInjector final : public front::CallGate {
   /// Returns the number of removed rules.
   std::size_t RemoveAll();
 
+  /// Starts again as a new injector. Delayed calls fail with UNAVAILABLE, and calls whose response
+  /// is dropped are cancelled.
+  void Reset();
+
   /// Ends all delays, cancels all calls whose response is dropped, and has no effect on later
   /// calls.
   void Stop();
 
-  [[nodiscard]] std::size_t held_count() const { return timer_.queued(); }
+  [[nodiscard]] std::size_t held_count() const;
 
  private:
   struct ActiveRule {
     FaultRule rule;
     std::uint64_t draws = 0;  // calls that matched
   };
+  /// The calls that were delayed since the last reset.
+  struct HeldCalls {
+    std::atomic<bool> is_reset = false;
+    env::ThreadPool timer{
+        env::ThreadPool::Options{.name = "timer", .leftovers = env::ThreadPool::Leftovers::kRun}};
+  };
   /// The fault for one call.
   struct Verdict {
     Duration delay = absl::ZeroDuration();
     Duration hold = absl::ZeroDuration();  // of a dropped call
     Status status;                         // with which it then continues
+    std::shared_ptr<HeldCalls> held;
   };
 
   void Handle(FaultRule::When when, const front::CallInfo& call, Continue proceed);
   Verdict Decide(FaultRule::When when, const front::CallInfo& call);
   bool IsHit(ActiveRule* active) const;
+  [[nodiscard]] std::shared_ptr<HeldCalls> Held() const;
 
   const env::Clock& clock_;
   const std::uint64_t seed_;
@@ -88,8 +101,7 @@ class FaultInjector final : public front::CallGate {
   mutable env::Mutex mutex_;
   std::vector<ActiveRule> rules_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = 1;
-  env::ThreadPool timer_{
-      env::ThreadPool::Options{.name = "timer", .leftovers = env::ThreadPool::Leftovers::kRun}};
+  std::shared_ptr<HeldCalls> held_ ABSL_GUARDED_BY(mutex_) = std::make_shared<HeldCalls>();
 };
 
 }  // namespace sluice::admin

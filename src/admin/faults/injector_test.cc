@@ -249,6 +249,20 @@ TEST(FaultRule, JsonIsParsedToTheSameRule) {
   }
 }
 
+TEST(Faults, AResetEndsDelayedCallsAndStartsAgain) {
+  FaultInjector faults(&Clock(), kSeed);
+  const FaultRule delay =
+      Rule(R"({"method":"*","when":"before_commit","action":"delay","duration":"1h"})");
+  ASSERT_TRUE(faults.Add(delay).ok());
+  const Outcome held = Before(faults, kCreateTask);
+  faults.Reset();
+  EXPECT_EQ(*held, Unavailable("the server was reset"));
+  EXPECT_EQ(*Before(faults, kCreateTask), Status());
+  EXPECT_EQ(faults.Add(delay)->id, 1U);
+  EXPECT_EQ(*Before(faults, kCreateTask), std::nullopt);
+  EXPECT_EQ(faults.held_count(), 1U);
+}
+
 TEST(FaultRule, ErrorsNameTheMemberAndWhatIsAllowed) {
   const std::string ok = R"("method":"*","when":"before_commit")";
   EXPECT_THAT(Refusal("[]"), HasSubstr("must be a JSON object"));
