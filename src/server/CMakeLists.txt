@@ -16,8 +16,10 @@ sluice_library(sluice_server
     front_parts.cc
     http_fetch.cc
     membership.cc
+    memory_engine.cc
     process_stats.cc
     readiness.cc
+    reset.cc
     restart.cc
     server.cc
     settings.cc
@@ -27,5 +29,5 @@ sluice_library(sluice_server
     sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES data_directory_test.cc descriptor_limit_test.cc part_list_test.cc settings_test.cc
+  SOURCES data_directory_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

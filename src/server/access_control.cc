@@ -61,6 +61,11 @@ void AccessControl::Reload(const Settings& settings) {
   sources_.Refresh();
 }
 
+void AccessControl::ForgetResources() {
+  if (policies_ != nullptr) policies_->Clear();
+  calls_.queue_targets().Clear();
+}
+
 void AccessControl::Warn(const front::Refusal& refusal) {
   warnings_.Warn(refusal.who, [refusal](telemetry::Logger& log) {
     log.Warn("access_refused",

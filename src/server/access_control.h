@@ -3,7 +3,7 @@
 
 // Connects the parts of access control, and logs the requests that it denies.
 //
-// Threading: guard, calls and stats from any thread; the rest from the server's.
+// Threading: Start and Reload from the server's thread; the rest from any.
 // Ownership: the dependencies outlive it. It outlives the services and the network server.
 // Failure: as access_sources.h.
 
@@ -41,6 +41,9 @@ class AccessControl {
 
   /// Uses the bindings of `settings`, and reads all files that have changed.
   void Reload(const Settings& settings);
+
+  /// Clears the caches of stored policies and queue settings, after a reset.
+  void ForgetResources();
 
   [[nodiscard]] front::EntryGuard* guard() { return &guard_; }
   [[nodiscard]] front::CallAccess* calls() { return &calls_; }

@@ -15,15 +15,14 @@
 #include <vector>
 
 #include "dispatch/app_engine.h"
-#include "env/memory/file_system.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
+#include "server/memory_engine.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
 #include "sluice/env/system.h"
-#include "store/model_store.h"
 #include "store/rocksdb_store.h"
 #include "telemetry/attempt_log.h"
 #include "telemetry/compatibility_log.h"
@@ -36,16 +35,6 @@ constexpr std::uint64_t kFirstSegmentBytes = std::uint64_t{1} << 20;
 
 env::ThreadPool* MakeThread(PartObjects& objects, const char* name) {
   return objects.Make<env::ThreadPool>(env::ThreadPool::Options{.name = name});
-}
-
-void OpenMemory(Context& context, PartObjects& objects) {
-  auto* files = objects.Make<env::MemoryFileSystem>();
-  auto* engine = context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
-  engine->files = files;
-  engine->log_dir = "log";
-  engine->store = std::make_unique<store::ModelStore>();
-  const Status status = files->CreateDirectory(engine->log_dir);
-  SLUICE_CHECK(status.ok(), Message(status));
 }
 
 std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
@@ -124,10 +113,11 @@ engine::Engine::Dependencies TakeEngineDependencies(Context& context) {
 
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects) {
   if (context.options.in_memory) {
-    OpenMemory(context, objects);
-  } else if (auto failure = OpenDisk(context, objects)) {
-    return failure;
+    // MemoryEngine has its own files and store.
+    context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
+    return std::nullopt;
   }
+  if (auto failure = OpenDisk(context, objects)) return failure;
   context.log_preallocator = MakeThread(objects, "log-zeros");
   return std::nullopt;
 }
@@ -207,12 +197,18 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
 
 std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
-  const auto open = options.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
-  auto opened = open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
-  if (!opened.ok()) {
-    return DataFailure(options.in_memory ? "memory" : options.data_dir, opened.status());
+  if (options.in_memory) {
+    auto created = MemoryEngine::Create(EngineOptionsOf(context), TakeEngineDependencies(context),
+                                        &context.recovery);
+    if (!created.ok()) return DataFailure("memory", created.status());
+    context.engine = context.memory_engine = objects.Own(*std::move(created));
+  } else {
+    const auto open = options.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
+    auto opened =
+        open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
+    if (!opened.ok()) return DataFailure(options.data_dir, opened.status());
+    context.engine = objects.Own(*std::move(opened));
   }
-  context.engine = objects.Own(*std::move(opened));
   if (context.virtual_clock != nullptr) {
     context.clock_registration =
         context.virtual_clock->OnAdvance([&context] { context.engine->ClockMoved(); });

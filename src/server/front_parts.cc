@@ -23,6 +23,7 @@
 #include "pages/pages.h"
 #include "server/parts.h"
 #include "server/process_stats.h"
+#include "server/reset.h"
 
 namespace sluice::server {
 namespace {
@@ -153,6 +154,11 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.log = context.host.log;
   api.outbound_policy = context.settings.delivery.policy;
   api.cluster = context.cluster_api;
+  if (context.memory_engine != nullptr) {
+    api.reset = [&context] { return ResetServer(context); };
+    api.request_stop = context.host.request_stop;
+  }
+  api.allows_remote_reset = context.options.allow_remote_reset;
   context.admin_api = objects.Make<admin::HttpApi>(std::move(api));
   return std::nullopt;
 }

@@ -20,6 +20,7 @@
 
 #include "admin/cluster_api.h"
 #include "admin/http_api.h"
+#include "admin/idle_waits.h"
 #include "admin/issuer_api.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"
@@ -111,7 +112,8 @@ class HttpRoutes final : public net::HttpHandler {
 
   void Route(net::HttpRequest request, net::HttpResponder responder) {
     if (IsForOtherNode(request.path)) {
-      router_->Forward(std::move(request), std::move(responder));
+      const bool ends_with_client = request.path == admin::kWaitPath;
+      router_->Forward(std::move(request), std::move(responder), ends_with_client);
     } else if (IsForPages(request)) {
       responder.Send(pages_->Respond(request));
     } else if (request.path == "/" && request.method == "GET") {

@@ -6,6 +6,7 @@
 //
 // Threading: the server's thread.
 
+#include <functional>
 #include <future>
 #include <optional>
 #include <utility>
@@ -29,9 +30,11 @@
 #include "server/failure.h"
 #include "server/http_routes.h"
 #include "server/membership.h"
+#include "server/memory_engine.h"
 #include "server/part_list.h"
 #include "server/readiness.h"
 #include "server/settings.h"
+#include "sluice/env/mutex.h"
 #include "telemetry/history.h"
 #include "telemetry/rpc_recorder.h"
 
@@ -45,13 +48,16 @@ struct Host {
   NodeProcess* process = nullptr;  // only a node of a cluster needs it
   const char* version = "";
   int connections_max = 0;
+  /// Makes the process call Server::Stop and exit. Called on any thread; must not block.
+  std::function<void()> request_stop = nullptr;
 };
 
 /// Each pointer is set by the part that owns the object, and is valid until the server has stopped.
 struct Context {
   Context(Settings initial, const Host& provided) : settings(std::move(initial)), host(provided) {}
 
-  Settings settings;  // a reload replaces the declarations that a standby has yet to apply
+  Settings settings;              // a reload replaces its declarations
+  env::Mutex declarations_mutex;  // held by a reload and by a reset, which has another thread
   const config::ServerOptions& options = settings.options;
   const Host host;
   const Time start_time = host.clock->Now();
@@ -80,9 +86,10 @@ struct Context {
 
   env::ThreadPool* worker = nullptr;         // of all services
   env::ThreadPool* schema_worker = nullptr;  // a large publish takes seconds
-  env::ThreadPool* backup_worker = nullptr;
+  env::ThreadPool* backup_worker = nullptr;  // also runs resets
 
   engine::Engine* engine = nullptr;
+  MemoryEngine* memory_engine = nullptr;  // the same, or null without in_memory
   env::VirtualClock::Registration clock_registration;
   Membership* membership = nullptr;  // these three are null without a cluster
   front::cluster::Router* router = nullptr;

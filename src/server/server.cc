@@ -10,6 +10,7 @@
 #include "server/declarations.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::server {
 namespace {
@@ -186,8 +187,9 @@ void Server::Reload(const Settings& settings) {
   ReportDeclaredMessaging(settings.config, context_);
   LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
+  const env::MutexLock lock(context_.declarations_mutex);
+  context_.settings.config = settings.config;  // for a takeover or a reset
   if (context_.is_standby) {
-    context_.settings.config = settings.config;
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
     const config::ApplyReport report = ApplyDeclaredQueues(settings.config, *context_.engine, log);
