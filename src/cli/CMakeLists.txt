@@ -42,6 +42,7 @@ sluice_library(sluice_cli
     tasks.cc
     token.cc
     topics.cc
+    wait.cc
     work.cc
     work_command.cc
     work_dispatch.cc

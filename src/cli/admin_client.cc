@@ -93,7 +93,7 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
     fetch.headers.push_back(fmt::format("Authorization: Bearer {}", token));
   }
   fetch.response_bytes_max = kAdminResponseBytesMax;
-  if (request.has_timeout) fetch.timeout = kAdminTimeout;
+  if (request.has_timeout) fetch.timeout = kAdminTimeout + request.server_wait;
   fetch.may_use_proxy = false;
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   fetch.verifies_host_name = !is_loopback;

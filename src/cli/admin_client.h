@@ -13,6 +13,7 @@
 
 #include "server/http_fetch.h"
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::cli {
 
@@ -22,8 +23,9 @@ struct AdminRequest {
   std::string server;
   std::string path;
   std::optional<std::string> json_body;
-  const char* method = nullptr;  // a constant; null: GET, or POST with a body
-  bool has_timeout = true;       // false: wait for the response without a limit
+  const char* method = nullptr;                 // a constant; null: GET, or POST with a body
+  bool has_timeout = true;                      // false: wait for the response without a limit
+  Duration server_wait = absl::ZeroDuration();  // requested of the server; prolongs the timeout
 };
 
 /// The URL of `server` without a path. An address that is not a URL must have a port, because the
