@@ -12,6 +12,15 @@ export interface StartOptions {
   setEnvironment?: boolean | undefined;
 }
 
+export interface WaitOptions {
+  /** Full names of queues and subscriptions. Default: all. */
+  names?: readonly string[] | undefined;
+  /** In seconds of real time. Default: 30. */
+  timeout?: number | undefined;
+  /** Leaves out tasks and retries that are due later. Default: false. */
+  ignoreScheduled?: boolean | undefined;
+}
+
 /** The part of `@grpc/grpc-js` that `tasksClientOptions()` uses. */
 export interface Grpc {
   credentials: {createInsecure(): unknown};
@@ -42,6 +51,10 @@ export interface Server extends AsyncDisposable {
   tasksClientOptions(grpc?: Grpc): TasksClientOptions;
   /** Moves the clock forward. Requires `virtualTime`. */
   advance(seconds: number): Promise<void>;
+  /** Deletes all resources and recreates the declared ones. Not with `dataDir`. */
+  reset(): Promise<void>;
+  /** Resolves when no work is left. At the timeout, rejects with a list of the remaining work. */
+  wait(options?: WaitOptions): Promise<void>;
   /** Everything the server has logged so far. Also works after `stop()`. */
   log(): string;
   /** Stops the server and restores `process.env`. Further calls have no effect. */

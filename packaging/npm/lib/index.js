@@ -26,19 +26,40 @@ const OPTION_TYPES = {
   setEnvironment: ['a boolean', (v) => typeof v === 'boolean'],
 };
 
-/** @param {api.StartOptions} options */
-function checkOptions(options) {
-  const known = Object.keys(OPTION_TYPES).join(', ');
+/** @type {Record<keyof api.WaitOptions, [string, (value: unknown) => boolean]>} */
+const WAIT_OPTION_TYPES = {
+  names: OPTION_TYPES.args,
+  timeout: ['a non-negative number of seconds', (v) => Number.isFinite(v) && Number(v) >= 0],
+  ignoreScheduled: OPTION_TYPES.virtualTime,
+};
+
+/**
+ * @param {string} method
+ * @param {Record<string, [string, (value: unknown) => boolean]>} types
+ * @param {object} options
+ */
+function checkOptions(method, types, options) {
+  const known = Object.keys(types).join(', ');
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    throw new TypeError(`start() takes an object with the options ${known}`);
+    throw new TypeError(`${method}() takes an object with the options ${known}`);
   }
   for (const [name, value] of Object.entries(options)) {
-    if (!Object.hasOwn(OPTION_TYPES, name)) {
-      throw new TypeError(`unknown option ${name}; the options are ${known}`);
-    }
-    const [type, isValid] = OPTION_TYPES[/** @type {keyof api.StartOptions} */ (name)];
+    const rule = Object.hasOwn(types, name) ? types[name] : undefined;
+    if (rule === undefined) throw new TypeError(`unknown option ${name}; the options are ${known}`);
+    const [type, isValid] = rule;
     if (value !== undefined && !isValid(value)) throw new TypeError(`${name} must be ${type}`);
   }
+}
+
+/**
+ * @typedef {{name: string, summary: string, tasks?: number, backlog?: number}} Busy
+ * @param {{queues: Busy[], subscriptions: Busy[]}} report
+ */
+function remainingWork({queues, subscriptions}) {
+  return [
+    ...queues.map((row) => `${row.name} has ${row.tasks} task(s): ${row.summary}`),
+    ...subscriptions.map((row) => `${row.name} has ${row.backlog} message(s): ${row.summary}`),
+  ];
 }
 
 /**
@@ -64,9 +85,10 @@ function grpcOfTasksClient() {
  * @param {number} port
  * @param {string} path
  * @param {object} body
- * @returns {Promise<void>}
+ * @param {number} [waitMs] how long the server is asked to wait
+ * @returns {Promise<string>}
  */
-function post(port, path, body) {
+function post(port, path, body, waitMs = 0) {
   return new Promise((resolve, reject) => {
     const request = http.request({
       host: HOST,
@@ -75,7 +97,7 @@ function post(port, path, body) {
       method: 'POST',
       headers: {'Content-Type': 'application/json'},
       agent: false,
-      timeout: REQUEST_TIMEOUT_MS,
+      timeout: REQUEST_TIMEOUT_MS + waitMs,
     });
     request.on('error', reject);
     request.on('timeout', () => request.destroy(new Error(`POST ${path} timed out`)));
@@ -87,7 +109,7 @@ function post(port, path, body) {
       });
       response.on('error', reject);
       response.on('end', () => {
-        if (response.statusCode === 200) resolve();
+        if (response.statusCode === 200) resolve(text);
         else reject(new Error(`POST ${path} failed with status ${response.statusCode}: ${text}`));
       });
     });
@@ -97,7 +119,7 @@ function post(port, path, body) {
 
 /** @type {typeof api.start} */
 async function start(options = {}) {
-  checkOptions(options);
+  checkOptions('start', OPTION_TYPES, options);
   const {args = [], dataDir, virtualTime = false, setEnvironment = true} = options;
   const child = new ServerProcess(binary(), [
     ...(dataDir === undefined ? ['--in-memory'] : ['--data-dir', dataDir]),
@@ -122,6 +144,13 @@ async function start(options = {}) {
     return stopped;
   }
 
+  /** @type {(path: string, body: object, waitMs?: number) => Promise<string>} */
+  function call(path, body, waitMs) {
+    // Another server may have the port by now.
+    if (stopped !== undefined) throw new Error('the Sluice server has been stopped');
+    return post(port, path, body, waitMs);
+  }
+
   return {
     address,
     port,
@@ -134,9 +163,18 @@ async function start(options = {}) {
       if (!Number.isFinite(seconds) || seconds < 0) {
         throw new RangeError(`advance() takes a non-negative number of seconds, not ${seconds}`);
       }
-      // Another server may have the port by now.
-      if (stopped !== undefined) throw new Error('the Sluice server has been stopped');
-      await post(port, '/admin/v1/time:advance', {by: `${seconds.toFixed(6)}s`});
+      await call('/admin/v1/time:advance', {by: `${seconds.toFixed(6)}s`});
+    },
+    async reset() {
+      await call('/reset', {});
+    },
+    async wait(waitOptions = {}) {
+      checkOptions('wait', WAIT_OPTION_TYPES, waitOptions);
+      const {names = [], timeout = 30, ignoreScheduled = false} = waitOptions;
+      const body = {names, timeout: `${timeout.toFixed(6)}s`, ignore_scheduled: ignoreScheduled};
+      const report = JSON.parse(await call('/admin/v1/wait', body, Math.ceil(timeout * 1000)));
+      if (report.idle) return;
+      throw new Error([`not idle after ${timeout} s`, ...remainingWork(report)].join('\n  '));
     },
     log: () => child.log(),
     stop,

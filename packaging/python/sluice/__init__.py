@@ -14,6 +14,7 @@ does the same for one test; `@pytest.mark.sluice(virtual_time=True)` passes argu
 from __future__ import annotations
 
 import contextlib
+import io
 import json
 import os
 import pathlib
@@ -23,6 +24,7 @@ import sys
 import sysconfig
 import tempfile
 import time
+import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
@@ -70,11 +72,37 @@ class Server:
         """Moves the clock of a server with virtual time."""
         self._post("/admin/v1/time:advance", {"by": f"{seconds}s"})
 
-    def _post(self, path: str, body: dict[str, Any]) -> None:
+    def reset(self) -> None:
+        """Empties a server in memory, and recreates the resources that its flags declare."""
+        self._post("/reset", {})
+
+    def wait(self, *names: str, timeout: float = 30.0, ignore_scheduled: bool = False) -> None:
+        """Returns when the queues and subscriptions with these full names, or all, have no work left.
+
+        `ignore_scheduled` leaves out tasks and retries that are due later. After `timeout` seconds of real time,
+        raises a TimeoutError that lists the remaining work.
+        """
+        request = {"names": names, "timeout": f"{timeout:.6f}s", "ignore_scheduled": ignore_scheduled}
+        report = self._post("/admin/v1/wait", request, _READY_SECONDS + max(timeout, 0))
+        if not report["idle"]:
+            lines = [f"{row['name']} has {row[count]} {noun}: {row['summary']}"
+                     for kind, count, noun in (("queues", "tasks", "task(s)"), ("subscriptions", "backlog", "message(s)"))
+                     for row in report[kind]]
+            raise TimeoutError("\n  ".join([f"not idle after {timeout:g} s", *lines]))
+
+    def _post(self, path: str, body: dict[str, Any], timeout: float = _READY_SECONDS) -> Any:
         request = urllib.request.Request(f"http://{self.address}{path}", json.dumps(body).encode(),
                                          {"Content-Type": "application/json"})
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        direct.open(request, timeout=_READY_SECONDS).close()
+        try:
+            with direct.open(request, timeout=timeout) as response:
+                return json.load(response)
+        except urllib.error.HTTPError as error:
+            text = error.read()
+            reason = error.reason
+            with contextlib.suppress(ValueError, KeyError, TypeError):
+                reason = json.loads(text)["error"]["message"]
+            raise urllib.error.HTTPError(request.full_url, error.code, reason, error.headers, io.BytesIO(text)) from None
 
 
 @contextlib.contextmanager
