@@ -307,6 +307,15 @@ class Changes(ClusterTest):
             self.assertIn("\nsluice_cluster_has_lease 0", owner.http("GET", "/metrics")[1])
         wait_until(lambda: owner.is_ready() and health(b"") == SERVING, SOON, owner.output)
 
+    def test_a_standby_forwards_a_wait_and_refuses_a_reset(self):
+        cluster = self.new_cluster(size=2).start()
+        (standby,) = cluster.standbys()
+        self.sluice(standby, "wait")
+        self.sluice(standby, "tasks", "create", "mail", "http://127.0.0.1:9/", "--delay", "1h")
+        self.assertIn("not idle", self.sluice(standby, "wait", "--timeout", "50ms", code=1))
+        for path in ("/reset", "/shutdown"):
+            self.assertIn("data directory", standby.http("POST", path)[1])
+
     def test_a_rolling_upgrade_ends_with_a_new_format(self):
         cluster = self.new_cluster(size=0)
         old = cluster.add("--cluster-format", "1")
