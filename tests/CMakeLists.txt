@@ -168,12 +168,17 @@ sluice_binary_test(conformance_google_sink_here
   COMMAND "${SLUICE_PYTHON}" "${google_sink_test}" --sink "$<TARGET_FILE:sluice>" --sluice
   LABELS conformance TIMEOUT 120)
 
-foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries queue_faults)
+foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries queue_faults reset)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
     LABELS admin TIMEOUT 300)
 endforeach()
+
+sluice_binary_test(reset_soak
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/reset_test.py"
+    --server "$<TARGET_FILE:sluice>" --resets 10000 Reset.test_memory_does_not_grow
+  LABELS soak-only TIMEOUT 900)
 
 foreach(suite settings faults explain)
   sluice_binary_test(pubsub_${suite}

@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 72> kPermissionNames{
+inline constexpr std::array<std::string_view, 74> kPermissionNames{
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",
@@ -86,6 +86,8 @@ inline constexpr std::array<std::string_view, 72> kPermissionNames{
     "sluice.metrics.get",
     "sluice.resources.explain",
     "sluice.resources.overview",
+    "sluice.server.reset",
+    "sluice.server.shutdown",
     "sluice.time.advance",
     "sluice.time.get",
 };

@@ -50,8 +50,11 @@ constexpr std::array kRoles{
              PermissionSet{"cloudtasks.queues.get", "pubsub.schemas.get", "pubsub.topics.get"}},
     Role{"receiver", "receives and acknowledges messages, and seeks",
          kSubscriber | PermissionSet{"pubsub.subscriptions.get"}},
-    Role{"operator", "everything except access policies, encryption keys and backups",
-         kAll - kPolicies - PermissionSet{"cloudtasks.cmekConfig.update", "sluice.backups.create"}},
+    Role{"operator",
+         "everything except access policies, encryption keys, backups, reset and shutdown",
+         kAll - kPolicies -
+             PermissionSet{"cloudtasks.cmekConfig.update", "sluice.backups.create",
+                           "sluice.server.*"}},
     Role{"admin", "everything", kAll},
 
     Role{"roles/cloudtasks.admin", "queues and tasks", PermissionSet{"cloudtasks.*"}},

@@ -33,6 +33,7 @@
 #include "cli/token.h"
 #include "cli/topics.h"
 #include "cli/version.h"
+#include "cli/wait.h"
 #include "cli/work.h"
 #include "config/option_table.h"
 
@@ -145,6 +146,7 @@ class Commands {
     publish_.AddTo(app);
     pull_.AddTo(app);
     consume_.AddTo(app);
+    wait_.AddTo(app);
     work_.AddTo(app);
     token_.AddTo(app);
     cluster_.AddTo(app);
@@ -165,6 +167,7 @@ class Commands {
     if (publish_.is_chosen()) return publish_.Run();
     if (pull_.is_chosen()) return pull_.Run();
     if (consume_.is_chosen()) return consume_.Run();
+    if (wait_.is_chosen()) return wait_.Run();
     if (work_.is_chosen()) return work_.Run();
     if (token_.is_chosen()) return token_.Run();
     if (cluster_.is_chosen()) return cluster_.Run();
@@ -191,6 +194,7 @@ class Commands {
   PublishCommand publish_;
   PullCommand pull_;
   ConsumeCommand consume_;
+  WaitCommand wait_;
   WorkCommands work_;
   TokenCommands token_;
   ClusterCommands cluster_;

@@ -169,7 +169,8 @@ ExitCode Serve(const FlagValues& flags) {
                   .files = &files,
                   .process = &process,
                   .version = kVersion,
-                  .connections_max = server::ConnectionsMax(descriptor_limit, options)});
+                  .connections_max = server::ConnectionsMax(descriptor_limit, options),
+                  .request_stop = [&signals] { signals.Post(Signals::Event::kStop); }});
   if (const auto* failure = std::get_if<server::Failure>(&started)) return FailServer(*failure);
   server::Server& server = *std::get<std::unique_ptr<server::Server>>(started);
   for (const std::string& warning : server.recovery().warnings) {

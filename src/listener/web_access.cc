@@ -2,6 +2,7 @@
 #include "listener/web_access.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -49,6 +50,9 @@ class SharedResponse final : public net::HttpResponder::Target {
   void Respond(net::HttpResponse response) override {
     for (net::HttpHeader& header : headers_) response.headers.push_back(std::move(header));
     next_.Send(std::move(response));
+  }
+  void WhenClientLeaves(std::function<void()> callback) override {
+    next_.WhenClientLeaves(std::move(callback));
   }
 
  private:

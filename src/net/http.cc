@@ -39,6 +39,10 @@ void HttpResponder::Send(HttpResponse response) {
   std::exchange(target_, nullptr)->Respond(std::move(response));
 }
 
+void HttpResponder::WhenClientLeaves(std::function<void()> callback) {
+  target_->WhenClientLeaves(std::move(callback));
+}
+
 HttpResponse ErrorResponse(int status, std::string_view text) {
   nlohmann::ordered_json error;
   error["code"] = status;

@@ -6,8 +6,9 @@
 //
 // Threading: a request belongs to its handler; a responder may be used on any thread.
 // Ownership: all types are values; a responder may outlive the server.
-// Failure: disconnected clients are not reported; their responses are discarded.
+// Failure: the response to a client that has disconnected is discarded.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -64,6 +65,8 @@ class HttpResponder {
    public:
     virtual ~Target() = default;
     virtual void Respond(HttpResponse response) = 0;
+    // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep it
+    virtual void WhenClientLeaves(std::function<void()> /*callback*/) {}
   };
 
   explicit HttpResponder(std::shared_ptr<Target> target);
@@ -77,6 +80,11 @@ class HttpResponder {
   /// Does not block. From any thread.
   /// Requires: not called before on this responder.
   void Send(HttpResponse response);
+
+  /// For requests that wait. Calls `callback` at most once, on the thread of the connection, when
+  /// the client cancels the request or closes its side of the connection. It may call Send, which
+  /// is still required. Requires: called within HttpHandler::Handle, before Send.
+  void WhenClientLeaves(std::function<void()> callback);
 
  private:
   std::shared_ptr<Target> target_;  // shared with the server, which may be destroyed first

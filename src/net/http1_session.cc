@@ -45,6 +45,7 @@ void Http1Session::Receive(std::string_view bytes) {
 bool Http1Session::ReceiveEof() {
   if (phase_ != Phase::kWork && phase_ != Phase::kResponse) return false;
   is_last_ = true;
+  if (exchange_ != nullptr) exchange_->OnInputEnded();
   return true;
 }
 

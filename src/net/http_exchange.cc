@@ -41,9 +41,18 @@ void HttpExchange::Respond(HttpResponse response) {
   responses_->Post(shared_from_this(), std::move(response));
 }
 
+void HttpExchange::WhenClientLeaves(std::function<void()> callback) {
+  on_client_left_ = std::move(callback);
+}
+
+void HttpExchange::OnInputEnded() {
+  if (const auto callback = std::exchange(on_client_left_, nullptr)) callback();
+}
+
 void HttpExchange::Abandon() {
   client_ = nullptr;
   responses_->Hold(request_bytes_);
+  OnInputEnded();
 }
 
 void HttpExchange::OnResponse(HttpResponse response) {

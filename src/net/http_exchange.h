@@ -8,6 +8,7 @@
 // Failure: a response with an invalid header is a bug of the handler; the client gets status 500.
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 
 #include "net/http.h"
@@ -32,6 +33,9 @@ class HttpExchange final : public HttpResponder::Target,
       : responses_(std::move(responses)), request_bytes_(request_bytes), client_(client) {}
 
   void Respond(HttpResponse response) override;
+  void WhenClientLeaves(std::function<void()> callback) override;
+  /// The client sends nothing more. It has probably left, but may still read the response.
+  void OnInputEnded();
   /// The client has disconnected. The request stays charged until the handler responds.
   void Abandon();
   [[nodiscard]] std::size_t request_bytes() const { return request_bytes_; }
@@ -42,6 +46,7 @@ class HttpExchange final : public HttpResponder::Target,
   const std::shared_ptr<HttpResponseQueue> responses_;
   const std::size_t request_bytes_;
   HttpResponseReceiver* client_;  // null once abandoned
+  std::function<void()> on_client_left_;
 };
 
 }  // namespace sluice::net

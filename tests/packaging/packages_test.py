@@ -115,7 +115,7 @@ def test_virtual_time(sluice_server):
         clients = os.pathsep.join(path for path in sys.path if path.endswith("site-packages"))
         output = run(venv / "bin" / "python", "-m", "pytest", "-q", test, cwd=self.folder.name,
                      env={**os.environ, "PYTHONPATH": clients})
-        self.assertIn("4 passed", output)
+        self.assertIn("5 passed", output)
 
     def test_the_first_commands_of_the_readme(self):
         install, use = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)[:2]
@@ -201,6 +201,8 @@ def test_virtual_time(sluice_server):
             return run("bash", "-c", shell, script, *words, env={**os.environ, "PATH": path}).split()
 
         self.assertEqual(complete("sluice", "top"), ["topics"])
+        self.assertEqual(complete("sluice", "wa"), ["wait"])
+        self.assertEqual(complete("sluice", "wait", "queues/mail", "--ig"), ["--ignore-scheduled"])
         self.assertEqual(complete("sluice", "topics", ""), ["create", "list", "show", "delete"])
         self.assertEqual(complete("sluice", "queues", "list", "--pro"), ["--project"])
         self.assertEqual(complete("sluice", "sink", "--from", "a.json", "--conf"), ["--config"])

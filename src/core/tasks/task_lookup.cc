@@ -75,7 +75,8 @@ StatusOr<FreeName> FindFreeUserName(const MachineState& state, const QueueRuntim
   }
   if (*entry.reserved_until > state.names_now()) {
     return NameTaken(queue, task_id,
-                     fmt::format("has ended and its name is reserved until {}",
+                     fmt::format("has ended and its name is reserved until {}, or until the "
+                                 "queue is deleted",
                                  absl::FormatTime(*entry.reserved_until, absl::UTCTimeZone())));
   }
   name.expired_tombstone = entry;

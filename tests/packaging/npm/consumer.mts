@@ -9,6 +9,8 @@ export async function use(): Promise<[CloudTasksClient, CloudTasksClient, string
   const server: Server = await start({args: ['--queues', 'mail'], virtualTime: true});
   // @ts-expect-error: no such option
   await start({virtual_time: true});
+  await server.wait({timeout: 5, ignoreScheduled: true});
+  await server.reset();
   // @ts-expect-error: not a number
   await server.advance('10s');
   return [

@@ -67,6 +67,20 @@ test('advance moves a virtual clock, and only that', async () => {
   await real.stop();
 });
 
+test('wait reports the remaining work, and reset removes it', async (t) => {
+  const server = await start({args: ['--queues', 'mail']});
+  t.after(() => server.stop());
+  command(server, 'tasks', 'create', 'mail', 'http://127.0.0.1:9/', '--delay', '1h');
+  await server.wait({ignoreScheduled: true});
+  await assert.rejects(server.wait({timeout: 0.01}), /not idle.*queues\/mail has 1 task/s);
+  await assert.rejects(server.wait({names: ['projects/local/subscriptions/typo']}), /404/);
+  for (const bad of [10, {timeout: -1}, {name: 'mail'}]) {
+    await assert.rejects(server.wait(bad), TypeError);
+  }
+  await server.reset();
+  await server.wait({names: ['projects/local/locations/local/queues/mail'], timeout: 0});
+});
+
 test('stop does not wait long for a handler that never responds', async (t) => {
   const handler = createServer().listen(0, '127.0.0.1');
   t.after(() => {
