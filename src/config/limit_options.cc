@@ -57,6 +57,10 @@ void AddTaskLimits(std::vector<Option>* table) {
                     &O::limits, &L::dead_letter_bytes_max));
   add(DurationOption("limits.dead_letter_ttl", absl::Seconds(1), absl::Hours(24 * 3650),
                      "How long a dead letter is kept.", &O::limits, &L::dead_letter_ttl));
+  add(SwitchOption(
+      "limits.purge_frees_names",
+      "For tests: a purge also frees the names of all tasks and deletes the dead letters.",
+      &O::limits, &L::is_purge_complete));
   add(IntegerOption("limits.purge_rows_max", 1, 100'000,
                     "Purged or expired tasks removed in one step.", &O::limits,
                     &L::purge_rows_max));

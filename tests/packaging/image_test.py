@@ -227,6 +227,16 @@ class Image(unittest.TestCase):
                 self.assert_healthy()
                 self.assertEqual(list((ROOT / "data").iterdir()), [])
 
+    def test_a_hard_reset_frees_the_names_of_tasks(self):
+        task = {"task": {"name": f"{QUEUE}/tasks/a", "httpRequest": {"url": "http://127.0.0.1:9/"}}}
+        for command, given, status in ((f"-queue {QUEUE}", {}, 409), (f"-queue {QUEUE} -hard-reset-on-purge-queue", {}, 200),
+                                       ("serve", {"INITIAL_QUEUES": QUEUE, "HARD_RESET_ON_PURGE_QUEUE": "true"}, 200)):
+            with self.subTest(command), Container(command, **given):
+                self.assert_serves(8123, f"/v2/{QUEUE}")
+                self.assertEqual(request(8123, f"/v2/{QUEUE}/tasks", "POST", task)[0], 200)
+                self.assertEqual(request(8123, f"/v2/{QUEUE}:purge", "POST", {})[0], 200)
+                self.assertEqual(request(8123, f"/v2/{QUEUE}/tasks", "POST", task)[0], status)
+
     def test_the_issuer_and_app_engine_as_flags_and_as_variables(self):
         target = Target()
         self.addCleanup(target.close)
@@ -268,7 +278,7 @@ class Image(unittest.TestCase):
                 ("serve -host 0.0.0.0", "unknown flag -host"), ("sevre", "did you mean serve?"),
                 ("-hots 0.0.0.0", "unknown flag -hots"), ("-port", "-port needs a value"),
                 ("-port 65536", "not a number from 0 to 65535"), ("-port 1 extra", '"extra" is not a flag'),
-                ("-hard-reset-on-purge-queue", "POST /reset"), ("-openid-signing-key k.pem", "/jwks"),
+                ("-openid-signing-key k.pem", "/jwks"),
                 ("-app-engine-region-id uc", "-app-engine-emulator-host"), ("-openid-issuer a", "http://HOST:PORT"),
                 ("-insecure-skip-tls-verify=yes", "neither true nor false"),
                 (f"{start} --hostport=:1", "unknown flag --hostport"), (f"{start} --host-port", "needs a value"),

@@ -50,6 +50,23 @@ TEST_F(MachinePurge, EarlierTasksAreNotFoundAtOnceAndNeverSent) {
   EXPECT_EQ(h.ended()[0].end, TaskEnd::kPurged);
 }
 
+TEST(MachineCompletePurge, FreesAllNamesAndKeepsTheQueue) {
+  MachineHarness h({.queue_name_reservation = absl::Hours(1), .is_purge_complete = true});
+  ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 7}).ok());
+  for (const char* id : {"done", "in-flight"}) ASSERT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
+  h.Settle();
+  h.RespondFirst(200);
+  ASSERT_TRUE(h.PauseQueue("q").ok());
+  ASSERT_TRUE(h.PurgeQueue("q").ok());
+  for (const char* id : {"done", "in-flight"}) EXPECT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
+  h.RespondFirst(200);
+  h.Restart();
+  EXPECT_TRUE(h.GetTask("q", "in-flight").ok()) << "the outcome was that of the purged task";
+  const auto queue = h.machine().GetQueue(TestQueue("q"));
+  EXPECT_EQ(queue->state, QueueState::kPaused);
+  EXPECT_EQ(queue->config.retry.max_attempts, 7);
+}
+
 TEST_F(MachinePurge, ATaskCreatedInTheSameMomentSurvives) {
   CreateTasks(10, "t");
   ASSERT_TRUE(h.PurgeQueue("q").ok());

@@ -20,6 +20,28 @@ Window NewWindow(const TaskLimits& limits) {
   return Window(std::max<std::size_t>(1, limits.window_rows_max), limits.window_rows_low);
 }
 
+void AddEmptyQueue(MachineState& state, const Queue& queue, Time now) {
+  const RateLimits& rate = queue.config.rate;
+  QueueRuntime& added = state.catalogue.Add(std::make_unique<QueueRuntime>(
+      queue, TokenBucket::Full(rate.max_dispatches_per_second, rate.max_burst_size, now),
+      NewWindow(state.limits)));
+  state.ledger.PutQueue(queue);
+  added.counters.schedule_floor = now;
+  added.expiry.RaiseBounds(state.next_sequence, now);
+  SaveCounters(state, added);
+}
+
+void RemoveQueue(MachineState& state, QueueRuntime& queue) {
+  state.ledger.EraseQueue(queue.queue);
+  if (queue.counters.task_count > 0) {
+    state.effects.ended.push_back(
+        TaskEnded{.queue = queue.incarnation(), .sequence = 0, .end = TaskEnd::kQueueDeleted});
+  }
+  state.dead_letters.EraseQueue(queue.incarnation());
+  state.scheduler.Remove(queue.incarnation(), &queue.scheduler_entry);
+  state.catalogue.Remove(queue);
+}
+
 /// Strict mode reserves names unless the operator has turned that off, so this refuses nothing.
 void ReportReusedName(const MachineState& state, const QueueName& name, Time now) {
   const Compatibility& compatibility = state.limits.compatibility;
@@ -61,14 +83,7 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
     state.ledger.EraseQueueReservation(name);
   }
   Queue queue{.name = name, .incarnation = state.next_incarnation++, .config = config};
-  QueueRuntime& added = state.catalogue.Add(std::make_unique<QueueRuntime>(
-      queue,
-      TokenBucket::Full(config.rate.max_dispatches_per_second, config.rate.max_burst_size, now),
-      NewWindow(state.limits)));
-  state.ledger.PutQueue(queue);
-  added.counters.schedule_floor = now;
-  added.expiry.RaiseBounds(state.next_sequence, now);
-  SaveCounters(state, added);
+  AddEmptyQueue(state, queue, now);
   return queue;
 }
 
@@ -91,7 +106,6 @@ StatusOr<Queue> GetQueue(const MachineState& state, const QueueName& name) {
 
 Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
-  state.ledger.EraseQueue(queue->queue);
   if (state.limits.queue_name_reservation > absl::ZeroDuration()) {
     const Time until = FloorToMicros(now + state.limits.queue_name_reservation);
     state.ledger.PutQueueReservation(name, until);
@@ -100,13 +114,7 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
     if (state.deleted_queues.size() == kDeletedQueuesMax) state.deleted_queues.pop_front();
     state.deleted_queues.emplace_back(name, now);
   }
-  if (queue->counters.task_count > 0) {
-    state.effects.ended.push_back(
-        TaskEnded{.queue = queue->incarnation(), .sequence = 0, .end = TaskEnd::kQueueDeleted});
-  }
-  state.dead_letters.EraseQueue(queue->incarnation());
-  state.scheduler.Remove(queue->incarnation(), &queue->scheduler_entry);
-  state.catalogue.Remove(*queue);
+  RemoveQueue(state, *queue);
   return absl::OkStatus();
 }
 
@@ -126,6 +134,14 @@ StatusOr<Queue> SetQueueState(MachineState& state, const QueueName& name, QueueS
 
 StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  if (state.limits.is_purge_complete) {
+    Queue empty = queue->queue;
+    empty.incarnation = state.next_incarnation++;
+    empty.purge_time = now;
+    RemoveQueue(state, *queue);
+    AddEmptyQueue(state, empty, now);
+    return empty;
+  }
   Purge(state, *queue, now);
   UpdateTimer(state, *queue);
   return queue->queue;

@@ -69,9 +69,10 @@ StatusOr<FreeName> FindFreeUserName(const MachineState& state, const QueueRuntim
   }
   if (!entry.reserved_until.has_value()) {
     // Names of purged tasks become tombstones when the tasks are erased.
-    return NameTaken(
-        queue, task_id,
-        queue.IsPurged(entry.sequence) ? "was purged and its name is still reserved" : "exists");
+    return NameTaken(queue, task_id,
+                     queue.IsPurged(entry.sequence)
+                         ? "was purged and its name is still reserved, unless the queue is deleted"
+                         : "exists");
   }
   if (*entry.reserved_until > state.names_now()) {
     return NameTaken(queue, task_id,

@@ -52,6 +52,8 @@ struct TaskLimits {
   std::size_t operations_max = 10'000;
   std::size_t operation_bytes_max = 64u << 20;
   bool throttles = true;  // an overloaded target slows its queue down
+  /// A purge replaces the queue with an empty one, without reserved names and dead letters.
+  bool is_purge_complete = false;
   Compatibility compatibility;
 };
 

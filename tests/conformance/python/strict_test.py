@@ -254,6 +254,20 @@ class Strict(BothModes):
             return batch.metadata.state.name, batch.operation.WhichOneof("result")
         self.differs("failed-batch", outcome, ("FAILED", "error"), ("FAILED", None))
 
+    def test_queue_yaml_without_a_rate(self):
+        """A push queue without `rate` in `queue.yaml`
+        Google: is refused.
+        Sluice: gets the rate 5/s.
+        """
+        with scratch() as data:
+            config = pathlib.Path(data + ".yaml")
+            config.write_text("queue:\n- name: mail\n")
+            server = Server(BINARY, data, "--config", str(config)).start()
+            server.stop()
+            self.assertIn("rule=queue-yaml-rate", server.output())
+            with self.assertRaisesRegex(AssertionError, "ended with 2"):
+                Server(BINARY, data, "--config", str(config), "--strict").start()
+
     def test_redirects(self):
         """A redirect from an HTTP target
         Google: is followed; after 301 and 302, a POST becomes a GET without a body.
