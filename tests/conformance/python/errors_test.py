@@ -32,6 +32,7 @@ SETTINGS = ("--limits-queues-max", "2", "--limits-queue-name-reservation", "1h",
 
 # Errors that a client cannot easily reproduce, with the test that covers them.
 ELSEWHERE = {
+    "a method for operations other than `GetOperation` (gRPC)": "test_operations",
     "a task is buffered in a queue whose `http_target` has no host": "test_buffered_tasks",
     "too many calls are waiting in the server": "Inbox.RefusesBeyondItsCountAndTakesAgainWhenEmptied",
     "the disk is nearly full": "LaneTest.AFullDiskRefusesOnlyNewWork",
@@ -117,7 +118,7 @@ CASES = {
         stale_etag,
     "the number of queues has reached `limits.queues_max`":
         lambda client: [create_queue(client, queue_id) for queue_id in ("second", "third")],
-    "pull queues, encryption keys, and all methods for operations except `GetOperation`":
+    "pull queues and encryption keys":
         lambda client: client.update_cmek_config(cmek_config={"name": f"{PARENT}/cmekConfig", "kms_key": "k"}),
 }
 
