@@ -40,13 +40,17 @@ constexpr Duration kBackoffMax = absl::Seconds(600);
 constexpr Duration kExpirationMin = absl::Hours(24);
 constexpr Duration kExpirationMax = absl::Hours(24 * 366 * 100);
 constexpr std::string_view kVersionAttribute = "x-goog-version";
+/// Stored if the client set no version. Earlier releases stored an empty one and returned it as v1,
+/// so their subscriptions still read that way.
+constexpr std::string_view kNoVersion = "none";
 
 // --- Encoding ---
 
 void EncodePush(const core::PushTarget& push, pubsub::PushConfig* out) {
   out->set_push_endpoint(push.endpoint);
-  if (!push.version.empty()) {
-    (*out->mutable_attributes())[std::string(kVersionAttribute)] = push.version;
+  if (push.version != kNoVersion) {
+    (*out->mutable_attributes())[std::string(kVersionAttribute)] =
+        push.version.empty() ? "v1" : push.version;
   }
   if (push.is_unwrapped) {
     out->mutable_no_wrapper()->set_write_metadata(push.writes_metadata);
@@ -98,9 +102,9 @@ bool IsCallable(std::string_view url) {
   return port.empty() || ParseNumber<std::uint16_t>(port).has_value();
 }
 
-/// Empty if it is not set.
+/// kNoVersion if it is not set.
 StatusOr<std::string> DecodePushVersion(const pubsub::PushConfig& in) {
-  std::string version;
+  std::string version(kNoVersion);
   for (const auto& [key, value] : in.attributes()) {
     if (key != kVersionAttribute) {
       return AtField("push_config.attributes",

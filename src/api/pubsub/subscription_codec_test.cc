@@ -333,6 +333,11 @@ TEST_F(SubscriptionUpdate, ReturnsAPushVersionOnlyIfItWasSet) {
   EXPECT_EQ(changed->push_config().attributes().at("x-goog-version"), "v1beta2");
 }
 
+TEST_F(SubscriptionUpdate, APushConfigOfAnEarlierReleaseReadsAsItDid) {
+  present_.push->version = "";
+  EXPECT_EQ(Shown(present_).push_config().attributes().at("x-goog-version"), "v1");
+}
+
 TEST_F(SubscriptionUpdate, RemovesAPushVersionButModifyPushConfigKeepsIt) {
   present_.push->version = "v1";
   EXPECT_EQ(Update("", "paths: 'labels'")->push_config().attributes_size(), 1);

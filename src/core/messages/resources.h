@@ -69,7 +69,7 @@ struct PushTarget {
   bool has_token = false;
   std::string service_account_email;
   std::string audience;  // empty: the endpoint
-  std::string version;   // of the envelope, "v1"; empty: unset
+  std::string version;   // of the envelope; only the API interprets it
   friend bool operator==(const PushTarget&, const PushTarget&) = default;
 };
 
