@@ -49,8 +49,7 @@ void PrintLetter(const Json& letter) {
     PrintLine("  {}: {}", name, value.get<std::string>());
   }
   PrintLine("  body (base64): {}", letter.value("body", ""));
-  PrintLine("  {} attempts, {} responses", letter.value("dispatch_count", 0),
-            letter.value("response_count", 0));
+  PrintLine("  {} attempts", letter.value("dispatch_count", 0));
   for (const Json& attempt : letter.value("attempts", Json::array())) {
     const std::string status = attempt.contains("http_status")
                                    ? fmt::format("HTTP {}", attempt.value("http_status", 0))

@@ -31,8 +31,8 @@ void PrintWaits(const Json& response) {
 void PrintTask(const Json& response) {
   PrintLine("{}", response.value("name", ""));
   PrintWaits(response);
-  PrintLine("  schedule time {}, {} attempts, {} responses", response.value("schedule_time", ""),
-            response.value("dispatch_count", 0), response.value("response_count", 0));
+  PrintLine("  schedule time {}, {} attempts", response.value("schedule_time", ""),
+            response.value("dispatch_count", 0));
   const Json attempt = response.value("last_attempt", Json::object());
   if (attempt.contains("response_status")) {
     const Json& status = attempt["response_status"];

@@ -160,12 +160,16 @@ def make_tasks(api, expected):
     until(lambda: arrived("/retried"), "first attempt")
     until(lambda: arrived("/token"), "token")
     task = f"{queue_name('retried')}/tasks/retried"
-    until(lambda: api.tasks.get_task(name=task).response_count == 1, "one response")
+
+    def has_failed(attempts):
+        stored = api.tasks.get_task(name=task)
+        return stored.dispatch_count == attempts and "response_time" in stored.last_attempt
+    until(lambda: has_failed(1), "one response")
     api.advance(by="10s")
     until(lambda: arrived("/dead") == 6, "attempts of dead letters")
     until(lambda: len(api.letters(queue_name("letters"))["dead_letters"]) == 3, "dead letters")
     api.advance(by="1191s")
-    until(lambda: api.tasks.get_task(name=task).response_count == 2, "two responses")
+    until(lambda: has_failed(2), "two responses")
     until(lambda: arrived("/executed"), "executed")
 
 

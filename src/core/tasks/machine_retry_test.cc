@@ -64,7 +64,7 @@ TEST_F(MachineRetry, CountersFollowTheRecordedSequence) {
     const TaskProgress sent = NextAttempt();
     ++attempt;
     EXPECT_EQ(sent.dispatch_count, attempt);
-    EXPECT_EQ(sent.response_count, attempt - 1);
+    EXPECT_EQ(sent.response_count, step.execution_count);
     EXPECT_EQ(sent.execution_count, step.execution_count);
     EXPECT_EQ(sent.previous_response, step.previous);
     h.RespondFirst(step.status);

@@ -164,7 +164,7 @@ TEST_F(TwoAttempts, TheLastFailureReschedulesOnce) {
   h.Respond(first_, 500);
   const TaskProgress stored = h.GetTask("q", "t")->progress;
   EXPECT_EQ(stored.dispatch_count, 2);
-  EXPECT_EQ(stored.response_count, 2);
+  EXPECT_EQ(stored.response_count, 0) << "5xx does not count";
   EXPECT_EQ(stored.schedule_time, h.now() + absl::Seconds(20));
   EXPECT_EQ(stored.last_attempt->status.code, 14) << "of the attempt sent last";
   h.RunUntil(stored.schedule_time);

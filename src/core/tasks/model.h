@@ -141,7 +141,7 @@ inline constexpr std::size_t kPastAttemptsMax = 100;
 struct TaskProgress {
   Time schedule_time;                // of the next attempt; key of the schedule index
   std::int32_t dispatch_count = 0;   // attempts sent, answered or not
-  std::int32_t response_count = 0;   // attempts that got a response
+  std::int32_t response_count = 0;   // responses; 5xx only from App Engine or earlier releases
   std::int32_t execution_count = 0;  // responses other than 5xx
   std::optional<Time> first_dispatch_time;
   std::optional<Attempt> last_attempt;

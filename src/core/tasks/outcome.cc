@@ -88,9 +88,11 @@ void RecordFailure(const AttemptOutcome& outcome, bool is_latest, bool is_app_en
                    TaskProgress* progress) {
   switch (outcome.kind) {
     case AttemptOutcome::Kind::kResponse:
-      Count(&progress->response_count);
       if (outcome.http_status < 500 || outcome.http_status > 599) {
+        Count(&progress->response_count);
         Count(&progress->execution_count);
+      } else if (is_app_engine) {
+        Count(&progress->response_count);
       }
       progress->previous_response = outcome.http_status;
       break;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <type_traits>
 
 #include "front/tasks/methods.h"
 #include "front/tasks/testing/service_fixture.h"
@@ -91,7 +92,12 @@ class Fields : public ServiceTest<Api> {
       Request request;
       EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(valid, &request)) << valid;
       change(&request);
-      const auto outcome = this->Invoke(method, std::move(request));
+      auto outcome = this->Invoke(method, std::move(request));
+      if constexpr (std::is_same_v<Request, typename Api::BatchCreateTasksRequest>) {
+        // The refusal of a batch's only task is the error of its operation.
+        const auto& error = outcome.response.error();
+        outcome.status.Update({static_cast<absl::StatusCode>(error.code()), error.message()});
+      }
       const auto queue = this->Invoke(&Service::GetQueue, name_);
       const auto tasks = this->Invoke(&Service::ListTasks,
                                       fmt::format("parent: '{}' response_view: FULL", kQueue));

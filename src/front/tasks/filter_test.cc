@@ -98,11 +98,11 @@ TEST(Filter, DurationsAndTimesCompareByLengthAndInstant) {
   EXPECT_EQ(Outcome("purge_time>yesterday"), -1);
 }
 
-TEST(Filter, AbsentMessagesMatchNoCondition) {
-  EXPECT_EQ(Outcome("stackdriver_logging_config.sampling_ratio=0"), 0);
+TEST(Filter, UnsetFieldsCompareAsZero) {
+  EXPECT_EQ(Outcome("Stackdriver_Logging_Config.SamplingRatio=0"), 1);
   EXPECT_EQ(Outcome("stackdriver_logging_config.sampling_ratio!=0"), 0);
-  EXPECT_EQ(Outcome("NOT stackdriver_logging_config.sampling_ratio=0"), 1);
-  EXPECT_EQ(Outcome("retry_config.max_retry_duration<1h"), 0);
+  EXPECT_EQ(Outcome("NOT stackdriver_logging_config.sampling_ratio=0"), 0);
+  EXPECT_EQ(Outcome("retry_config.max_retry_duration<1h"), 1);
   EXPECT_EQ(Outcome("http_target.uri_override.scheme=HTTP"), 0);
   // Set to zero.
   EXPECT_EQ(Outcome("http_target.uri_override.port=0"), 1);

@@ -170,7 +170,6 @@ TEST_F(ServiceV2Queues, ListsAreSortedAndOfOneLocation) {
                   .ok());
   const auto list = List();
   EXPECT_EQ(IdsOf(list.response), (Ids{"a", "m", "z"}));
-  EXPECT_EQ(list->next_page_token(), "");
 }
 
 TEST_F(ServiceV2Queues, PagesAreComplete) {
@@ -181,8 +180,11 @@ TEST_F(ServiceV2Queues, PagesAreComplete) {
   engine_.harness().Restart();
   const auto second = ListPage("page_size: 2", first->next_page_token());
   EXPECT_EQ(IdsOf(second.response), (Ids{"c"}));
-  EXPECT_EQ(second->next_page_token(), "");
-  EXPECT_EQ(List("page_size: 3")->next_page_token(), "");
+  ASSERT_NE(second->next_page_token(), "");
+  ASSERT_TRUE(CreateQueue("d").ok());
+  const auto last = ListPage("page_size: 2", second->next_page_token());
+  ASSERT_TRUE(last.ok());
+  EXPECT_EQ(last->ByteSizeLong(), 0u) << "the listing ends although queues are added";
 }
 
 TEST_F(ServiceV2Queues, PageSizesAreReducedOrRefused) {
@@ -212,7 +214,7 @@ TEST_F(ServiceV2Queues, FilteredPagesAreComplete) {
   EXPECT_EQ(IdsOf(first.response), (Ids{"b"}));
   const auto second = ListPage(request, first->next_page_token());
   EXPECT_EQ(IdsOf(second.response), (Ids{"d"}));
-  EXPECT_EQ(second->next_page_token(), "");
+  EXPECT_EQ(ListPage(request, second->next_page_token())->ByteSizeLong(), 0u);
 }
 
 TEST_F(ServiceV2Queues, ATokenIsValidForItsRequestOnly) {
@@ -294,8 +296,7 @@ TEST_F(ServiceV2Queues, TargetsOfAQueueAreStoredUpdatedAndCleared) {
   EXPECT_EQ(Invoke(&TasksServiceV2::GetQueue, name_field_)->ShortDebugString(),
             cleared->ShortDebugString());
   for (const char* refused :
-       {"uri_override { host: '' }", "uri_override { port: -1 }", "oidc_token { audience: 'x' }",
-        "oidc_token { service_account_email: 'a@b' }"}) {
+       {"uri_override { host: '' }", "uri_override { port: -1 }", "oidc_token { audience: 'x' }"}) {
     const auto queue = CreateQueue("r", fmt::format("http_target {{ {} }}", refused));
     EXPECT_TRUE(absl::IsInvalidArgument(queue.status)) << refused;
   }

@@ -170,9 +170,7 @@ void EncodeTaskFields(std::string name, const core::Task& task, TaskView view, T
     api::EncodeSpan(body.dispatch_deadline, out->mutable_dispatch_deadline());
   }
   out->set_dispatch_count(progress.dispatch_count);
-  // As in the header with the execution count, 5xx counts only for App Engine.
-  out->set_response_count(body.request.app_engine ? progress.response_count
-                                                  : progress.execution_count);
+  out->set_response_count(progress.response_count);
   if (progress.first_dispatch_time) {
     api::EncodeTime(*progress.first_dispatch_time,
                     out->mutable_first_attempt()->mutable_dispatch_time());

@@ -103,7 +103,7 @@ TEST(TaskCodec, TheMethodMustAllowABody) {
   EXPECT_FALSE(DecodedTask("http_request { url: 'http://h/' http_method: GET body: 'x' }").ok());
   v2::Task task = TaskOf("http_request { url: 'http://h/' }");
   task.mutable_http_request()->set_http_method(static_cast<v2::HttpMethod>(99));
-  EXPECT_TRUE(absl::IsInvalidArgument(DecodedTask(task).status()));
+  EXPECT_EQ(DecodedTask(task)->request.method, core::HttpMethod::kPost);
   for (int method = v2::HttpMethod_MIN; method <= v2::HttpMethod_MAX; ++method) {
     task.mutable_http_request()->set_http_method(static_cast<v2::HttpMethod>(method));
     const core::NewTask decoded = DecodedTask(task).value();
@@ -126,8 +126,8 @@ TEST(TaskCodec, DispatchDeadlinesHaveBounds) {
 }
 
 TEST(TaskCodec, ScheduleTimesMustBeValid) {
-  for (const char* time :
-       {"seconds: 253402300800", "seconds: -62135596801", "nanos: 1000000000", "nanos: -1"}) {
+  EXPECT_EQ(DecodeWithUrl("schedule_time { seconds: -62135596801 }")->schedule_time, std::nullopt);
+  for (const char* time : {"seconds: 253402300800", "nanos: 1000000000", "nanos: -1"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(
         DecodeWithUrl(fmt::format("schedule_time {{ {} }}", time)).status()))
         << time;

@@ -326,8 +326,7 @@ void TaskModel::Finished(const StartAttempt& attempt, bool is_forced, const Atte
   if (is_response && outcome.http_status / 100 == 2) return ExpectEnd(sequence, TaskEnd::kDone);
   if (queue->IsExpired(task, now)) return ExpectEnd(sequence, TaskEnd::kExpired);
   if (is_response) {
-    ++task.response_count;
-    if (outcome.http_status / 100 != 5) ++task.execution_count;
+    if (outcome.http_status / 100 != 5) task.response_count = ++task.execution_count;
     task.previous_response = outcome.http_status;
   } else {
     task.previous_response = outcome.kind == AttemptOutcome::Kind::kTimedOut ? 504 : 503;
