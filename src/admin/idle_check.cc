@@ -200,6 +200,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
   void ExplainBusy() {
     if (!lists_busy_) return done_(Report(false));
     std::vector<engine::Command> commands;
+    commands.reserve(busy_queues_.size() + busy_subscriptions_.size());
     for (const engine::NamedStats& row : busy_queues_) {
       commands.emplace_back(engine::GetQueue{row.name});
     }
