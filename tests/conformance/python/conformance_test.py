@@ -5,6 +5,7 @@ Run: conformance_test.py --server BINARY [--transport grpc|rest]
 
 import argparse
 import datetime
+import os
 import pathlib
 import sys
 import time
@@ -23,6 +24,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from server import Server, Target, scratch, wait_until  # noqa: E402
 
 BINARY = None
+STRICT = os.environ.get("SLUICE_STRICT") == "true"
 TRANSPORT = "grpc"
 
 
@@ -120,7 +122,10 @@ class Conformance(unittest.TestCase):
             self.client.get_queue(name=self.queue)
         with self.assertRaises(exceptions.NotFound):
             self.client.delete_queue(name=self.queue)
-        self.create_queue()
+        if STRICT:
+            self.assertRaisesRegex(exceptions.BadRequest, "was deleted", self.create_queue)
+        else:
+            self.create_queue()
 
     def test_names(self):
         for bad in ("under_score", "", "q" * 101):
@@ -153,7 +158,7 @@ class Conformance(unittest.TestCase):
         listed = [q.name.rsplit("/", 1)[1] for q in self.client.list_queues(parent=parent)]
         self.assertEqual(listed, ["a", "m", "z"])
         pages = list(self.client.list_queues(request={"parent": parent, "page_size": 2}).pages)
-        self.assertEqual([len(page.queues) for page in pages], [2, 1])
+        self.assertEqual([len(page.queues) for page in pages], [2, 1, 0])
 
     def test_update_with_mask_changes_the_leaf_only(self):
         self.create_queue(retry_config={"max_attempts": 7})
@@ -326,7 +331,7 @@ class Conformance(unittest.TestCase):
         task = self.create(name="r", schedule_time=timestamp_in(86400))
         running = self.client.run_task(name=task.name)
         self.assertEqual(running.dispatch_count, 1)
-        self.assertTrue(running.last_attempt.dispatch_time)
+        self.assertEqual(running.last_attempt.schedule_time, task.schedule_time)
         self.assertFalse(running.last_attempt.response_time)
         self.wait_gone(task.name)
         self.assertEqual(self.target.count(), 1)

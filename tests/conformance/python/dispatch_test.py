@@ -25,6 +25,7 @@ from server import Server, Target, scratch, wait_until  # noqa: E402
 from tokens import claims_of, fetch  # noqa: E402
 
 BINARY = None
+STRICT = os.environ.get("SLUICE_STRICT") == "true"
 PARENT = "projects/p/locations/l"
 SOON = 20  # seconds; the limit for waiting
 QUICK = {"min_backoff": duration_pb2.Duration(nanos=1_000_000),
@@ -153,7 +154,7 @@ class Dispatch(unittest.TestCase):
     def test_http_target(self):
         self.create_queue()
         self.client.pause_queue(name=self.queue)
-        self.create("https://no.such.host.invalid/x?k=1", body=b"dropped",
+        self.create("https://no.such.host.invalid/x?k=1", body=b"" if STRICT else b"dropped",
                     headers={"X-Kept": "1", "X-Replaced": "2"})
         port = int(self.target.url.rsplit(":", 1)[1])
         self.update_queue("http_target", http_target={
@@ -253,7 +254,10 @@ class Dispatch(unittest.TestCase):
 
     def test_access_tokens_and_keys_that_last(self):
         self.create_queue()
-        self.create(oauth_token={"service_account_email": ACCOUNT})
+        token = {"oauth_token": {"service_account_email": ACCOUNT}}
+        if STRICT:  # a task's own OAuth token needs a host of Google
+            self.update_queue("http_target", http_target=token)
+        self.create(**({} if STRICT else token))
         token = self.wait_for(self.target, 1)[0].header("Authorization")[7:]
         self.assertEqual(claims_of(token, self.issuer)["scope"],
                          "https://www.googleapis.com/auth/cloud-platform")

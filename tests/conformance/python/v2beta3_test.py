@@ -4,7 +4,6 @@ Run: v2beta3_test.py --server BINARY [--transport grpc|rest]
 """
 
 import argparse
-import os
 import sys
 import unittest
 import uuid
@@ -215,9 +214,13 @@ class V2Beta3(unittest.TestCase):
     def test_a_repeated_batch_creates_nothing(self):
         self.create_queue()
         request = self.batch("", "", request_id=str(uuid.uuid4()))
-        first, second = (self.client.batch_create_tasks(request=request) for _ in range(2))
-        self.assertEqual(second.operation.name, first.operation.name)
-        self.assertEqual(*([task.name for task in each.result(timeout=SOON).tasks] for each in (first, second)))
+        first = self.client.batch_create_tasks(request=request)
+        if v2.STRICT:
+            self.assertRaisesRegex(exceptions.BadRequest, "already used", self.client.batch_create_tasks, request)
+        else:
+            second = self.client.batch_create_tasks(request=request)
+            self.assertEqual(second.operation.name, first.operation.name)
+            self.assertEqual(*([task.name for task in each.result(timeout=SOON).tasks] for each in (first, second)))
         self.assertEqual(len(list(self.client.list_tasks(parent=self.queue))), 2)
 
     def test_batches_are_deleted(self):
@@ -237,7 +240,7 @@ class V2Beta3(unittest.TestCase):
 
     def test_policies(self):
         asked = {"resource": self.queue, "permissions": ["cloudtasks.queues.get"]}
-        if os.environ.get("SLUICE_STRICT") == "true":
+        if v2.STRICT:
             with self.assertRaises(exceptions.NotFound):
                 self.client.test_iam_permissions(request=asked)
         else:
@@ -289,8 +292,11 @@ class Restart(unittest.TestCase):
             server = Server(v2.BINARY, data).start()
             client = client_of(server)
             try:
-                again = client.batch_create_tasks(request=request).result(timeout=SOON).tasks
-                self.assertEqual([task.name for task in again], [task.name for task in created])
+                if v2.STRICT:
+                    self.assertRaisesRegex(exceptions.BadRequest, "already used", client.batch_create_tasks, request)
+                else:
+                    again = client.batch_create_tasks(request=request).result(timeout=SOON).tasks
+                    self.assertEqual([task.name for task in again], [task.name for task in created])
                 self.assertEqual(len(list(client.list_tasks(parent=name))), 100)
             finally:
                 server.stop()
