@@ -53,6 +53,8 @@ void AddCounts(const engine::EngineMetrics& from, engine::EngineMetrics* to) {
   }
 }
 
+}  // namespace
+
 /// Stands between an engine and the dispatchers, which outlive it.
 class OutcomeGate final : public engine::Dispatcher,
                           public engine::PushDispatcher,
@@ -113,8 +115,6 @@ class SinkUntilReset final : public engine::StreamSink {
   const std::shared_ptr<engine::StreamSink> sink_;
   const std::atomic<ResetPhase>& phase_;
 };
-
-}  // namespace
 
 /// One engine with its data.
 class MemoryEngine::Generation {

@@ -149,14 +149,16 @@ TYPED_TEST(ServicePolicy, ARequestWithoutAPolicyRemovesTheBindings) {
 }
 
 TYPED_TEST(ServicePolicy, StrictModeRefusesWhatGoogleRefuses) {
-  using Service = typename TestFixture::Service;
   const std::string asked = kResource + "permissions: 'cloudtasks.tasks.run'";
-  EXPECT_TRUE(absl::IsNotFound(this->InvokeStrict(&Service::TestIamPermissions, asked)));
+  EXPECT_TRUE(
+      absl::IsNotFound(this->InvokeStrict(&TestFixture::Service::TestIamPermissions, asked)));
   ASSERT_TRUE(this->CreateQueue("q").ok());
-  EXPECT_TRUE(this->InvokeStrict(&Service::TestIamPermissions, asked).ok());
-  EXPECT_TRUE(absl::IsInvalidArgument(this->InvokeStrict(&Service::TestIamPermissions, kResource)));
-  EXPECT_TRUE(absl::IsInvalidArgument(this->InvokeStrict(
-      &Service::SetIamPolicy, kResource + "policy { bindings { role: 'r' members: 'm' } }")));
+  EXPECT_TRUE(this->InvokeStrict(&TestFixture::Service::TestIamPermissions, asked).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      this->InvokeStrict(&TestFixture::Service::TestIamPermissions, kResource)));
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      this->InvokeStrict(&TestFixture::Service::SetIamPolicy,
+                         kResource + "policy { bindings { role: 'r' members: 'm' } }")));
 }
 
 TYPED_TEST(ServicePolicy, MissingQueuesHaveNoPolicy) {
