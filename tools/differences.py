@@ -25,7 +25,7 @@ STRICT = "tests/conformance/python/strict_test.py"
 ASKED = "tests/conformance/google/google_test.py"
 PARTS = ("Google", "Sluice")
 
-HEAD = f"""# Differences from Google's Cloud Tasks
+HEAD = """# Differences from Google's Cloud Tasks
 
 Where Sluice behaves differently from Google's service, by topic. Each row is a test that calls Sluice with Google's client
 library, so the column "Sluice" is verified; the column "Google" is taken from Google's documentation or from public reports.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "access/resource_pattern.h"
 
-
 namespace sluice::access {
 namespace {
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/message_cache.h"
 
-
 namespace sluice::engine {
 namespace {
 

@@ -101,7 +101,8 @@ class Methods(unittest.TestCase):
             self.channel.unary_unary(path)(b"", metadata=metadata, timeout=SOON)
             return grpc.StatusCode.OK
         except grpc.RpcError as error:
-            return error.code()
+            # These methods passed access control, and then refuse every caller with Google's code.
+            return grpc.StatusCode.UNIMPLEMENTED if "support only GetOperation" in error.details() else error.code()
 
     def request(self, verb, path, role, body=None):
         """The HTTP status of a request."""

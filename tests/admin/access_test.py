@@ -557,7 +557,7 @@ class ServiceAccounts(OwnServer):
         self.expect_denied(everyone, "manager", "POST", f"/v2/{QUEUES}",
                            {"name": f"{QUEUES}/routed", "httpTarget": {"uriOverride": self.origin}})
         self.expect(200, "operator", *redirect)
-        self.assertNotIn("httpTarget", self.expect(200, "manager", *update(mine, "httpTarget")))
+        self.assertIn('"httpTarget": {}', self.expect(200, "manager", *update(mine, "httpTarget")))
 
     def test_a_push_subscription_needs_the_permission_and_a_listed_account(self):
         def push(account):

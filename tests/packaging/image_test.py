@@ -268,9 +268,9 @@ class Image(unittest.TestCase):
             self.assert_serves(9000, f"/v2/{QUEUE}")
             self.assertFalse(is_open("127.0.0.1", 8124))
         # As Kubernetes sets it for a service named pubsub.
-        with Container(PUBSUB_PORT="tcp://192.0.2.1:8085", HARD_RESET_ON_PURGE_QUEUE="true") as container:
+        with Container(PUBSUB_PORT="tcp://192.0.2.1:8085", APP_ENGINE_REGION_ID="uc") as container:
             self.assertIn("ignoring PUBSUB_PORT", container.output())
-            self.assertIn("ignoring HARD_RESET_ON_PURGE_QUEUE", container.output())
+            self.assertIn("ignoring APP_ENGINE_REGION_ID", container.output())
 
     def test_what_is_not_supported_is_refused(self):
         start = "gcloud beta emulators pubsub start"

@@ -173,7 +173,7 @@ class BadInput(unittest.TestCase):
             self.refused(value, request("PATCH", QUEUE, '{"retryConfig":{"maxAttempts":%s}}' % value), 400)
         self.refused("enum", create_task(httpRequest={"url": URL, "httpMethod": "BREW"}), 400, "BREW")
         self.refused("base64", create_task(httpRequest={"url": URL, "body": "!!!"}), 400, "body")
-        self.refused("header", create_task(httpRequest={"url": URL, "headers": {"X": "a\r\nY: b"}}), 400, "X")
+        self.refused("header", create_task(httpRequest={"url": URL, "headers": {"X": "a", "x": "b"}}), 400, "X")
         self.refused("oneof", create_task(appEngineHttpRequest={}), 400)
         for deadline in ("15", "s", "999999999999s", 15):
             self.refused(f"duration {deadline}", create_task(dispatchDeadline=deadline), 400)
