@@ -267,16 +267,22 @@ TEST_F(GrpcCallTest, WhenMemoryIsTightLargeRequestsFail) {
 TEST_F(GrpcCallTest, AClientThatNeverReadsIsRefusedAndOthersAreServed) {
   ServerOptions options;
   options.memory_bytes_max = 1'000'000;
-  server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(200'000, 'x')); });
+  // Well below the eighth of the budget between refusing calls and closing the connection.
+  server_.Add("/test/Much", [](TestCall& call) { call.Reply(std::string(40'000, 'x')); });
   Start(options);
   RawClient lazy(server_.port());
   lazy.Begin();
-  // Its windows stay at 64 KiB, so that the responses wait here.
-  for (std::int32_t i = 0; i < 10; ++i) {
-    lazy.Open(2 * i + 1, "/test/Much");
-    lazy.Data(2 * i + 1, Framed(""), true);
+  // Its windows stay at 64 KiB, so that the responses wait here. Each call waits for its first
+  // frame: calls that arrive together would all be accepted before their responses count.
+  std::optional<Frame> reset;
+  for (std::int32_t stream = 1; stream < 100 && !reset; stream += 2) {
+    lazy.Open(stream, "/test/Much");
+    lazy.Data(stream, Framed(""), true);
+    std::optional<Frame> frame = lazy.Read();
+    while (frame && frame->stream != stream) frame = lazy.Read();
+    ASSERT_TRUE(frame) << "the connection ended at stream " << stream;
+    if (frame->type == NGHTTP2_RST_STREAM) reset = frame;
   }
-  const std::optional<Frame> reset = lazy.ReadUntil(NGHTTP2_RST_STREAM);
   ASSERT_TRUE(reset);
   EXPECT_EQ(reset->ErrorCode(), static_cast<std::uint32_t>(NGHTTP2_REFUSED_STREAM));
   ExpectAlive();
