@@ -122,6 +122,7 @@ soak: benchmarks ## the long tests; the variables SLUICE_SOAK_* in this file set
 	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
 
 bench: benchmarks ## run the benchmarks and compare with similar servers
+	@tools/bootstrap bench
 	@exec bench/run --build build $(ARGS)
 
 format: ## format the C++ files and the Java files of flink/
