@@ -220,5 +220,12 @@ class PlainMutex(unittest.TestCase):
         self.assertEqual(findings(files, "plain-mutex"), [])
 
 
+class FmtJoin(unittest.TestCase):
+    def test_needs_its_header(self):
+        files = {"src/log/a.cc": "fmt::join(a, b);\n", "src/log/b.cc": "#include <fmt/ranges.h>\nfmt::join(a, b);\n"}
+        self.assertEqual(findings(files, "fmt-join"),
+                         ["src/log/a.cc:1: uses fmt::join without including <fmt/ranges.h> [fmt-join]"])
+
+
 if __name__ == "__main__":
     unittest.main()
