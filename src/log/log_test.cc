@@ -356,5 +356,28 @@ TEST(LogPosix, RealFilesAndTheZeroingThreadKeepEveryFrame) {
   std::filesystem::remove_all(root);
 }
 
+// The number of syncs while the second segment, of 1 MiB, is zeroed beside frames of this size.
+int SyncsOfZeros(std::size_t frame_bytes) {
+  env::SteppedExecutor executor;
+  const auto fs = MakeDisk(1);
+  Options options = SmallOptions();
+  options.segment_bytes_first = options.segment_bytes = options.frame_bytes_max = 1u << 20;
+  options.executor = &executor;
+  Opened opened = OpenLog(*fs, kBeginning, options);
+  for (int i = 0; i < 4; ++i) MustAppend(*opened.log, std::string(frame_bytes, 'x'));
+  int syncs = 0;
+  fs->SetHook([&syncs](env::SimOperation operation, const std::string&) {
+    syncs += operation == env::SimOperation::kSyncData ? 1 : 0;
+  });
+  EXPECT_TRUE(executor.RunOne());
+  fs->SetHook(nullptr);
+  return syncs;
+}
+
+TEST(Log, ZerosAreSyncedInSmallPiecesBesideSmallFrames) {
+  EXPECT_EQ(SyncsOfZeros(1000), 8);
+  EXPECT_EQ(SyncsOfZeros(200'000), 1);
+}
+
 }  // namespace
 }  // namespace sluice::log

@@ -2,19 +2,20 @@
 #include "log/reserve.h"
 
 #include <algorithm>
-#include <limits>
+#include <bit>
 
+#include "absl/cleanup/cleanup.h"
 #include "log/format.h"
 
 namespace sluice::log {
 namespace {
 
 /// Zeros are written and synced in pieces, so that the sync of a frame never waits for many of them
-/// in the device's queue, and `Stop` returns soon.
-constexpr std::uint64_t kZeroPieceBytes = 1u << 20;
-/// If the writer waits for the segment, there is no such frame, and one sync is faster: a first
-/// start took 43 ms instead of 50.
-constexpr std::uint64_t kZeroAllAtOnce = std::numeric_limits<std::uint64_t>::max();
+/// in the device's queue, and `Stop` returns soon. Small pieces delay a frame least. A piece of
+/// several frames keeps ahead of the writer, even if their syncs take turns.
+constexpr std::uint64_t kZeroPieceBytesMin = 128u << 10;
+constexpr std::uint64_t kZeroPieceBytesMax = 1u << 20;
+constexpr std::uint64_t kFramesPerZeroPiece = 8;
 
 bool IsFull(const Status& status) { return status.code() == absl::StatusCode::kResourceExhausted; }
 
@@ -42,12 +43,20 @@ bool Reserve::is_stopping() const {
   return is_stopping_;
 }
 
-Status Reserve::FillFile(env::File& file, std::uint32_t number, std::uint64_t bytes,
-                         std::uint64_t piece_bytes) {
+std::uint64_t Reserve::PieceBytes() const {
+  const std::uint64_t frame_bytes = frame_bytes_.load(std::memory_order_relaxed);
+  if (frame_bytes == 0) return kZeroPieceBytesMax;  // no frame yet
+  return std::clamp(std::bit_ceil(kFramesPerZeroPiece * frame_bytes), kZeroPieceBytesMin,
+                    kZeroPieceBytesMax);
+}
+
+Status Reserve::FillFile(env::File& file, std::uint32_t number, std::uint64_t bytes) {
   SLUICE_RETURN_IF_ERROR(file.Truncate(0));
   for (std::uint64_t offset = 0; offset < bytes;) {
     if (is_stopping()) return Cancelled("the log is being closed");
-    const std::uint64_t piece = std::min(piece_bytes, bytes - offset);
+    // While the writer waits for the segment, no frame is delayed, and one sync is faster.
+    const std::uint64_t piece =
+        is_awaited_ ? bytes - offset : std::min(PieceBytes(), bytes - offset);
     SLUICE_RETURN_IF_ERROR(file.ZeroAt(offset, piece));
     offset += piece;
     if (offset < bytes) SLUICE_RETURN_IF_ERROR(file.SyncData());
@@ -67,7 +76,7 @@ StatusOr<std::unique_ptr<env::File>> Reserve::MakeFile(std::uint32_t number, con
   const std::string draft = path + ".new";
   StatusOr<std::unique_ptr<env::File>> file = fs_.Open(draft, env::OpenMode::kCreate);
   Status status = file.status();
-  if (status.ok()) status = FillFile(**file, number, making.bytes, making.piece_bytes);
+  if (status.ok()) status = FillFile(**file, number, making.bytes);
   if (status.ok()) status = fs_.Rename(draft, path);
   if (!status.ok()) {
     file = status;  // closes the file, so that its removal frees the space
@@ -104,16 +113,18 @@ StatusOr<FreshSegment> Reserve::MakeNext(const Making& making) {
 
 StatusOr<FreshSegment> Reserve::Take(std::uint64_t bytes_min) {
   const env::MutexLock lock(mutex_);
+  is_awaited_ = true;
+  const absl::Cleanup end_wait = [this] { is_awaited_ = false; };
   while (is_making_) changed_.Wait(mutex_);
   SLUICE_RETURN_IF_ERROR(failure_);
   if (ready_.empty()) {
     const std::uint64_t usual = std::max(BytesOf(next_number_), bytes_min);
-    StatusOr<FreshSegment> made = MakeNext({usual, kZeroAllAtOnce, options_.free_bytes_min});
+    StatusOr<FreshSegment> made = MakeNext({usual, options_.free_bytes_min});
     if (made.ok() || !IsFull(made.status())) return made;
     // Acknowledgements free space, so they continue in small segments while the store has the space
     // to write them.
     const std::uint64_t small = std::max(options_.segment_bytes_first, bytes_min);
-    return MakeNext({small, kZeroAllAtOnce, options_.free_bytes_min / 4});
+    return MakeNext({small, options_.free_bytes_min / 4});
   }
   FreshSegment segment = std::move(ready_.front());
   ready_.pop_front();
@@ -154,8 +165,7 @@ void Reserve::RunJob() {
     while (is_making_) changed_.Wait(mutex_);
     if (is_stopping_ || !failure_.ok()) return;
     if (ready_.size() >= options_.target) break;
-    StatusOr<FreshSegment> segment =
-        MakeNext({BytesOf(next_number_), kZeroPieceBytes, options_.free_bytes_min});
+    StatusOr<FreshSegment> segment = MakeNext({BytesOf(next_number_), options_.free_bytes_min});
     if (!segment.ok()) return;
     ready_.push_back(*std::move(segment));
   }

@@ -12,6 +12,7 @@
 // and then does nothing.
 // Failure: a full disk is a state (`is_low`); any other error is final and returned by `failure`.
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -58,6 +59,13 @@ class Reserve : public std::enable_shared_from_this<Reserve> {
   /// final.
   StatusOr<FreshSegment> Take(std::uint64_t bytes_min);
 
+  /// Reports the size of an appended frame, which determines in which pieces zeros are written. One
+  /// thread at a time.
+  void OnFrame(std::uint64_t bytes) {
+    const std::uint64_t before = frame_bytes_.load(std::memory_order_relaxed);
+    frame_bytes_.store((7 * before + bytes) / 8, std::memory_order_relaxed);
+  }
+
   /// Posts a job that creates missing segments. Cheap if none is missing.
   void Refill();
 
@@ -75,20 +83,21 @@ class Reserve : public std::enable_shared_from_this<Reserve> {
 
   struct Making {
     std::uint64_t bytes = 0;
-    std::uint64_t piece_bytes = 0;     // synced after each
     std::uint64_t free_bytes_min = 0;  // left on the disk
   };
   StatusOr<FreshSegment> MakeNext(const Making& making) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   StatusOr<std::unique_ptr<env::File>> MakeFile(std::uint32_t number, const Making& making);
-  /// Header and zeros, all on disk on return; synced after each `piece_bytes`.
-  Status FillFile(env::File& file, std::uint32_t number, std::uint64_t bytes,
-                  std::uint64_t piece_bytes);
+  /// Header and zeros, all on disk on return.
+  Status FillFile(env::File& file, std::uint32_t number, std::uint64_t bytes);
+  [[nodiscard]] std::uint64_t PieceBytes() const;
   [[nodiscard]] std::uint64_t BytesOf(std::uint32_t number) const;
   [[nodiscard]] bool is_stopping() const;
 
   env::FileSystem& fs_;
   env::Executor& executor_;
   const ReserveOptions options_;
+  std::atomic<std::uint64_t> frame_bytes_ = 0;  // a moving average
+  std::atomic<bool> is_awaited_ = false;        // the writer is in Take
 
   mutable env::Mutex mutex_;
   env::CondVar changed_;

@@ -242,6 +242,7 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
     }
   }
   const std::uint64_t needed = FrameBytes(payload.size()) + kSegmentTailBytes;
+  reserve_->OnFrame(needed);
   if (room < needed) SLUICE_RETURN_IF_ERROR(MoveToNextSegment(needed));
   SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kData, payload));
   const env::MutexLock lock(mutex_);
