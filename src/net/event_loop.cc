@@ -51,6 +51,11 @@ EventLoop::EventLoop(UniqueFd epoll, UniqueFd wake)
       now_(SteadyClock::now()),
       input_buffer_(kInputBytes) {}
 
+// A posted task may lead to the destruction of the loop before its Post has returned.
+EventLoop::~EventLoop() {
+  while (wakers_ > 0) std::this_thread::yield();
+}
+
 void EventLoop::Run() {
   thread_ = std::this_thread::get_id();
   while (true) {
@@ -119,12 +124,15 @@ void EventLoop::Stop() {
 }
 
 void EventLoop::Post(LoopTask* task) {
-  // The task may destroy the loop, so the descriptor is only safe to use under the lock.
-  const env::MutexLock lock(mutex_);
-  posted_.push_back(task);
-  if (!is_asleep_) return;
-  is_asleep_ = false;
+  {
+    const env::MutexLock lock(mutex_);
+    posted_.push_back(task);
+    if (!std::exchange(is_asleep_, false)) return;
+    ++wakers_;
+  }
+  // Without the lock: the loop may preempt this thread, and would then have to wait for it.
   Wake(wake_.get());
+  --wakers_;
 }
 
 void EventLoop::Post(absl::AnyInvocable<void()> function) {

@@ -50,6 +50,7 @@ class LoopTask {
 class EventLoop {
  public:
   static StatusOr<std::unique_ptr<EventLoop>> Make();
+  ~EventLoop();
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
@@ -103,6 +104,7 @@ class EventLoop {
   const UniqueFd wake_;
   std::atomic<std::thread::id> thread_;
   std::atomic<std::int64_t> rounds_ = 0;
+  std::atomic<int> wakers_ = 0;  // calls of Post that still use `wake_`
 
   env::Mutex mutex_;
   std::vector<LoopTask*> posted_ ABSL_GUARDED_BY(mutex_);
