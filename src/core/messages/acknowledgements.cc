@@ -6,6 +6,7 @@
 
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
+#include "core/messages/maintenance.h"
 #include "core/messages/state.h"
 
 namespace sluice::core {
@@ -46,7 +47,9 @@ StatusOr<AckReport> MessageMachine::Acknowledge(const SubscriptionName& name,
   s.Observe(now);
   return SettleLeases(s, name, ids, [&](SubscriptionState& sub, const auto& tokens) {
     RecordUse(s, sub);
-    return sub.machine->Acknowledge(tokens, s.now);
+    std::vector<AckOutcome> outcomes = sub.machine->Acknowledge(tokens, s.now);
+    ReleaseEarly(s, sub);
+    return outcomes;
   });
 }
 

@@ -29,6 +29,20 @@ class Retention : public testing::TimedMessagesTest {};
 
 // --- Retention and release ---
 
+TEST_F(Retention, ThousandsOfMessagesAreReleasedBeforeTheMaintenance) {
+  harness_.MakeSubscription("one", "top");
+  harness_.MakeSubscription("two", "top");
+  for (int i = 0; i < 3; ++i) harness_.Publish("top", testing::Messages(1000));
+  for (int i = 0; i < 3; ++i) harness_.Acknowledge("one", harness_.Pull("one"));
+  harness_.Skip(absl::Milliseconds(100));
+  for (int i = 0; i < 2; ++i) harness_.Acknowledge("two", harness_.Pull("two"));
+  EXPECT_THAT(harness_.releases(), IsEmpty()) << "the second subscription is done with too few";
+  harness_.Acknowledge("two", harness_.Pull("two", 500));
+  ASSERT_THAT(harness_.releases(), SizeIs(1));
+  EXPECT_EQ(harness_.releases().back().first, 2501u);
+  EXPECT_THAT(harness_.Pull("two"), SizeIs(500));
+}
+
 TEST_F(Retention, MessagesAreReleasedOnceAllSubscriptionsAcknowledgedThem) {
   harness_.MakeSubscription("one", "top");
   harness_.MakeSubscription("two", "top");

@@ -13,6 +13,9 @@ namespace sluice::core {
 namespace {
 
 constexpr Duration kLeaseMax = absl::Minutes(10);
+// Each release is a range tombstone in the store, which slows down scans.
+constexpr MessageSequence kEarlyReleaseMessagesMin = 2048;
+constexpr Duration kEarlyReleaseInterval = absl::Milliseconds(100);
 
 void ExpireSubscriptions(MessageState& s) {
   std::vector<SubscriptionState*> expired;
@@ -114,6 +117,15 @@ void ReleaseMessages(MessageState& s, TopicState& topic) {
 }
 
 }  // namespace
+
+void ReleaseEarly(MessageState& s, SubscriptionState& subscription) {
+  TopicState& topic = subscription.topic;
+  const MessageSequence worthwhile = topic.extent.first_kept + kEarlyReleaseMessagesMin;
+  if (s.now < topic.next_early_release) return;
+  if (subscription.machine->done().NextMissing(1) < worthwhile) return;
+  topic.next_early_release = s.now + kEarlyReleaseInterval;
+  ReleaseMessages(s, topic);
+}
 
 void RunMaintenance(MessageState& s) {
   s.maintenance_due = s.now + s.limits.maintenance_interval;

@@ -10,4 +10,8 @@ namespace sluice::core {
 
 void RunMaintenance(MessageState& s);
 
+/// Releases messages of the topic before the next maintenance, if the subscription is done with
+/// thousands of them. They would fill the cache meanwhile.
+void ReleaseEarly(MessageState& s, SubscriptionState& subscription);
+
 }  // namespace sluice::core

@@ -54,6 +54,7 @@ struct TopicState {
   bool is_retention_query_open = false;
   /// No stored message was published before this time.
   Time kept_since = absl::InfinitePast();
+  Time next_early_release = absl::InfinitePast();  // see ReleaseEarly
   bool is_loading = false;
   std::deque<MessageSequence> pending_loads;  // start when the running load has ended
   AcceptedSchema accepted_schema;

@@ -2,6 +2,8 @@
 // Applies acknowledgements, changes of deadlines and returned messages to leases.
 #include <algorithm>
 #include <numeric>
+#include <optional>
+#include <utility>
 
 #include "core/messages/subscription_machine.h"
 
@@ -15,12 +17,31 @@ std::vector<AckOutcome> SubscriptionMachine::Acknowledge(std::span<const LeaseTo
     return tokens[a].sequence < tokens[b].sequence;
   });
   std::vector<AckOutcome> outcomes(tokens.size());
+  // Consecutive messages without an ordering key, the usual case, are recorded as one range.
+  std::optional<SequenceRange> run;
+  const auto record_run = [&] {
+    if (run) records_.PutDone(done_.Add(*std::exchange(run, std::nullopt)));
+  };
   for (std::size_t k = 0; k < order.size(); ++k) {
     const std::size_t i = order[k];
-    // A token that is named twice counts once.
-    const bool is_repeated = k > 0 && tokens[order[k - 1]] == tokens[i];
-    outcomes[i] = is_repeated ? outcomes[order[k - 1]] : AcknowledgeOne(tokens[i], now);
+    const MessageSequence sequence = tokens[i].sequence;
+    if (k > 0 && tokens[order[k - 1]] == tokens[i]) {
+      outcomes[i] = outcomes[order[k - 1]];  // a token that is named twice counts once
+    } else if (Entry* entry = FindLease(tokens[i], now);
+               entry != nullptr && !HasKey(entry->second)) {
+      if (run && run->last + 1 != sequence) record_run();
+      run = SequenceRange{run ? run->first : sequence, sequence};
+      Unlink(*entry);
+      held_.erase(sequence);
+      pending_dead_letters_.erase(sequence);
+      ++stats_.acknowledged;
+      outcomes[i] = AckOutcome::kDone;
+    } else {
+      record_run();
+      outcomes[i] = AcknowledgeOne(tokens[i], now);
+    }
   }
+  record_run();
   return outcomes;
 }
 
