@@ -19,6 +19,22 @@ constexpr std::chrono::seconds kFlushCheckInterval{1};
 /// journal.
 constexpr std::uint64_t kUnsyncedBytesMax = 1u << 20;
 
+/// Up to this size, the lane's thread writes a frame itself. Larger frames show enough load for it
+/// to have work during the sync.
+constexpr std::size_t kSmallFrameBytesMax = 32u << 10;
+/// After the store's thread has applied frames, it lets the next ones gather for this time or up to
+/// this size.
+constexpr Duration kApplyInterval = absl::Milliseconds(200);
+constexpr std::size_t kApplyBytes = 256u << 10;
+
+std::size_t FrameContentBytes(const Frame& frame) {
+  std::size_t bytes = frame.batch.bytes().size();
+  for (const TopicMessages& messages : frame.messages) {
+    for (const core::MessageBatch& batch : messages.batches) bytes += batch.payload->bytes().size();
+  }
+  return bytes;
+}
+
 void RequireOk(const Status& status, std::string_view what) {
   if (!status.ok()) EndProcess(what, status);
 }
@@ -44,6 +60,8 @@ Committer::Committer(const CommitterOptions& options, log::Log& log, store::Stor
       files_(files),
       log_dir_(std::move(log_dir)),
       replication_(replication),
+      seal_at_(env::After(std::chrono::steady_clock::now(), options.seal_after_idle)),
+      apply_bytes_min_(kApplyBytes),
       commits_([this] { RunCommits(); }),
       applies_([this] { RunApplies(); }),
       flushes_([this] { RunFlushes(); }) {}
@@ -51,39 +69,54 @@ Committer::Committer(const CommitterOptions& options, log::Log& log, store::Stor
 Committer::~Committer() { Stop(); }
 
 void Committer::Commit(Frame frame) {
-  const env::MutexLock lock(commit_mutex_);
+  const bool is_small = replication_ == nullptr && FrameContentBytes(frame) <= kSmallFrameBytesMax;
+  env::MutexLock lock(commit_mutex_);
   SLUICE_CHECK(!to_commit_, "one frame is committed at a time");
-  to_commit_ = std::move(frame);
+  const bool was_sealed = seal_at_ == env::MonotonicTime::max();
+  if (is_small && !is_log_in_use_ && !is_seal_wanted_) {
+    RunWithLog([&] { Write(std::move(frame)); });
+    seal_at_ = env::After(std::chrono::steady_clock::now(), options_.seal_after_idle);
+    // Otherwise the log's thread has a timeout, and wakes up in time to seal.
+    if (!was_sealed && !is_log_awaited_) return;
+  } else {
+    to_commit_ = std::move(frame);
+  }
+  lock.Unlock();
   commit_changed_.NotifyOne();
+}
+
+void Committer::RunWithLog(absl::FunctionRef<void()> work) {
+  is_log_in_use_ = true;
+  {
+    const env::MutexUnlock unlock(commit_mutex_);
+    work();
+  }
+  is_log_in_use_ = false;
 }
 
 void Committer::RunCommits() {
   env::NameThisThread("log");
+  const env::MutexLock lock(commit_mutex_);
   while (true) {
-    std::optional<Frame> frame;
-    {
-      const env::MutexLock lock(commit_mutex_);
-      const auto is_ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_) {
-        return to_commit_ || is_commit_stopping_ || is_seal_wanted_;
-      };
-      const auto seal = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_) {
-        const env::MutexUnlock unlock(commit_mutex_);
-        Seal();
-      };
-      if (!commit_changed_.WaitFor(commit_mutex_, options_.seal_after_idle, is_ready)) {
-        seal();
-        commit_changed_.Wait(commit_mutex_, is_ready);
-      }
-      if (is_seal_wanted_ || !to_commit_) {
-        seal();
-        is_seal_wanted_ = false;
-        sealed_.NotifyAll();
-        if (is_commit_stopping_ && !to_commit_) return;  // nothing is left
-        continue;
-      }
-      frame = std::exchange(to_commit_, std::nullopt);
+    const bool is_idle = !to_commit_ && std::chrono::steady_clock::now() >= seal_at_;
+    is_log_awaited_ = is_log_in_use_;
+    if (is_log_awaited_) {
+      commit_changed_.Wait(commit_mutex_);
+    } else if (is_seal_wanted_ || is_idle || (is_commit_stopping_ && !to_commit_)) {
+      RunWithLog([this] { Seal(); });
+      seal_at_ = env::MonotonicTime::max();
+      is_seal_wanted_ = false;
+      sealed_.NotifyAll();
+      if (is_commit_stopping_ && !to_commit_) return;
+    } else if (to_commit_) {
+      Frame frame = *std::exchange(to_commit_, std::nullopt);
+      RunWithLog([&] { Write(std::move(frame)); });
+      seal_at_ = env::After(std::chrono::steady_clock::now(), options_.seal_after_idle);
+    } else if (seal_at_ == env::MonotonicTime::max()) {
+      commit_changed_.Wait(commit_mutex_);
+    } else {
+      commit_changed_.WaitUntil(commit_mutex_, seal_at_);
     }
-    Write(*std::move(frame));
   }
 }
 
@@ -97,7 +130,7 @@ void Committer::Write(Frame frame) {
   if (replication_ == nullptr) RequireOk(log_.Sync(), "syncing the log");
   ++frames_;
   frame_bytes_ += payload.size();
-  bytes_since_flush_ += payload.size();
+  item.bytes = payload.size();
   // The frame is durable. The lane gets this event before the store gets the frame, so that
   // Applied never overtakes Committed.
   inbox_.PutEvent(Committed{item.frame.number, item.position});
@@ -123,13 +156,16 @@ void Committer::Seal() {
 }
 
 void Committer::PassToStore() {
+  bool wakes = false;
   {
     const env::MutexLock lock(apply_mutex_);
     for (ToApply& item : unsynced_) to_apply_.push_back(std::move(item));
+    to_apply_bytes_ += unsynced_bytes_;
+    wakes = std::exchange(is_apply_idle_, false) || to_apply_bytes_ >= apply_bytes_min_;
   }
   unsynced_.clear();
   unsynced_bytes_ = 0;
-  apply_changed_.NotifyOne();
+  if (wakes) apply_changed_.NotifyOne();
 }
 
 void Committer::SyncLog() {
@@ -147,16 +183,23 @@ void Committer::RunApplies() {
     std::deque<ToApply> batch;
     {
       const env::MutexLock lock(apply_mutex_);
-      apply_changed_.Wait(apply_mutex_, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mutex_) {
-        return !to_apply_.empty() || is_apply_stopping_;
-      });
+      apply_changed_.WaitFor(apply_mutex_, kApplyInterval,
+                             [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mutex_) {
+                               return to_apply_bytes_ >= apply_bytes_min_;
+                             });
+      while (to_apply_.empty() && !is_apply_stopping_) {
+        is_apply_idle_ = true;
+        apply_changed_.Wait(apply_mutex_);
+      }
       if (to_apply_.empty()) return;
       batch.swap(to_apply_);
+      to_apply_bytes_ = 0;
     }
     const FrameNumber last = batch.back().frame.number;
     for (ToApply& item : batch) {
       RequireOk(store_.Apply(BatchForStore(std::move(item.frame), item.locations, item.position)),
                 "writing to the store");
+      bytes_since_flush_ += item.bytes;
     }
     inbox_.PutEvent(Applied{last});
   }
@@ -186,8 +229,15 @@ void Committer::WatchSpace() {
   inbox_.PutEvent(SpaceChanged{is_low});
 }
 
+void Committer::WatchCpu() {
+  const std::optional<env::CpuTimes> before = std::exchange(cpu_times_, env::ReadCpuTimes());
+  const bool is_scarce = before && cpu_times_ && env::IsCpuScarce(*before, *cpu_times_);
+  if (std::exchange(is_cpu_scarce_, is_scarce) != is_scarce) inbox_.PutEvent(CpuChanged{is_scarce});
+}
+
 void Committer::RunFlushes() {
   env::NameThisThread("store-flush");
+  cpu_times_ = env::ReadCpuTimes();
   const env::MutexLock lock(flush_mutex_);
   auto next =
       std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
@@ -195,6 +245,7 @@ void Committer::RunFlushes() {
       flush_mutex_, absl::FromChrono(kFlushCheckInterval),
       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(flush_mutex_) { return is_flush_stopping_; })) {
     WatchSpace();
+    WatchCpu();
     const bool is_due = std::chrono::steady_clock::now() >= next && bytes_since_flush_ > 0;
     if (!is_due && bytes_since_flush_ < options_.flush_log_bytes) continue;
     next = std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
@@ -202,8 +253,15 @@ void Committer::RunFlushes() {
   }
 }
 
+void Committer::BeginStop() {
+  const env::MutexLock lock(apply_mutex_);
+  apply_bytes_min_ = 0;
+  apply_changed_.NotifyOne();
+}
+
 void Committer::Stop() {
   if (!commits_.joinable()) return;
+  BeginStop();
   {
     const env::MutexLock lock(commit_mutex_);
     is_commit_stopping_ = true;

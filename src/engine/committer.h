@@ -2,8 +2,11 @@
 #pragma once
 
 // Writes frames to disk. One thread appends and syncs them, a second one applies them to the store,
-// a third flushes the store and deletes old log segments. The lane gets an event after the sync
-// and one after the store has the frame.
+// a third flushes the store, deletes old log segments, and watches free space and CPU time. The
+// lane gets an event after the sync and one after the store has the frame.
+//
+// At light load, waking a thread costs more than its work. So the lane's thread writes a small
+// frame itself, and the second thread applies the frames of a short interval together.
 //
 // This order is the write-ahead rule (ARCHITECTURE.md, rule 1): the second thread gets a frame only
 // after its sync returned.
@@ -26,9 +29,11 @@
 #include <thread>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "engine/frame.h"
 #include "engine/inbox.h"
 #include "engine/replication.h"
+#include "env/posix/cpu_times.h"
 #include "log/log.h"
 #include "sluice/env/mutex.h"
 #include "store/store.h"
@@ -65,13 +70,16 @@ class Committer {
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  /// Requires: the previous frame is committed.
+  /// Returns at once, or after the sync if the frame is small. Requires: the previous frame is
+  /// committed.
   void Commit(Frame frame);
 
   /// Returns when every frame committed before the call is on disk, also with
   /// log::Durability::kOs. May be called from any thread except the lane's.
   void SyncLog();
 
+  /// From now on, frames go to the store without delay. Any thread.
+  void BeginStop();
   /// Waits until every frame is applied, then seals the log, flushes the store
   /// and ends the threads. No Commit after it.
   void Stop();
@@ -85,11 +93,13 @@ class Committer {
  private:
   struct ToApply {
     log::Position position = log::kBeginning;
+    std::size_t bytes = 0;  // in the log
     std::vector<LogLocation> locations;
     Frame frame;
   };
 
   void RunCommits();
+  void RunWithLog(absl::FunctionRef<void()> work) ABSL_EXCLUSIVE_LOCKS_REQUIRED(commit_mutex_);
   void Write(Frame frame);
   std::string Replicate(std::string_view payload, ToApply* item);
   void Seal();
@@ -98,6 +108,7 @@ class Committer {
   void RunFlushes();
   void FlushNow();
   void WatchSpace();
+  void WatchCpu();
 
   const CommitterOptions options_;
   log::Log& log_;
@@ -107,7 +118,7 @@ class Committer {
   const std::string log_dir_;
   Replication* const replication_;
 
-  // Of the thread that commits.
+  // Of the thread that has set `is_log_in_use_`.
   std::vector<ToApply> unsynced_;
   std::uint64_t unsynced_bytes_ = 0;
   std::chrono::steady_clock::time_point sync_at_;
@@ -116,7 +127,11 @@ class Committer {
   std::atomic<std::uint64_t> frame_bytes_ = 0;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
   std::atomic<log::Position> log_floor_ = log::kBeginning;
-  bool is_space_low_ = false;  // flush thread only
+
+  // Of the thread that flushes.
+  bool is_space_low_ = false;
+  std::optional<env::CpuTimes> cpu_times_;
+  bool is_cpu_scarce_ = true;  // as the lane assumes at its start
 
   env::Mutex commit_mutex_;
   env::CondVar commit_changed_;
@@ -124,10 +139,17 @@ class Committer {
   bool is_commit_stopping_ ABSL_GUARDED_BY(commit_mutex_) = false;
   bool is_seal_wanted_ ABSL_GUARDED_BY(commit_mutex_) = false;
   env::CondVar sealed_;
+  bool is_log_in_use_ ABSL_GUARDED_BY(commit_mutex_) = false;
+  bool is_log_awaited_ ABSL_GUARDED_BY(commit_mutex_) = false;  // by the log's thread
+  // When the log is sealed unless another frame comes; the maximum if it is sealed.
+  env::MonotonicTime seal_at_ ABSL_GUARDED_BY(commit_mutex_);
 
   env::Mutex apply_mutex_;
   env::CondVar apply_changed_;
   std::deque<ToApply> to_apply_ ABSL_GUARDED_BY(apply_mutex_);
+  std::size_t to_apply_bytes_ ABSL_GUARDED_BY(apply_mutex_) = 0;
+  bool is_apply_idle_ ABSL_GUARDED_BY(apply_mutex_) = false;  // the next frame must wake the thread
+  std::size_t apply_bytes_min_ ABSL_GUARDED_BY(apply_mutex_);  // with less, frames may gather
   bool is_apply_stopping_ ABSL_GUARDED_BY(apply_mutex_) = false;
 
   env::Mutex flush_mutex_;

@@ -5,7 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <condition_variable>
+#include <future>
 #include <mutex>
+#include <semaphore>
+#include <thread>
 #include <vector>
 
 #include "engine/committer.h"
@@ -111,18 +114,47 @@ class SyncBarrier {
   bool is_open_ = false;
 };
 
-TEST_F(CrashRules, Rule1TheStoreGetsAFrameOnlyAfterItsSyncReturned) {
+// The caller of Commit writes a small frame itself, the log's thread a large one.
+class CrashRulesBySize : public CrashRules, public testing::WithParamInterface<std::size_t> {
+ protected:
+  static std::future<void> StartCommit(Committer& committer, FrameNumber number) {
+    Frame frame = FrameOf(number);
+    frame.batch.Put("filler", std::string(GetParam(), 'v'));
+    return std::async(std::launch::async, &Committer::Commit, &committer, std::move(frame));
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(Frames, CrashRulesBySize, testing::Values(1, 100'000));
+
+TEST_P(CrashRulesBySize, Rule1TheStoreGetsAFrameOnlyAfterItsSyncReturned) {
   Open();
   SyncBarrier barrier;
-  {
-    Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
-    barrier.Attach(disk_);
-    committer.Commit(FrameOf(1));
-    barrier.AwaitSync();
-    EXPECT_TRUE(store::AllRows(store_).empty()) << "a kill now would leave the store ahead";
-    barrier.Open();
-    AwaitApplied(1);
-    EXPECT_FALSE(store::AllRows(store_).empty());
+  Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
+  barrier.Attach(disk_);
+  const auto commit = StartCommit(committer, 1);
+  barrier.AwaitSync();
+  EXPECT_TRUE(store::AllRows(store_).empty()) << "a kill now would leave the store ahead";
+  barrier.Open();
+  AwaitApplied(1);
+  EXPECT_FALSE(store::AllRows(store_).empty());
+}
+
+TEST_F(CrashRules, Rule3TheLogIsSealedAfterAFrameThatTheCallerWrote) {
+  Open();
+  std::counting_semaphore<> seals(0);
+  disk_.SetHook([&seals, caller = std::this_thread::get_id()](env::SimOperation operation,
+                                                              const std::string&) {
+    const bool is_callers = std::this_thread::get_id() == caller;
+    if (operation == env::SimOperation::kSyncData && !is_callers) seals.release();
+  });
+  CommitterOptions options;
+  options.seal_after_idle = absl::Milliseconds(1);
+  Committer committer(options, *log_, store_, inbox_, nullptr, kDir);
+  for (FrameNumber n = 1; n <= 3; ++n) {
+    committer.Commit(FrameOf(n));
+    AwaitCommitted();
+    EXPECT_TRUE(seals.try_acquire_for(absl::ToChronoSeconds(kLong)));
+    committer.SyncLog();  // returns when the log's thread is idle again
   }
 }
 
@@ -136,12 +168,12 @@ TEST_F(CrashRules, Rule1AStoreAheadOfTheLogIsRefused) {
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
 }
 
-TEST_F(CrashRules, Rule2TheLaneIsNotifiedOfAFrameOnlyAfterItsSyncReturned) {
+TEST_P(CrashRulesBySize, Rule2TheLaneIsNotifiedOfAFrameOnlyAfterItsSyncReturned) {
   Open();
   SyncBarrier barrier;
   Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
   barrier.Attach(disk_);
-  committer.Commit(FrameOf(1));
+  const auto commit = StartCommit(committer, 1);
   barrier.AwaitSync();
   EXPECT_TRUE(inbox_.Take(1, absl::ZeroDuration()).events.empty());
   barrier.Open();

@@ -46,6 +46,8 @@ struct Options {
   std::size_t frame_bytes_soft_max = 8u << 20;
   /// Under load frames are closed this far apart, unless one is full (docs/adr/0003).
   Duration busy_frame_interval = absl::Milliseconds(3);
+  /// A frame that nobody waits for stays open this long, so that it can share a later sync.
+  Duration unawaited_frame_delay = absl::Milliseconds(20);
   /// Below this many free bytes on the log's device new work is refused (rule 5).
   std::uint64_t free_bytes_reserve = 128u << 20;
   /// When false, nothing is sent before StartDispatch: a server that finds its port in use must

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write, a sync and five
-// wake-ups, whatever is in it, and in a cluster a request to each broker. So under load commands
-// wait for each other. The size of a frame tells how much load there is for the next one.
+// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write and a sync,
+// whatever is in it, and in a cluster a request to each broker. So a frame that nobody waits for
+// stays open for a while, and where CPU time is scarce, commands wait for each other under load.
+// The size of a frame tells how much load there is for the next one.
 //
 // Threading: one thread. It reads no clock.
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 
 namespace sluice::engine {
 
@@ -30,12 +32,27 @@ class FramePacer {
   static constexpr int kStallsMax = 4;
   static constexpr std::chrono::seconds kBackoff{2};
 
-  /// Both are the longest time between two frames: after a busy one, and after a full one while
-  /// commands keep coming. With a `linger` of zero a full frame counts as a busy one.
-  FramePacer(std::chrono::nanoseconds busy_interval, std::chrono::nanoseconds linger)
-      : busy_interval_(busy_interval), linger_(linger) {}
+  /// The longest times that a frame stays open.
+  struct Delays {
+    /// Since the previous frame, if that was busy.
+    std::chrono::nanoseconds busy_interval;
+    /// The same after a full frame, while commands keep coming. Zero: it counts as a busy one.
+    std::chrono::nanoseconds linger;
+    /// Since its first change, while nobody waits for it.
+    std::chrono::nanoseconds unawaited;
+    /// The first two apply whatever the CPU time of this machine, since a frame costs the
+    /// journal's.
+    bool is_replicated = false;
+  };
+
+  explicit FramePacer(const Delays& delays) : delays_(delays) {}
+
+  /// While the machine has CPU time to spare, an awaited frame on the local log never waits.
+  void set_is_cpu_scarce(bool is_scarce) { is_cpu_scarce_ = is_scarce; }
 
   void OnCommands(std::size_t count, TimePoint now);
+  /// The open frame has changes. `is_awaited`: a client, target or receiver waits for it.
+  void OnChanged(bool is_awaited, TimePoint now);
   void OnClosed(TimePoint now);
   /// No closed frame is left to commit. Follows OnCommands for those that came meanwhile.
   void OnCommitted(TimePoint now);
@@ -48,8 +65,8 @@ class FramePacer {
   [[nodiscard]] static std::size_t BytesToWaitFor(std::size_t frame_bytes);
 
  private:
-  const std::chrono::nanoseconds busy_interval_;
-  const std::chrono::nanoseconds linger_;
+  const Delays delays_;
+  bool is_cpu_scarce_ = true;  // until it has been measured
 
   std::chrono::nanoseconds pause_max_ = kPause;
   bool was_closed_in_pause_ = false;  // the frame that is being committed
@@ -59,6 +76,8 @@ class FramePacer {
   // Of the open frame.
   std::size_t commands_ = 0;
   bool is_lingering_ = false;
+  bool is_awaited_ = true;
+  std::optional<TimePoint> first_change_at_;
   TimePoint close_at_;
   TimePoint last_command_at_;
 };

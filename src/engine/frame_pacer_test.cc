@@ -17,7 +17,13 @@ class PacedFrames {
  public:
   static constexpr std::size_t kMany = 10'000;
 
-  explicit PacedFrames(milliseconds linger) : pacer_(milliseconds(3), linger) {}
+  explicit PacedFrames(milliseconds linger)
+      : pacer_({.busy_interval = milliseconds(3),
+                .linger = linger,
+                .unawaited = milliseconds(20),
+                .is_replicated = linger > milliseconds(0)}) {}
+
+  void set_is_cpu_scarce(bool is_scarce) { pacer_.set_is_cpu_scarce(is_scarce); }
 
   /// The milliseconds until the next frame is closed, if the clients stop at `outstanding`.
   int Next(std::size_t outstanding, std::size_t command_bytes = 1) {
@@ -118,6 +124,37 @@ TEST(FramePacer, SingleStallsAreForgotten) {
     EXPECT_EQ(frames.Next(60), 5);
     EXPECT_EQ(frames.Next(PacedFrames::kMany), 25);
   }
+}
+
+TEST(FramePacer, WithCpuTimeToSpareOnlyReplicatedFramesWait) {
+  PacedFrames local(milliseconds(0));
+  local.set_is_cpu_scarce(false);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(local.Next(10), 1);
+  local.set_is_cpu_scarce(true);
+  local.Next(10);
+  EXPECT_EQ(local.Next(10), 3);
+
+  PacedFrames replicated(milliseconds(25));
+  replicated.set_is_cpu_scarce(false);
+  replicated.Next(10);
+  EXPECT_EQ(replicated.Next(10), 3);
+}
+
+TEST(FramePacer, AFrameThatNobodyAwaitsStaysOpenForALimitedTime) {
+  FramePacer pacer({.unawaited = milliseconds(20)});
+  const FramePacer::TimePoint start;
+  pacer.OnChanged(false, start);
+  pacer.OnChanged(false, start + milliseconds(19));
+  EXPECT_FALSE(pacer.MayClose(1, start + milliseconds(19)));
+  EXPECT_EQ(pacer.CommandsToWaitFor(), 1u);
+  EXPECT_TRUE(pacer.MayClose(FramePacer::kFullBytes, start + milliseconds(19)));
+  EXPECT_TRUE(pacer.MayClose(1, start + milliseconds(20)));
+
+  pacer.OnClosed(start + milliseconds(20));
+  pacer.OnChanged(false, start + milliseconds(21));
+  EXPECT_FALSE(pacer.MayClose(1, start + milliseconds(22)));
+  pacer.OnChanged(true, start + milliseconds(22));
+  EXPECT_TRUE(pacer.MayClose(1, start + milliseconds(22)));
 }
 
 }  // namespace

@@ -46,38 +46,38 @@ bool IsOfOpenStream(const Command& command) {
 
 Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
   const std::size_t bytes = InboxBytesOf(command);
-  const env::MutexLock lock(mutex_);
-  if (is_closed_) return Refusal::kClosed;
+  mutex_.lock();
   const bool is_full = commands_.size() >= commands_max_ || command_bytes_ + bytes > bytes_max_;
-  if (is_full && !IsOfOpenStream(command)) {
+  Refusal refusal = Refusal::kNone;
+  if (is_closed_) {
+    refusal = Refusal::kClosed;
+  } else if (is_full && !IsOfOpenStream(command)) {
+    refusal = Refusal::kFull;
     // The lane may be waiting for more commands than fit.
-    if (commands_min_ != kNoCommands) {
-      is_woken_ = true;
-      WakeLocked();
-    }
-    return Refusal::kFull;
+    if (commands_min_ != kNoCommands) is_woken_ = true;
+  } else {
+    command_bytes_ += bytes;
+    commands_.emplace_back(std::move(command), std::move(done));
   }
-  command_bytes_ += bytes;
-  commands_.emplace_back(std::move(command), std::move(done));
-  if (AreEnoughGathered()) WakeLocked();
-  return Refusal::kNone;
+  UnlockAndWakeIf(is_woken_ || AreEnoughGathered());
+  return refusal;
 }
 
 void Inbox::PutEvent(LaneEvent event) {
   const bool can_wait = std::holds_alternative<Applied>(event);
   const bool is_outcome =
       std::holds_alternative<AttemptFinished>(event) || std::holds_alternative<PushFinished>(event);
-  const env::MutexLock lock(mutex_);
+  mutex_.lock();
   events_.push_back(std::move(event));
   if (is_outcome) ++outcome_count_;
   const bool may_gather = is_outcome && commands_min_ != kNoCommands && !AreEnoughGathered();
-  if ((!can_wait && !may_gather) || is_closed_) WakeLocked();
+  UnlockAndWakeIf((!can_wait && !may_gather) || is_closed_);
 }
 
 void Inbox::Wake() {
-  const env::MutexLock lock(mutex_);
+  mutex_.lock();
   is_woken_ = true;
-  WakeLocked();
+  UnlockAndWakeIf(true);
 }
 
 void Inbox::Close() {
@@ -85,10 +85,11 @@ void Inbox::Close() {
   is_closed_ = true;
 }
 
-void Inbox::WakeLocked() {
-  if (!is_waiting_) return;
-  is_waiting_ = false;
-  changed_.NotifyOne();
+// In this order: the lane may preempt this thread, and would then have to wait for the lock.
+void Inbox::UnlockAndWakeIf(bool is_needed) {
+  const bool wakes = is_needed && std::exchange(is_waiting_, false);
+  mutex_.unlock();
+  if (wakes) changed_.NotifyOne();
 }
 
 bool Inbox::AreEnoughGathered() const {

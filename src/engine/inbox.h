@@ -36,6 +36,9 @@ struct AttemptFinished {
 struct SpaceChanged {
   bool is_low = false;
 };
+struct CpuChanged {
+  bool is_scarce = false;
+};
 struct DispatchStarted {};
 struct PushFinished {
   core::PushId id = 0;
@@ -47,7 +50,7 @@ struct LaneCall {
   std::function<void(Lane&)> run;
 };
 using LaneEvent = std::variant<Committed, Applied, ReadResult, AttemptFinished, PushFinished,
-                               SpaceChanged, DispatchStarted, LaneCall>;
+                               SpaceChanged, CpuChanged, DispatchStarted, LaneCall>;
 
 struct InboundCommand {
   InboundCommand(Command&& its_command, Done&& its_done)
@@ -90,7 +93,7 @@ class Inbox {
   [[nodiscard]] std::size_t command_count() const;
 
  private:
-  void WakeLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void UnlockAndWakeIf(bool is_needed) ABSL_UNLOCK_FUNCTION(mutex_);
   [[nodiscard]] bool AreEnoughGathered() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::size_t commands_max_;

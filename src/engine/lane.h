@@ -90,11 +90,15 @@ class Lane {
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome,
                       const env::ClockReading& clock);
 
-  /// Ends a round: does what is due, requests reads, sends the replies and attempts that are
-  /// durable, and closes the frame when the previous one is committed. (Closing it before the
-  /// replies go would keep the disk busier with smaller frames; on two cores that cost more than
-  /// it gained.) With `may_close` false the frame stays open, to gather more.
+  /// Ends a round: does what is due, requests reads, and sends the replies and attempts that are
+  /// durable. With `may_close`, it then closes the frame if there is one to close. (Closing it
+  /// before the replies go would keep the disk busier with smaller frames; on two cores that cost
+  /// more than it gained.)
   void FinishRound(const env::ClockReading& clock, bool may_close = true);
+  /// Hands the open frame to the host. Requires: has_frame_to_close().
+  void CloseFrame();
+  /// False while no client, target or receiver waits for the open frame.
+  [[nodiscard]] bool is_open_frame_awaited() const { return outbox_.is_open_frame_awaited(); }
   /// True while a closed frame is not committed yet.
   [[nodiscard]] bool is_committing() const { return committed_ != closed_; }
   /// True when a frame could be closed.
@@ -134,7 +138,6 @@ class Lane {
   /// Brings the engine's time up to date; the first step of every call that gets a clock.
   void Observe(const env::ClockReading& clock);
   bool IsRefusedForSpace(const Command& command, Status* status) const;
-  void CloseFrame();
   [[nodiscard]] Checkpoint CheckpointNow() const;
 
   const LaneOptions options_;

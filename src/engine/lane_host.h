@@ -16,7 +16,8 @@ namespace sluice::engine {
 class LaneHost {
  public:
   virtual ~LaneHost() = default;
-  /// Append, sync, then apply to the store. Results: OnCommitted, then OnApplied.
+  /// Append, sync, then apply to the store. Results: OnCommitted, then OnApplied. This call alone
+  /// may wait for the disk.
   virtual void Commit(Frame frame) = 0;
   /// Result: OnRead.
   virtual void Read(ReadRequest request) = 0;

@@ -115,6 +115,8 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
     is_space_low_ = space->is_low;
     lane_.set_is_space_low(space->is_low);
     if (listener_ != nullptr) listener_->OnSpaceLow(space->is_low);
+  } else if (auto* cpu = std::get_if<CpuChanged>(&event)) {
+    pacer_.set_is_cpu_scarce(cpu->is_scarce);
   } else if (std::holds_alternative<DispatchStarted>(event)) {
     if (!is_stopping_) lane_.StartDispatch(now);
   } else if (auto* call = std::get_if<LaneCall>(&event)) {
@@ -124,13 +126,15 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
 
 void LaneThread::FinishRound(std::size_t commands, const env::ClockReading& now) {
   const auto steady = std::chrono::steady_clock::now();
-  const bool was_committing = lane_.is_committing();
   pacer_.OnCommands(commands, steady);
-  if (!was_committing) pacer_.OnCommitted(steady);
-  const bool may_close =
-      pacer_.MayClose(lane_.open_frame_bytes(), steady) || !lane_.WantsCommands() || is_stopping_;
-  lane_.FinishRound(now, may_close);
-  if (!was_committing && lane_.is_committing()) pacer_.OnClosed(steady);
+  if (!lane_.is_committing()) pacer_.OnCommitted(steady);
+  lane_.FinishRound(now, /*may_close=*/false);
+  if (!lane_.has_frame_to_close()) return;
+  pacer_.OnChanged(lane_.is_open_frame_awaited(), steady);
+  if (pacer_.MayClose(lane_.open_frame_bytes(), steady) || !lane_.WantsCommands() || is_stopping_) {
+    pacer_.OnClosed(steady);
+    lane_.CloseFrame();
+  }
 }
 
 std::size_t LaneThread::BytesToWaitFor() const {

@@ -98,6 +98,8 @@ struct Pull {
 struct Acknowledge {
   SubscriptionName name;
   std::vector<core::AckId> ids;
+  /// False if no client waits for the reply. It still follows the sync, but that may be delayed.
+  bool is_awaited = true;
 };
 /// An extension of zero makes the message available again at once (nack).
 struct ModifyAckDeadlines {

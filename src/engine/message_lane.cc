@@ -223,7 +223,9 @@ void MessageLane::Run(WaitingCommand work) {
   if (reply && !reply->ok() && core::IsColdRead(reply->status())) {
     cold_.push_back(std::move(work));
   } else if (reply) {
-    context_.outbox.AddReply(std::move(work.done), *std::move(reply));
+    const auto* ack = std::get_if<Acknowledge>(&work.command);
+    context_.outbox.AddReply(std::move(work.done), *std::move(reply),
+                             ack == nullptr || ack->is_awaited);
   }
 }
 

@@ -10,16 +10,17 @@ constexpr std::size_t kSpareEntriesMax = 256;
 
 }  // namespace
 
-std::vector<Outbox::Entry>& Outbox::OpenGroup() {
+std::vector<Outbox::Entry>& Outbox::OpenGroup(bool is_awaited) {
   const FrameNumber frame = overlay_.last_changed_frame();
+  if (is_awaited) awaited_frame_ = frame;
   if (groups_.empty() || groups_.back().frame != frame) {
     groups_.push_back({frame, std::exchange(spare_, {})});
   }
   return groups_.back().entries;
 }
 
-void Outbox::AddReply(Done&& done, Reply&& reply) {
-  OpenGroup().emplace_back(HeldReply{std::move(done), std::move(reply)});
+void Outbox::AddReply(Done&& done, Reply&& reply, bool is_awaited) {
+  OpenGroup(is_awaited).emplace_back(HeldReply{std::move(done), std::move(reply)});
 }
 
 void Outbox::AddAttempt(core::StartAttempt attempt) {

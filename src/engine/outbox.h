@@ -26,7 +26,7 @@ class Outbox {
   Outbox(const Overlay& overlay, LaneHost& host) : overlay_(overlay), host_(host) {}
 
   /// Entries leave in the order in which they were added.
-  void AddReply(Done&& done, Reply&& reply);
+  void AddReply(Done&& done, Reply&& reply, bool is_awaited = true);
   void AddAttempt(core::StartAttempt attempt);
   void AddAction(Action action);
 
@@ -35,6 +35,10 @@ class Outbox {
   void SendThrough(FrameNumber committed);
 
   [[nodiscard]] bool is_empty() const { return groups_.empty(); }
+  /// Whether an entry waits for the open frame, other than replies that are not awaited.
+  [[nodiscard]] bool is_open_frame_awaited() const {
+    return awaited_frame_ == overlay_.open_frame();
+  }
 
  private:
   struct HeldReply {
@@ -48,13 +52,14 @@ class Outbox {
   };
 
   /// The entries that wait for the same frame as one that is added now.
-  std::vector<Entry>& OpenGroup();
+  std::vector<Entry>& OpenGroup(bool is_awaited = true);
   void Send(Entry& entry);
 
   const Overlay& overlay_;
   LaneHost& host_;
-  std::deque<Group> groups_;  // in order of `frame`
-  std::vector<Entry> spare_;  // empty; its memory is used for the next group
+  std::deque<Group> groups_;       // in order of `frame`
+  FrameNumber awaited_frame_ = 0;  // the last one
+  std::vector<Entry> spare_;       // empty; its memory is used for the next group
 };
 
 }  // namespace sluice::engine

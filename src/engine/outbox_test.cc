@@ -67,5 +67,20 @@ TEST_F(OutboxTest, AnEntryMayAddOthersWhileItLeaves) {
   EXPECT_EQ(sent_, std::vector<int>({1, 2, 3})) << "the last one waits for the next frame";
 }
 
+TEST_F(OutboxTest, AReplyThatIsNotAwaitedStillWaitsForItsFrame) {
+  const FrameNumber frame = Change();
+  outbox_.AddReply([this](Reply) { sent_.push_back(1); }, Result(), /*is_awaited=*/false);
+  EXPECT_FALSE(outbox_.is_open_frame_awaited());
+  Add(2);
+  EXPECT_TRUE(outbox_.is_open_frame_awaited());
+  overlay_.CloseFrame();
+  Change();
+  EXPECT_FALSE(outbox_.is_open_frame_awaited());
+  outbox_.SendThrough(frame - 1);
+  EXPECT_TRUE(sent_.empty());
+  outbox_.SendThrough(frame);
+  EXPECT_EQ(sent_, std::vector<int>({1, 2}));
+}
+
 }  // namespace
 }  // namespace sluice::engine

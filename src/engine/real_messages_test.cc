@@ -4,9 +4,11 @@
 // that may still be needed.
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "engine/real_engine_testing.h"
@@ -95,6 +97,29 @@ TEST_F(RealMessages, AMessageIsPulledOnceAndDeletedWhenAcknowledged) {
   EXPECT_TRUE(Pull(10).messages.empty());
   EXPECT_EQ(Publish({"three"}).first, 3u);
   EXPECT_EQ(Data(Pull(10)), (Strings{"three"}));
+}
+
+TEST_F(RealMessages, AnAcknowledgementThatNobodyAwaitsSharesALaterSync) {
+  options_.unawaited_frame_delay = absl::Hours(1);
+  Open();
+  Publish({"one"});
+  const core::PulledMessages pulled = Pull(1);
+  const std::uint64_t frames = engine_->Metrics().frames;
+  std::atomic<bool> has_reply = false;
+  engine_->Submit(MessageCommand(engine::Acknowledge{kSub, Ids(pulled), /*is_awaited=*/false}),
+                  [&has_reply](Reply reply) { has_reply = reply.ok(); });
+  while (engine_->Metrics().inbox_commands > 0) std::this_thread::yield();
+  Publish({"two"});
+  EXPECT_TRUE(has_reply);
+  EXPECT_EQ(engine_->Metrics().frames, frames + 1);
+  Restart();
+  EXPECT_EQ(Data(Pull(10, absl::Seconds(30))), Strings{"two"});
+}
+
+TEST_F(RealMessages, AnAcknowledgementThatNobodyAwaitsIsSyncedWithoutOtherWork) {
+  Open();
+  Publish({"one"});
+  EXPECT_TRUE(StatusOf(*engine_, engine::Acknowledge{kSub, Ids(Pull(1)), false}).ok());
 }
 
 TEST_F(RealMessages, UnacknowledgedMessagesAreRedeliveredAfterARestart) {

@@ -52,8 +52,10 @@ LaneOptions LaneOptionsOf(const Options& options) {
 
 FramePacer PacerOf(const Options& options, const Replication* replication) {
   const Duration linger = replication != nullptr ? replication->linger() : absl::ZeroDuration();
-  return {absl::ToChronoNanoseconds(options.busy_frame_interval),
-          absl::ToChronoNanoseconds(linger)};
+  return FramePacer({.busy_interval = absl::ToChronoNanoseconds(options.busy_frame_interval),
+                     .linger = absl::ToChronoNanoseconds(linger),
+                     .unawaited = absl::ToChronoNanoseconds(options.unawaited_frame_delay),
+                     .is_replicated = replication != nullptr});
 }
 
 class ThreadedEngine final : public Engine, private LaneHost {
@@ -117,6 +119,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     if (!lane_thread_.is_running()) return;
     inbox_.Close();
     is_stopping_ = true;
+    committer_->BeginStop();
     if (replication_ != nullptr) replication_->OnStopping();
     lane_thread_.Stop(grace);
     if (replication_ != nullptr) replication_->Leave();
