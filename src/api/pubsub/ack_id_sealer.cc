@@ -5,10 +5,10 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
+#include <bit>
 #include <cstring>
 #include <memory>
 
-#include "absl/strings/escaping.h"
 #include "base/codec.h"
 
 namespace sluice::api {
@@ -46,6 +46,44 @@ void EncryptBlock(EVP_CIPHER_CTX* context, unsigned char* block) {
   SLUICE_CHECK(is_done == 1 && size == kBlockBytes, "a block must be encrypted completely");
 }
 
+// Base64url for this one length. Abseil's functions allocate, and took as long as the cipher.
+using IdBytes = std::array<unsigned char, AckIdSealer::kIdLength / 4 * 3>;
+constexpr std::string_view kAlphabet =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+constexpr std::uint32_t kNotInAlphabet = 64;
+constexpr auto kDigitValues = [] {
+  std::array<unsigned char, 256> values{};
+  values.fill(kNotInAlphabet);
+  for (std::size_t i = 0; i < kAlphabet.size(); ++i) {
+    values[static_cast<unsigned char>(kAlphabet[i])] = static_cast<unsigned char>(i);
+  }
+  return values;
+}();
+
+void EncodeId(const IdBytes& bytes, char* out) {
+  for (std::size_t i = 0; i < bytes.size(); i += 3) {
+    const std::uint32_t group =
+        std::uint32_t{bytes[i]} << 16U | std::uint32_t{bytes[i + 1]} << 8U | bytes[i + 2];
+    for (const unsigned shift : {18U, 12U, 6U, 0U}) *out++ = kAlphabet[group >> shift & 63U];
+  }
+}
+
+bool DecodeId(std::string_view text, IdBytes* bytes) {
+  if (text.size() != AckIdSealer::kIdLength) return false;
+  unsigned char* out = bytes->data();
+  std::uint32_t all_digits = 0;
+  for (std::size_t i = 0; i < text.size(); i += 4) {
+    std::uint32_t group = 0;
+    for (std::size_t k = i; k < i + 4; ++k) {
+      const std::uint32_t digit = kDigitValues[static_cast<unsigned char>(text[k])];
+      all_digits |= digit;
+      group = group << 6U | digit;
+    }
+    for (const unsigned shift : {16U, 8U, 0U}) *out++ = static_cast<unsigned char>(group >> shift);
+  }
+  return (all_digits & kNotInAlphabet) == 0;
+}
+
 Status Malformed() {
   return InvalidArgument("an acknowledgement id is not one that this server gave out");
 }
@@ -76,25 +114,26 @@ std::array<unsigned char, 16> AckIdSealer::SealOf(const unsigned char* token) co
 }
 
 std::string AckIdSealer::Seal(const core::AckId& id) const {
-  std::string bytes;
-  bytes.reserve(kTokenBytes + kSealBytes);
-  ByteWriter w(&bytes);
-  w.U64(id.subscription);
-  w.U64(id.token.sequence);
-  w.U64(id.token.generation);
-  const auto seal = SealOf(reinterpret_cast<const unsigned char*>(bytes.data()));
-  bytes.append(reinterpret_cast<const char*>(seal.data()), kSealBytes);
-  return absl::WebSafeBase64Escape(absl::string_view(bytes.data(), bytes.size()));
+  std::string text(kIdLength, '\0');
+  SealTo(id, text.data());
+  return text;
+}
+
+void AckIdSealer::SealTo(const core::AckId& id, char* out) const {
+  static_assert(std::endian::native == std::endian::little);
+  const std::array<std::uint64_t, 3> token{id.subscription, id.token.sequence, id.token.generation};
+  IdBytes bytes;
+  std::memcpy(bytes.data(), token.data(), kTokenBytes);
+  std::memcpy(bytes.data() + kTokenBytes, SealOf(bytes.data()).data(), kSealBytes);
+  EncodeId(bytes, out);
 }
 
 StatusOr<core::AckId> AckIdSealer::Open(std::string_view text) const {
-  std::string bytes;
-  const bool is_text =
-      absl::WebSafeBase64Unescape(absl::string_view(text.data(), text.size()), &bytes);
-  if (!is_text || bytes.size() != kTokenBytes + kSealBytes) return Malformed();
-  const auto seal = SealOf(reinterpret_cast<const unsigned char*>(bytes.data()));
+  IdBytes bytes;
+  if (!DecodeId(text, &bytes)) return Malformed();
+  const auto seal = SealOf(bytes.data());
   if (CRYPTO_memcmp(seal.data(), bytes.data() + kTokenBytes, kSealBytes) != 0) return Malformed();
-  ByteReader r(bytes);
+  ByteReader r({reinterpret_cast<const char*>(bytes.data()), kTokenBytes});
   core::AckId id;
   id.subscription = r.U64();
   id.token.sequence = r.U64();

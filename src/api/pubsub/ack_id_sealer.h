@@ -38,7 +38,11 @@ class AckIdSealer {
   /// Calls `read_key` once, when the first id is sealed or opened.
   explicit AckIdSealer(std::function<std::uint64_t()> read_key) : read_key_(std::move(read_key)) {}
 
+  static constexpr std::size_t kIdLength = 48;
+
   [[nodiscard]] std::string Seal(const core::AckId& id) const;
+  /// The same without an allocation: writes kIdLength characters.
+  void SealTo(const core::AckId& id, char* out) const;
   [[nodiscard]] StatusOr<core::AckId> Open(std::string_view text) const;
   /// Opens the ids of a request. An invalid one becomes an empty id, so that the engine processes
   /// the others and reports an error for this one.

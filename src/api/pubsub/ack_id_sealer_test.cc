@@ -7,6 +7,8 @@
 #include <limits>
 #include <string>
 
+#include "absl/strings/escaping.h"
+
 namespace sluice::api {
 namespace {
 
@@ -27,6 +29,15 @@ TEST(AckIdSealer, OpensSealedIds) {
     EXPECT_EQ(opened->subscription, id.subscription);
     EXPECT_EQ(opened->token, id.token);
   }
+}
+
+TEST(AckIdSealer, IdsAreBase64urlOfLittleEndianNumbers) {
+  const std::string text = AckIdSealer(7).Seal(Id(0xfbefbe, 0xffffffff, 3));
+  std::string bytes;
+  ASSERT_TRUE(absl::WebSafeBase64Unescape(text, &bytes));
+  EXPECT_EQ(absl::WebSafeBase64Escape(bytes), text);
+  EXPECT_EQ(absl::BytesToHexString(bytes.substr(0, 24)),
+            "beeffb0000000000ffffffff000000000300000000000000");
 }
 
 TEST(AckIdSealer, OpensIdsOfAnEqualKey) {

@@ -111,7 +111,7 @@ std::shared_ptr<const core::MessagePayload> StoredMessages(
   return writer.Take();
 }
 
-std::string MessageId(core::MessageSequence sequence) { return fmt::format("{}", sequence); }
+std::string MessageId(core::MessageSequence sequence) { return fmt::format_int(sequence).str(); }
 
 void EncodeMessage(const core::DeliveredMessage& message, pubsub::PubsubMessage* out) {
   const core::MessageView view = message.view();

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "api/pubsub/received_wire.h"
+
 // Limits of a publish, and the conversion of messages.
 
 namespace sluice::api {
@@ -126,6 +128,28 @@ TEST(StoredMessages, RoundTrip) {
   EXPECT_EQ(out.publish_time().seconds(), 1'700'000'000);
   EXPECT_EQ(out.publish_time().nanos(), 123'456'000);
   EXPECT_THAT(out.attributes(), UnorderedElementsAre(Pair("a", "1"), Pair("b", "")));
+}
+
+TEST(ReceivedWire, EqualsWhatTheGeneratedClassesSerialise) {
+  const AckIdSealer ids(1);
+  core::PulledMessages pulled{.subscription = 7};
+  // Sizes on both sides of the steps in the length of a varint.
+  for (const std::size_t size : {0, 1, 60, 127, 128, 16'300, 16'383, 16'384, 3'000'000}) {
+    pubsub::PubsubMessage message = WithAttribute("key", std::string(size % 1000, 'v'));
+    message.set_data(std::string(size, '\0'));
+    message.set_ordering_key(std::string(size % 200, 'k'));
+    core::DeliveredMessage delivered = DeliveredOf(StoredMessages(Of({message}), {}, {}), 0);
+    delivered.attempt = static_cast<std::int32_t>(size);
+    if (size % 2 == 1) delivered.batch.publish_time = absl::FromUnixSeconds(size == 1 ? 0 : -5);
+    pulled.messages.push_back(std::move(delivered));
+  }
+  pubsub::StreamingPullResponse expected;
+  for (const core::DeliveredMessage& message : pulled.messages) {
+    EncodeReceived(ids, pulled.subscription, message, expected.add_received_messages());
+  }
+  std::string wire(ReceivedWireBytes(pulled), '?');
+  EXPECT_EQ(WriteReceivedWire(ids, pulled, wire.data()), wire.data() + wire.size());
+  EXPECT_TRUE(wire == expected.SerializeAsString());
 }
 
 TEST(StoredMessages, HaveAttributesForTheirSchema) {
