@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "front/pubsub/pull_stream.h"
 
+#include <algorithm>
 #include <deque>
 #include <utility>
 #include <variant>
@@ -14,6 +15,9 @@ namespace {
 
 // The number of pending commands at which a stream stops reading.
 constexpr int kCommandsMax = 16;
+// Written bytes are reported in portions, to save wake-ups of the lane. The smallest limit of
+// unwritten bytes that can be configured is twice this.
+constexpr std::size_t kReportedBytesMin = 32u << 10;
 
 }  // namespace
 
@@ -57,9 +61,11 @@ void PullStream::OnWoken() {
   Step();
 }
 
-void PullStream::ResendKeepalive() {
+void PullStream::OnKeepaliveTimer() {
   const env::MutexLock lock(mutex_);
-  if (!watches_responses_ || phase_ != Phase::kOpen) return;
+  is_timer_running_ = false;
+  if (timed_responses_ == 0 || phase_ > Phase::kOpen) return;
+  needs_timer_ = --timed_responses_ > 0;
   outbox_.OweResponse();
   Wake();
 }
@@ -174,7 +180,7 @@ void PullStream::TakeFirst() {
   resource_ = request_.subscription();
   watches_responses_ = request_.protocol_version() >= 1;
   std::vector<StreamAcks> acks;
-  const Status status = DecodeStreamAcks(request_, name_, *parts_.ack_ids, &acks);
+  const Status status = DecodeStreamAcks(std::move(request_), name_, *parts_.ack_ids, &acks);
   if (status.ok()) {
     open->request.peer = transport_->Peer();
     to_open_ = *std::move(open);
@@ -193,12 +199,23 @@ void PullStream::TakeLater() {
   Status status = CheckLaterRequest(request_);
   if (status.ok()) {
     if (const std::optional<Duration> lease = NewLeaseIn(request_)) new_lease_ = lease;
-    outbox_.OweResponse();
     std::vector<StreamAcks> acks;
-    status = DecodeStreamAcks(request_, name_, *parts_.ack_ids, &acks);
+    status = DecodeStreamAcks(std::move(request_), name_, *parts_.ack_ids, &acks);
+    KeepAlive(acks.empty());
     SendAcks(std::move(acks));
   }
   if (!status.ok()) End(std::move(status), Phase::kEnding);
+}
+
+void PullStream::KeepAlive(bool is_empty_request) {
+  const bool responds_now = is_empty_request && !is_timer_running_;
+  if (responds_now) outbox_.OweResponse();
+  // Google's Java client notes the time of a keepalive after it has sent it. It overlooks a
+  // response that comes in between, as one from the same machine can, and closes the stream 15 s
+  // later.
+  const int responses = is_empty_request && watches_responses_ ? 2 : 1;
+  timed_responses_ = std::max(timed_responses_, responses - (responds_now ? 1 : 0));
+  needs_timer_ = true;
 }
 
 void PullStream::Refuse(Status error) {
@@ -231,6 +248,10 @@ void PullStream::Open() {
 
 void PullStream::SendAcks(std::vector<StreamAcks> acks) {
   for (StreamAcks& each : acks) {
+    // A delayed reply must not keep the stream from reading.
+    if (auto* ack = std::get_if<engine::Acknowledge>(&each.command)) {
+      ack->is_awaited = outbox_.MayConfirm() || pending_ >= kCommandsMax / 2;
+    }
     Send(std::move(each.command),
          [of = std::move(each.of)](PullStream& self, const engine::Reply& reply)
              ABSL_EXCLUSIVE_LOCKS_REQUIRED(self.mutex_) { self.Confirm(of, reply); });
@@ -288,13 +309,17 @@ void PullStream::Send(engine::MessageCommand command, Then then) {
                         const env::MutexLock lock(self->mutex_);
                         --self->pending_;
                         then(*self, reply);
-                        self->Wake();
+                        if (self->HasWorkAfterReply()) self->Wake();
                       });
       });
 }
 
 void PullStream::Send(engine::MessageCommand command) {
   Send(std::move(command), [](PullStream&, const engine::Reply&) {});
+}
+
+bool PullStream::HasWorkAfterReply() const {
+  return phase_ != Phase::kOpen || !is_reading_ || outbox_.IsReady() || new_lease_.has_value();
 }
 
 bool PullStream::PassGate(GatePoint point) {
@@ -343,12 +368,14 @@ void PullStream::WriteNext() {
     return phase_ == Phase::kEnding ? WriteNext() : void();
   }
   if (!outbox_.IsReady() || (has_messages && !PassGate(GatePoint::kMessages))) return;
-  StreamTransport::Response response;
-  const std::size_t bytes = outbox_.TakeResponse(&response);
+  StreamOutbox::Taken taken = outbox_.TakeResponse();
   // The engine may send more while these are being written.
-  if (has_messages && id_ != 0) Send(engine::StreamWritten{id_, bytes});
+  unreported_bytes_ += taken.message_bytes;
+  if (unreported_bytes_ >= kReportedBytesMin && id_ != 0) {
+    Send(engine::StreamWritten{id_, std::exchange(unreported_bytes_, 0)});
+  }
   is_writing_ = true;
-  transport_->Write(response);
+  transport_->Write(std::move(taken.response));
 }
 
 void PullStream::Wake() {
@@ -362,6 +389,9 @@ void PullStream::Step() {
   Open();
   if (new_lease_ && id_ != 0) {
     Send(engine::SetStreamLease{id_, *std::exchange(new_lease_, std::nullopt)});
+  }
+  if (std::exchange(needs_timer_, false) && !std::exchange(is_timer_running_, true)) {
+    transport_->StartKeepaliveTimer();
   }
   if (!is_writing_ && phase_ < Phase::kEnded) WriteNext();
   const bool may_read = !is_reading_ && !is_access_asked_;  // a request may wait for the verdict

@@ -7,6 +7,10 @@
 // A stream has at most one pending read and one pending write. With too many pending commands it
 // does not read.
 //
+// Keepalive: clients take a stream that does not respond to their requests for broken. So each
+// request is followed by a response, but responses without content are limited by a timer: a client
+// that reacts to each response with a request would otherwise keep both sides busy.
+//
 // Threading: thread-safe. The transport calls it from its threads, the engine from the lane.
 // Ownership: the transport holds a reference until StreamTransport::Leave, each pending command and
 // the engine another. The dependencies outlive the transport.
@@ -23,6 +27,7 @@
 #include "front/pubsub/stream_outbox.h"
 #include "front/pubsub/stream_requests.h"
 #include "google/pubsub/v1/pubsub.pb.h"
+#include "net/payload.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::front {
@@ -32,18 +37,20 @@ namespace sluice::front {
 class StreamTransport {
  public:
   using Request = google::pubsub::v1::StreamingPullRequest;
-  using Response = google::pubsub::v1::StreamingPullResponse;
 
   // Each of these leads to one call of PullStream::OnWritten. The arguments are valid until the
   // function returns.
   virtual void WriteHeaders() = 0;
-  virtual void Write(const Response& response) = 0;
+  virtual void Write(net::Payload response) = 0;
   virtual void WriteEnd(const Status& status) = 0;
 
   /// Leads to one call of PullStream::OnRead or OnInvalidRequest.
   virtual void Read(Request* request) = 0;
   /// Leads to one call of PullStream::OnWoken, on a thread of the transport.
   virtual void Wake() = 0;
+  /// Leads to one call of PullStream::OnKeepaliveTimer about a second later, unless the stream has
+  /// left by then. Called only on the thread of the transport.
+  virtual void StartKeepaliveTimer() = 0;
   /// Aborts the call.
   virtual void Cancel() = 0;
   /// The address of the client.
@@ -77,8 +84,7 @@ class PullStream final : public engine::StreamSink,
   void OnInvalidRequest(Status error);
   void OnWritten(bool is_ok);
   void OnWoken();
-  /// Responds to a keepalive again, if the client watches for the responses.
-  void ResendKeepalive();
+  void OnKeepaliveTimer();
   /// Ends an open stream whose client has lost its credentials or its permission. Requests and
   /// messages are checked anyway; this is for a stream that has neither.
   void RecheckAccess();
@@ -122,6 +128,8 @@ class PullStream final : public engine::StreamSink,
   void TakeRequest() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TakeFirst() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TakeLater() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Makes sure that a response follows the request.
+  void KeepAlive(bool is_empty_request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Refuse(Status error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Open() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SendAcks(std::vector<StreamAcks> acks) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -144,6 +152,8 @@ class PullStream final : public engine::StreamSink,
   // Returns false if the gate must decide first; it then continues the stream.
   bool PassGate(GatePoint point) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnVerdict(GatePoint point, Status verdict);
+  // Whether a Step would do anything after the reply to a command.
+  [[nodiscard]] bool HasWorkAfterReply() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WriteNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Causes a Step on a thread of the transport.
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -163,10 +173,14 @@ class PullStream final : public engine::StreamSink,
 
   // Pending operations of the transport. The headers are the first write.
   bool is_reading_ ABSL_GUARDED_BY(mutex_) = false;
-  bool watches_responses_ ABSL_GUARDED_BY(mutex_) = false;  // protocol_version is 1 or more
   bool is_writing_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_wake_posted_ ABSL_GUARDED_BY(mutex_) = false;
   StreamTransport::Request request_ ABSL_GUARDED_BY(mutex_);
+
+  bool watches_responses_ ABSL_GUARDED_BY(mutex_) = false;  // protocol_version is 1 or more
+  bool needs_timer_ ABSL_GUARDED_BY(mutex_) = false;  // the next Step starts it, unless it runs
+  bool is_timer_running_ ABSL_GUARDED_BY(mutex_) = false;
+  int timed_responses_ ABSL_GUARDED_BY(mutex_) = 0;  // owed, one each time the timer expires
 
   // Commands and questions to the gate. They are sent without the mutex, since the engine may reply
   // immediately.
@@ -183,6 +197,8 @@ class PullStream final : public engine::StreamSink,
   std::optional<engine::OpenStream> to_open_ ABSL_GUARDED_BY(mutex_);
   std::optional<Duration> new_lease_ ABSL_GUARDED_BY(mutex_);
   core::ReceiverId id_ ABSL_GUARDED_BY(mutex_) = 0;  // zero: not open in the engine
+  std::size_t unreported_bytes_ ABSL_GUARDED_BY(mutex_) =
+      0;  // written, but the engine does not know
   StreamOutbox outbox_ ABSL_GUARDED_BY(mutex_);
 };
 

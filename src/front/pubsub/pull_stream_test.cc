@@ -27,9 +27,9 @@ constexpr const char* kFirst =
 class HeldTransport final : public StreamTransport {
  public:
   void WriteHeaders() override { is_writing = true; }
-  void Write(const Response& response) override {
+  void Write(net::Payload response) override {
     is_writing = true;
-    responses.push_back(response);
+    responses.push_back(ResponseIn(response));
   }
   void WriteEnd(const Status& status) override {
     is_writing = true;
@@ -38,6 +38,7 @@ class HeldTransport final : public StreamTransport {
   }
   void Read(Request* request) override { reading = request; }
   void Wake() override { is_woken = true; }
+  void StartKeepaliveTimer() override { EXPECT_FALSE(std::exchange(has_timer, true)); }
   void Cancel() override { is_cancelled = true; }
   [[nodiscard]] std::string Peer() const override { return "peer"; }
   void Leave() override { has_left = true; }
@@ -45,9 +46,10 @@ class HeldTransport final : public StreamTransport {
   Request* reading = nullptr;
   bool is_writing = false;
   bool is_woken = false;
+  bool has_timer = false;
   bool is_cancelled = false;
   bool has_left = false;
-  std::vector<Response> responses;
+  std::vector<StreamOutbox::Response> responses;
   std::optional<Status> end;
 };
 
@@ -115,13 +117,20 @@ class PullStreamTest : public ::testing::Test {
     Answer<engine::OpenStream>(engine::Result(engine::MessageResult(opened)));
   }
   /// Opens the stream and sends the first response.
-  void Open() {
+  void Open(const std::string& more_fields = "") {
     stream_->Begin();
     Settle();
-    Receive(kFirst);
+    Receive(kFirst + more_fields);
     AnswerOpened();
     Settle();
     ASSERT_THAT(transport_.responses, SizeIs(1));
+  }
+  /// Returns the number of responses that the timer causes.
+  std::size_t PassASecond() {
+    const std::size_t before = transport_.responses.size();
+    if (std::exchange(transport_.has_timer, false)) stream_->OnKeepaliveTimer();
+    Settle();
+    return transport_.responses.size() - before;
   }
   [[nodiscard]] absl::StatusCode end() const {
     return transport_.end.value_or(absl::UnknownError("not ended")).code();
@@ -147,21 +156,78 @@ TEST_F(PullStreamTest, TheFirstResponseFollowsTheOpening) {
   EXPECT_NE(transport_.reading, nullptr);
 }
 
-TEST_F(PullStreamTest, EachRequestGetsAResponse) {
+TEST_F(PullStreamTest, AKeepaliveGetsAResponseAtOnce) {
+  Open();
+  for (const std::size_t expected : {2, 3}) {
+    Receive("");
+    Settle();
+    EXPECT_THAT(transport_.responses, SizeIs(expected));
+    EXPECT_EQ(PassASecond(), 0u);
+  }
+}
+
+TEST_F(PullStreamTest, AClientThatReactsToEachResponseDoesNotSpin) {
   Open();
   Receive("");
   Settle();
-  EXPECT_THAT(transport_.responses, SizeIs(2));
-}
-
-TEST_F(PullStreamTest, WrittenMessagesAreReportedToTheEngine) {
-  Open();
-  stream_->OnMessages(Delivered({"a"}));
+  Receive("");
   Settle();
   EXPECT_THAT(transport_.responses, SizeIs(2));
+  EXPECT_EQ(PassASecond(), 1u);
+  EXPECT_EQ(PassASecond(), 0u);
+}
+
+TEST_F(PullStreamTest, AClientThatWatchesResponsesGetsOneASecondAfterItsKeepalive) {
+  Open("protocol_version: 1");
+  Receive("");
+  Settle();
+  EXPECT_THAT(transport_.responses, SizeIs(2));
+  EXPECT_EQ(PassASecond(), 1u);
+  EXPECT_EQ(PassASecond(), 0u);
+  // The timer may expire right after the keepalive if an earlier request has started it.
+  Receive("ack_ids: 'x'");
+  Receive("");
+  for (const std::size_t expected : {1, 1, 0}) EXPECT_EQ(PassASecond(), expected);
+}
+
+TEST_F(PullStreamTest, AnAcknowledgementCostsNoResponseAndNoWakeUpOfItsOwn) {
+  Open();
+  Receive("ack_ids: 'x'");
+  const core::AckReport report{{}, {core::AckOutcome::kDone}};
+  EXPECT_FALSE(
+      Answer<engine::Acknowledge>(engine::Result(engine::MessageResult(report))).is_awaited);
+  EXPECT_FALSE(transport_.is_woken);
+  EXPECT_THAT(transport_.responses, SizeIs(1));
+  EXPECT_EQ(PassASecond(), 1u);
+}
+
+TEST_F(PullStreamTest, AcknowledgementsAreAwaitedWithExactlyOnceDeliveryOrWhenManyArePending) {
+  const auto is_last_awaited = [this] {
+    return std::get<engine::Acknowledge>(engine_.waiting.back().first).is_awaited;
+  };
+  Open();
+  stream_->OnProperties({.is_exactly_once = true});
+  Receive("ack_ids: 'x'");
+  EXPECT_TRUE(is_last_awaited());
+  stream_->OnProperties({});
+  for (int pending = 1; pending <= 8; ++pending) {
+    Receive("ack_ids: 'x'");
+    EXPECT_EQ(is_last_awaited(), pending == 8);
+  }
+}
+
+TEST_F(PullStreamTest, WrittenMessagesAreReportedToTheEngineInPortions) {
+  Open();
+  const std::string data(20'000, 'a');
+  stream_->OnMessages(Delivered({data}));
+  Settle();
+  EXPECT_THAT(engine_.waiting, IsEmpty());
+  const core::PulledMessages second = Delivered({data});
+  stream_->OnMessages(second);
+  Settle();
   const auto written = Answer<engine::StreamWritten>();
   EXPECT_EQ(written.stream, kStream);
-  EXPECT_GT(written.bytes, 0u);
+  EXPECT_EQ(written.bytes, 2 * second.messages[0].batch.payload->SizeOf(0));
 }
 
 TEST_F(PullStreamTest, DoesNotReadWithTooManyPendingCommands) {

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "front/pubsub/stream_outbox.h"
 
+#include <cstdint>
+#include <tuple>
 #include <utility>
 
-#include "api/pubsub/message_codec.h"
+#include "api/pubsub/received_wire.h"
+#include "net/grpc_framing.h"
 
 namespace sluice::front {
 
@@ -40,31 +43,36 @@ void StreamOutbox::Confirm(const StreamAckIds& acks, const core::AckReport* repo
   OweResponse();
 }
 
-std::size_t StreamOutbox::TakeResponse(Response* response) {
-  response->Clear();
+StreamOutbox::Taken StreamOutbox::TakeResponse() {
   owes_response_ = false;
-  std::size_t bytes = 0;
+  core::PulledMessages messages;
   if (HasMessages()) {
-    const core::PulledMessages messages = std::move(messages_.front());
+    messages = std::move(messages_.front());
     messages_.pop_front();
     properties_ = messages.properties;
-    for (const core::DeliveredMessage& message : messages.messages) {
-      bytes += message.batch.payload->SizeOf(message.token.sequence - message.batch.first);
-      api::EncodeReceived(*ids_, messages.subscription, message, response->add_received_messages());
-    }
   }
+  Response rest;
   if (acknowledged_.ByteSizeLong() > 0) {
-    response->mutable_acknowledge_confirmation()->Swap(&acknowledged_);
+    rest.mutable_acknowledge_confirmation()->Swap(&acknowledged_);
   }
   if (modified_.ByteSizeLong() > 0) {
-    response->mutable_modify_ack_deadline_confirmation()->Swap(&modified_);
+    rest.mutable_modify_ack_deadline_confirmation()->Swap(&modified_);
   }
-  acknowledged_.Clear();
-  modified_.Clear();
-  auto* const properties = response->mutable_subscription_properties();
+  auto* const properties = rest.mutable_subscription_properties();
   properties->set_exactly_once_delivery_enabled(properties_.is_exactly_once);
   properties->set_message_ordering_enabled(properties_.is_ordered);
-  return bytes;
+
+  const std::size_t bytes = api::ReceivedWireBytes(messages) + rest.ByteSizeLong();
+  Taken taken{.response = net::Payload::OfSize(net::kGrpcPrefixBytes + bytes)};
+  char* const prefix = taken.response.bytes.get();
+  net::WriteGrpcPrefix(bytes, prefix);
+  char* const end = api::WriteReceivedWire(*ids_, messages, prefix + net::kGrpcPrefixBytes);
+  std::ignore = rest.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(end));
+  for (const core::DeliveredMessage& message : messages.messages) {
+    taken.message_bytes +=
+        message.batch.payload->SizeOf(message.token.sequence - message.batch.first);
+  }
+  return taken;
 }
 
 }  // namespace sluice::front

@@ -3,10 +3,8 @@
 
 // What a StreamingPull call has to send: messages, confirmations, and responses without content.
 //
-// Keepalive: clients expect a response to each of their requests, and take a stream without one for
-// broken. One response covers all requests before it.
-// Flow control: the engine limits the messages in the outbox, so the caller reports the size of
-// each response to it (engine::StreamWritten).
+// Flow control: the engine limits the messages in the outbox, so the caller reports their size to
+// it when they leave (engine::StreamWritten).
 //
 // Threading: not thread-safe.
 
@@ -17,6 +15,7 @@
 #include "core/messages/delivery_types.h"
 #include "front/pubsub/stream_requests.h"
 #include "google/pubsub/v1/pubsub.pb.h"
+#include "net/payload.h"
 
 namespace sluice::front {
 
@@ -40,10 +39,15 @@ class StreamOutbox {
   [[nodiscard]] bool IsReady() const {
     return has_properties_ && (HasMessages() || owes_response_);
   }
+  /// Whether the client may be waiting for the confirmation of its acknowledgements.
+  [[nodiscard]] bool MayConfirm() const { return !has_properties_ || properties_.is_exactly_once; }
   [[nodiscard]] bool HasMessages() const { return !messages_.empty(); }
-  /// Moves the next response into `response`. Returns the size of its messages as the engine counts
-  /// it. Requires: IsReady.
-  std::size_t TakeResponse(Response* response);
+  struct Taken {
+    net::Payload response;          // serialised, with the prefix of gRPC
+    std::size_t message_bytes = 0;  // as the engine counts them
+  };
+  /// Requires: IsReady.
+  Taken TakeResponse();
   /// Removes the messages that were not sent.
   std::deque<core::PulledMessages> TakeMessages() { return std::exchange(messages_, {}); }
 

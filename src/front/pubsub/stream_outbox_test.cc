@@ -19,9 +19,9 @@ class StreamOutboxTest : public ::testing::Test {
  protected:
   StreamOutbox::Response Take() {
     EXPECT_TRUE(outbox_.IsReady());
-    StreamOutbox::Response response;
-    bytes_ = outbox_.TakeResponse(&response);
-    return response;
+    const StreamOutbox::Taken taken = outbox_.TakeResponse();
+    bytes_ = taken.message_bytes;
+    return testing::ResponseIn(taken.response);
   }
 
   const api::AckIdSealer ids_{1};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <utility>
 
 #include "api/pubsub/fields.h"
@@ -34,8 +35,8 @@ Status CheckStart(const PullRequest& request) {
   return absl::OkStatus();
 }
 
-std::vector<std::string> CopyOf(const google::protobuf::RepeatedPtrField<std::string>& strings) {
-  return {strings.begin(), strings.end()};
+std::vector<std::string> MovedFrom(google::protobuf::RepeatedPtrField<std::string>* strings) {
+  return {std::make_move_iterator(strings->begin()), std::make_move_iterator(strings->end())};
 }
 
 }  // namespace
@@ -76,7 +77,7 @@ std::optional<Duration> NewLeaseIn(const PullRequest& request) {
   return absl::Seconds(request.stream_ack_deadline_seconds());
 }
 
-Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subscription,
+Status DecodeStreamAcks(PullRequest&& request, const SubscriptionName& subscription,
                         const api::AckIdSealer& ids, std::vector<StreamAcks>* acks) {
   if (request.modify_deadline_seconds_size() != request.modify_deadline_ack_ids_size()) {
     return api::AtField(
@@ -86,8 +87,8 @@ Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subs
                         request.modify_deadline_ack_ids_size()));
   }
   if (request.ack_ids_size() > 0) {
-    acks->push_back({engine::Acknowledge{subscription, ids.OpenAll(request.ack_ids())},
-                     {CopyOf(request.ack_ids()), true}});
+    engine::Acknowledge acknowledge{subscription, ids.OpenAll(request.ack_ids())};
+    acks->push_back({std::move(acknowledge), {MovedFrom(request.mutable_ack_ids()), true}});
   }
   if (request.modify_deadline_ack_ids_size() > 0) {
     engine::ModifyAckDeadlines modify{
@@ -99,7 +100,8 @@ Status DecodeStreamAcks(const PullRequest& request, const SubscriptionName& subs
       }
       modify.extensions.push_back(absl::Seconds(std::min(seconds, kLeaseMax)));
     }
-    acks->push_back({std::move(modify), {CopyOf(request.modify_deadline_ack_ids()), false}});
+    acks->push_back(
+        {std::move(modify), {MovedFrom(request.mutable_modify_deadline_ack_ids()), false}});
   }
   return absl::OkStatus();
 }

@@ -39,8 +39,8 @@ Status CheckLaterRequest(const google::pubsub::v1::StreamingPullRequest& request
     const google::pubsub::v1::StreamingPullRequest& request);
 
 /// Adds the acknowledgements and changes of deadlines of a request to `acks`. After an error,
-/// `acks` has those before the invalid part, which take effect.
-Status DecodeStreamAcks(const google::pubsub::v1::StreamingPullRequest& request,
+/// `acks` has those before the invalid part, which take effect. Moves the ids out of `request`.
+Status DecodeStreamAcks(google::pubsub::v1::StreamingPullRequest&& request,
                         const SubscriptionName& subscription, const api::AckIdSealer& ids,
                         std::vector<StreamAcks>* acks);
 

@@ -15,7 +15,6 @@
 #include "front/grpc_call.h"
 #include "front/pubsub/pull_stream.h"
 #include "net/grpc_call.h"
-#include "net/grpc_message.h"
 #include "net/timer_heap.h"
 
 namespace sluice::front {
@@ -25,9 +24,7 @@ namespace {
 // receiver.
 constexpr std::size_t kStreamBytes = std::size_t{4} * 1024;
 
-// Google's Java client notes the time of a keepalive after it has sent it. It overlooks a response
-// that comes in between, as one from the same machine can, and closes the stream 15 s later.
-constexpr std::chrono::seconds kResendKeepaliveAfter(1);
+constexpr std::chrono::seconds kKeepaliveInterval(1);
 
 // How long an idle stream can outlive its credentials.
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
@@ -94,9 +91,6 @@ class StreamingPull::Stream final : public StreamTransport,
     call_->HoldRequest(kStreamBytes + message.size());
     read_status_ = ParseRequest(message, std::exchange(request_, nullptr));
     has_read_ = true;
-    if (message.empty()) {
-      context_.loop->timers().Set(this, context_.loop->now() + kResendKeepaliveAfter);
-    }
     Proceed();
   }
   void OnHalfClose() override {
@@ -118,7 +112,7 @@ class StreamingPull::Stream final : public StreamTransport,
 
   // --- Timer ---
 
-  void OnTimer() override { pull_->ResendKeepalive(); }
+  void OnTimer() override { pull_->OnKeepaliveTimer(); }
 
   // --- StreamTransport ---
 
@@ -126,8 +120,8 @@ class StreamingPull::Stream final : public StreamTransport,
     call_->SendInitialHeaders();
     is_writing_ = true;
   }
-  void Write(const Response& response) override {
-    call_->Send(net::ToGrpcPayload(response));
+  void Write(net::Payload response) override {
+    call_->Send(std::move(response));
     is_writing_ = true;
   }
   void WriteEnd(const Status& status) override {
@@ -141,6 +135,9 @@ class StreamingPull::Stream final : public StreamTransport,
     call_->HoldRequest(kStreamBytes);
   }
   void Wake() override { context_.loop->Post(this); }
+  void StartKeepaliveTimer() override {
+    context_.loop->timers().Set(this, context_.loop->now() + kKeepaliveInterval);
+  }
   // PullStream writes the end next.
   void Cancel() override { is_cancelled_ = true; }
   [[nodiscard]] std::string Peer() const override { return peer_; }
