@@ -36,6 +36,7 @@ sluice_library(sluice_core
     messages/subscription_pull.cc
     messages/topic_commands.cc
     messages/topic_messages.cc
+    tasks/activity.cc
     tasks/batch_commands.cc
     tasks/catalogue.cc
     tasks/dead_letter_commands.cc

@@ -94,6 +94,10 @@ struct ListTasks {
   core::Sequence after = 0;
   std::size_t count_max = 0;
 };
+/// As core::TaskMachine::CompletedTasks.
+struct ListCompletedTasks {
+  QueueName queue;
+};
 /// These three do one step each; the result says where the next one begins.
 struct ListDeadLetters {
   QueueName queue;
@@ -119,7 +123,7 @@ using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
                  ResumeQueue, DisableQueue, PurgeQueue, SetAccessPolicy, CreateTask, CreateTasks,
                  RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExplainTask,
-                 ListTasks, ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
+                 ListTasks, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
                  MessageCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
@@ -140,12 +144,12 @@ struct NamedStats {
   core::QueueStats stats;
 };
 
-/// DeleteQueue and DeleteTask return nothing, ListQueues and CollectStats a vector, all others the
+/// DeleteQueue and DeleteTask return nothing, ListQueues, ListCompletedTasks and CollectStats a vector, all others the
 /// resource.
 using AnyResult =
     std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                  std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
-                 core::BatchResult, core::Operation, MessageResult>;
+                 std::vector<core::CompletedTask>, core::BatchResult, core::Operation, MessageResult>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

@@ -85,6 +85,7 @@ class TaskLane::CommandRunner {
   Reply operator()(const DeleteTask& c) { return ToReply(m_.DeleteTask(c.name, now_)); }
   Reply operator()(const RunTask& c) { return ToReply(m_.RunTask(c.name, now_)); }
   Reply operator()(const ExplainTask& c) { return ToReply(m_.ExplainTask(c.name, now_)); }
+  Reply operator()(const ListCompletedTasks& c) { return ToReply(m_.CompletedTasks(c.queue)); }
   Reply operator()(const ListDeadLetters& c) {
     return ToReply(m_.ListDeadLetters(c.queue, c.selection, now_));
   }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/kept_response.h"
 #include "core/messages/delivery_types.h"
 #include "sluice/status.h"
 
@@ -56,6 +57,7 @@ struct PushOutcome {
   Duration latency;
   std::int32_t http_status = 0;  // of a response
   std::string message;           // describes the failure when there was no response
+  SharedResponse response = nullptr;  // of kRefused
 
   [[nodiscard]] bool is_acknowledged() const { return kind == Kind::kAcknowledged; }
 };

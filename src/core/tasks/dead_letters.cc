@@ -11,9 +11,18 @@ constexpr int kLettersExpiredPerAdvance = 256;
 
 DeadLetterHead HeadOf(const DeadLetter& letter) {
   const TaskProgress& progress = letter.task.progress;
+  // Part of the stored size, so it must not depend on the layout of PastAttempt.
+  constexpr std::uint64_t kAttemptBytes = 32;
+  std::uint64_t history_bytes = progress.past.size() * kAttemptBytes;
+  SharedResponse previous;
+  for (const PastAttempt& attempt : progress.past) {
+    if (attempt.response == nullptr || AreEqual(attempt.response, previous)) continue;
+    previous = attempt.response;
+    history_bytes += previous->bytes();
+  }
   return {.end_time = letter.end_time,
           .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
-                   progress.past.size() * sizeof(PastAttempt),
+                   history_bytes,
           .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
 }
 
@@ -53,7 +62,9 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
       {.queue = queue.queue.name,
        .body = task.body,
        .dispatch_count = progress.dispatch_count,
-       .last = progress.last_attempt ? progress.last_attempt->status : AttemptStatus{}});
+       .last = progress.last_attempt ? progress.last_attempt->status : AttemptStatus{},
+       .response = progress.past.empty() ? nullptr : progress.past.back().response});
+  queue.activity.Exhausted();
   Store(state, queue.incarnation(), {.end_time = now, .task = {task.body, progress}});
   EndTask(state, queue, task, TaskEnd::kExhausted, now);
 }

@@ -85,7 +85,8 @@ struct TaskGaveUp {
   QueueName queue;
   std::shared_ptr<const TaskBody> body;
   std::int32_t dispatch_count = 0;
-  AttemptStatus last;  // of the last attempt whose outcome is known
+  AttemptStatus last;                 // of the last attempt whose outcome is known
+  SharedResponse response = nullptr;  // to that attempt
 };
 
 /// The machine adds effects; the engine takes them after every call.

@@ -32,6 +32,7 @@ void AddTask(MachineState& state, QueueRuntime& queue, std::shared_ptr<const Tas
   const ScheduleKey key{body->schedule_time, body->sequence};
   if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
   ++queue.counters.task_count;
+  queue.activity.Created();
   state.ledger.PutTask(queue.incarnation(), std::move(body));
   queue.window.Insert(key);
   SaveCounters(state, queue);

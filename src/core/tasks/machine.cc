@@ -247,7 +247,10 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
                    .in_flight = queue->open_attempts,
                    .tokens = queue->bucket.TokensAt(now),
                    .executed_last_minute = queue->executed.Count(now),
-                   .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured)};
+                   .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured),
+                   .configured_rate = configured,
+                   .incarnation = queue->incarnation(),
+                   .activity = queue->activity.stats()};
   if (const DeadLetterIndex::Letters* letters =
           impl_->state.dead_letters.Find(queue->incarnation())) {
     stats.dead_letter_count = letters->heads.size();
@@ -255,6 +258,11 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   }
   if (!queue->window.empty()) stats.next_schedule_time = queue->window.front().time;
   return stats;
+}
+
+StatusOr<std::vector<CompletedTask>> TaskMachine::CompletedTasks(const QueueName& name) const {
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(impl_->state, name));
+  return queue->activity.Completed();
 }
 
 std::vector<QueueName> TaskMachine::QueueNames(const std::optional<QueueName>& after,

@@ -144,6 +144,8 @@ class TaskMachine {
   [[nodiscard]] Time NextDeadline() const;
 
   [[nodiscard]] StatusOr<QueueStats> Stats(const QueueName& name, Time now) const;
+  /// The tasks that last succeeded in this process, the latest first. Errors: NOT_FOUND.
+  [[nodiscard]] StatusOr<std::vector<CompletedTask>> CompletedTasks(const QueueName& name) const;
   /// At most `count_max` names behind `after`, in order.
   [[nodiscard]] std::vector<QueueName> QueueNames(
       const std::optional<QueueName>& after = std::nullopt,

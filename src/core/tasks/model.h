@@ -18,6 +18,7 @@
 
 #include "base/names.h"
 #include "core/incarnation.h"
+#include "core/kept_response.h"
 #include "core/tasks/target.h"
 #include "sluice/time.h"
 
@@ -125,16 +126,23 @@ struct Attempt {
   friend bool operator==(const Attempt&, const Attempt&) = default;
 };
 
-/// A failed attempt in the history of a dead letter.
+/// A failed attempt in the history of a task.
 struct PastAttempt {
   Time dispatch_time;
   Time end_time;
   std::int32_t http_status = 0;  // zero: no response
   std::int32_t code = 0;         // google.rpc.Code, as in AttemptStatus
-  friend bool operator==(const PastAttempt&, const PastAttempt&) = default;
+  SharedResponse response = nullptr;
+  friend bool operator==(const PastAttempt& a, const PastAttempt& b) {
+    return a.dispatch_time == b.dispatch_time && a.end_time == b.end_time &&
+           a.http_status == b.http_status && a.code == b.code && AreEqual(a.response, b.response);
+  }
 };
 /// Older ones are dropped from the history; dispatch_count still includes them.
 inline constexpr std::size_t kPastAttemptsMax = 100;
+/// Every attempt rewrites the history, so it has at most this many responses: the first, and the
+/// latest. Consecutive equal responses are one.
+inline constexpr std::size_t kKeptResponsesMax = 10;
 
 /// The part of a task that attempts change. Before the first attempt it is the default value with
 /// the `schedule_time` of the body, and is not stored.
@@ -148,7 +156,8 @@ struct TaskProgress {
   /// The HTTP status that the next attempt reports as the previous response: 504 after a time-out,
   /// 503 after a failed connection. Zero when an App Engine target did not answer.
   std::int32_t previous_response = 0;
-  /// Failed attempts whose outcome is known, oldest first. Empty if dead letters are off.
+  /// Failed attempts whose outcome is known, oldest first. If dead letters are off, only those
+  /// with a response.
   std::vector<PastAttempt> past;
   friend bool operator==(const TaskProgress&, const TaskProgress&) = default;
 };

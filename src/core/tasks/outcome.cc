@@ -73,19 +73,39 @@ void Count(std::int32_t* counter) {
   if (*counter < std::numeric_limits<std::int32_t>::max()) ++*counter;
 }
 
-void AddPastAttempt(const OpenAttempt& failed, const AttemptOutcome& outcome, Time now,
-                    std::vector<PastAttempt>* past) {
-  if (past->size() >= kPastAttemptsMax) past->erase(past->begin());
-  past->push_back(
-      {.dispatch_time = failed.attempt.dispatch_time,
-       .end_time = now,
-       .http_status = outcome.kind == AttemptOutcome::Kind::kResponse ? outcome.http_status : 0,
-       .code = StatusOf(outcome).code});
+/// Drops the oldest response after the first if there are more than kKeptResponsesMax.
+void LimitResponses(std::vector<PastAttempt>* past) {
+  std::size_t count = 0;
+  SharedResponse previous;
+  SharedResponse second;
+  for (PastAttempt& attempt : *past) {
+    if (attempt.response == nullptr) continue;
+    if (AreEqual(attempt.response, previous)) {
+      attempt.response = previous;
+    } else if (++count == 2) {
+      second = attempt.response;
+    }
+    previous = attempt.response;
+  }
+  if (count <= kKeptResponsesMax) return;
+  bool is_after_first = false;
+  for (PastAttempt& attempt : *past) {
+    if (attempt.response == second) {
+      attempt.response = nullptr;
+      is_after_first = true;
+    } else if (is_after_first && attempt.response != nullptr) {
+      break;
+    }
+  }
 }
 
-/// `is_latest`: it is the attempt of `progress->last_attempt`.
-void RecordFailure(const AttemptOutcome& outcome, bool is_latest, bool is_app_engine, Time now,
-                   TaskProgress* progress) {
+void AddPastAttempt(const PastAttempt& attempt, std::vector<PastAttempt>* past) {
+  if (past->size() >= kPastAttemptsMax) past->erase(past->begin());
+  past->push_back(attempt);
+  if (attempt.response != nullptr) LimitResponses(past);
+}
+
+void CountFailure(const AttemptOutcome& outcome, bool is_app_engine, TaskProgress* progress) {
   switch (outcome.kind) {
     case AttemptOutcome::Kind::kResponse:
       if (outcome.http_status < 500 || outcome.http_status > 599) {
@@ -103,10 +123,6 @@ void RecordFailure(const AttemptOutcome& outcome, bool is_latest, bool is_app_en
       progress->previous_response = is_app_engine ? 0 : kConnectionFailedStatus;
       break;
   }
-  if (is_latest) {
-    progress->last_attempt->response_time = now;
-    progress->last_attempt->status = StatusOf(outcome);
-  }
 }
 
 /// The schedule time after the failure of the only open attempt.
@@ -121,14 +137,28 @@ Time NextScheduleTime(const RetryConfig& retry, const TaskProgress& progress,
 void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_flight, AttemptId id,
                    const OpenAttempt& failed, const AttemptOutcome& outcome, Time now) {
   const TaskBody& body = *in_flight.task.body;
+  AttemptStatus status = StatusOf(outcome);
+  const PastAttempt attempt{
+      .dispatch_time = failed.attempt.dispatch_time,
+      .end_time = now,
+      .http_status = outcome.kind == AttemptOutcome::Kind::kResponse ? outcome.http_status : 0,
+      .code = status.code,
+      .response = outcome.response};
+  queue.activity.Failed({body.task_id, attempt, status.message});
   if (queue.IsExpired(body, state.sure_now())) {
     EndTask(state, queue, in_flight.task, TaskEnd::kExpired, now);
     return;
   }
   TaskProgress progress = in_flight.task.progress;
   const bool is_app_engine = body.request.app_engine.has_value();
-  RecordFailure(outcome, id == in_flight.latest, is_app_engine, now, &progress);
-  if (state.limits.dead_letters_max > 0) AddPastAttempt(failed, outcome, now, &progress.past);
+  CountFailure(outcome, is_app_engine, &progress);
+  if (id == in_flight.latest) {
+    progress.last_attempt->response_time = now;
+    progress.last_attempt->status = std::move(status);
+  }
+  if (state.limits.dead_letters_max > 0 || attempt.response != nullptr) {
+    AddPastAttempt(attempt, &progress.past);
+  }
   if (in_flight.open_attempts > 0) {
     // The outcome of the other open attempt decides about the task.
     state.ledger.PutProgress(queue.incarnation(), in_flight.task, progress);
@@ -151,10 +181,11 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const Attemp
                     bool is_app_engine, Time now) {
   if (!state.limits.throttles) return;
   const bool is_success = IsSuccess(outcome);
-  if (IsOverloaded(outcome, is_app_engine) ||
+  const bool is_overloaded = IsOverloaded(outcome, is_app_engine);
+  const Duration retry_after = RetryAfterOf(outcome, is_app_engine);
+  if (queue.throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
       (!is_app_engine && queue.throttle.CompletesBadSample(is_success, now))) {
-    queue.throttle.Overloaded(queue.queue.config.rate.max_dispatches_per_second,
-                              RetryAfterOf(outcome, is_app_engine), now);
+    queue.throttle.Overloaded(queue.queue.config.rate.max_dispatches_per_second, retry_after, now);
   } else if (is_success && queue.throttle.is_slow()) {
     queue.throttle.Succeeded(now);
   } else {
@@ -212,6 +243,8 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     UpdateThrottle(state, *queue, outcome, in_flight.task.body->request.app_engine.has_value(),
                    now);
     if (IsSuccess(outcome)) {
+      queue->activity.Succeeded(in_flight.task, outcome.http_status,
+                                finished->attempt.dispatch_time, now);
       EndTask(state, *queue, in_flight.task, TaskEnd::kDone, now);
     } else {
       AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);

@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "core/tasks/activity.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/minute_counter.h"
 #include "core/tasks/model.h"
@@ -82,6 +83,7 @@ struct QueueRuntime {
   ExpiryState expiry;
   PurgeCleanup cleanup;
   MinuteCounter executed;
+  QueueActivity activity;
   SchedulerEntry scheduler_entry;
 
   [[nodiscard]] Incarnation incarnation() const { return queue.incarnation; }

@@ -9,6 +9,9 @@ constexpr std::int32_t kTooManyRequests = 429;
 constexpr std::int32_t kServiceUnavailable = 503;
 constexpr double kShareOfHalving = 0.5;
 constexpr double kShareOfSuccess = 0.05;
+constexpr double kOverloadShareMax = 0.2;
+// With fewer recent attempts, chance would often take an overload share of 5 % above the maximum.
+constexpr double kAttemptsBeforeDecay = 60;
 
 }  // namespace
 
@@ -21,6 +24,21 @@ bool IsOverloaded(const AttemptOutcome& outcome, bool is_app_engine) {
 Duration RetryAfterOf(const AttemptOutcome& outcome, bool is_app_engine) {
   if (!IsOverloaded(outcome, is_app_engine)) return absl::ZeroDuration();
   return std::clamp(outcome.retry_after, absl::ZeroDuration(), kRetryAfterMax);
+}
+
+bool Throttle::ConfirmsOverload(bool is_overloaded, Time now) {
+  if (std::exchange(counted_at_, now) + kSampleSpan <= now) {
+    attempts_ = 0;
+    overloads_ = 0;
+  } else if (attempts_ >= kAttemptsBeforeDecay && decayed_at_ + kHalvingInterval <= now) {
+    decayed_at_ = now;
+    attempts_ /= 2;
+    overloads_ /= 2;
+  }
+  ++attempts_;
+  if (!is_overloaded) return false;
+  ++overloads_;
+  return overloads_ > attempts_ * kOverloadShareMax;
 }
 
 bool Throttle::CompletesBadSample(bool is_success, Time now) {

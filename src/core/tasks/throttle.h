@@ -3,12 +3,13 @@
 
 // Lowers the dispatch rate of a queue whose target is overloaded or fails most attempts.
 //
-// An overload response halves the rate, and so does a sample of attempts of which more than half
-// failed. It is halved at most once in kHalvingInterval, since many attempts may be in flight when
-// a target becomes overloaded. A success adds a twentieth of the configured rate, also at most once
-// in kHalvingInterval: otherwise a target that handles a part of its requests would get the full
-// rate back at once. A Retry-After pauses the queue. The stored rate never changes, and a restart
-// resets the throttle.
+// The rate is halved when more than a fifth of the recent attempts got an overload response, or
+// when more than half of a sample of attempts failed. It is halved at most once in
+// kHalvingInterval, since many attempts may be in flight when a target becomes overloaded. A success
+// adds a twentieth of the configured rate, also at most once in kHalvingInterval: otherwise a target
+// that handles a part of its requests would get the full rate back at once. A Retry-After always
+// pauses the queue and halves its rate. The stored rate never changes, and a restart resets the
+// throttle.
 //
 // A sample is many attempts in a short time. So a few tasks that always fail do not slow the queue
 // down, and a queue whose target is down sends about one attempt a second.
@@ -49,7 +50,9 @@ class Throttle {
   /// No attempt starts before this time, which may be in the past.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
 
-  /// Counts an attempt without an overload response. True if it completes a sample in which most
+  /// Counts any attempt. True if it got an overload response, and these are frequent.
+  bool ConfirmsOverload(bool is_overloaded, Time now);
+  /// Counts an attempt that did not lower the rate. True if it completes a sample in which most
   /// attempts failed.
   bool CompletesBadSample(bool is_success, Time now);
   void Overloaded(double configured, Duration retry_after, Time now);
@@ -65,6 +68,11 @@ class Throttle {
   Time sample_began_ = absl::InfinitePast();
   std::int32_t sampled_ = 0;
   std::int32_t sampled_failures_ = 0;
+  // The recent attempts: earlier ones count for less and less.
+  double attempts_ = 0;
+  double overloads_ = 0;
+  Time decayed_at_ = absl::InfinitePast();
+  Time counted_at_ = absl::InfinitePast();
 };
 
 }  // namespace sluice::core

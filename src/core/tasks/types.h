@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "base/compatibility.h"
+#include "core/kept_response.h"
+#include "core/tasks/activity.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "sluice/status.h"
@@ -131,6 +133,7 @@ struct AttemptOutcome {
   std::string message;           // for people; bounded by the caller
   /// The Retry-After of the response; zero: it had none.
   Duration retry_after = absl::ZeroDuration();
+  SharedResponse response = nullptr;  // of a failure
 };
 
 /// What a task is waiting for. It may be several things at once.
@@ -166,6 +169,9 @@ struct QueueStats {
   double effective_rate = 0;               // dispatches a second, at most the configured rate
   std::uint64_t dead_letter_count = 0;
   std::uint64_t dead_letter_bytes = 0;
+  double configured_rate = 0;  // above effective_rate: the queue is throttled
+  Incarnation incarnation = 0;
+  ActivityStats activity = {};
 };
 
 /// A position in a queue's dead letters, which are ordered by end time.

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Presents the kept response of a failed attempt or push. A response may come from a private
+// service, so every function takes the caller's right to read it.
+//
+// Pure functions.
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "core/kept_response.h"
+
+namespace sluice::admin {
+
+/// Whether the caller has the permission `sluice.responses.get` on the resource.
+enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };
+
+/// Sets the member `response` of `attempt`, unless `response` is null.
+void AddResponse(const core::SharedResponse& response, ResponseAccess access,
+                 nlohmann::json* attempt);
+
+/// One line of valid UTF-8 without control characters, such as
+/// `HTTP 422: {"error":"unsupported currency"}` or `HTTP 302, a redirect to /login`.
+[[nodiscard]] std::string DescribeResponse(std::int32_t http_status,
+                                           const core::SharedResponse& response,
+                                           ResponseAccess access);
+
+}  // namespace sluice::admin
