@@ -10,6 +10,7 @@ sluice_library(sluice_admin
     cluster_api.cc dead_letters.cc delivery_guard.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
     idle_waits.cc issuer_api.cc json_response.cc overview.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
+    explain/response.cc
   DEPS
     sluice_access sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
     sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
@@ -18,6 +19,7 @@ sluice_test(admin_test
   SOURCES
     explain/messages_test.cc faults/injector_test.cc faults/queue_faults_test.cc http_api_test.cc idle_waits_test.cc
     issuer_api_test.cc overview_test.cc routes_test.cc task_list_test.cc
+    explain/response_test.cc
     ${config_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

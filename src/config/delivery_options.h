@@ -4,6 +4,7 @@
 // The options for the connections of tasks and pushes. Plain values; dispatch_option_table.h has
 // their keys.
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct DeliveryOptions {
   std::string ca;  // empty: the system's
   std::string client_cert;
   std::string client_key;
+  std::size_t response_bytes_max = 1024;
 };
 
 }  // namespace sluice::config

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/dispatch_option_table.h"
 
+#include <cstdint>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -11,6 +12,8 @@
 
 namespace sluice::config {
 namespace {
+
+constexpr std::int64_t kKeptResponseBytesMax = 16384;
 
 StatusOr<std::vector<std::string>> ParseAppEngineTargets(std::string_view text) {
   SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> entries, ParseList(text, AnyText));
@@ -108,6 +111,10 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  &O::delivery, &D::client_cert));
   add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
                  &O::delivery, &D::client_key));
+  add(IntegerOption("dispatch.response_bytes_max", 0, kKeptResponseBytesMax,
+                    "Bytes of the response body that a failed attempt or push keeps; 0 keeps no "
+                    "responses.",
+                    &O::delivery, &D::response_bytes_max));
 }
 
 }  // namespace
@@ -124,8 +131,8 @@ void AddDispatchOptions(std::vector<Option>* table) {
                    "Follow redirects of task targets; otherwise a redirect is a failed attempt.",
                    &O::dispatch_follow_redirects));
   add(SwitchOption("dispatch.throttle",
-                   "Throttle a queue whose target responds with 429 or 503 or fails most attempts, "
-                   "and honour Retry-After.",
+                   "Throttle a queue whose target often responds with 429 or 503 or fails most "
+                   "attempts, and honour Retry-After.",
                    &O::limits, &L::throttles));
   add(SwitchOption("dispatch.empty_override_clears",
                    "An empty path or query in a queue's uri_override clears that of its tasks; "

@@ -23,7 +23,7 @@ if(NOT SLUICE_CORE_ONLY)
       app_engine_test.cc dispatcher_targets_test.cc header_lines_test.cc http_client_limits_test.cc
       http_client_test.cc push_sender_test.cc redirect_test.cc request_headers_test.cc stats_test.cc
       host_pattern_test.cc http_client_routes_test.cc outbound_policy_test.cc proxy_table_test.cc route_cache_test.cc
-      task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc
+      http_client_responses_test.cc task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc
     DEPS sluice_dispatch sluice_env_sim sluice_http_target)
   # Separate, because it replaces getaddrinfo for the whole process.
   sluice_test(dispatch_dns_test SOURCES dns_test.cc DEPS sluice_dispatch sluice_http_target)

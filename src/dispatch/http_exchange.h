@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/kept_response.h"
 #include "core/tasks/model.h"
 #include "dispatch/header_lines.h"
 #include "sluice/status.h"
@@ -44,6 +45,7 @@ struct HttpResult {
   /// Describes the failure in printable ASCII of at most kMessageBytesMax. Empty for kResponse.
   std::string message;
   Duration latency;
+  core::SharedResponse response = nullptr;  // only with a status of 300 or more
 };
 
 inline constexpr std::size_t kMessageBytesMax = 512;

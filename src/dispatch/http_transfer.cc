@@ -25,6 +25,8 @@ constexpr long kReuseIdleSecondsMax = 3;
 constexpr std::int32_t kFinalStatusMin = 200;
 constexpr std::int32_t kRedirectStatusMin = 300;
 constexpr std::int32_t kStatusForbidden = 403;
+constexpr std::size_t kKeptLocationBytesMax = 1024;
+constexpr std::size_t kKeptContentTypeBytesMax = 128;
 // Behind a proxy, the local name servers may not respond for external names at all.
 constexpr Duration kLookupTimeout = absl::Seconds(5);
 constexpr auto kLookupLifetime = std::chrono::seconds(60);  // as in libcurl's DNS cache
@@ -53,6 +55,12 @@ std::int32_t StatusOf(CURL* easy) {
   long status = 0;
   curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
   return static_cast<std::int32_t>(status);
+}
+
+std::string HeaderStart(CURL* easy, const char* name, std::size_t bytes_max) {
+  curl_header* header = nullptr;
+  if (curl_easy_header(easy, name, 0, CURLH_HEADER, -1, &header) != CURLHE_OK) return {};
+  return std::string(std::string_view(header->value).substr(0, bytes_max));
 }
 
 /// As seconds or as a date; libcurl reads both.
@@ -141,6 +149,7 @@ bool HttpTransfer::StartHop() {
   route_ = routes_->Find(parts_.url);
   address_denial_.reset();
   has_allowed_address_ = false;
+  has_private_address_ = false;
   curl_easy_setopt(easy_, CURLOPT_URL, parts_.url.c_str());
   if (!route_->NeedsLookup()) return Send();
   StartLookup();
@@ -167,6 +176,7 @@ bool HttpTransfer::FinishLookup() {
   if (!route_->failure.has_value() && !has_allowed_address_) {
     route_->failure = routes_->policy().Denial(route_->destination);
   }
+  route_->has_exposed_addresses = has_allowed_address_ && !has_private_address_;
   route_->lookup_expiry = std::chrono::steady_clock::now() + kLookupLifetime;
   return Send();
 }
@@ -182,6 +192,8 @@ bool HttpTransfer::Send() {
   body_bytes_ = 0;
   is_head_complete_ = false;
   is_head_too_long_ = false;
+  is_failure_ = false;
+  body_start_.clear();
   error_[0] = '\0';
   SetProxy(route_->proxy);
   SetMethodAndBody();
@@ -245,13 +257,16 @@ bool HttpTransfer::MayConnect(const sockaddr* address) {
   if (proxy_ != nullptr) return true;  // the proxy's own address
   const std::optional<IpAddress> resolved = IpAddress::Of(address);
   if (!resolved.has_value()) return false;
-  std::optional<std::string> denial = routes_->policy().Denial(route_->destination.At(*resolved));
+  const Destination destination = route_->destination.At(*resolved);
+  std::optional<std::string> denial = routes_->policy().Denial(destination);
   if (denial.has_value()) {
     if (!address_denial_.has_value()) address_denial_ = std::move(denial);
     return false;
   }
   has_allowed_address_ = true;
-  return !is_looking_up_;
+  if (!is_looking_up_) return true;
+  if (!routes_->policy().ExposesResponses(destination)) has_private_address_ = true;
+  return false;
 }
 
 /// libcurl retries a request, up to five times, when a reused connection breaks before a response.
@@ -270,15 +285,21 @@ std::size_t HttpTransfer::OnHead(char* data, std::size_t size, std::size_t count
     transfer->is_head_too_long_ = true;
     return 0;  // ends the transfer
   }
-  if ((line == "\r\n" || line == "\n") && StatusOf(transfer->easy_) >= kFinalStatusMin) {
-    transfer->is_head_complete_ = true;
+  if (line == "\r\n" || line == "\n") {
+    const std::int32_t status = StatusOf(transfer->easy_);
+    if (status >= kFinalStatusMin) transfer->is_head_complete_ = true;
+    transfer->is_failure_ = status >= kRedirectStatusMin;
   }
   return line.size();
 }
 
-std::size_t HttpTransfer::OnBody(char*, std::size_t size, std::size_t count, void* self) {
+std::size_t HttpTransfer::OnBody(char* data, std::size_t size, std::size_t count, void* self) {
   auto* const transfer = static_cast<HttpTransfer*>(self);
   transfer->body_bytes_ += size * count;
+  if (transfer->is_failure_) {
+    const std::size_t room = transfer->options_.kept_body_bytes_max - transfer->body_start_.size();
+    transfer->body_start_.append(data, std::min(size * count, room));
+  }
   // Any other return value ends the transfer and closes the connection.
   return transfer->body_bytes_ > transfer->options_.response_body_bytes_max ? 0 : size * count;
 }
@@ -338,6 +359,7 @@ void HttpTransfer::SetResult(CURLcode code) {
     result_.kind = HttpResult::Kind::kResponse;
     result_.http_status = status;
     result_.retry_after = RetryAfterOf(easy_);
+    if (status >= kRedirectStatusMin) result_.response = KeepResponse(code == CURLE_OK);
     return;
   }
   if (code == CURLE_OPERATION_TIMEDOUT && !IsConnectTimeout()) {
@@ -358,6 +380,31 @@ void HttpTransfer::SetResult(CURLcode code) {
   const std::string_view why = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
   if (proxy_ == nullptr) return SetHopFailure(why);
   SetHopFailure(fmt::format("through the proxy {}: {}", proxy_->address, why));
+}
+
+core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
+  if (options_.kept_body_bytes_max == 0) return nullptr;
+  auto response = std::make_shared<core::KeptResponse>();
+  response->is_withheld = !MayKeepResponse();
+  if (response->is_withheld) return response;
+  response->is_truncated = !is_body_complete || body_bytes_ > body_start_.size();
+  response->content_type = HeaderStart(easy_, "Content-Type", kKeptContentTypeBytesMax);
+  response->location = HeaderStart(easy_, "Location", kKeptLocationBytesMax);
+  response->body = body_start_;
+  return response;
+}
+
+bool HttpTransfer::MayKeepResponse() const {
+  if (options_.keeps_private_responses) return true;
+  const OutboundPolicy& policy = routes_->policy();
+  if (proxy_ != nullptr) {
+    return route_->has_exposed_addresses || policy.ExposesResponses(route_->destination);
+  }
+  // The address of this connection, which may be older than the name's current one.
+  char* peer = nullptr;
+  curl_easy_getinfo(easy_, CURLINFO_PRIMARY_IP, &peer);
+  const std::optional<IpAddress> address = IpAddress::Parse(peer != nullptr ? peer : "");
+  return policy.ExposesResponses(address ? route_->destination.At(*address) : route_->destination);
 }
 
 bool HttpTransfer::IsDeniedByAdminApi(std::int32_t status) const {

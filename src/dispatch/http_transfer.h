@@ -40,7 +40,11 @@ struct HttpTransferOptions {
   std::string client_key_file;
   /// For new connections; the deadline applies, too.
   Duration connect_timeout = absl::Seconds(30);
-  /// Response bodies are discarded; after this many bytes the connection is closed.
+  /// Of a response with a status of 300 or more. Zero: such responses are not kept at all.
+  std::size_t kept_body_bytes_max = 1024;
+  /// False: only those for which OutboundPolicy::ExposesResponses holds are kept.
+  bool keeps_private_responses = false;
+  /// The rest of a body is discarded; after this many bytes the connection is closed.
   std::size_t response_body_bytes_max = 1u << 20;
   std::size_t response_head_bytes_max = 256u << 10;
   int redirects_max = 0;        // 0: a redirect is a response like any other; at most 3
@@ -95,6 +99,8 @@ class HttpTransfer {
   bool FollowsRedirect();
   void ReportUnfollowedRedirect(std::string_view location) const;
   void SetResult(CURLcode code);
+  [[nodiscard]] core::SharedResponse KeepResponse(bool is_body_complete) const;
+  [[nodiscard]] bool MayKeepResponse() const;
   [[nodiscard]] bool IsConnectTimeout() const;
   [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;
   void SetHopFailure(std::string_view why);
@@ -119,6 +125,7 @@ class HttpTransfer {
   std::shared_ptr<Route> route_;
   std::optional<std::string> address_denial_;  // for the first address that the policy denied
   bool has_allowed_address_ = false;
+  bool has_private_address_ = false;  // whose responses are not exposed
   bool is_looking_up_ = false;
   bool is_sent_ = false;
 
@@ -127,6 +134,8 @@ class HttpTransfer {
   std::size_t body_bytes_ = 0;
   bool is_head_complete_ = false;  // of the final response, not of an interim one (1xx)
   bool is_head_too_long_ = false;
+  bool is_failure_ = false;  // by its status
+  std::string body_start_;   // of a failure
   HttpResult result_;
   char error_[CURL_ERROR_SIZE] = {};
 };

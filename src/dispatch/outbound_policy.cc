@@ -37,6 +37,24 @@ const std::vector<DefaultRule>& DefaultRules() {
   return kRules;
 }
 
+/// Addresses that are not reachable from the internet, including those of the default rules.
+const std::vector<HostPattern>& PrivateRanges() {
+  static const std::vector<HostPattern> kRanges = [] {
+    std::vector<HostPattern> ranges;
+    for (const std::string_view range :
+         {"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12",
+          "192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15", "240.0.0.0/4", "::1", "64:ff9b:1::/48",
+          "fc00::/7", "fec0::/10"}) {
+      ranges.push_back(*HostPattern::Parse(range));
+    }
+    for (const DefaultRule& rule : DefaultRules()) {
+      if (rule.pattern.kind() == HostPattern::Kind::kRange) ranges.push_back(rule.pattern);
+    }
+    return ranges;
+  }();
+  return kRanges;
+}
+
 /// Null if no rule matches.
 const HostPattern* MostSpecific(const std::vector<HostPattern>& rules,
                                 const Destination& destination) {
@@ -93,6 +111,14 @@ bool OutboundPolicy::AllowsAdminApi(const Destination& destination) const {
   return std::any_of(allowed_.begin(), allowed_.end(), [&](const HostPattern& rule) {
     return rule.IsOneEndpoint() && rule.Matches(destination);
   });
+}
+
+bool OutboundPolicy::ExposesResponses(const Destination& destination) const {
+  const HostPattern* const allowed = MostSpecific(allowed_, destination);
+  if (allowed != nullptr && allowed->kind() == HostPattern::Kind::kName) return true;
+  if (!destination.address.has_value()) return false;
+  const HostPattern* const range = MostSpecific(PrivateRanges(), destination);
+  return range == nullptr || Overrides(*range, destination);
 }
 
 std::string AdminApiDenial(const Destination& destination) {

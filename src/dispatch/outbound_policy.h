@@ -34,6 +34,10 @@ class OutboundPolicy {
   /// exactly its host and port. The receiving server checks this (admin/delivery_guard.h).
   [[nodiscard]] bool AllowsAdminApi(const Destination& destination) const;
 
+  /// Whether any client may read what `destination` responds: it has a public address, or an allow
+  /// rule has its name or a range within its private network. An unknown address counts as private.
+  [[nodiscard]] bool ExposesResponses(const Destination& destination) const;
+
  private:
   [[nodiscard]] bool Overrides(const HostPattern& default_rule,
                                const Destination& destination) const;

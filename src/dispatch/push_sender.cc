@@ -145,6 +145,7 @@ class PushSender::Request final : public HttpExchange {
     outcome.latency = result.latency;
     outcome.http_status = result.http_status;
     outcome.message = std::move(result.message);
+    outcome.response = std::move(result.response);
     finished_(std::move(outcome));
   }
 

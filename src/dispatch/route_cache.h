@@ -30,6 +30,8 @@ struct Route {
   std::optional<std::string> failure;
   /// With a proxy and a host name: until when `failure` reflects the addresses of the name.
   std::optional<std::chrono::steady_clock::time_point> lookup_expiry;
+  /// That lookup found addresses, and OutboundPolicy::ExposesResponses holds for each.
+  bool has_exposed_addresses = false;
 
   /// Whether the name must be resolved and checked before a request goes to the proxy.
   [[nodiscard]] bool NeedsLookup() const {

@@ -31,6 +31,7 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
   outcome.http_status = result.http_status;
   outcome.message = std::move(result.message);
   outcome.retry_after = result.retry_after;
+  outcome.response = std::move(result.response);
   return outcome;
 }
 

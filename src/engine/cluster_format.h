@@ -14,8 +14,8 @@
 namespace sluice::engine {
 
 inline constexpr std::uint32_t kFormatWithTraces = 2;
-// The newest format changes only the journal.
-static_assert(journal::kFormatWithSecretPerOwner == journal::kFormatNewest);
+inline constexpr std::uint32_t kFormatWithResponses = 4;
+static_assert(kFormatWithResponses == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.
 inline void FitToFormat(std::uint32_t format, Command* command) {
@@ -25,6 +25,10 @@ inline void FitToFormat(std::uint32_t format, Command* command) {
   } else if (auto* many = std::get_if<CreateTasks>(command)) {
     for (core::BatchTask& each : many->tasks) each.task.request.trace_parent.clear();
   }
+}
+
+inline void FitToFormat(std::uint32_t format, core::AttemptOutcome* outcome) {
+  if (format < kFormatWithResponses) outcome->response = nullptr;
 }
 
 }  // namespace sluice::engine

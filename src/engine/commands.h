@@ -123,8 +123,8 @@ using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
                  ResumeQueue, DisableQueue, PurgeQueue, SetAccessPolicy, CreateTask, CreateTasks,
                  RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExplainTask,
-                 ListTasks, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
-                 MessageCommand>;
+                 ListTasks, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters,
+                 DeleteDeadLetters, CollectStats, MessageCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
@@ -144,12 +144,12 @@ struct NamedStats {
   core::QueueStats stats;
 };
 
-/// DeleteQueue and DeleteTask return nothing, ListQueues, ListCompletedTasks and CollectStats a vector, all others the
-/// resource.
-using AnyResult =
-    std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
-                 std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
-                 std::vector<core::CompletedTask>, core::BatchResult, core::Operation, MessageResult>;
+/// DeleteQueue and DeleteTask return nothing, ListQueues, ListCompletedTasks and CollectStats a
+/// vector, all others the resource.
+using AnyResult = std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
+                               std::vector<core::Queue>, std::vector<NamedStats>,
+                               core::DeadLetterStep, std::vector<core::CompletedTask>,
+                               core::BatchResult, core::Operation, MessageResult>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

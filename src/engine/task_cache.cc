@@ -14,7 +14,8 @@ std::size_t TaskBytesOf(const core::Task& task) {
     bytes += header.name.size() + header.value.size() + sizeof header;
   }
   if (task.progress.last_attempt) bytes += task.progress.last_attempt->status.message.size();
-  bytes += task.progress.past.size() * sizeof(core::PastAttempt);
+  bytes +=
+      task.progress.past.size() * sizeof(core::PastAttempt) + core::ResponseBytesOf(task.progress);
   return bytes;
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/task_records.h"
 
+#include <algorithm>
 #include <memory>
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "engine/record_codec.h"
 
@@ -168,6 +170,55 @@ static void Fields(Codec& c, FieldRef<Codec, core::PastAttempt> attempt) {
   c.Int(attempt.code);
 }
 
+/// Version 2 adds the responses. Progress without one is written as version 1.
+constexpr std::uint8_t kProgressWithResponsesVersion = 2;
+
+enum class StoredResponse : std::uint8_t { kNone, kRepeated, kWithheld, kComplete, kTruncated };
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::KeptResponse> response) {
+  c.Bytes(response.content_type);
+  c.Bytes(response.location);
+  c.Bytes(response.body);
+}
+
+static void ResponseFields(RecordEncoder& c, const std::vector<core::PastAttempt>& past) {
+  core::SharedResponse previous;
+  for (const core::PastAttempt& attempt : past) {
+    const core::SharedResponse& response = attempt.response;
+    if (response == nullptr) {
+      c.AnyEnum(StoredResponse::kNone);
+      continue;
+    }
+    if (core::AreEqual(response, previous)) {
+      c.AnyEnum(StoredResponse::kRepeated);
+    } else if (response->is_withheld) {
+      c.AnyEnum(StoredResponse::kWithheld);
+    } else {
+      c.AnyEnum(response->is_truncated ? StoredResponse::kTruncated : StoredResponse::kComplete);
+      Fields(c, *response);
+    }
+    previous = response;
+  }
+}
+
+static void ResponseFields(RecordDecoder& c, std::vector<core::PastAttempt>& past) {
+  core::SharedResponse previous;
+  for (core::PastAttempt& attempt : past) {
+    StoredResponse kind = StoredResponse::kNone;
+    c.Enum(kind, StoredResponse::kNone, StoredResponse::kTruncated, "kind of response");
+    if (kind == StoredResponse::kNone) continue;
+    if (kind != StoredResponse::kRepeated) {
+      auto response = std::make_shared<core::KeptResponse>();
+      response->is_withheld = kind == StoredResponse::kWithheld;
+      response->is_truncated = kind == StoredResponse::kTruncated;
+      if (!response->is_withheld) Fields(c, *response);
+      previous = std::move(response);
+    }
+    attempt.response = previous;
+  }
+}
+
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::TaskProgress> progress) {
   c.Time(progress.schedule_time);
@@ -178,6 +229,7 @@ static void Fields(Codec& c, FieldRef<Codec, core::TaskProgress> progress) {
   c.Optional(progress.first_dispatch_time);
   c.Optional(progress.last_attempt);
   c.List(progress.past);
+  if (c.version() >= kProgressWithResponsesVersion) ResponseFields(c, progress.past);
 }
 
 template <typename Codec>
@@ -260,9 +312,15 @@ StatusOr<core::TaskBody> DecodeBody(core::Sequence sequence, std::string_view va
   return body;
 }
 
-std::string EncodeProgress(const core::TaskProgress& progress) { return EncodeRecord(progress); }
+std::string EncodeProgress(const core::TaskProgress& progress) {
+  const std::size_t response_bytes = core::ResponseBytesOf(progress);
+  const bool has_responses = std::ranges::any_of(
+      progress.past, [](const core::PastAttempt& attempt) { return attempt.response != nullptr; });
+  return EncodeRecord(progress, response_bytes,
+                      has_responses ? kProgressWithResponsesVersion : kRecordVersion);
+}
 StatusOr<core::TaskProgress> DecodeProgress(std::string_view value) {
-  return DecodeRecord<core::TaskProgress>("task progress", value);
+  return DecodeRecord<core::TaskProgress>("task progress", value, kProgressWithResponsesVersion);
 }
 
 std::string EncodeNameEntry(const core::NameEntry& entry) { return EncodeRecord(entry); }

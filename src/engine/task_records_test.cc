@@ -75,6 +75,21 @@ core::TaskProgress SomeProgress() {
   return p;
 }
 
+core::TaskProgress ProgressWithResponses() {
+  const auto kept = [](const core::KeptResponse& response) {
+    return std::make_shared<const core::KeptResponse>(response);
+  };
+  core::TaskProgress p;
+  p.schedule_time = FromMicros(0);
+  for (const core::SharedResponse& response :
+       {kept({.content_type = "t", .location = "l", .body = "b"}), core::SharedResponse(),
+        kept({.content_type = "t", .location = "l", .body = "b"}), kept({.is_withheld = true}),
+        kept({.is_truncated = true, .body = "c"})}) {
+    p.past.push_back({FromMicros(0), FromMicros(0), 1, 2, response});
+  }
+  return p;
+}
+
 core::Operation SomeOperation() {
   return {.queue = {{"p", "l"}, "q"},
           .operation_id = "o",
@@ -105,6 +120,7 @@ std::vector<Sample> Samples() {
       {"traced body", EncodeBody(TracedBody()),
        [](std::string_view v) { return DecodeBody(5, v).status(); }},
       {"progress", EncodeProgress(SomeProgress()), status(DecodeProgress)},
+      {"progress with responses", EncodeProgress(ProgressWithResponses()), status(DecodeProgress)},
       {"dead letter",
        EncodeDeadLetter({kTime, {std::make_shared<core::TaskBody>(SomeBody()), SomeProgress()}}),
        [](std::string_view v) { return DecodeDeadLetter(5, v).status(); }},
@@ -115,6 +131,15 @@ std::vector<Sample> Samples() {
       {"counters", EncodeCounters({4, 5, kTime, 6}), status(DecodeCounters)},
       {"reservation", EncodeReservation(kTime), status(DecodeReservation)},
   };
+}
+
+TEST(TaskRecords, OnlyProgressWithResponsesIsStoredInVersion2) {
+  EXPECT_EQ(EncodeProgress(SomeProgress()).front(), 1);
+  std::string stored("\2\0\0\0\0\0\0\0\5", 9);
+  for (int i = 0; i < 5; ++i) stored.append("\0\0\2\4", 4);
+  stored.append("\3\1t\1l\1b\0\1\2\4\0\0\1c", 15);
+  EXPECT_EQ(EncodeProgress(ProgressWithResponses()), stored);
+  EXPECT_EQ(*DecodeProgress(stored), ProgressWithResponses());
 }
 
 TEST(TaskRecords, AnEmptyHttpTargetIsStoredInVersion1) {

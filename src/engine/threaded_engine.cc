@@ -171,6 +171,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   void StartAttempt(core::StartAttempt attempt) override {
     const core::AttemptId id = attempt.id;
     dispatcher_.Start(std::move(attempt), [this, id](core::AttemptOutcome outcome) {
+      if (replication_ != nullptr) FitToFormat(replication_->format(), &outcome);
       inbox_.PutEvent(AttemptFinished{id, std::move(outcome)});
     });
   }
@@ -178,7 +179,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     const core::PushId id = push.id;
     if (push_dispatcher_ == nullptr) return inbox_.PutEvent(PushFinished{id, {}});
     push_dispatcher_->Start(std::move(push), [this, id](core::PushOutcome outcome) {
-      inbox_.PutEvent(PushFinished{id, outcome});
+      inbox_.PutEvent(PushFinished{id, std::move(outcome)});
     });
   }
   void TrimLogBefore(log::Position position) override {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/delivery_settings.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +77,9 @@ StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
   client.transfer.client_certificate_file = delivery.client_cert;
   client.transfer.client_key_file = delivery.client_key;
   client.transfer.redirects_max = options.dispatch_follow_redirects ? dispatch::kRedirectsMax : 0;
+  client.transfer.kept_body_bytes_max = delivery.response_bytes_max;
+  client.transfer.keeps_private_responses =
+      std::ranges::all_of(options.listen, &config::ListenAddress::is_loopback);
   return client;
 }
 

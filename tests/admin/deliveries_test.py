@@ -9,6 +9,7 @@ import base64
 import json
 import os
 import pathlib
+import re
 import ssl
 import subprocess
 import sys
@@ -175,6 +176,42 @@ class StrictMode(DeliveryTest):
         self.assert_explained(server, self.create_task(server, target.url, b"x"), "cannot have the task's body")
         self.create_task(server, target.url + "/own")
         self.assert_requests(server, target, [("GET", "/own", b"")])
+
+
+class Responses(DeliveryTest):
+    REASON = b'{"error":"unsupported currency CHF"}'
+
+    def failed_task(self, server):
+        target = self.target(answer=lambda _: (422, {"Content-Type": "application/json"}, self.REASON))
+        self.call(server, "PATCH", f"/v2/{QUEUE}?updateMask=retryConfig", {"retryConfig": {"minBackoff": "3600s"}})
+        name = self.create_task(server, target.url)
+        wait_until(lambda: self.attempts(server, name), SOON, server.output)
+        return name, target
+
+    def attempts(self, server, name):
+        return self.call(server, "GET", f"/admin/v1/explain/{name}").get("attempts")
+
+    def test_a_response_survives_a_kill_and_reaches_the_log_but_not_the_public_api(self):
+        server = self.start()
+        name, target = self.failed_task(server)
+        server.kill()
+        server = self.start()
+        response = self.attempts(server, name)[0]["response"]
+        self.assertEqual((response["text"], response["content_type"]), (self.REASON.decode(), "application/json"))
+        self.assertNotIn("CHF", json.dumps(self.call(server, "GET", f"/v2/{name}?responseView=FULL")))
+
+        self.call(server, "PATCH", f"/v2/{QUEUE}?updateMask=retryConfig", {"retryConfig": {"maxAttempts": 1}})
+        self.create_task(server, target.url)
+        self.push(server, target.url)
+        for event in ("task_gave_up", "push_failed"):
+            wait_until(lambda: re.search(f"{event} .*unsupported currency CHF", server.output()), SOON, server.output)  # noqa: B023
+
+    def test_the_setting_shortens_responses_or_turns_them_off(self):
+        server = self.start("--dispatch-response-bytes-max", "9")
+        response = self.attempts(server, self.failed_task(server)[0])[0]["response"]
+        self.assertEqual((response["text"], response["truncated"]), ('{"error":', True))
+        server = self.start("--dispatch-response-bytes-max", "0", name="off")
+        self.assertNotIn("response", self.attempts(server, self.failed_task(server)[0])[0])
 
 
 class Tokens(DeliveryTest):

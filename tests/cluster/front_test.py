@@ -76,6 +76,21 @@ class ClusterTest(unittest.TestCase):
         wait_until(target.count, SOON, lambda: "the task was not sent")
         return target.requests[0]
 
+    def failed_attempt(self, node):
+        """Creates a task that fails through `node`. Returns its first attempt, as stored."""
+        target = Target(answer=lambda _: (422, {}, b"why"))
+        self.addCleanup(threading.Thread(target=target.close).start)
+        tasks = tasks_on(self.clients(node).channel)
+        name = tasks.create_task(parent=QUEUE, task={"http_request": {"url": target.url}}).name
+
+        def attempts():
+            return json.loads(node.http("GET", f"/admin/v1/explain/{name}")[1]).get("attempts")
+
+        wait_until(attempts, SOON, node.output)
+        first = attempts()[0]
+        tasks.delete_task(name=name)
+        return first
+
 
 class ThreeNodes(ClusterTest):
     """With the default settings."""
@@ -332,13 +347,15 @@ class Changes(ClusterTest):
         cluster.settle()
         self.sluice(old, "queues", "show", "mail-reloaded")
         self.assertIsNone(self.attempt(new).header("traceparent"))
+        self.assertNotIn("response", self.failed_attempt(new))
         self.assertIn(old.address, self.sluice(new, "cluster", "raise-format", code=1))
 
         old.stop()
         del old.arguments[-2:]
         old.start()
-        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 3\n")
+        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 4\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
+        self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")
         self.sluice(old, "cluster", "raise-format", "1", code=2)
 
         old.stop()

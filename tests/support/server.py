@@ -130,7 +130,8 @@ class Request:
 
 
 class Target:
-    """An HTTP server that records requests. `answer(request)` returns the status, or (status, headers).
+    """An HTTP server that records requests. `answer(request)` returns the status, (status, headers),
+    or (status, headers, body).
     With `tls`, an SSLContext, it serves HTTPS."""
 
     def __init__(self, answer=lambda request: 200, tls=None):
@@ -156,12 +157,13 @@ class Target:
                 finally:
                     with target._lock:
                         target.open_now -= 1
-                status, headers = status if isinstance(status, tuple) else (status, {})
+                status, headers, content = (*status, b"")[:3] if isinstance(status, tuple) else (status, {}, b"")
                 self.send_response(status)
                 for name, value in headers.items():
                     self.send_header(name, value)
-                self.send_header("Content-Length", "0")
+                self.send_header("Content-Length", str(len(content)))
                 self.end_headers()
+                self.wfile.write(content)
 
             do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = do_OPTIONS = do_HEAD = handle_any
 

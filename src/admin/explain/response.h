@@ -2,7 +2,7 @@
 #pragma once
 
 // Presents the kept response of a failed attempt or push. A response may come from a private
-// service, so every function takes the caller's right to read it.
+// service, so what clients get depends on their permission.
 //
 // Pure functions.
 
@@ -20,6 +20,9 @@ enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };
 /// Sets the member `response` of `attempt`, unless `response` is null.
 void AddResponse(const core::SharedResponse& response, ResponseAccess access,
                  nlohmann::json* attempt);
+
+/// The start of the body on one line, for the server's log; empty if there is none.
+[[nodiscard]] std::string ResponseExcerpt(const core::SharedResponse& response);
 
 /// One line of valid UTF-8 without control characters, such as
 /// `HTTP 422: {"error":"unsupported currency"}` or `HTTP 302, a redirect to /login`.

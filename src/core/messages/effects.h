@@ -55,8 +55,8 @@ struct PushOutcome {
   };
   Kind kind = Kind::kConnectionFailed;
   Duration latency;
-  std::int32_t http_status = 0;  // of a response
-  std::string message;           // describes the failure when there was no response
+  std::int32_t http_status = 0;       // of a response
+  std::string message;                // describes the failure when there was no response
   SharedResponse response = nullptr;  // of kRefused
 
   [[nodiscard]] bool is_acknowledged() const { return kind == Kind::kAcknowledged; }

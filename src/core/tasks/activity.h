@@ -42,11 +42,11 @@ struct QueueFailure {
 };
 
 struct ActivityStats {
-  std::uint64_t created = 0;        // tasks, including redriven ones
-  std::uint64_t succeeded = 0;      // attempts
-  std::uint64_t failed = 0;         // attempts
-  std::uint64_t exhausted = 0;      // tasks
-  Duration latency_total;           // of the attempts that succeeded or failed
+  std::uint64_t created = 0;         // tasks, including redriven ones
+  std::uint64_t succeeded = 0;       // attempts
+  std::uint64_t failed = 0;          // attempts
+  std::uint64_t exhausted = 0;       // tasks
+  Duration latency_total;            // of the attempts that succeeded or failed
   std::int32_t recent_attempts = 0;  // at most kRecentAttemptsMax
   std::int32_t recent_failures = 0;  // of these
   std::shared_ptr<const QueueFailure> last_failure;

@@ -11,18 +11,9 @@ constexpr int kLettersExpiredPerAdvance = 256;
 
 DeadLetterHead HeadOf(const DeadLetter& letter) {
   const TaskProgress& progress = letter.task.progress;
-  // Part of the stored size, so it must not depend on the layout of PastAttempt.
-  constexpr std::uint64_t kAttemptBytes = 32;
-  std::uint64_t history_bytes = progress.past.size() * kAttemptBytes;
-  SharedResponse previous;
-  for (const PastAttempt& attempt : progress.past) {
-    if (attempt.response == nullptr || AreEqual(attempt.response, previous)) continue;
-    previous = attempt.response;
-    history_bytes += previous->bytes();
-  }
   return {.end_time = letter.end_time,
           .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
-                   history_bytes,
+                   progress.past.size() * sizeof(PastAttempt) + ResponseBytesOf(progress),
           .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
 }
 

@@ -68,6 +68,23 @@ TEST_F(MachineThrottle, ASlowedQueueHasNoBurstAndRecovers) {
   EXPECT_EQ(EffectiveRate(), 10);
 }
 
+TEST_F(MachineThrottle, OccasionalOverloadResponsesLeaveTheRateButFrequentOnesHalveIt) {
+  CreateQueue();
+  CreateTasks(260);
+  int attempts = 0;
+  const auto run = [&](int seconds, int every) {
+    for (int step = 0; step < seconds * 10; ++step) {
+      h.RunFor(absl::Milliseconds(100));
+      while (!h.open().empty()) Answer(++attempts % every == 0 ? 503 : 200);
+    }
+  };
+  run(20, 20);
+  EXPECT_GE(attempts, 200);
+  EXPECT_EQ(EffectiveRate(), 10);
+  run(2, 1);
+  EXPECT_LE(EffectiveRate(), 5);
+}
+
 TEST_F(MachineThrottle, OneAtATimeAtTheSlowedPace) {
   CreateQueue();
   CreateTasks(1);

@@ -19,4 +19,15 @@ std::size_t BytesOf(const HttpRequest& request) {
   return bytes;
 }
 
+std::size_t ResponseBytesOf(const TaskProgress& progress) {
+  std::size_t bytes = 0;
+  SharedResponse previous;
+  for (const PastAttempt& attempt : progress.past) {
+    if (attempt.response == nullptr || AreEqual(attempt.response, previous)) continue;
+    previous = attempt.response;
+    bytes += previous->bytes();
+  }
+  return bytes;
+}
+
 }  // namespace sluice::core

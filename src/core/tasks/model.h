@@ -162,6 +162,9 @@ struct TaskProgress {
   friend bool operator==(const TaskProgress&, const TaskProgress&) = default;
 };
 
+/// The size of the responses in the history, in memory and as stored.
+[[nodiscard]] std::size_t ResponseBytesOf(const TaskProgress& progress);
+
 /// The schedule time that clients see. RunTask makes a task due, but they see the earlier time
 /// until the attempt has ended.
 [[nodiscard]] inline Time VisibleScheduleTime(const TaskProgress& progress) {

@@ -5,11 +5,11 @@
 //
 // The rate is halved when more than a fifth of the recent attempts got an overload response, or
 // when more than half of a sample of attempts failed. It is halved at most once in
-// kHalvingInterval, since many attempts may be in flight when a target becomes overloaded. A success
-// adds a twentieth of the configured rate, also at most once in kHalvingInterval: otherwise a target
-// that handles a part of its requests would get the full rate back at once. A Retry-After always
-// pauses the queue and halves its rate. The stored rate never changes, and a restart resets the
-// throttle.
+// kHalvingInterval, since many attempts may be in flight when a target becomes overloaded. A
+// success adds a twentieth of the configured rate, also at most once in kHalvingInterval: otherwise
+// a target that handles a part of its requests would get the full rate back at once. A Retry-After
+// always pauses the queue and halves its rate. The stored rate never changes, and a restart resets
+// the throttle.
 //
 // A sample is many attempts in a short time. So a few tasks that always fail do not slow the queue
 // down, and a queue whose target is down sends about one attempt a second.

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/split_mix.h"
+
 // The rate of a queue whose target is overloaded.
 
 namespace sluice::core {
@@ -113,6 +115,25 @@ TEST(Throttle, TheLatestRetryAfterPausesTheQueue) {
   EXPECT_EQ(throttle.paused_until(), kFirstAttempt + absl::Seconds(30));
   throttle.Overloaded(kRate, absl::Seconds(31), kFirstAttempt);
   EXPECT_EQ(throttle.paused_until(), kFirstAttempt + absl::Seconds(31)) << "also between halvings";
+}
+
+TEST(Throttle, RandomOverloadResponsesOfOneInTwentyCostLittleAtAnyRate) {
+  for (const double configured : {0.5, 10.0, 30.0, 500.0}) {
+    Throttle throttle;
+    const Time start = absl::FromUnixSeconds(1'000'000);
+    Time now = start;
+    constexpr int kAttempts = 20'000;
+    for (int i = 0; i < kAttempts; ++i) {
+      now += absl::Seconds(1 / throttle.RateFor(configured));
+      const bool is_overloaded = SplitMix(i) % 20 == 0;
+      if (throttle.ConfirmsOverload(is_overloaded, now)) {
+        throttle.Overloaded(configured, absl::ZeroDuration(), now);
+      } else if (!is_overloaded) {
+        throttle.Succeeded(now);
+      }
+    }
+    EXPECT_GT(kAttempts / absl::ToDoubleSeconds(now - start), 0.9 * configured) << configured;
+  }
 }
 
 }  // namespace

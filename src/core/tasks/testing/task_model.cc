@@ -55,13 +55,17 @@ double ModelQueue::Rate() const {
 
 void TaskModel::UpdateThrottle(ModelQueue& queue, const AttemptOutcome& outcome, Time now) {
   Refill(queue, now);
-  if (outcome.kind != AttemptOutcome::Kind::kResponse) return;
+  const bool is_response = outcome.kind == AttemptOutcome::Kind::kResponse;
+  const bool is_overloaded =
+      is_response && (outcome.http_status == 429 || outcome.http_status == 503);
+  const bool is_frequent = queue.overloads.ConfirmsOverload(is_overloaded, now);
+  if (!is_response) return;
   if (outcome.http_status / 100 == 2 &&
       now >= std::max(queue.halved_at, queue.raised_at) + absl::Seconds(1)) {
     queue.share = std::min(1.0, queue.share + 0.05);
     queue.raised_at = now;
   }
-  if (outcome.http_status == 429 || outcome.http_status == 503) {
+  if (is_frequent || (is_overloaded && outcome.retry_after > absl::ZeroDuration())) {
     queue.stopped_until = std::max(queue.stopped_until, now + outcome.retry_after);
     if (now >= queue.halved_at + absl::Seconds(1)) {
       const double configured = queue.config.rate.max_dispatches_per_second;

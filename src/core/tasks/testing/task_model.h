@@ -17,6 +17,7 @@
 #include "core/tasks/effects.h"
 #include "core/tasks/machine.h"
 #include "core/tasks/model.h"
+#include "core/tasks/throttle.h"
 
 namespace sluice::core::testing {
 
@@ -53,6 +54,7 @@ struct ModelQueue {
   Time halved_at = absl::InfinitePast();
   Time raised_at = absl::InfinitePast();
   Time stopped_until = absl::InfinitePast();
+  Throttle overloads;  // only to count them; throttle_test.cc has that rule
 
   [[nodiscard]] double Rate() const;
   [[nodiscard]] double Burst() const { return share < 1 ? 1 : config.rate.max_burst_size; }

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/explain/response.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "base/printable.h"
+#include "base/text.h"
+
+namespace sluice::admin {
+namespace {
+
+constexpr std::size_t kExcerptBytesMax = 200;
+constexpr std::size_t kUtf8BytesMax = 4;
+
+/// `bytes` with U+FFFD for what is not UTF-8. If they were cut, a last incomplete character is
+/// omitted.
+std::string AsUtf8(std::string_view bytes, bool is_cut = false) {
+  std::string text;
+  while (!bytes.empty()) {
+    const std::size_t length = Utf8Length(bytes);
+    if (length == 0 && is_cut && bytes.size() < kUtf8BytesMax) break;
+    text += length == 0 ? std::string_view("\xef\xbf\xbd") : bytes.substr(0, length);
+    bytes.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return text;
+}
+
+std::string OneLine(std::string bytes, bool is_cut) {
+  std::ranges::replace_if(bytes, [](unsigned char c) { return absl::ascii_isspace(c); }, ' ');
+  absl::RemoveExtraAsciiWhitespace(&bytes);
+  if (bytes.size() > kExcerptBytesMax) {
+    bytes.resize(kExcerptBytesMax);
+    is_cut = true;
+  }
+  return Printable(AsUtf8(bytes, is_cut)) + (is_cut ? "..." : "");
+}
+
+}  // namespace
+
+void AddResponse(const core::SharedResponse& response, ResponseAccess access,
+                 nlohmann::json* attempt) {
+  if (response == nullptr) return;
+  nlohmann::json& json = (*attempt)["response"];
+  if (access == ResponseAccess::kDenied) {
+    json = {{"withheld", "PERMISSION"},
+            {"explanation", "reading responses requires the permission sluice.responses.get"}};
+    return;
+  }
+  if (response->is_withheld) {
+    json = {{"withheld", "PRIVATE_TARGET"},
+            {"explanation",
+             "the target has a private address and any client may read this server; to keep its "
+             "responses, turn on access control or add the target to dispatch.allow"}};
+    return;
+  }
+  json = {{"body", absl::Base64Escape(response->body)},
+          {"text", AsUtf8(response->body, response->is_truncated)},
+          {"truncated", response->is_truncated}};
+  if (!response->content_type.empty()) json["content_type"] = AsUtf8(response->content_type);
+  if (!response->location.empty()) json["location"] = AsUtf8(response->location);
+}
+
+std::string ResponseExcerpt(const core::SharedResponse& response) {
+  if (response == nullptr) return "";
+  if (response->body.empty() && !response->location.empty()) {
+    return "Location: " + OneLine(response->location, false);
+  }
+  return OneLine(response->body, response->is_truncated);
+}
+
+std::string DescribeResponse(std::int32_t http_status, const core::SharedResponse& response,
+                             ResponseAccess access) {
+  const bool is_readable = response != nullptr && access == ResponseAccess::kAllowed;
+  const bool is_redirect = http_status == 301 || http_status == 302 || http_status == 303 ||
+                           http_status == 307 || http_status == 308;
+  if (is_redirect && is_readable && !response->location.empty()) {
+    return fmt::format("HTTP {}, a redirect to {}", http_status,
+                       OneLine(response->location, false));
+  }
+  const std::string excerpt = is_readable ? ResponseExcerpt(response) : "";
+  return fmt::format("HTTP {}{}{}{}", http_status, is_redirect ? ", a redirect" : "",
+                     excerpt.empty() ? "" : ": ", excerpt);
+}
+
+}  // namespace sluice::admin
