@@ -5,6 +5,7 @@ sluice_library(sluice_core
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
+    messages/causes.cc
     messages/dead_letter_counts.cc
     messages/dead_letters.cc
     messages/delivery.cc
@@ -23,6 +24,7 @@ sluice_library(sluice_core
     messages/receivers.cc
     messages/recovery.cc
     messages/redelivery.cc
+    messages/redrive.cc
     messages/schema.cc
     messages/schema_commands.cc
     messages/seek.cc
@@ -34,6 +36,7 @@ sluice_library(sluice_core
     messages/subscription_failure.cc
     messages/subscription_machine.cc
     messages/subscription_pull.cc
+    messages/tail.cc
     messages/topic_commands.cc
     messages/topic_messages.cc
     tasks/activity.cc

@@ -150,6 +150,19 @@ struct CloseStream {
   core::ReceiverId stream = 0;
 };
 
+// --- Removal from a backlog ---
+/// Returns RemovalReport, or SchemaCheckNeeded as Publish does.
+struct RedriveMessages {
+  SubscriptionName name;
+  std::shared_ptr<const core::RedriveRequest> request;
+};
+/// Returns RemovalReport.
+struct DeleteMessages {
+  SubscriptionName name;
+  core::Incarnation incarnation = 0;
+  std::vector<core::MessageSequence> messages;
+};
+
 // --- Seek and snapshots ---
 struct Seek {
   SubscriptionName name;
@@ -228,6 +241,12 @@ struct PeekMessages {
   core::MessageSequence after = 0;
   std::size_t count_max = 0;
 };
+/// As core::MessageMachine::Tail.
+struct TailMessages {
+  TopicName name;
+  std::optional<core::MessageSequence> after;
+  std::size_t count_max = 0;
+};
 struct ExplainSubscription {
   SubscriptionName name;
   std::optional<core::MessageSequence> message;  // also about this one
@@ -236,16 +255,15 @@ struct ExplainTopic {
   TopicName name;
 };
 
-using AnyMessageCommand =
-    std::variant<CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic,
-                 ListTopicSubscriptions, ListTopicSnapshots, Publish, CreateSubscription,
-                 UpdateSubscription, GetSubscription, ListSubscriptions, DeleteSubscription,
-                 DetachSubscription, Pull, Acknowledge, ModifyAckDeadlines, ReturnMessages,
-                 OpenStream, SetStreamLease, StreamWritten, CloseStream, Seek, CreateSnapshot,
-                 UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
-                 GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision,
-                 DeleteSchema, GetMessagePolicy, SetMessagePolicy, CollectMessageStats,
-                 PeekMessages, ExplainSubscription, ExplainTopic>;
+using AnyMessageCommand = std::variant<
+    CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic, ListTopicSubscriptions,
+    ListTopicSnapshots, Publish, CreateSubscription, UpdateSubscription, GetSubscription,
+    ListSubscriptions, DeleteSubscription, DetachSubscription, Pull, Acknowledge,
+    ModifyAckDeadlines, ReturnMessages, OpenStream, SetStreamLease, StreamWritten, CloseStream,
+    Seek, CreateSnapshot, UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
+    GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision, DeleteSchema,
+    GetMessagePolicy, SetMessagePolicy, CollectMessageStats, PeekMessages, ExplainSubscription,
+    ExplainTopic, TailMessages, RedriveMessages, DeleteMessages>;
 struct MessageCommand : AnyMessageCommand {
   using AnyMessageCommand::AnyMessageCommand;
   MessageCommand(const MessageCommand&);
@@ -258,14 +276,13 @@ struct MessageCommand : AnyMessageCommand {
 /// Deletions, DetachSubscription, Seek and the three commands for an open stream return nothing.
 /// Lists return a vector (ListTopicSubscriptions and ListTopicSnapshots: of names), all others the
 /// resource or what is named above.
-using AnyMessageResult =
-    std::variant<std::monostate, core::Topic, std::vector<core::Topic>, core::Published,
-                 core::SchemaCheckNeeded, core::Subscription, std::vector<core::Subscription>,
-                 std::vector<std::string>, core::PulledMessages, core::AckReport,
-                 core::StreamOpened, core::Snapshot, std::vector<core::Snapshot>, core::Schema,
-                 std::vector<core::Schema>, core::MessagePolicy,
-                 std::vector<core::SubscriptionStats>, core::MessagePage,
-                 core::SubscriptionExplanation, core::TopicExplanation>;
+using AnyMessageResult = std::variant<
+    std::monostate, core::Topic, std::vector<core::Topic>, core::Published, core::SchemaCheckNeeded,
+    core::Subscription, std::vector<core::Subscription>, std::vector<std::string>,
+    core::PulledMessages, core::AckReport, core::StreamOpened, core::Snapshot,
+    std::vector<core::Snapshot>, core::Schema, std::vector<core::Schema>, core::MessagePolicy,
+    std::vector<core::SubscriptionStats>, core::MessagePage, core::SubscriptionExplanation,
+    core::TopicExplanation, core::TailPage, core::RemovalReport>;
 struct MessageResult : AnyMessageResult {
   using AnyMessageResult::AnyMessageResult;
   MessageResult(const MessageResult&);

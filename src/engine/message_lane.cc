@@ -196,6 +196,18 @@ class MessageLane::CommandRunner {
   OptionalReply operator()(const PeekMessages& c) {
     return ToMessageReply(m_.Peek(c.name, c.after, c.count_max, now_));
   }
+  OptionalReply operator()(const TailMessages& c) {
+    return ToMessageReply(m_.Tail(c.name, c.after, c.count_max, now_));
+  }
+  OptionalReply operator()(const RedriveMessages& c) {
+    auto redriven = m_.Redrive(c.name, *c.request, now_);
+    if (!redriven.ok()) return Reply(redriven.status());
+    return std::visit([](auto& each) { return Reply(Result(MessageResult(std::move(each)))); },
+                      *redriven);
+  }
+  OptionalReply operator()(const DeleteMessages& c) {
+    return ToMessageReply(m_.DeleteMessages(c.name, c.incarnation, c.messages, now_));
+  }
   OptionalReply operator()(const ExplainSubscription& c) {
     StatusOr<core::SubscriptionExplanation> explanation = m_.Explain(c.name, c.message, now_);
     if (!explanation.ok()) return Reply(explanation.status());

@@ -53,6 +53,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "FORWARDING";
     case MessageReason::kBehind:
       return "BEHIND";
+    case MessageReason::kBeforeSubscription:
+      return "BEFORE_SUBSCRIPTION";
   }
   return "UNKNOWN";
 }
@@ -98,7 +100,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
           "its delivery attempts are exhausted; it is now message {} of the dead letter topic",
           wait.other);
     case MessageReason::kNotStored:
-      return "it is no longer stored: it was not needed by any subscription, or it expired";
+      return "it is no longer stored: it was acknowledged, filtered out or published before the "
+             "subscription was created, or it expired";
     case MessageReason::kExpired:
       return "it is older than the retention and is about to be dropped";
     case MessageReason::kLeased:
@@ -116,6 +119,11 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
     case MessageReason::kBehind:
       return fmt::format("{} unacknowledged messages are ahead of it", wait.other);
+    case MessageReason::kBeforeSubscription:
+      return fmt::format(
+          "it was published before the subscription was created{}; a subscription receives only "
+          "later messages",
+          wait.other == 0 ? "" : ", when the topic had no subscription");
   }
   return "";
 }

@@ -93,4 +93,13 @@ struct MessageBatch {
   }
 };
 
+/// One message, which keeps its batch in memory.
+struct BatchedMessage {
+  MessageSequence sequence = 0;
+  MessageBatch batch;
+
+  [[nodiscard]] MessageView view() const { return batch.At(sequence); }
+  [[nodiscard]] std::size_t bytes() const { return batch.payload->SizeOf(sequence - batch.first); }
+};
+
 }  // namespace sluice::core

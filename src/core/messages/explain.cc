@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/cold_read.h"
+#include "core/messages/causes.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/receivers.h"
@@ -48,6 +49,8 @@ SubscriptionStats StatsOf(const MessageState& s, const SubscriptionState& sub) {
   stats.failed = counts.failed;
   stats.dead_lettered = counts.dead_lettered + sub.dead_lettered_by_clients;
   stats.dead_lettered_unread = sub.dead_lettered_unread;
+  stats.incarnation = sub.resource.incarnation;
+  stats.published = machine.topic_end() - sub.redriven_to_others;
   return stats;
 }
 
@@ -107,9 +110,9 @@ std::vector<MessageWait> WaitsOf(const MessageState& s, const SubscriptionState&
   return waits;
 }
 
-bool IsWanted(const SubscriptionState& sub, const MessageView& message) {
-  return sub.filter.Matches(
-      [&message](std::string_view key) { return message.FindAttribute(key); });
+/// Messages before this one that are not done.
+std::uint64_t CountAhead(const SubscriptionState& sub, MessageSequence sequence) {
+  return sequence - 1 - sub.machine->done().CountBelow(sequence);
 }
 
 /// What happened to a message that is done.
@@ -120,8 +123,13 @@ MessageWait LastWait(const SubscriptionState& sub, const MessageExplanation& mes
   if (dead_letter != sub.recent_dead_letters.end()) {
     return {MessageReason::kDeadLettered, std::nullopt, dead_letter->second};
   }
+  if (message.sequence <= sub.earlier_messages) {
+    const SequenceRange& alone = sub.topic.unsubscribed.latest;
+    const bool had_none = alone.first <= message.sequence && message.sequence <= alone.last;
+    return {MessageReason::kBeforeSubscription, std::nullopt, had_none ? 1u : 0u};
+  }
   if (!message.batch) return {MessageReason::kNotStored};
-  if (!IsWanted(sub, message.batch->At(message.sequence))) return {MessageReason::kFiltered};
+  if (!sub.IsWanted(message.batch->At(message.sequence))) return {MessageReason::kFiltered};
   return {MessageReason::kDone};
 }
 
@@ -156,12 +164,12 @@ void ExplainHeld(const MessageState& s, const SubscriptionMachine::MessageLocati
   }
 }
 
-/// Errors: ColdRead() while its payload is on disk.
+/// `ahead`: CountAhead of the message. Errors: ColdRead() while its payload is on disk.
 StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& sub,
-                                            MessageSequence sequence) {
+                                            MessageSequence sequence, std::uint64_t ahead) {
   MessageExplanation message;
   message.sequence = sequence;
-  if (sequence >= sub.topic.extent.first_kept) {
+  if (IsStored(sub.topic, sequence)) {
     const MessageBatch* batch = s.ledger.FindBatch(sub.topic.incarnation, sequence);
     if (batch == nullptr) {
       RequestLoad(s, sub.topic, sequence);
@@ -179,7 +187,7 @@ StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& 
     message.waits.push_back({MessageReason::kNotStored});
     return message;
   }
-  if (location.place == MessagePlace::kFresh && !IsWanted(sub, message.batch->At(sequence))) {
+  if (location.place == MessagePlace::kFresh && !sub.IsWanted(message.batch->At(sequence))) {
     message.waits.push_back({MessageReason::kFiltered});
     return message;
   }
@@ -188,9 +196,8 @@ StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& 
     message.waits.push_back({MessageReason::kExpired});
   }
   ExplainHeld(s, location, &message);
-  if (location.place == MessagePlace::kFresh) {
-    const std::uint64_t before = sequence - 1 - sub.machine->done().CountBelow(sequence);
-    if (before > 0) message.waits.push_back({MessageReason::kBehind, std::nullopt, before});
+  if (location.place == MessagePlace::kFresh && ahead > 0) {
+    message.waits.push_back({MessageReason::kBehind, std::nullopt, ahead});
   }
   return message;
 }
@@ -223,11 +230,15 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindSubscription(s, name));
   MessagePage page;
+  page.subscription = sub->resource.incarnation;
+  page.topic_end = sub->machine->topic_end();
+  if (after >= page.topic_end) return page;
   MessageSequence at = after;
+  std::uint64_t ahead = CountAhead(*sub, after + 1);
   for (int i = 0; i < kPeekScanMax && page.messages.size() < count_max; ++i) {
     const MessageSequence next = sub->machine->done().NextMissing(at + 1);
     if (next > sub->machine->topic_end()) return page;
-    StatusOr<MessageExplanation> message = ExplainMessage(s, *sub, next);
+    StatusOr<MessageExplanation> message = ExplainMessage(s, *sub, next, ahead++);
     if (!message.ok()) {
       // Returns what was read so far, so that it is not read again.
       if (at == after) return message.status();
@@ -255,8 +266,14 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
       return NotFound("the topic of subscription \"{}\" has no message {}; its last one is {}",
                       name.ToString(), *message, sub->topic.extent.end);
     }
-    SLUICE_ASSIGN_OR_RETURN(e.message, ExplainMessage(s, *sub, *message));
+    SLUICE_ASSIGN_OR_RETURN(e.message,
+                            ExplainMessage(s, *sub, *message, CountAhead(*sub, *message)));
+    e.message->push_failures = LatestPushFailures(s, *sub, message);
   }
+  SLUICE_RETURN_IF_ERROR(SampleFilter(s, *sub));
+  e.filter = sub->filter_record;
+  e.failing = FindFailingMessage(s, *sub);
+  e.earlier_messages = sub->earlier_messages;
   e.resource = sub->resource;
   e.stats = StatsOf(s, *sub);
   e.retention = std::min(sub->resource.config.retention, s.limits.retention_max);
@@ -270,7 +287,10 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
     e.pushes_open = sub->pushes_open;
     e.pushes_allowed = sub->window.Allowed(s.now);
   }
+  e.push_failures = LatestPushFailures(s, *sub, std::nullopt);
   e.push_failure = sub->push_failure;
+  if (!e.push_failures.empty()) e.push_failure = e.push_failures.front();  // with its response
+  e.pushes_failed_in_row = sub->pushes_failed_in_row;
   if (const auto& policy = sub->resource.config.dead_letters) {
     const auto topic = s.topics.find(policy->topic);
     e.is_dead_letter_topic_gone = topic == s.topics.end();
@@ -292,6 +312,7 @@ StatusOr<TopicExplanation> MessageMachine::ExplainTopic(const TopicName& name) c
   e.first_kept = topic->extent.first_kept;
   e.subscriptions = topic->readers.size();
   e.snapshots = topic->snapshots;
+  e.unsubscribed = topic->unsubscribed;
   return e;
 }
 

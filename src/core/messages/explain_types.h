@@ -46,6 +46,8 @@ struct MessageWait {
     kBehindKey,   // `other`, an earlier message of its key, must be delivered first
     kForwarding,  // waits to be copied to the dead letter topic
     kBehind,      // `other` messages of the backlog come first
+    // Of a message that the subscription never had.
+    kBeforeSubscription,  // `other` is 1 if the topic is known to have had no subscription then
   };
   Reason reason = Reason::kDone;
   std::optional<Time> until = std::nullopt;
@@ -64,12 +66,20 @@ struct ReceiverStats {
   bool is_behind = false;                  // reads more slowly than messages are sent
 };
 
+/// A failed request to a push endpoint.
+struct PushFailure {
+  Time time;
+  PushOutcome outcome;
+  MessageSequence message = 0;
+};
+
 struct MessageExplanation {
   MessageSequence sequence = 0;
-  std::optional<MessageBatch> batch;    // that holds it; nothing: no longer stored
-  std::int32_t failures = 0;            // nacks and expired leases
-  std::optional<ReceiverStats> holder;  // an open stream that has it leased
-  std::vector<MessageWait> waits;       // empty: it can be delivered at once
+  std::optional<MessageBatch> batch;       // that holds it; nothing: no longer stored
+  std::int32_t failures = 0;               // nacks and expired leases
+  std::optional<ReceiverStats> holder;     // an open stream that has it leased
+  std::vector<MessageWait> waits;          // empty: it can be delivered at once
+  std::vector<PushFailure> push_failures;  // latest first; only from MessageMachine::Explain
 };
 
 /// Current levels, and counts since the process started.
@@ -91,12 +101,34 @@ struct SubscriptionStats {
   std::uint64_t failed = 0;  // nacks and expired leases
   std::uint64_t dead_lettered = 0;
   std::uint64_t dead_lettered_unread = 0;  // of these, to a topic without a subscription
+  Incarnation incarnation = 0;
+  /// Messages of the topic, also from before the subscription and the process. Never decreases.
+  std::uint64_t published = 0;
 };
 
-/// A failed request to a push endpoint.
-struct PushFailure {
-  Time time;
-  PushOutcome outcome;
+/// The message of a backlog that has failed most often.
+struct FailingMessage {
+  MessageSequence sequence = 0;
+  std::int32_t failures = 0;
+  std::string ordering_key;   // empty: none, or the subscription is not ordered
+  std::uint64_t blocked = 0;  // later messages of its key, as far as they are known
+};
+
+/// What a filter has decided since the process started. Each message counts once.
+struct FilterRecord {
+  bool has_matched = false;
+  std::uint64_t dropped = 0;                    // before the first match
+  std::vector<std::string> dropped_attributes;  // some names, from the first dropped message
+  MessageSequence seen_through = 0;
+
+  [[nodiscard]] bool drops_all() const { return !has_matched && dropped > 0; }
+};
+
+/// Messages that were published while their topic had no subscription, since the process started.
+struct UnsubscribedMessages {
+  std::uint64_t count = 0;
+  SequenceRange latest;  // the last consecutive ones
+  Time last_time;
 };
 
 struct SubscriptionExplanation {
@@ -106,10 +138,16 @@ struct SubscriptionExplanation {
   std::vector<MessageWait> waits;
   std::vector<ReceiverStats> receivers;  // the first 100
   std::size_t receiver_count = 0;
+  std::optional<FailingMessage> failing;
+  FilterRecord filter;
+  /// Messages of the topic that are older than the subscription; zero: none, or unknown.
+  MessageSequence earlier_messages = 0;
   // Push subscriptions only.
   int pushes_open = 0;
   int pushes_allowed = 0;
   std::optional<PushFailure> push_failure;  // the last one
+  std::vector<PushFailure> push_failures;   // latest first
+  std::uint64_t pushes_failed_in_row = 0;
   // Subscriptions with a dead letter policy only.
   bool is_dead_letter_topic_gone = false;
   std::size_t dead_letter_subscriptions = 0;
@@ -125,12 +163,23 @@ struct TopicExplanation {
   MessageSequence first_kept = 1;
   std::size_t subscriptions = 0;
   std::size_t snapshots = 0;
+  UnsubscribedMessages unsubscribed;
 };
 
 /// Result of MessageMachine::Peek.
 struct MessagePage {
   std::vector<MessageExplanation> messages;
   MessageSequence next_after = 0;  // zero: the backlog ends here
+  Incarnation subscription = 0;
+  MessageSequence topic_end = 0;
+};
+
+/// Result of MessageMachine::Tail.
+struct TailPage {
+  std::vector<BatchedMessage> messages;
+  MessageSequence next_after = 0;
+  MessageSequence topic_end = 0;
+  std::uint64_t skipped = 0;  // up to `next_after`: neither stored nor in memory
 };
 
 }  // namespace sluice::core

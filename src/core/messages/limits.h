@@ -40,6 +40,12 @@ struct MessageLimits {
   PushWindowOptions push;
   /// Open push requests of all subscriptions together. The sender must have room for as many.
   std::size_t pushes_max = 10'000;
+  /// Failed pushes that are kept for explanations, with their responses.
+  std::size_t push_failures_per_subscription_max = 100;
+  std::size_t push_failure_bytes_max = 16u << 20;
+  /// Recent messages of the topics that MessageMachine::Tail follows: of one topic, and of all.
+  std::size_t tail_bytes_per_topic_max = 8u << 20;
+  std::size_t tail_bytes_max = 32u << 20;
   /// How often retention, expiration and unneeded messages are checked.
   Duration maintenance_interval = absl::Seconds(5);
   /// The caller advances the machine more often than this. After a longer step of time the process

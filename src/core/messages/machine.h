@@ -131,6 +131,18 @@ class MessageMachine {
   void HoldPushes();
   void StartPushes(Time now);
 
+  // --- Removal from a backlog, also of leased messages, in ascending order. Errors: NOT_FOUND;
+  // FAILED_PRECONDITION when detached. ---
+  /// Appends each letter to the topic of its source, without the attributes of a dead letter and
+  /// for the source alone, and removes it from the backlog of `name`: all in one step.
+  /// Errors: also those of Publish; FAILED_PRECONDITION when the topic of the source was deleted.
+  StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> Redrive(const SubscriptionName& name,
+                                                                   const RedriveRequest& request,
+                                                                   Time now);
+  /// `incarnation`: MessagePage::subscription.
+  StatusOr<RemovalReport> DeleteMessages(const SubscriptionName& name, Incarnation incarnation,
+                                         std::span<const MessageSequence> messages, Time now);
+
   // --- Seek and snapshots ---
   /// Returns the number of the search whose TimeFound completes the seek; zero: done already.
   /// Errors: NOT_FOUND; FAILED_PRECONDITION when detached.
@@ -191,6 +203,10 @@ class MessageMachine {
   /// that is short or empty may still not be the last. May return ColdRead().
   StatusOr<MessagePage> Peek(const SubscriptionName& name, MessageSequence after,
                              std::size_t count_max, Time now);
+  /// Reads the messages of a topic after `after`, or else its latest ones. For a while after each
+  /// call, new messages stay in memory even if no subscription needs them. May return ColdRead().
+  StatusOr<TailPage> Tail(const TopicName& name, std::optional<MessageSequence> after,
+                          std::size_t count_max, Time now);
   /// `message`: explains this one, too. May return ColdRead().
   StatusOr<SubscriptionExplanation> Explain(const SubscriptionName& name,
                                             std::optional<MessageSequence> message, Time now);

@@ -140,6 +140,10 @@ void RunMaintenance(MessageState& s) {
     TopicState& topic = *s.topics_by_incarnation.at(incarnation);
     QueryRetention(s, topic);
     ReleaseMessages(s, topic);
+    if (topic.tailed_until && *topic.tailed_until <= s.now) {
+      topic.tailed_until.reset();
+      s.tails.Erase(incarnation);
+    }
   }
 }
 

@@ -12,6 +12,16 @@ namespace {
 // The lease ends later than the request times out, so that the outcome of the request ends it.
 constexpr Duration kPushLeaseMargin = absl::Seconds(5);
 
+void RememberPushFailure(MessageState& s, SubscriptionState& sub, PushFailure failure) {
+  ++sub.pushes_failed_in_row;
+  const PushOutcome& outcome = failure.outcome;
+  const std::size_t response_bytes =
+      outcome.response == nullptr ? 0 : sizeof(KeptResponse) + outcome.response->bytes();
+  s.push_failures.Add(sub.resource.incarnation, failure, outcome.message.size() + response_bytes);
+  failure.outcome.response = nullptr;
+  sub.push_failure = std::move(failure);
+}
+
 }  // namespace
 
 // A request has one message. Each has its own key owner, so that only one request of a key is open.
@@ -85,11 +95,12 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   if (outcome.is_acknowledged()) {
     state.machine->Acknowledge({&push.token, 1}, s.now);
     state.window.OnSuccess(outcome.latency);
+    state.pushes_failed_in_row = 0;
     RecordUse(s, state);
   } else {
     state.machine->ModifyDeadline(push.token, absl::ZeroDuration(), s.now);
     state.window.OnFailure(s.now, !state.resource.config.retry);
-    state.push_failure = PushFailure{s.now, outcome};
+    RememberPushFailure(s, state, {s.now, outcome, push.token.sequence});
     if (const auto& target = state.resource.config.push) {
       s.effects.failed_pushes.push_back({state.resource.name, target->endpoint, outcome});
     }

@@ -40,6 +40,26 @@ struct SchemaCheckNeeded {
   std::vector<SchemaRevision> revisions;  // those of `accepted_schema`
 };
 
+/// Dead letters of one subscription, from the backlog of a subscription of its dead letter topic.
+struct RedriveRequest {
+  Incarnation holder = 0;  // MessagePage::subscription
+  SubscriptionName source;
+  TopicName topic;         // of the source, on which the caller's permission was checked
+  AcceptedSchema checked;  // as for a publish
+  std::vector<BatchedMessage> letters;  // from MessageMachine::Peek, in ascending order
+};
+
+/// What became of a message that was to be redriven or deleted.
+enum class RemovalOutcome : std::uint8_t {
+  kRemoved,
+  kNotFound,  // not in the backlog
+  kFiltered,  // the filter of the source would drop it, so it stays
+};
+
+struct RemovalReport {
+  std::vector<RemovalOutcome> outcomes;  // in the order of the request
+};
+
 struct StreamRequest {
   Duration lease;                      // of messages delivered on this stream
   std::int64_t outstanding_max = 0;    // messages; zero: no limit

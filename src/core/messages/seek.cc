@@ -24,6 +24,7 @@ void RestartDelivery(const MessageState& s, SubscriptionState& sub, const Sequen
   Subscription& resource = sub.resource;
   resource.sought_at = s.now;
   resource.retained_from = std::min(resource.retained_from, done.NextMissing(1));
+  sub.earlier_messages = std::min(sub.earlier_messages, done.NextMissing(1) - 1);
   sub.BeginDelivery(done.Ranges());
 }
 

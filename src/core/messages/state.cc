@@ -9,6 +9,7 @@ namespace {
 
 // Time after a pause for the calls that arrived during it and are still to be read.
 constexpr Duration kPauseGrace = absl::Seconds(1);
+constexpr std::size_t kDroppedAttributesMax = 8;
 
 }  // namespace
 
@@ -71,6 +72,23 @@ const MessageBatch* SubscriptionState::Batch(MessageSequence sequence) {
   return batch;
 }
 
+bool SubscriptionState::IsWanted(const MessageView& message) const {
+  return filter.Matches([&message](std::string_view key) { return message.FindAttribute(key); });
+}
+
+void SubscriptionState::NoteFiltering(MessageSequence sequence, const MessageView& message,
+                                      bool is_wanted) {
+  FilterRecord& record = filter_record;
+  record.has_matched |= is_wanted;
+  if (record.has_matched || sequence <= record.seen_through) return;
+  record.seen_through = sequence;
+  if (++record.dropped > 1) return;
+  message.ForEachAttribute([&record](std::string_view key, std::string_view /*value*/) {
+    auto& names = record.dropped_attributes;
+    if (names.size() < kDroppedAttributesMax) names.emplace_back(key);
+  });
+}
+
 MessageSource::Answer SubscriptionState::Find(MessageSequence sequence, std::string* ordering_key) {
   if (sequence < topic.extent.first_kept) return Answer::kUnwanted;
   const MessageBatch* batch = Batch(sequence);
@@ -78,8 +96,8 @@ MessageSource::Answer SubscriptionState::Find(MessageSequence sequence, std::str
   if (filter.matches_everything() && !resource.config.is_ordered) return Answer::kFound;
   const MessageView message = batch->At(sequence);
   *ordering_key = message.ordering_key();
-  const bool is_wanted =
-      filter.Matches([&message](std::string_view key) { return message.FindAttribute(key); });
+  const bool is_wanted = IsWanted(message);
+  NoteFiltering(sequence, message, is_wanted);
   return is_wanted ? Answer::kFound : Answer::kUnwanted;
 }
 

@@ -29,6 +29,7 @@
 #include "core/messages/ledger.h"
 #include "core/messages/limits.h"
 #include "core/messages/push_window.h"
+#include "core/messages/recent_items.h"
 #include "core/messages/requests.h"
 #include "core/messages/subscription_machine.h"
 
@@ -59,6 +60,10 @@ struct TopicState {
   std::deque<MessageSequence> pending_loads;  // start when the running load has ended
   AcceptedSchema accepted_schema;
   Status schema_error;  // not OK: publishing fails with this status
+  SequenceSet lost;     // found missing after an accepted loss of the log
+  UnsubscribedMessages unsubscribed;
+  /// Until then, new messages are added to MessageState::tails.
+  std::optional<Time> tailed_until;
 };
 
 /// A stream or a waiting pull.
@@ -100,6 +105,9 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   [[nodiscard]] SubscriptionMachine::Stats stats() const;
   /// Null: not in memory, and `load_needed_at` is set.
   const MessageBatch* Batch(MessageSequence sequence);
+  [[nodiscard]] bool IsWanted(const MessageView& message) const;
+  /// Adds the decision of the filter to `filter_record`.
+  void NoteFiltering(MessageSequence sequence, const MessageView& message, bool is_wanted);
 
   // --- MessageSource ---
   Answer Find(MessageSequence sequence, std::string* ordering_key) override;
@@ -134,7 +142,15 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   // Push subscriptions only.
   PushWindow window;
   int pushes_open = 0;
-  std::optional<PushFailure> push_failure;  // the last one
+  std::optional<PushFailure> push_failure;  // the last one, without its response
+  std::uint64_t pushes_failed_in_row = 0;
+
+  // For explanations; not recorded.
+  MessageSequence earlier_messages = 0;  // as in SubscriptionExplanation
+  std::uint64_t redriven_to_others = 0;  // messages of its topic
+  FilterRecord filter_record;
+  /// Explanations wait no longer than this for a backlog on disk that the filter has not seen.
+  std::optional<Time> filter_load_until;
 
   /// Messages recently forwarded to the dead letter topic, with their sequences there.
   std::deque<std::pair<MessageSequence, MessageSequence>> recent_dead_letters;
@@ -210,6 +226,10 @@ struct MessageState {
   std::deque<Incarnation> waiting_to_push;  // subscriptions that MessageLimits::pushes_max stopped
   absl::flat_hash_map<std::uint64_t, TimeQuery> queries;
   absl::flat_hash_map<Incarnation, SubscriptionState*> restoring;  // by delivery, until Start
+  RecentItems<PushFailure> push_failures{{.count_each = limits.push_failures_per_subscription_max,
+                                          .bytes_total = limits.push_failure_bytes_max}};
+  RecentItems<MessageBatch> tails{
+      {.bytes_each = limits.tail_bytes_per_topic_max, .bytes_total = limits.tail_bytes_max}};
 
   void Observe(Time t) {
     const Time before = std::exchange(now, std::max(now, t));

@@ -32,8 +32,7 @@ std::vector<AckOutcome> SubscriptionMachine::Acknowledge(std::span<const LeaseTo
       if (run && run->last + 1 != sequence) record_run();
       run = SequenceRange{run ? run->first : sequence, sequence};
       Unlink(*entry);
-      held_.erase(sequence);
-      pending_dead_letters_.erase(sequence);
+      EraseHeld(*entry);
       ++stats_.acknowledged;
       outcomes[i] = AckOutcome::kDone;
     } else {
@@ -58,6 +57,7 @@ AckOutcome SubscriptionMachine::AcknowledgeOne(const LeaseToken& token, Time now
   if (config_.is_exactly_once) return AckOutcome::kUnordered;
   deadlines_.erase({held.until, token.sequence});
   ReportLeaseEnd(held);
+  RemoveFromFailing(*entry);
   held.place = Place::kAcked;
   held.until = absl::UnixEpoch();  // DeliveryProgress::is_acknowledged
   RecordEarlyAck(*entry);
@@ -123,8 +123,7 @@ void SubscriptionMachine::MarkDone(MessageSequence sequence) {
   Entry& entry = *held_.find(sequence);
   const Keys::iterator key = entry.second.key;
   Unlink(entry);
-  held_.erase(sequence);
-  pending_dead_letters_.erase(sequence);
+  EraseHeld(entry);
   records_.PutDone(done_.Add({sequence, sequence}));
   if (key == keys_.end()) return;
   key->second.window.OnDone();

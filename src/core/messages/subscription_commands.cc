@@ -42,6 +42,7 @@ void EraseSubscription(MessageState& s, SubscriptionState& sub) {
   s.ledger.EraseSubscription(name);
   DetachFromTopic(s, sub);
   std::erase(s.due, &sub);
+  s.push_failures.Erase(sub.resource.incarnation);
   s.subscriptions_by_incarnation.erase(sub.resource.incarnation);
   TopicState& topic = sub.topic;
   s.subscriptions.erase(name);
@@ -79,6 +80,7 @@ StatusOr<Subscription> MessageMachine::CreateSubscription(const SubscriptionName
     sub.machine->RestoreDone(earlier);
     sub.journal.PutDone(earlier);
   }
+  sub.earlier_messages = topic->extent.end;
   sub.machine->SetTopicEnd(topic->extent.end);
   topic->readers[sub.resource.incarnation] = &sub;
   s.subscriptions_by_incarnation[sub.resource.incarnation] = &sub;
@@ -99,6 +101,7 @@ StatusOr<Subscription> MessageMachine::UpdateSubscription(const SubscriptionName
   if (is_dead_letter_policy_new) SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(s, config));
   const DeliveryProperties before = sub->properties();
   const bool keeps_more = config.retains_acked && !sub->resource.config.retains_acked;
+  if (config.push != sub->resource.config.push) sub->pushes_failed_in_row = 0;
   sub->resource.config = std::move(config);
   if (keeps_more) {
     // Messages acknowledged before may have been erased already.

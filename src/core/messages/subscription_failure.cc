@@ -11,7 +11,9 @@ namespace sluice::core {
 void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time now) {
   Entry& entry = *held_.find(sequence);
   Held& held = entry.second;
+  RemoveFromFailing(entry);
   ++held.failures;
+  failing_.emplace(-held.failures, sequence);
   ++stats_.failed;
   if (HasKey(held)) held.key->second.window.OnFailure(held.generation, next_generation_);
   if (failure == Failure::kNack) held.generation = 0;

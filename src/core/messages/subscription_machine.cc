@@ -2,6 +2,7 @@
 #include "core/messages/subscription_machine.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -36,6 +37,7 @@ void SubscriptionMachine::RestoreProgress(MessageSequence sequence,
   Held& held = entry.second;
   held.failures = progress.failures;
   held.was_delivered = true;
+  if (held.failures > 0 && !progress.is_acknowledged()) failing_.emplace(-held.failures, sequence);
   if (progress.leased == 0) {
     const bool is_exhausted =
         config_.delivery_attempts_max && held.failures >= *config_.delivery_attempts_max;
@@ -123,18 +125,21 @@ void SubscriptionMachine::Drop(SequenceRange range) {
   SLUICE_CHECK(range.last <= topic_end_, "a message that was not published");
   if (range.first > range.last) return;
   std::vector<MessageSequence> dropped;
-  for (const auto& [sequence, held] : held_) {
-    if (range.first <= sequence && sequence <= range.last) dropped.push_back(sequence);
+  if (range.last - range.first < held_.size()) {
+    for (MessageSequence each = range.first; each <= range.last; ++each) dropped.push_back(each);
+  } else {
+    for (const auto& [sequence, held] : held_) {
+      if (range.first <= sequence && sequence <= range.last) dropped.push_back(sequence);
+    }
+    std::sort(dropped.begin(), dropped.end());  // effects must not depend on a hash map's order
   }
-  std::sort(dropped.begin(), dropped.end());  // effects must not depend on the order of a hash map
   records_.PutDone(done_.Add(range));
   for (const MessageSequence sequence : dropped) {
     const auto found = held_.find(sequence);
-    if (found == held_.end()) continue;  // released with an earlier one of its key
+    if (found == held_.end()) continue;  // not held, or released with an earlier one of its key
     const Keys::iterator key = found->second.key;
     Unlink(*found);
-    held_.erase(found);
-    pending_dead_letters_.erase(sequence);
+    EraseHeld(*found);
     if (key != keys_.end()) ReleaseKey(key);
   }
 }
@@ -173,6 +178,22 @@ SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
   if (!ready_.empty()) readiness.next_ready = ready_.begin()->first;
   if (!deadlines_.empty()) readiness.next_lease_end = deadlines_.begin()->first;
   return readiness;
+}
+
+std::optional<SubscriptionMachine::WorstMessage> SubscriptionMachine::FindWorstMessage() const {
+  if (failing_.empty()) return std::nullopt;
+  WorstMessage worst;
+  worst.sequence = failing_.begin()->second;
+  const Held& held = held_.find(worst.sequence)->second;
+  worst.failures = held.failures;
+  if (!HasKey(held)) return worst;
+  worst.ordering_key = held.key->first;
+  for (const auto* each : {&held.key->second.outstanding, &held.key->second.waiting}) {
+    // Counted from the front, where the message usually is.
+    const auto not_behind = std::distance(each->begin(), each->upper_bound(worst.sequence));
+    worst.held_behind += each->size() - static_cast<std::size_t>(not_behind);
+  }
+  return worst;
 }
 
 // --- Places ---
@@ -228,6 +249,17 @@ void SubscriptionMachine::Unlink(Entry& entry) {
   if (key.waiting.empty()) return;
   const MessageSequence first = *key.waiting.begin();
   ready_.emplace(held_.find(first)->second.until, first);
+}
+
+void SubscriptionMachine::EraseHeld(const Entry& entry) {
+  const MessageSequence sequence = entry.first;
+  RemoveFromFailing(entry);
+  pending_dead_letters_.erase(sequence);
+  held_.erase(sequence);
+}
+
+void SubscriptionMachine::RemoveFromFailing(const Entry& entry) {
+  if (entry.second.failures > 0) failing_.erase({-entry.second.failures, entry.first});
 }
 
 void SubscriptionMachine::RecordProgress(const Entry& entry) {

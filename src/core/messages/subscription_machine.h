@@ -123,7 +123,7 @@ class SubscriptionMachine {
   /// Ends the lease of a message that never left for its receiver: not a failure, and ready at
   /// once. False: as for ModifyDeadline.
   bool Return(const LeaseToken& token, Time now);
-  /// Marks the range done, leased messages included: they expired or were lost.
+  /// Marks the range done, leased messages included: they expired, were lost, or were removed.
   void Drop(SequenceRange range);
 
   /// Extends all leases by `pause`, in which the process stood still, and to at least `grace` from
@@ -157,6 +157,16 @@ class SubscriptionMachine {
     Time next_lease_end = absl::InfiniteFuture();
   };
   [[nodiscard]] Readiness GetReadiness() const;
+  /// The oldest of the messages that have failed most often.
+  struct WorstMessage {
+    MessageSequence sequence = 0;
+    std::int32_t failures = 0;
+    std::string_view ordering_key;  // valid until the next change
+    std::size_t held_behind = 0;    // later messages of its key
+  };
+  [[nodiscard]] std::optional<WorstMessage> FindWorstMessage() const;
+  /// All fresh messages are at or after it.
+  [[nodiscard]] MessageSequence cursor() const { return cursor_; }
 
   [[nodiscard]] std::size_t held_count() const { return held_.size(); }
   [[nodiscard]] std::size_t leased_count() const { return deadlines_.size(); }
@@ -257,6 +267,9 @@ class SubscriptionMachine {
   void PutWaiting(Entry& entry, Time until);
   /// Removes the message from the sets of its place.
   void Unlink(Entry& entry);
+  /// Erases a message that is done and in no place any more.
+  void EraseHeld(const Entry& entry);
+  void RemoveFromFailing(const Entry& entry);
   void SetBusyUntil(Key* key, Time until);
 
   // --- Records ---
@@ -287,6 +300,8 @@ class SubscriptionMachine {
   std::size_t skipped_ = 0;  // messages blocked by narrow windows, in this interval
   Time next_scan_at_ = absl::InfinitePast();  // when the interval ends
   absl::btree_set<MessageSequence> pending_dead_letters_;
+  /// Unacknowledged messages that have failed, by their negated failures: the worst is first.
+  absl::btree_set<std::pair<std::int32_t, MessageSequence>> failing_;
   Stats stats_;
 };
 

@@ -9,6 +9,18 @@
 #include "core/messages/machine.h"
 
 namespace sluice::core {
+namespace {
+
+void CountUnsubscribed(SequenceRange range, Time now, UnsubscribedMessages* messages) {
+  if (messages->count == 0 || messages->latest.last + 1 != range.first) {
+    messages->latest.first = range.first;
+  }
+  messages->latest.last = range.last;
+  messages->count += range.last - range.first + 1;
+  messages->last_time = now;
+}
+
+}  // namespace
 
 std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& topic) {
   if (!topic.topic) return std::nullopt;
@@ -18,6 +30,10 @@ std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& 
   }
   if (retention) retention = std::min(*retention, s.limits.retention_max);
   return retention;
+}
+
+bool IsStored(const TopicState& topic, MessageSequence sequence) {
+  return sequence >= topic.extent.first_kept && !topic.lost.Contains(sequence);
 }
 
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence) {
@@ -40,6 +56,12 @@ MessageSequence AppendMessages(MessageState& s, TopicState& topic,
   const bool is_empty = extent.first_kept == first;
   extent.end += payload->count();
   extent.end_time = s.now;
+  if (topic.readers.empty()) CountUnsubscribed({first, extent.end}, s.now, &topic.unsubscribed);
+  if (topic.tailed_until) {
+    const std::size_t bytes = sizeof(MessagePayload) + payload->bytes().capacity() +
+                              sizeof(std::uint32_t) * payload->count();
+    s.tails.Add(topic.incarnation, {first, s.now, payload}, bytes);
+  }
   if (is_kept || !is_empty) {
     if (is_empty) topic.kept_since = s.now;
     s.ledger.Append(topic.incarnation, {first, s.now, std::move(payload)});
@@ -61,7 +83,25 @@ void EraseTopicIfUnused(MessageState& s, TopicState& topic) {
   const Incarnation incarnation = topic.incarnation;
   s.ledger.EraseExtent(incarnation);
   s.effects.releases.push_back({.topic = incarnation, .first = 0, .is_topic_gone = true});
+  s.tails.Erase(incarnation);
   s.topics_by_incarnation.erase(incarnation);
+}
+
+StatusOr<std::optional<SchemaCheckNeeded>> NeededSchemaCheck(const MessageState& s,
+                                                             const TopicState& topic,
+                                                             const AcceptedSchema& checked) {
+  SLUICE_RETURN_IF_ERROR(topic.schema_error);
+  if (checked == topic.accepted_schema) return std::optional<SchemaCheckNeeded>();
+  SchemaCheckNeeded needs{topic.accepted_schema, SchemaType::kAvro, {}};
+  if (!topic.accepted_schema.schema.empty()) {
+    const Schema& schema = s.schemas.at(topic.topic->config.schema->schema);
+    needs.type = schema.type;
+    for (const std::string& id : topic.accepted_schema.revisions) {
+      SLUICE_ASSIGN_OR_RETURN(const SchemaRevision* revision, FindRevision(schema, id));
+      needs.revisions.push_back(*revision);
+    }
+  }
+  return std::optional(std::move(needs));
 }
 
 StatusOr<std::variant<Published, SchemaCheckNeeded>> MessageMachine::Publish(
@@ -70,19 +110,8 @@ StatusOr<std::variant<Published, SchemaCheckNeeded>> MessageMachine::Publish(
   MessageState& s = *state_;
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(TopicState * topic, FindTopic(s, name));
-  SLUICE_RETURN_IF_ERROR(topic->schema_error);
-  if (checked != topic->accepted_schema) {
-    SchemaCheckNeeded needs{topic->accepted_schema, SchemaType::kAvro, {}};
-    if (!topic->accepted_schema.schema.empty()) {
-      const Schema& schema = s.schemas.at(topic->topic->config.schema->schema);
-      needs.type = schema.type;
-      for (const std::string& id : topic->accepted_schema.revisions) {
-        SLUICE_ASSIGN_OR_RETURN(const SchemaRevision* revision, FindRevision(schema, id));
-        needs.revisions.push_back(*revision);
-      }
-    }
-    return needs;
-  }
+  SLUICE_ASSIGN_OR_RETURN(auto needs, NeededSchemaCheck(s, *topic, checked));
+  if (needs) return *std::move(needs);
   const std::size_t count = messages->count();
   CountPublishedDeadLetters(s, name, *messages);
   return Published{AppendMessages(s, *topic, std::move(messages)), count};
@@ -115,6 +144,7 @@ void MessageMachine::MessagesLost(Incarnation topic, SequenceRange lost, Time no
   s.Observe(now);
   const auto found = s.topics_by_incarnation.find(topic);
   if (found == s.topics_by_incarnation.end()) return;
+  if (lost.first <= lost.last) found->second->lost.Add(lost);
   for (const auto& [incarnation, sub] : found->second->readers) sub->machine->Drop(lost);
 }
 

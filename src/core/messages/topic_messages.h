@@ -13,6 +13,13 @@ namespace sluice::core {
 /// Appends the messages to the topic and wakes its subscriptions. Returns the first sequence.
 MessageSequence AppendMessages(MessageState& s, TopicState& topic,
                                std::shared_ptr<const MessagePayload> payload);
+/// What a publisher must do first, unless `checked` is the schema that the topic accepts.
+/// Errors: NOT_FOUND for a deleted schema or revision.
+StatusOr<std::optional<SchemaCheckNeeded>> NeededSchemaCheck(const MessageState& s,
+                                                             const TopicState& topic,
+                                                             const AcceptedSchema& checked);
+/// Whether the message can be read, from memory or after a load.
+[[nodiscard]] bool IsStored(const TopicState& topic, MessageSequence sequence);
 /// Requests the part of the topic that begins at `sequence`; one load at a time, in turn.
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence);
 /// The retention of the topic itself: its own setting or the server's default.

@@ -143,6 +143,17 @@ struct MessageEngine::Runner {
   Answer operator()(const engine::PeekMessages& c) {
     return ToReply(m.Peek(c.name, c.after, c.count_max, now));
   }
+  Answer operator()(const engine::TailMessages& c) {
+    return ToReply(m.Tail(c.name, c.after, c.count_max, now));
+  }
+  Answer operator()(const engine::RedriveMessages& c) {
+    auto redriven = m.Redrive(c.name, *c.request, now);
+    if (!redriven.ok()) return Reply(redriven.status());
+    return std::visit([](auto& each) { return Value(std::move(each)); }, *redriven);
+  }
+  Answer operator()(const engine::DeleteMessages& c) {
+    return ToReply(m.DeleteMessages(c.name, c.incarnation, c.messages, now));
+  }
   Answer operator()(const engine::ExplainSubscription& c) {
     return ToReply(m.Explain(c.name, c.message, now));
   }

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/messages/causes.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/cold_read.h"
+#include "core/messages/topic_messages.h"
+
+namespace sluice::core {
+namespace {
+
+// The overview explains many subscriptions at once.
+constexpr int kSampledMessagesMax = 250;
+constexpr std::size_t kPushFailuresListedMax = 10;
+constexpr Duration kSampleLoadWait = absl::Seconds(2);
+
+// Null: not in memory.
+const MessageBatch* FindResident(MessageState& s, const TopicState& topic,
+                                 MessageSequence sequence) {
+  return IsStored(topic, sequence) ? s.ledger.FindBatch(topic.incarnation, sequence) : nullptr;
+}
+
+// Counts the messages of the key among the next fresh ones.
+std::uint64_t CountFreshOfKey(MessageState& s, const SubscriptionState& sub,
+                              const FailingMessage& failing) {
+  const SubscriptionMachine& machine = *sub.machine;
+  std::uint64_t count = 0;
+  MessageSequence at = std::max(machine.cursor() - 1, failing.sequence);
+  for (int i = 0; i < kSampledMessagesMax; ++i) {
+    at = machine.done().NextMissing(at + 1);
+    if (at > machine.topic_end()) break;
+    const MessageBatch* batch = FindResident(s, sub.topic, at);
+    if (batch == nullptr) break;
+    const MessageView message = batch->At(at);
+    const bool is_fresh =
+        machine.Locate(at).place == SubscriptionMachine::MessageLocation::Place::kFresh;
+    if (is_fresh && message.ordering_key() == failing.ordering_key && sub.IsWanted(message))
+      ++count;
+  }
+  return count;
+}
+
+}  // namespace
+
+std::optional<FailingMessage> FindFailingMessage(MessageState& s, const SubscriptionState& sub) {
+  const auto worst = sub.machine->FindWorstMessage();
+  if (!worst) return std::nullopt;
+  FailingMessage failing{worst->sequence, worst->failures, std::string(worst->ordering_key),
+                         worst->held_behind};
+  if (!failing.ordering_key.empty()) failing.blocked += CountFreshOfKey(s, sub, failing);
+  return failing;
+}
+
+Status SampleFilter(MessageState& s, SubscriptionState& sub) {
+  const SubscriptionMachine& machine = *sub.machine;
+  FilterRecord& record = sub.filter_record;
+  // Held messages have matched, perhaps in an earlier process.
+  record.has_matched |= sub.filter.matches_everything() || machine.held_count() > 0;
+  for (int i = 0; i < kSampledMessagesMax && !record.has_matched; ++i) {
+    const MessageSequence next = machine.done().NextMissing(record.seen_through + 1);
+    if (next > machine.topic_end()) break;
+    if (const MessageBatch* batch = FindResident(s, sub.topic, next)) {
+      const MessageView message = batch->At(next);
+      sub.NoteFiltering(next, message, sub.IsWanted(message));
+      continue;
+    }
+    if (!sub.filter_load_until) sub.filter_load_until = s.now + kSampleLoadWait;
+    // The time limit keeps a subscription explainable when its messages cannot be read.
+    if (record.dropped > 0 || *sub.filter_load_until <= s.now || !IsStored(sub.topic, next)) break;
+    RequestLoad(s, sub.topic, next);
+    return ColdRead();
+  }
+  return absl::OkStatus();
+}
+
+std::vector<PushFailure> LatestPushFailures(const MessageState& s, const SubscriptionState& sub,
+                                            std::optional<MessageSequence> message) {
+  std::vector<PushFailure> failures;
+  const auto* recent = s.push_failures.Find(sub.resource.incarnation);
+  if (recent == nullptr) return failures;
+  for (auto at = recent->rbegin(); at != recent->rend() && failures.size() < kPushFailuresListedMax;
+       ++at) {
+    if (!message || at->item.message == *message) failures.push_back(at->item);
+  }
+  return failures;
+}
+
+}  // namespace sluice::core
