@@ -8,12 +8,14 @@ namespace sluice::core {
 namespace {
 
 constexpr int kLettersExpiredPerAdvance = 256;
+// What an attempt counts towards dead_letter_bytes_max, besides its response.
+constexpr std::size_t kPastAttemptBytes = 32;
 
 DeadLetterHead HeadOf(const DeadLetter& letter) {
   const TaskProgress& progress = letter.task.progress;
   return {.end_time = letter.end_time,
           .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
-                   progress.past.size() * sizeof(PastAttempt) + ResponseBytesOf(progress),
+                   progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
           .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
 }
 
