@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 74> kPermissionNames{
+inline constexpr std::array<std::string_view, 75> kPermissionNames{
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",
@@ -86,6 +86,7 @@ inline constexpr std::array<std::string_view, 74> kPermissionNames{
     "sluice.metrics.get",
     "sluice.resources.explain",
     "sluice.resources.overview",
+    "sluice.responses.get",
     "sluice.server.reset",
     "sluice.server.shutdown",
     "sluice.time.advance",

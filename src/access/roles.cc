@@ -36,7 +36,7 @@ constexpr PermissionSet kReader =
     kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get", "sluice.cluster.get",
                                                  "sluice.deadLetters.list",   "sluice.faults.get",
                                                  "sluice.messages.peek",      "sluice.metrics.get",
-                                                 "sluice.resources.*",        "sluice.time.get"};
+                                                 "sluice.resources.*", "sluice.responses.get", "sluice.time.get"};
 
 constexpr PermissionSet kProjectViewer =
     kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get"};

@@ -9,6 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "access/authenticator.h"
+#include "access/permission.h"
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
 #include "admin/explain/queue.h"
@@ -19,6 +21,7 @@
 #include "admin/task_list.h"
 #include "admin/virtual_time.h"
 #include "base/text.h"
+#include "front/access/entry_guard.h"
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
 
@@ -88,6 +91,23 @@ Status CheckEmulatorCall(const Context& api, const Request& request, bool is_ava
 }
 
 }  // namespace
+
+// --- The caller ---
+
+bool Allows(const Context& api, const Request& request, std::string_view permission,
+            std::string_view resource) {
+  const std::optional<access::Permission> known = access::Permission::Find(permission);
+  if (!known) return false;
+  // The owner of a cluster authenticates a forwarded request again, so it has a caller too.
+  const access::CallerPtr caller = front::CallerFrom(request.caller);
+  return caller == nullptr ? api.parts.is_open_to_all : caller->grants.Allow(*known, resource);
+}
+
+ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
+                                std::string_view resource) {
+  return Allows(api, request, "sluice.responses.get", resource) ? ResponseAccess::kAllowed
+                                                                : ResponseAccess::kDenied;
+}
 
 // --- Health and telemetry ---
 

@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "admin/explain/messages.h"
+#include "admin/explain/response.h"
 #include "admin/idle_waits.h"
 #include "admin/json_response.h"
 #include "admin/overview.h"
@@ -60,6 +62,8 @@ struct Dependencies {
   std::function<StatusOr<std::vector<std::string>>()> reset;
   std::function<void()> request_stop;
   bool allows_remote_reset = false;
+  /// Access control is off. Otherwise a request without a caller has no permission.
+  bool is_open_to_all = false;
 };
 
 struct Context {
@@ -76,6 +80,14 @@ struct Context {
 
 using Request = net::HttpRequest;
 using Response = net::HttpResponse;
+
+/// Whether the caller has a permission on `resource`, besides the one that its route needs. False
+/// for an unknown permission. An empty resource is the whole server.
+[[nodiscard]] bool Allows(const Context& api, const Request& request, std::string_view permission,
+                          std::string_view resource);
+/// By the permission `sluice.responses.get`.
+[[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
+                                              std::string_view resource);
 
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);
