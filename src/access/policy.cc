@@ -2,6 +2,7 @@
 #include "access/policy.h"
 
 #include <algorithm>
+#include <cstddef>
 
 namespace sluice::access {
 
@@ -24,6 +25,25 @@ bool Grants::Allow(Permission permission, std::string_view resource) const {
              return pattern.Covers(resource);
            });
   });
+}
+
+Grants::Projects Grants::projects() const {
+  constexpr std::string_view kPrefix = "projects/";
+  constexpr PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
+  Projects found;
+  for (const Grant& grant : grants_) {
+    if (grant.permissions == kOnlyActAs) continue;
+    for (const ResourcePattern& pattern : grant.resources) {
+      const std::string& text = pattern.text();
+      found.is_all = found.is_all || text == "*";
+      if (!text.starts_with(kPrefix)) continue;
+      const std::size_t end = std::min(text.find('/', kPrefix.size()), text.size());
+      const std::string id = text.substr(kPrefix.size(), end - kPrefix.size());
+      // Service accounts are named below `projects/-`.
+      if (id != "-" && id.find('*') == std::string::npos) found.ids.insert(id);
+    }
+  }
+  return found;
 }
 
 }  // namespace sluice::access

@@ -5,6 +5,7 @@
 //
 // Threading: immutable values. Failure: anything that no binding allows is denied.
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,13 @@ class Grants {
   /// Whether there is a resource on which it is allowed.
   [[nodiscard]] bool AllowSomewhere(Permission permission) const { return all_.Has(permission); }
   [[nodiscard]] bool empty() const { return grants_.empty(); }
+
+  struct Projects {
+    bool is_all = false;        // it has a role on `*`
+    std::set<std::string> ids;  // that bindings name without a wildcard
+  };
+  /// Where it has a role, apart from the use of service accounts.
+  [[nodiscard]] Projects projects() const;
 
  private:
   struct Grant {

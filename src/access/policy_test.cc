@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
+
 #include "access/roles.h"
 
 namespace sluice::access {
@@ -26,6 +29,20 @@ TEST(Grants, CombineTheBindingsOfACaller) {
   EXPECT_FALSE(grants.Allow(kConsume, "projects/p/subscriptions/s"));
   EXPECT_TRUE(grants.AllowSomewhere(kConsume));
   EXPECT_FALSE(grants.AllowSomewhere(Permission("sluice.backups.create")));
+}
+
+TEST(Grants, NameTheProjectsOfTheirRoles) {
+  const std::vector<Binding> bindings = {
+      BindRole("sender", "user:a", "projects/p"),
+      BindRole("reader", "user:a", "projects/q/topics/t-*"),
+      BindRole("reader", "user:a", "projects/shop-*"),
+      BindRole("operator", "user:a", "projects/-/serviceAccounts/mail@shop.example"),
+      BindRole("roles/iam.serviceAccountUser", "user:a", "*"),
+      BindRole("admin", "user:b", "*")};
+  const Grants::Projects projects = Grants(bindings, {"user:a", {}}).projects();
+  EXPECT_EQ(projects.ids, (std::set<std::string>{"p", "q"}));
+  EXPECT_FALSE(projects.is_all);
+  EXPECT_TRUE(Grants(bindings, {"user:b", {}}).projects().is_all);
 }
 
 TEST(Grants, NobodyMayDoAnythingWithoutABinding) {

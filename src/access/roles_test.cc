@@ -58,6 +58,14 @@ TEST(Roles, DeletesAndFaultsNeedOperatorOrAdmin) {
   }
 }
 
+TEST(Roles, OnlyReaderOperatorAndAdminReadResponses) {
+  std::set<std::string_view> names;
+  for (const Role& role : Roles()) {
+    if (Has(role.name, "sluice.responses.get")) names.insert(role.name);
+  }
+  EXPECT_EQ(names, (std::set<std::string_view>{"admin", "operator", "reader"}));
+}
+
 TEST(Roles, GoogleRolesHaveNothingOfTheServer) {
   for (const Role& role : Roles()) {
     if (!role.name.starts_with("roles/")) continue;

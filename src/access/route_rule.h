@@ -21,18 +21,22 @@ inline constexpr std::size_t kRouteBodyBytesMax = std::size_t{64} * 1024;
 struct RouteRule {
   /// Where a request names the resource on which it needs the permission.
   enum class Resource : std::uint8_t {
-    kServer,  // nowhere: the role must be bound to `*`
-    kPath,    // in the part of the path that `*` matches
-    kBody,    // in `field` of the JSON body
-    kProject  // the same, as a project id; without one, the request concerns all projects
+    kServer,   // nowhere: the role must be bound to `*`
+    kPath,     // in the part of the path that `*` matches
+    kBody,     // in `field` of the JSON body
+    kProject,  // the same, as a project id; without one, the request concerns all projects
+    kCaller,   // nowhere: it concerns the caller, who needs to be authenticated but no permission
   };
 
   std::string_view verb;                      // GET includes HEAD
   std::string_view path;                      // a trailing `*` matches any suffix
-  std::optional<Permission> permission = {};  // none: open to all
+  std::optional<Permission> permission = {};  // none: open to all, except for kCaller
   Resource resource = Resource::kServer;
   std::string_view field = {};
 
+  [[nodiscard]] constexpr bool is_open_to_all() const {
+    return !permission && resource != Resource::kCaller;
+  }
   [[nodiscard]] constexpr bool MatchesVerb(std::string_view method) const {
     return verb == (method == "HEAD" ? "GET" : method);
   }

@@ -28,10 +28,12 @@ std::string TextIn(std::string_view body, std::string_view field) {
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-/// Empty, which only a role on everything covers, if the request does not name it validly.
-std::string ResourceOf(const net::HttpRequest& request, const RouteRule& rule) {
+}  // namespace
+
+std::string ResourceOfRoute(const net::HttpRequest& request, const RouteRule& rule) {
   switch (rule.resource) {
     case RouteRule::Resource::kServer:
+    case RouteRule::Resource::kCaller:
       return {};
     case RouteRule::Resource::kPath: {
       const std::size_t prefix_bytes = rule.path.size() - 1;
@@ -46,8 +48,6 @@ std::string ResourceOf(const net::HttpRequest& request, const RouteRule& rule) {
   }
   return {};
 }
-
-}  // namespace
 
 EntryGuard::EntryGuard(const Dependencies& dependencies) : parts_(dependencies) {
   for (const access::ServiceRules& service : access::kServiceRules) {
@@ -100,7 +100,8 @@ bool EntryGuard::Admit(std::string_view path, net::GrpcCall* call) {
 
 Status EntryGuard::CheckRoute(const net::HttpRequest& request, const access::Caller& caller,
                               const RouteRule* rule) {
-  const std::string resource = rule == nullptr ? std::string() : ResourceOf(request, *rule);
+  if (rule != nullptr && rule->resource == RouteRule::Resource::kCaller) return absl::OkStatus();
+  const std::string resource = rule == nullptr ? std::string() : ResourceOfRoute(request, *rule);
   if (rule != nullptr && caller.grants.Allow(*rule->permission, resource)) return absl::OkStatus();
   return parts_.refusals->Denied(caller.identity, rule == nullptr ? "" : rule->permission->name(),
                                  resource, request.path);
@@ -108,7 +109,7 @@ Status EntryGuard::CheckRoute(const net::HttpRequest& request, const access::Cal
 
 std::optional<net::HttpResponse> EntryGuard::Refuse(net::HttpRequest* request, bool is_api,
                                                     const RouteRule* rule) {
-  if (!is_api && rule != nullptr && !rule->permission) return std::nullopt;
+  if (!is_api && rule != nullptr && rule->is_open_to_all()) return std::nullopt;
   const std::string* const header = request->FindHeader("authorization");
   const access::Credentials credentials{header == nullptr ? std::string_view() : *header,
                                         request->certificate_name};

@@ -55,6 +55,11 @@ class EntryGuard final : public net::GrpcGuard {
   absl::flat_hash_map<std::string, const access::CallRule*> rules_;  // by path
 };
 
+/// The resource on which `request` needs the permission of `rule`. Empty, which only a role on
+/// everything covers, if the request does not name it validly.
+[[nodiscard]] std::string ResourceOfRoute(const net::HttpRequest& request,
+                                          const access::RouteRule& rule);
+
 /// The caller that EntryGuard has set.
 [[nodiscard]] inline access::CallerPtr CallerFrom(const std::shared_ptr<const void>& caller) {
   return std::static_pointer_cast<const access::Caller>(caller);
