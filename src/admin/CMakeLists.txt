@@ -7,7 +7,9 @@ set(SLUICE_SPEAKS_API ON)
 find_package(nlohmann_json REQUIRED)
 sluice_library(sluice_admin
   SOURCES
-    cluster_api.cc dead_letters.cc delivery_guard.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
+    cluster_api.cc dead_letter_groups.cc dead_letter_request.cc dead_letter_scan.cc dead_letters.cc delivery_guard.cc
+    explain/ended_task.cc explain/failure.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
+    explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
     idle_waits.cc issuer_api.cc json_response.cc overview.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
   DEPS
@@ -16,6 +18,7 @@ sluice_library(sluice_admin
 
 sluice_test(admin_test
   SOURCES
+    explain/failure_test.cc explain/queue_status_test.cc failed_tasks_test.cc
     explain/messages_test.cc faults/injector_test.cc faults/queue_faults_test.cc http_api_test.cc idle_waits_test.cc
     issuer_api_test.cc overview_test.cc routes_test.cc task_list_test.cc
     ${config_tests} ${telemetry_tests}

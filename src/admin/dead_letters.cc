@@ -2,17 +2,22 @@
 #include "admin/dead_letters.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/strings/escaping.h"
-#include "admin/explain/task.h"
-#include "base/text.h"
-#include "base/value_text.h"
+#include "admin/dead_letter_groups.h"
+#include "admin/dead_letter_scan.h"
+#include "admin/explain/ended_task.h"
+#include "admin/submit_all.h"
 #include "engine/engine.h"
 
 namespace sluice::admin {
@@ -23,97 +28,10 @@ using Verb = DeadLetterRequest::Verb;
 
 // Redriven or deleted in one step.
 constexpr std::size_t kLettersPerStep = 64;
-// New names in a response; the counts include the others.
+// Names of tasks in a response; the counts include the others.
 constexpr std::size_t kNamesReportedMax = 1000;
-
-// --- The request ---
-
-Status ReadInstant(const Json& json, const char* key, std::optional<Time>* out) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
-  if (text.empty()) return absl::OkStatus();
-  Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
-    return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", key, text);
-  }
-  *out = time;
-  return absl::OkStatus();
-}
-
-Status ReadIds(const Json& json, std::vector<core::Sequence>* ids) {
-  if (!json.contains("ids")) return absl::OkStatus();
-  const Json& list = json["ids"];
-  if (!list.is_array() || list.empty() || list.size() > kDeadLetterIdsMax) {
-    return InvalidArgument("ids: must be a list of 1 to {} ids", kDeadLetterIdsMax);
-  }
-  for (const Json& item : list) {
-    const auto id = item.is_string() ? ParseNumber<core::Sequence>(item.get<std::string>())
-                                     : std::optional<core::Sequence>();
-    if (!id) return InvalidArgument("ids: {} is not the id of a dead letter", item.dump());
-    if (std::find(ids->begin(), ids->end(), *id) != ids->end()) {
-      return InvalidArgument("ids: \"{}\" is given twice", *id);
-    }
-    ids->push_back(*id);
-  }
-  return absl::OkStatus();
-}
-
-std::string TokenOf(const core::DeadLetterCursor& cursor) {
-  return fmt::format("{}.{}", ToMicros(cursor.end_time), cursor.sequence);
-}
-
-Status ReadPage(const Json& json, DeadLetterRequest* request) {
-  SLUICE_ASSIGN_OR_RETURN(request->selection.count_max,
-                          PageSize(json, kDeadLettersPageDefault, kDeadLettersPageMax));
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
-  if (!token.empty()) {
-    const std::size_t dot = std::min(token.find('.'), token.size() - 1);
-    const auto micros = ParseNumber<std::int64_t>(std::string_view(token).substr(0, dot));
-    const auto sequence = ParseNumber<core::Sequence>(std::string_view(token).substr(dot + 1));
-    if (!micros || !sequence) {
-      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
-    }
-    request->selection.after = core::DeadLetterCursor{FromMicros(*micros), *sequence};
-  }
-  SLUICE_ASSIGN_OR_RETURN(const std::string view, OptionalText(json, "view"));
-  if (!view.empty() && view != "BASIC" && view != "FULL") {
-    return InvalidArgument("view: \"{}\" is neither BASIC nor FULL", view);
-  }
-  request->is_full = view == "FULL";
-  return absl::OkStatus();
-}
-
-// --- The response ---
-
-Json LetterToJson(const QueueName& queue, const core::DeadLetter& letter, bool is_full) {
-  const core::TaskBody& body = *letter.task.body;
-  const core::TaskProgress& progress = letter.task.progress;
-  Json attempts = Json::array();
-  for (const core::PastAttempt& attempt : progress.past)
-    attempts.push_back(PastAttemptToJson(attempt));
-  Json json = {{"id", std::to_string(body.sequence)},
-               {"name", TaskName{queue, body.task_id}.ToString()},
-               {"create_time", TimeText(body.create_time)},
-               {"end_time", TimeText(letter.end_time)},
-               {"dispatch_count", progress.dispatch_count},
-               {"response_count", progress.response_count},
-               {"method", core::MethodName(body.request.method)},
-               {"url", body.request.url},
-               {"attempts", std::move(attempts)}};
-  if (progress.last_attempt) {
-    // An attempt without a response was interrupted by a crash (docs/adr/0006).
-    json["last_message"] = progress.last_attempt->response_time
-                               ? progress.last_attempt->status.message
-                               : "the server stopped before a response arrived";
-  }
-  if (!is_full) return json;
-  Json headers = Json::object();
-  for (const core::Header& header : body.request.headers) headers[header.name] = header.value;
-  json["headers"] = std::move(headers);
-  json["has_token"] = !std::holds_alternative<std::monostate>(body.request.token);
-  json["dispatch_deadline"] = fmt::format("{}s", absl::ToDoubleSeconds(body.dispatch_deadline));
-  json["body"] = absl::Base64Escape(body.request.body);
-  return json;
-}
+// A page ends when its rows have this much JSON.
+constexpr std::size_t kLetterPageBytesMax = std::size_t{4} << 20;
 
 Json IdsToJson(const std::vector<core::Sequence>& sequences) {
   Json ids = Json::array();
@@ -121,161 +39,216 @@ Json IdsToJson(const std::vector<core::Sequence>& sequences) {
   return ids;
 }
 
-// --- Execution ---
-
-// A running request. Its callbacks keep it alive.
-class RunningRequest : public std::enable_shared_from_this<RunningRequest> {
+/// The ids of a request, of dead letters or of tasks, for which no dead letter was found yet.
+class MissingLetters {
  public:
-  RunningRequest(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                 Respond respond)
-      : request_(std::move(request)),
-        engine_(engine),
-        worker_(worker),
-        respond_(std::move(respond)) {}
+  explicit MissingLetters(const DeadLetterRequest& request)
+      : sequences_(request.selection.sequences), tasks_(request.tasks) {}
 
-  void Step() {
-    engine_.Submit(Command(), [self = shared_from_this()](engine::Reply reply) {
-      self->OnReply(std::move(reply));
-    });
+  void Found(core::Sequence sequence) { std::erase(sequences_, sequence); }
+  void Found(const std::string& task_id) { tasks_.erase(task_id); }
+
+  void Report(const DeadLetterRequest& request, Json* response) const {
+    if (!request.selection.sequences.empty()) (*response)["not_found"] = IdsToJson(sequences_);
+    if (!request.tasks.empty()) (*response)["not_found"] = tasks_;
   }
 
  private:
-  [[nodiscard]] engine::Command Command() const {
-    switch (request_.verb) {
-      case Verb::kList:
-        return engine::ListDeadLetters{request_.queue, request_.selection};
-      case Verb::kRedrive:
-        return engine::RedriveDeadLetters{request_.queue, request_.selection};
-      case Verb::kDelete:
-        return engine::DeleteDeadLetters{request_.queue, request_.selection};
-    }
-    CheckFailed(__FILE__, __LINE__, "verb", "not one of the three");
+  std::vector<core::Sequence> sequences_;
+  std::set<std::string> tasks_;
+};
+
+// --- List ---
+
+class LetterPage {
+ public:
+  explicit LetterPage(DeadLetterRequest request)
+      : request_(std::move(request)), missing_(request_) {}
+
+  /// False if `letter` belongs to the next page.
+  bool Add(const core::DeadLetter& letter) {
+    if (!request_.Selects(letter)) return true;
+    const bool is_full =
+        rows_.size() >= request_.selection.count_max || bytes_ >= kLetterPageBytesMax;
+    has_more_ = is_full && request_.selection.sequences.empty();
+    if (has_more_) return false;
+    rows_.push_back(LetterToJson(request_.queue, letter, request_.is_full, request_.responses));
+    bytes_ += rows_.back().dump(-1, ' ', false, Json::error_handler_t::replace).size();
+    last_ = {letter.end_time, letter.task.body->sequence};
+    missing_.Found(letter.task.body->sequence);
+    missing_.Found(letter.task.body->task_id);
+    return true;
   }
 
-  // Runs on the lane: submits the next step, and leaves the rest to the worker.
-  void OnReply(engine::Reply reply) {
-    if (reply.ok()) {
-      Add(std::get<core::DeadLetterStep>(*reply));
-      if (request_.verb != Verb::kList && total_.next) {
-        request_.selection.after = total_.next;
-        return Step();
-      }
-    }
-    worker_.Post([self = shared_from_this(), status = reply.status()] { self->Finish(status); });
+  Json Take() {
+    Json json = {{"dead_letters", std::move(rows_)}};
+    if (has_more_) json["next_page_token"] = PageTokenOf(last_);
+    // Other pages may have what this one lacks.
+    if (!has_more_ && !request_.selection.after) missing_.Report(request_, &json);
+    return json;
   }
 
-  void Add(core::DeadLetterStep& step) {
-    const auto append = [](auto& to, auto& from) {
-      to.insert(to.end(), std::make_move_iterator(from.begin()),
-                std::make_move_iterator(from.end()));
-    };
-    sent_count_ += step.sent.size();
-    deleted_count_ += step.deleted.size();
-    append(total_.letters, step.letters);
-    if (total_.sent.size() < kNamesReportedMax) append(total_.sent, step.sent);
-    append(total_.not_found, step.not_found);
-    append(total_.taken, step.taken);
+ private:
+  const DeadLetterRequest request_;
+  MissingLetters missing_;
+  Json rows_ = Json::array();
+  std::size_t bytes_ = 0;
+  core::DeadLetterCursor last_;
+  bool has_more_ = false;
+};
+
+void ListLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
+                 const Respond& respond) {
+  engine::ListDeadLetters first{request.queue, request.selection};
+  // One more than the page shows whether there is a next one.
+  first.selection.count_max = request.selects_by_content()
+                                  ? kLettersPerScanStep
+                                  : std::min(kLettersPerScanStep, request.selection.count_max + 1);
+  const auto page = std::make_shared<LetterPage>(std::move(request));
+  ScanDeadLetters(
+      std::move(first), engine, worker,
+      [page](const core::DeadLetter& letter) { return page->Add(letter); },
+      [page, respond](const Status& status) {
+        respond(status.ok() ? JsonResponse(200, page->Take()) : ErrorResponse(status));
+      });
+}
+
+// --- Redrive and delete ---
+
+/// A running request. If a step needs more than the heads of its dead letters, it first reads them,
+/// and then changes those that match by their ids. Its callbacks keep it alive.
+class LetterChange : public std::enable_shared_from_this<LetterChange> {
+ public:
+  LetterChange(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
+               Respond respond)
+      : request_(std::move(request)),
+        engine_(engine),
+        worker_(worker),
+        respond_(std::move(respond)),
+        next_(request_.selection),
+        missing_(request_) {
+    next_.count_max = kLettersPerStep;
+  }
+
+  void Step() {
+    task_ids_.clear();
+    const bool needs_names = request_.verb == Verb::kDelete && tasks_.size() < kNamesReportedMax;
+    if (request_.selects_by_content() || needs_names) {
+      return Submit(engine::ListDeadLetters{request_.queue, next_}, &LetterChange::OnRead);
+    }
+    Submit(Change(next_), &LetterChange::OnSelectedAndChanged);
+  }
+
+ private:
+  void OnRead(const core::DeadLetterStep& step) {
+    Advance(step);
+    core::DeadLetterSelection chosen;
+    for (const core::DeadLetter& letter : step.letters) {
+      if (!request_.Selects(letter)) continue;
+      chosen.sequences.push_back(letter.task.body->sequence);
+      task_ids_[letter.task.body->sequence] = letter.task.body->task_id;
+    }
+    if (chosen.sequences.empty()) return Continue();
+    Submit(Change(chosen), &LetterChange::OnChanged);
+  }
+
+  void OnSelectedAndChanged(const core::DeadLetterStep& step) {
+    Advance(step);
+    OnChanged(step);
+  }
+
+  void OnChanged(const core::DeadLetterStep& step) {
+    done_count_ += step.sent.size() + step.deleted.size();
+    for (const core::DeadLetterStep::Sent& sent : step.sent) {
+      Found(sent.sequence);
+      Report({{"id", std::to_string(sent.sequence)}, {"name", FullName(sent.new_id)}});
+    }
+    for (const core::Sequence sequence : step.taken) {
+      Found(sequence);
+      taken_.push_back(sequence);
+    }
+    for (const core::Sequence sequence : step.deleted) {
+      Found(sequence);
+      if (task_ids_.contains(sequence)) Report(FullName(task_ids_[sequence]));
+    }
+    Continue();
+  }
+
+  void Advance(const core::DeadLetterStep& step) {
+    next_.after = step.next;
     // Excludes dead letters of tasks that this request redrives and that fail again.
-    core::Sequence& end = request_.selection.sequence_before;
-    if (end == 0) end = step.sequence_end;
-    total_.next = step.next;
+    if (next_.sequence_before == 0) next_.sequence_before = step.sequence_end;
   }
 
-  void Finish(const Status& status) {
-    if (!status.ok()) {
-      const std::uint64_t done = sent_count_ + deleted_count_;
-      return respond_(ErrorResponse(
-          done == 0
-              ? status
-              : Status(status.code(),
-                       fmt::format("{} dead letters were processed and the rest are unchanged: {}",
-                                   done, Message(status)))));
-    }
+  void Continue() {
+    if (next_.after) return Step();
     Json json = Json::object();
-    if (request_.verb == Verb::kList) {
-      Json letters = Json::array();
-      for (const core::DeadLetter& letter : total_.letters) {
-        letters.push_back(LetterToJson(request_.queue, letter, request_.is_full));
-      }
-      json["dead_letters"] = std::move(letters);
-      if (total_.next) json["next_page_token"] = TokenOf(*total_.next);
-    } else if (request_.verb == Verb::kRedrive) {
-      json["redriven"] = sent_count_;
-      json["name_taken"] = IdsToJson(total_.taken);
-      Json tasks = Json::array();
-      for (const core::DeadLetterStep::Sent& sent : total_.sent) {
-        tasks.push_back({{"id", std::to_string(sent.sequence)},
-                         {"name", TaskName{request_.queue, sent.new_id}.ToString()}});
-      }
-      json["tasks"] = std::move(tasks);
+    if (request_.verb == Verb::kRedrive) {
+      json["redriven"] = done_count_;
+      json["name_taken"] = IdsToJson(taken_);
+      json["tasks"] = std::move(tasks_);
     } else {
-      json["deleted"] = deleted_count_;
+      json["deleted"] = done_count_;
+      json["deleted_tasks"] = std::move(tasks_);
     }
-    if (!request_.selection.sequences.empty()) json["not_found"] = IdsToJson(total_.not_found);
+    missing_.Report(request_, &json);
     respond_(JsonResponse(200, json));
   }
 
-  DeadLetterRequest request_;
+  void Fail(const Status& status) {
+    if (done_count_ == 0) return respond_(ErrorResponse(status));
+    respond_(ErrorResponse(Status(
+        status.code(), fmt::format("{} dead letters were processed and the rest are unchanged: {}",
+                                   done_count_, Message(status)))));
+  }
+
+  void Found(core::Sequence sequence) {
+    missing_.Found(sequence);
+    if (task_ids_.contains(sequence)) missing_.Found(task_ids_[sequence]);
+  }
+
+  void Report(Json task) {
+    if (tasks_.size() < kNamesReportedMax) tasks_.push_back(std::move(task));
+  }
+
+  [[nodiscard]] std::string FullName(const std::string& task_id) const {
+    return TaskName{request_.queue, task_id}.ToString();
+  }
+
+  [[nodiscard]] engine::Command Change(const core::DeadLetterSelection& selection) const {
+    if (request_.verb == Verb::kDelete) return engine::DeleteDeadLetters{request_.queue, selection};
+    return engine::RedriveDeadLetters{request_.queue, selection};
+  }
+
+  void Submit(engine::Command command, void (LetterChange::*next)(const core::DeadLetterStep&)) {
+    SubmitAll(engine_, worker_, Commands(std::move(command)),
+              [self = shared_from_this(), next](const std::vector<engine::Reply>& replies) {
+                if (!replies[0].ok()) return self->Fail(replies[0].status());
+                (*self.*next)(std::get<core::DeadLetterStep>(*replies[0]));
+              });
+  }
+
+  const DeadLetterRequest request_;
   engine::Engine& engine_;
   env::Executor& worker_;
   const Respond respond_;
-  core::DeadLetterStep total_;
-  std::uint64_t sent_count_ = 0;
-  std::uint64_t deleted_count_ = 0;
+  core::DeadLetterSelection next_;                  // of the next step
+  std::map<core::Sequence, std::string> task_ids_;  // of this step, if it was read
+  MissingLetters missing_;
+  std::uint64_t done_count_ = 0;
+  std::vector<core::Sequence> taken_;
+  Json tasks_ = Json::array();  // redriven or deleted
 };
 
 }  // namespace
 
-StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::string_view body) {
-  DeadLetterRequest request;
-  if (verb == "redrive") {
-    request.verb = Verb::kRedrive;
-  } else if (verb == "delete") {
-    request.verb = Verb::kDelete;
-  } else if (verb != "list") {
-    return NotFound("dead-letters:{}: list, redrive and delete exist", verb);
-  }
-  const bool is_list = request.verb == Verb::kList;
-  SLUICE_ASSIGN_OR_RETURN(
-      const Json json,
-      is_list ? ParseObject(body, {"queue", "ids", "ended_from", "ended_before", "last_status",
-                                   "page_size", "page_token", "view"})
-              : ParseObject(body,
-                            {"queue", "ids", "ended_from", "ended_before", "last_status", "all"}));
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
-  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
-  core::DeadLetterSelection& selection = request.selection;
-  SLUICE_RETURN_IF_ERROR(ReadIds(json, &selection.sequences));
-  SLUICE_RETURN_IF_ERROR(ReadInstant(json, "ended_from", &selection.ended_from));
-  SLUICE_RETURN_IF_ERROR(ReadInstant(json, "ended_before", &selection.ended_before));
-  if (json.contains("last_status")) {
-    const Json& status = json["last_status"];
-    if (!status.is_number_integer() || status < 0 || status > 999) {
-      return InvalidArgument("last_status: {} is neither an HTTP status nor 0 for no response",
-                             status.dump());
-    }
-    selection.last_status = status.get<std::int32_t>();
-  }
-  const bool has_filter = selection.ended_from || selection.ended_before || selection.last_status;
-  const bool has_page = json.contains("page_size") || json.contains("page_token");
-  if (!selection.sequences.empty() && (has_filter || has_page)) {
-    return InvalidArgument("ids: cannot be combined with a filter or paging");
-  }
-  if (is_list) {
-    SLUICE_RETURN_IF_ERROR(ReadPage(json, &request));
-    return request;
-  }
-  SLUICE_ASSIGN_OR_RETURN(const bool is_all, OptionalFlag(json, "all"));
-  if (is_all == (has_filter || !selection.sequences.empty())) {
-    return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
-  }
-  selection.count_max = kLettersPerStep;
-  return request;
-}
-
 void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
                     const Respond& respond) {
-  std::make_shared<RunningRequest>(std::move(request), engine, worker, respond)->Step();
+  if (request.verb == Verb::kList) return ListLetters(std::move(request), engine, worker, respond);
+  if (request.verb == Verb::kGroups) {
+    return GroupDeadLetters(std::move(request), engine, worker, respond);
+  }
+  std::make_shared<LetterChange>(std::move(request), engine, worker, respond)->Step();
 }
 
 }  // namespace sluice::admin

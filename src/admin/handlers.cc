@@ -11,15 +11,17 @@
 
 #include "access/authenticator.h"
 #include "access/permission.h"
+#include "access/route_rule.h"
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
 #include "admin/explain/queue.h"
-#include "admin/explain/task.h"
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
 #include "admin/submit_all.h"
 #include "admin/task_list.h"
+#include "admin/task_search.h"
 #include "admin/virtual_time.h"
+#include "admin/whoami.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
 #include "telemetry/history.h"
@@ -90,6 +92,14 @@ Status CheckEmulatorCall(const Context& api, const Request& request, bool is_ava
   return {};
 }
 
+/// For a request whose body names its queue or project, as the guard reads it.
+ResponseAccess ResponseAccessByBody(const Context& api, const Request& request,
+                                    std::string_view field) {
+  using enum access::RouteRule::Resource;
+  const access::RouteRule rule{"", "", {}, field == "project" ? kProject : kBody, field};
+  return ResponseAccessOf(api, request, front::ResourceOfRoute(request, rule));
+}
+
 }  // namespace
 
 // --- The caller ---
@@ -107,6 +117,14 @@ ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                 std::string_view resource) {
   return Allows(api, request, "sluice.responses.get", resource) ? ResponseAccess::kAllowed
                                                                 : ResponseAccess::kDenied;
+}
+
+void GetCaller(Context& api, const Request& request, const Respond& respond) {
+  const access::CallerPtr caller = front::CallerFrom(request.caller);
+  if (caller == nullptr && !api.parts.is_open_to_all) {
+    return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
+  }
+  ShowCaller(caller, api.overview, respond);
 }
 
 // --- Health and telemetry ---
@@ -164,25 +182,22 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
   if (MessageExplainer::IsFor(name)) return api.messages.Explain(name, respond);
   const StatusOr<std::string> decoded = DecodeName(name);
   if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
+  const ResponseAccess responses = ResponseAccessOf(api, request, *decoded);
   if (const auto queue = QueueName::Parse(*decoded); queue.ok()) {
-    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond);
+    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond, responses);
   }
   const StatusOr<TaskName> task = TaskName::Parse(*decoded);
   if (!task.ok()) return respond(ErrorResponse(task.status()));
-  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(engine::ExplainTask{*task}),
-            [&api, task, respond](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              const auto& found = std::get<core::Explanation>(*replies[0]);
-              respond(JsonResponse(200, ExplanationToJson(*task, found, api.parts.engine->now())));
-            });
+  FindAndExplainTask(*task, responses, *api.parts.engine, *api.parts.worker, respond);
 }
 
 void GetOverview(Context& api, const Request& request, const Respond& respond) {
-  api.overview.Show(request.body, respond);
+  api.overview.Show(request.body, respond, ResponseAccessByBody(api, request, "project"));
 }
 
 void GetTasks(Context& api, const Request& request, const Respond& respond) {
-  ListTasks(request.body, *api.parts.engine, *api.parts.worker, respond);
+  ListTasks(request.body, *api.parts.engine, *api.parts.worker, respond,
+            ResponseAccessByBody(api, request, "queue"));
 }
 
 void PeekMessages(Context& api, const Request& request, const Respond& respond) {
@@ -192,6 +207,7 @@ void PeekMessages(Context& api, const Request& request, const Respond& respond) 
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond) {
   auto parsed = ParseDeadLetterRequest(PathAfter(":", request), request.body);
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  parsed->responses = ResponseAccessOf(api, request, parsed->queue.ToString());
   RunDeadLetters(*std::move(parsed), *api.parts.engine, *api.parts.worker, respond);
 }
 
@@ -259,7 +275,8 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
 // --- Waiting, reset and shutdown ---
 
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder) {
-  api.waits.Begin(request.body, std::move(responder));
+  api.waits.Begin(request.body, std::move(responder),
+                  ResponseAccessByBody(api, request, "project"));
 }
 
 void ResetData(Context& api, const Request& request, const Respond& respond) {

@@ -102,6 +102,7 @@ Response RemoveAllFaults(Context& api, const Request& request);
 /// Responds exactly once, possibly later. The request is valid only during the call.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
+void GetCaller(Context& api, const Request& request, const Respond& respond);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
 void GetOverview(Context& api, const Request& request, const Respond& respond);
 void GetTasks(Context& api, const Request& request, const Respond& respond);

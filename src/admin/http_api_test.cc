@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "access/authenticator.h"
 #include "admin/faults/injector.h"
 #include "admin/json_response.h"
 #include "engine/testing/fake_engine.h"
@@ -230,6 +231,22 @@ TEST_F(HttpApiTest, ExplainOfAQueueHasReasons) {
   EXPECT_THAT(reasons(), IsEmpty());
   queue.state = core::QueueState::kPaused;
   EXPECT_THAT(reasons(), ElementsAre("QUEUE_PAUSED"));
+}
+
+TEST_F(HttpApiTest, ARequestWithoutACallerHasNoFurtherPermissionUnlessAccessControlIsOff) {
+  HttpApi::Dependencies parts;
+  parts.engine = &engine_;
+  parts.worker = &inline_;
+  const handlers::Context guarded(parts);
+  parts.is_open_to_all = true;
+  const handlers::Context open(parts);
+  net::HttpRequest request;
+  EXPECT_FALSE(handlers::Allows(guarded, request, "sluice.responses.get", kTask));
+  EXPECT_TRUE(handlers::Allows(open, request, "sluice.responses.get", kTask));
+  EXPECT_FALSE(handlers::Allows(open, request, "sluice.responses.mistyped", kTask));
+  request.caller = std::make_shared<const access::Caller>();
+  EXPECT_FALSE(handlers::Allows(open, request, "sluice.responses.get", kTask));
+  EXPECT_EQ(Get("/admin/v1/whoami").status, 401);
 }
 
 TEST_F(HttpApiTest, ExplainDecodesNamesAndRefusesInvalidOnes) {

@@ -217,8 +217,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // deleted meanwhile
       if (i < busy_queues_.size()) {
-        report["queues"].push_back(
-            QueueToJson(std::get<core::Queue>(*replies[i]), busy_queues_[i].stats, now));
+        report["queues"].push_back(QueueToJson(std::get<core::Queue>(*replies[i]),
+                                               busy_queues_[i].stats, now, query_->responses));
         continue;
       }
       Json row =

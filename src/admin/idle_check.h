@@ -18,6 +18,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/explain/response.h"
 #include "admin/stats_scan.h"
 #include "base/message_names.h"
 #include "base/names.h"
@@ -46,6 +47,7 @@ struct IdleQuery {
   std::string project;  // empty: all
   bool ignores_scheduled = false;
   Duration timeout = kIdleTimeoutDefault;
+  ResponseAccess responses = ResponseAccess::kDenied;
 };
 
 class IdleChecker {

@@ -30,9 +30,11 @@ Duration IdlePollDelay(Duration waited, Duration last_check) {
 
 }  // namespace
 
-void IdleWaits::Begin(std::string_view body, net::HttpResponder responder) {
+void IdleWaits::Begin(std::string_view body, net::HttpResponder responder,
+                      ResponseAccess responses) {
   StatusOr<IdleQuery> query = IdleQuery::Parse(body);
   if (!query.ok()) return responder.Send(ErrorResponse(query.status()));
+  query->responses = responses;
   const Wait wait{next_id_++, std::make_shared<const IdleQuery>(*std::move(query)),
                   std::chrono::steady_clock::now()};
   responder.WhenClientLeaves([this, id = wait.id] {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <string_view>
 
+#include "admin/explain/response.h"
 #include "admin/idle_check.h"
 #include "engine/engine.h"
 #include "env/executor.h"
@@ -33,7 +34,8 @@ class IdleWaits {
   IdleWaits(engine::Engine& engine, env::Executor& worker) : checker_(engine, worker) {}
 
   /// Requires: called within HttpHandler::Handle.
-  void Begin(std::string_view body, net::HttpResponder responder);
+  void Begin(std::string_view body, net::HttpResponder responder,
+             ResponseAccess responses = ResponseAccess::kDenied);
   /// Ends all waits, also later ones, with UNAVAILABLE.
   void Stop();
 

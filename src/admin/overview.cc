@@ -11,6 +11,7 @@
 
 #include "admin/explain/messages.h"
 #include "admin/explain/queue.h"
+#include "admin/explain/queue_status.h"
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -25,7 +26,7 @@ using core::SubscriptionStats;
 using engine::NamedStats;
 
 constexpr std::string_view kKinds = "queues|subscriptions";
-constexpr std::string_view kOrders = "name|backlog|oldest|rate|dead_letters";
+constexpr std::string_view kOrders = "name|backlog|oldest|rate|dead_letters|status";
 constexpr std::size_t kProjectsMax = 1000;
 constexpr std::size_t kSourcesMax = 10;  // subscriptions whose dead letters one row holds
 
@@ -41,7 +42,7 @@ Rank RankOf(const std::optional<Time>& time) {
   return time ? static_cast<Rank>(ToMicros(*time)) : std::numeric_limits<Rank>::max();
 }
 
-Rank RankOf(Order order, const NamedStats& row) {
+Rank RankOf(Order order, const NamedStats& row, Time now) {
   switch (order) {
     case Order::kName:
       break;
@@ -53,11 +54,16 @@ Rank RankOf(Order order, const NamedStats& row) {
       return ~row.stats.executed_last_minute;
     case Order::kDeadLetters:
       return ~row.stats.dead_letter_count;
+    case Order::kStatus: {
+      constexpr int kBacklogBits = 56;
+      const auto status = static_cast<Rank>(StatusOfQueue(row.state, row.stats, now));
+      return status << kBacklogBits | (~row.stats.task_count & ((Rank{1} << kBacklogBits) - 1));
+    }
   }
   return 0;
 }
 
-Rank RankOf(Order order, const SubscriptionStats& row) {
+Rank RankOf(Order order, const SubscriptionStats& row, Time /*now*/) {
   if (order == Order::kBacklog) return ~row.backlog;
   return order == Order::kOldest ? RankOf(row.oldest_unacked) : 0;
 }
@@ -71,7 +77,7 @@ struct Selection {
 };
 
 template <typename Row, typename Visit>
-Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows,
+Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows, Time now,
                       const Visit& is_wanted) {
   Selection<Row> selection;
   // Rows are in name order, so comparing their addresses breaks ties by name.
@@ -87,7 +93,7 @@ Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& ro
     }
     last_project = &project;
     if (!request.filter.Matches(IdOf(row))) continue;
-    if (is_wanted(row)) wanted.emplace_back(RankOf(request.order, row), &row);
+    if (is_wanted(row)) wanted.emplace_back(RankOf(request.order, row, now), &row);
   }
   selection.count = wanted.size();
   const std::size_t begin = std::min(request.offset, wanted.size());
@@ -141,7 +147,8 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "kind", kKinds, &request.kind));
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "order_by", kOrders, &request.order));
   if (request.kind == RowKind::kSubscriptions &&
-      (request.order == Order::kRate || request.order == Order::kDeadLetters)) {
+      (request.order == Order::kRate || request.order == Order::kDeadLetters ||
+       request.order == Order::kStatus)) {
     return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
   }
   SLUICE_ASSIGN_OR_RETURN(request.project, OptionalText(json, "project"));
@@ -161,9 +168,10 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   return request;
 }
 
-void Overview::Show(std::string_view body, const Respond& respond) {
+void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
   if (!request.ok()) return respond(ErrorResponse(request.status()));
+  request->responses = responses;
   if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
                  respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
@@ -179,17 +187,32 @@ void Overview::Show(std::string_view body, const Respond& respond) {
   }
 }
 
+void Overview::ListProjects(
+    const std::function<void(const StatusOr<std::set<std::string>>&)>& done) {
+  queues_.Run([this, done](const StatusOr<StatsScan<NamedStats>::Rows>& queues) {
+    if (!queues.ok()) return done(queues.status());
+    subscriptions_.Run([done, queues](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+      if (!rows.ok()) return done(rows.status());
+      std::set<std::string> projects;
+      for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
+      for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
+      done(projects);
+    });
+  });
+}
+
 void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
                           const Respond& respond) {
   core::QueueStats sum;
-  Selection<NamedStats> selection = Select(request, rows, [&](const NamedStats& row) {
-    if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
-    sum.task_count += row.stats.task_count;
-    sum.in_flight += row.stats.in_flight;
-    sum.executed_last_minute += row.stats.executed_last_minute;
-    sum.dead_letter_count += row.stats.dead_letter_count;
-    return true;
-  });
+  Selection<NamedStats> selection =
+      Select(request, rows, engine_.now(), [&](const NamedStats& row) {
+        if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
+        sum.task_count += row.stats.task_count;
+        sum.in_flight += row.stats.in_flight;
+        sum.executed_last_minute += row.stats.executed_last_minute;
+        sum.dead_letter_count += row.stats.dead_letter_count;
+        return true;
+      });
   Json json = HeadToJson(request, selection, engine_.now());
   json["tasks"] = sum.task_count;
   json["in_flight"] = sum.in_flight;
@@ -203,13 +226,13 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
     stats.push_back(row->stats);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), stats = std::move(stats),
+            [this, json = std::move(json), stats = std::move(stats), responses = request.responses,
              respond](const std::vector<engine::Reply>& replies) mutable {
               json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
-                json["queues"].push_back(
-                    QueueToJson(std::get<core::Queue>(*replies[i]), stats[i], engine_.now()));
+                json["queues"].push_back(QueueToJson(std::get<core::Queue>(*replies[i]), stats[i],
+                                                     engine_.now(), responses));
               }
               respond(JsonResponse(200, json));
             });
@@ -221,14 +244,15 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
   const Sources sources = DeadLetterSources(rows);
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
-  Selection<SubscriptionStats> selection = Select(request, rows, [&](const SubscriptionStats& row) {
-    if (request.has_dead_letters && (row.backlog == 0 || !sources.contains(row.topic))) {
-      return false;
-    }
-    backlog += row.backlog;
-    leased += row.leased;
-    return true;
-  });
+  Selection<SubscriptionStats> selection =
+      Select(request, rows, engine_.now(), [&](const SubscriptionStats& row) {
+        if (request.has_dead_letters && (row.backlog == 0 || !sources.contains(row.topic))) {
+          return false;
+        }
+        backlog += row.backlog;
+        leased += row.leased;
+        return true;
+      });
   Json json = HeadToJson(request, selection, engine_.now());
   json["backlog"] = backlog;
   json["leased"] = leased;

@@ -13,9 +13,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "admin/explain/response.h"
 #include "admin/json_response.h"
 #include "admin/stats_scan.h"
 #include "admin/text_filter.h"
@@ -27,7 +31,7 @@ inline constexpr std::size_t kOverviewPageMax = 500;
 
 struct OverviewRequest {
   enum class Kind : std::uint8_t { kQueues, kSubscriptions };
-  enum class Order : std::uint8_t { kName, kBacklog, kOldest, kRate, kDeadLetters };
+  enum class Order : std::uint8_t { kName, kBacklog, kOldest, kRate, kDeadLetters, kStatus };
 
   Kind kind = Kind::kQueues;
   Order order = Order::kName;
@@ -36,6 +40,7 @@ struct OverviewRequest {
   bool has_dead_letters = false;  // only those that hold some
   std::size_t page_size = kOverviewPageDefault;
   std::size_t offset = 0;  // rows on earlier pages
+  ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<OverviewRequest> Parse(std::string_view body);
@@ -46,7 +51,10 @@ class Overview {
   Overview(engine::Engine& engine, env::Executor& worker)
       : engine_(engine), worker_(worker), queues_(engine, worker), subscriptions_(engine, worker) {}
 
-  void Show(std::string_view body, const Respond& respond);
+  void Show(std::string_view body, const Respond& respond,
+            ResponseAccess responses = ResponseAccess::kDenied);
+  /// The ids of the projects that have queues or subscriptions. `done` runs on the worker.
+  void ListProjects(const std::function<void(const StatusOr<std::set<std::string>>&)>& done);
 
  private:
   void ShowQueues(const OverviewRequest& request, const std::vector<engine::NamedStats>& rows,

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
@@ -89,6 +90,20 @@ TEST_F(OverviewTest, OrdersQueuesAndAddsUpAllThatMatch) {
   EXPECT_THAT(Ids(Show({{"filter", NameOf("b", "some").ToString()}})["queues"]),
               ElementsAre("some"));
   EXPECT_THAT(filtered["projects"], ElementsAre("a"));
+}
+
+TEST_F(OverviewTest, OrdersQueuesByStatusAndThenByBacklog) {
+  AddQueue(NameOf("p", "empty"), 0);
+  AddQueue(NameOf("p", "failing"), 1);
+  core::ActivityStats& activity = engine_.stats.back().stats.activity;
+  activity.recent_attempts = activity.recent_failures = 1;
+  activity.last_failure = std::make_shared<const core::QueueFailure>();
+  AddQueue(NameOf("p", "full"), 30);
+  AddQueue(NameOf("p", "paused"), 0);
+  engine_.stats.back().state = core::QueueState::kPaused;
+  EXPECT_THAT(Ids(Show({{"order_by", "status"}})["queues"]),
+              ElementsAre("failing", "paused", "full", "empty"));
+  EXPECT_EQ(Show({{"kind", "subscriptions"}, {"order_by", "status"}})["error"]["code"], 400);
 }
 
 TEST_F(OverviewTest, PagesCoverEachQueueOnceAlsoAmongEqualOnes) {

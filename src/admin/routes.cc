@@ -20,6 +20,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/ui*"}},                               // and by pages::Pages
       {{"GET",    "/healthz"}, &GetHealth, kNodeLocal | kAnyPhase},
 
+      {{"GET",    "/admin/v1/whoami",               {}, kCaller},                                         &GetCaller},
       {{"GET",    "/metrics",                       P("sluice.metrics.get")},                             &GetMetrics, kNodeLocal},
       {{"GET",    "/admin/v1/explain/*",            P("sluice.resources.explain"), kPath},                &GetExplanation},
       {{"POST",   "/admin/v1/overview",             P("sluice.resources.overview"), kProject, "project"}, &GetOverview},
@@ -27,6 +28,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
       {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
+      {{"POST",   "/admin/v1/dead-letters:groups",  P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters},
       {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle},

@@ -54,6 +54,8 @@ TEST(Routes, NoAdminRouteIsOpenToAllOrHiddenByAnEarlierOne) {
     const access::RouteRule* const rule = FindRouteRule(route.rule.verb, route.rule.path);
     EXPECT_EQ(rule, route.has(Route::kAlwaysDenied) ? nullptr : &route.rule) << route.rule.path;
     if (rule == nullptr || !rule->path.starts_with("/admin/")) continue;
+    EXPECT_FALSE(rule->is_open_to_all()) << rule->path;
+    if (rule->path == "/admin/v1/whoami") continue;
     ASSERT_TRUE(rule->permission.has_value()) << rule->path;
     EXPECT_TRUE(access::FindRole("admin")->permissions.Has(*rule->permission)) << rule->path;
     EXPECT_FALSE(access::FindRole("sender")->permissions.Has(*rule->permission)) << rule->path;
@@ -71,9 +73,11 @@ TEST(Routes, TheAccessReferenceHasExactlyTheTable) {
   for (const Route& route : Routes()) {
     if (route.has(Route::kAlwaysDenied)) continue;
     const access::RouteRule& rule = route.rule;
-    const std::string cells = rule.permission ? fmt::format("`{}` | {}", rule.permission->name(),
-                                                            RolesWith(*rule.permission))
-                                              : "open to all | ";
+    std::string cells =
+        rule.is_open_to_all() ? "open to all | " : "none, for any authenticated caller | ";
+    if (rule.permission) {
+      cells = fmt::format("`{}` | {}", rule.permission->name(), RolesWith(*rule.permission));
+    }
     table += fmt::format("| `{} {}` | {} |\n", rule.verb, rule.path, cells);
   }
   EXPECT_TRUE((ReferencePage("access.md") + "\n").find(table + "\n") != std::string::npos)

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "admin/explain/task.h"
+#include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -18,7 +18,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT";
 constexpr std::size_t kTasksPerStep = 500;
 
 bool IsSelected(const TaskListRequest& request, const core::Task& task, Time now) {
@@ -27,18 +26,30 @@ bool IsSelected(const TaskListRequest& request, const core::Task& task, Time now
          request.filter.Matches(task.body->request.url);
 }
 
-Json TaskToJson(const TaskName& name, const core::Explanation& explanation, Time now) {
-  Json json = ExplanationToJson(name, explanation, now);
-  json.erase("now");
-  const core::Task& task = explanation.task;
-  json["state"] = ChoiceNames(kTaskStates)[static_cast<std::size_t>(StateOf(task, now))];
-  json["method"] = core::MethodName(task.body->request.method);
-  json["url"] = task.body->request.url;
-  json["attempts"] = Json::array();
-  for (const core::PastAttempt& attempt : task.progress.past) {
-    json["attempts"].push_back(PastAttemptToJson(attempt));
+Json CompletedPage(const TaskListRequest& request, const std::vector<core::CompletedTask>& tasks,
+                   Time now) {
+  Json json = {{"now", TimeText(now)}, {"tasks", Json::array()}};
+  std::size_t position = 0;  // among those that match
+  for (const core::CompletedTask& task : tasks) {
+    if (!request.filter.Matches(task.task_id) && !request.filter.Matches(task.url)) continue;
+    if (json["tasks"].size() == request.page_size) {
+      json["next_page_token"] = std::to_string(position);
+      break;
+    }
+    if (position++ < request.after) continue;
+    json["tasks"].push_back(CompletedTaskToJson(request.queue, task));
   }
   return json;
+}
+
+void ListCompleted(const TaskListRequest& request, engine::Engine& engine, env::Executor& worker,
+                   const Respond& respond) {
+  SubmitAll(engine, worker, Commands(engine::ListCompletedTasks{request.queue}),
+            [&engine, request, respond](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              const auto& tasks = std::get<std::vector<core::CompletedTask>>(*replies[0]);
+              respond(JsonResponse(200, CompletedPage(request, tasks, engine.now())));
+            });
 }
 
 /// A running call. Its callbacks keep it alive.
@@ -96,7 +107,10 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
     Json json = {{"now", TimeText(now)}, {"tasks", Json::array()}};
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // it ended meanwhile
-      json["tasks"].push_back(TaskToJson(names_[i], std::get<core::Explanation>(*replies[i]), now));
+      Json row = ExplanationToJson(names_[i], std::get<core::Explanation>(*replies[i]), now,
+                                   request_.responses);
+      row.erase("now");
+      json["tasks"].push_back(std::move(row));
     }
     if (request_.after != 0) json["next_page_token"] = std::to_string(request_.after);
     return json;
@@ -111,13 +125,6 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
 };
 
 }  // namespace
-
-TaskState StateOf(const core::Task& task, Time now) {
-  const core::TaskProgress& progress = task.progress;
-  if (progress.last_attempt && !progress.last_attempt->response_time) return TaskState::kInFlight;
-  if (progress.dispatch_count > 0) return TaskState::kRetrying;
-  return progress.schedule_time > now ? TaskState::kScheduled : TaskState::kDue;
-}
 
 StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(
@@ -144,9 +151,12 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
 }
 
 void ListTasks(std::string_view body, engine::Engine& engine, env::Executor& worker,
-               const Respond& respond) {
+               const Respond& respond, ResponseAccess responses) {
   StatusOr<TaskListRequest> request = TaskListRequest::Parse(body);
   if (!request.ok()) return respond(ErrorResponse(request.status()));
+  if (request->state == TaskState::kCompleted)
+    return ListCompleted(*request, engine, worker, respond);
+  request->responses = responses;
   std::make_shared<RunningList>(*std::move(request), engine, worker, respond)->Step();
 }
 

@@ -19,6 +19,7 @@ class TextFilter {
   TextFilter() = default;
   explicit TextFilter(std::string text) : text_(std::move(text)) {}
 
+  [[nodiscard]] bool empty() const { return text_.empty(); }
   [[nodiscard]] bool Matches(std::string_view text) const {
     return text_.empty() || std::search(text.begin(), text.end(), text_.begin(), text_.end(),
                                         [](unsigned char a, unsigned char b) {

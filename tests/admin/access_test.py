@@ -422,6 +422,44 @@ class LargeBodies(OwnServer):
         self.expect(413, "root", "POST", "/admin/v1/overview", large)
 
 
+class Responses(OwnServer):
+    def setUp(self):
+        super().setUp()
+        self.start({"access": {"tokens": self.make_tokens("root", "team", "viewer", "shop", "nobody"), "bindings": [
+            {"role": "admin", "members": ["serviceAccount:root"]},
+            {"role": "reader", "members": ["serviceAccount:team"], "resources": ["projects/p*"]},
+            {"role": "roles/cloudtasks.viewer", "members": ["serviceAccount:viewer"]},
+            {"role": "reader", "members": ["serviceAccount:viewer"], "resources": ["projects/other"]},
+            {"role": "sender", "members": ["serviceAccount:shop"], "resources": ["projects/shop"]}]},
+            "queues": [{"name": f"{QUEUES}/q", "retry_config": {"min_backoff": "1h"}},
+                       {"name": "projects/secret/locations/l/queues/q"}]})
+
+    def test_whoami_names_the_caller_and_its_projects(self):
+        for who, is_all, projects in [("root", True, ["p", "secret"]), ("team", False, ["p"]),
+                                      ("viewer", True, ["other"]), ("shop", False, ["shop"]), ("nobody", False, [])]:
+            self.assertEqual(json.loads(self.expect(200, who, "GET", "/admin/v1/whoami")), {
+                "access_control": True, "identity": f"serviceAccount:{who}", "all_projects": is_all,
+                "projects": projects})
+        self.expect(401, "sluice_wrong", "GET", "/admin/v1/whoami")
+
+    def test_a_response_needs_its_permission_on_the_queue(self):
+        target = Target(lambda request: (422, {}, b"unsupported currency"))
+        self.addCleanup(target.close)
+        queue = f"{QUEUES}/q"
+        self.expect(200, "root", "POST", f"/v2/{queue}/tasks",
+                    {"task": {"name": f"{queue}/tasks/t", "httpRequest": {"url": target.url}}})
+        listing = ("POST", "/admin/v1/tasks:list", {"queue": queue})
+        wait_until(lambda: "unsupported currency" in self.expect(200, "team", *listing), SOON, self.log)
+        for call in [("GET", f"/admin/v1/explain/{queue}"), ("GET", f"/admin/v1/explain/{queue}/tasks/t"),
+                     ("POST", "/admin/v1/overview", {"project": "p"}),
+                     ("POST", "/admin/v1/wait", {"project": "p", "timeout": "0s"})]:
+            self.assertIn("unsupported currency", self.expect(200, "team", *call))
+            self.expect(403, "shop", *call)
+        text = self.expect(200, "viewer", *listing)
+        self.assertNotIn("currency", text)
+        self.assertEqual(json.loads(text)["tasks"][0]["attempts"][0]["response"]["withheld"], "PERMISSION")
+
+
 class ServiceAccounts(OwnServer):
     """`shop` and `manager` may use the accounts of shop.example. Only one queue is not paused."""
 

@@ -193,6 +193,24 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual((status, response["redriven"], response["not_found"]), (200, 0, [letter["id"]]))
         self.assertTrue(self.client().get_task(name=letter["name"]))
 
+    def test_a_group_has_the_same_key_after_a_crash_and_is_redriven(self):
+        def refuse(request):
+            name = request.header("X-CloudTasks-TaskName")
+            error = "missing field" if name == "c" else "unsupported currency CHF"
+            return 422, {}, json.dumps({"error": error, "request": len(self.target.requests)}).encode()
+        self.target.answer = refuse
+        self.kill_tasks("a", "b", "c")
+        groups = self.call("groups", {"queue": QUEUE})[1]["groups"]
+        self.assertEqual([group["count"] for group in groups], [2, 1])
+        self.assertIn("unsupported currency CHF", groups[0]["text"])
+        self.server.kill()
+        self.server.start()
+        self.assertEqual(self.call("groups", {"queue": QUEUE})[1]["groups"], groups)
+        self.target.answer = lambda request: 200
+        self.assertEqual(self.call("redrive", {"queue": QUEUE, "cause": groups[0]["cause"]})[1]["redriven"], 2)
+        self.assertEqual(self.call("delete", {"queue": QUEUE, "filter": "MISSING"})[1],
+                         {"deleted": 1, "deleted_tasks": [f"{QUEUE}/tasks/c"]})
+
     def test_pages(self):
         self.kill_tasks(*"abcde")
         seen, token = [], None
@@ -227,6 +245,12 @@ class DeadLetters(unittest.TestCase):
                 ("redrive", {"queue": QUEUE, "ids": [1]}, 400, "ids"),
                 ("redrive", {"queue": QUEUE, "ids": ["1", "1"]}, 400, "twice"),
                 ("delete", {"queue": QUEUE, "ids": ["1"], "last_status": 1}, 400, "ids"),
+                ("delete", {"queue": QUEUE, "filter": ""}, 400, "exactly one of"),
+                ("delete", {"queue": QUEUE, "tasks": []}, 400, "tasks"),
+                ("delete", {"queue": QUEUE, "tasks": ["a/b"]}, 400, "a/b"),
+                ("delete", {"queue": QUEUE, "ids": ["1"], "tasks": ["a"]}, 400, "ids"),
+                ("delete", {"queue": QUEUE, "cause": "422"}, 400, "key of a group"),
+                ("groups", {"queue": QUEUE, "page_size": 1}, 400, "page_size"),
                 ("explode", {"queue": QUEUE}, 404, "explode")]:
             with self.subTest(verb=verb, body=body):
                 status, response = self.call(verb, body)

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/queue.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "admin/explain/failure.h"
+#include "admin/explain/queue_status.h"
 #include "admin/explain/task.h"
 #include "admin/submit_all.h"
 #include "base/value_text.h"
@@ -44,11 +52,26 @@ void AddWait(std::string_view reason, std::string text, const std::optional<Time
   waits->push_back(std::move(wait));
 }
 
+std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& stats) {
+  if (stats.effective_rate <= 0) {
+    return fmt::format(
+        "it is throttled and sends nothing until its target's Retry-After has passed; {}",
+        kThrottleAdvice);
+  }
+  return fmt::format(
+      "it is throttled to {:.1f} of {:.1f} attempts per second until more attempts succeed, "
+      "because its target responded with 429 or 503 or failed most attempts; {}",
+      stats.effective_rate, queue.config.rate.max_dispatches_per_second, kThrottleAdvice);
+}
+
 Json WaitsToJson(const core::Queue& queue, const core::QueueStats& stats, Time now) {
   Json waits = Json::array();
   const std::string name = queue.name.ToString();
   const auto add = [&](const core::Wait& wait) {
-    AddWait(NameOf(wait.reason), DescribeWait(wait, name, now), wait.until, &waits);
+    AddWait(NameOf(wait.reason),
+            wait.reason == Reason::kThrottled ? DescribeThrottle(queue, stats)
+                                              : DescribeWait(wait, name, now),
+            wait.until, &waits);
   };
   if (queue.state == core::QueueState::kPaused) add({Reason::kQueuePaused, std::nullopt});
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
@@ -66,33 +89,80 @@ Json WaitsToJson(const core::Queue& queue, const core::QueueStats& stats, Time n
   return waits;
 }
 
+Json QueueFailureToJson(const core::QueueFailure& failure, ResponseAccess responses) {
+  Json json = {{"task", failure.task_id},
+               {"time", TimeText(failure.attempt.end_time)},
+               {"message", failure.message},
+               {"text", FailureOf(failure).Describe(responses)}};
+  if (failure.attempt.http_status != 0) json["http_status"] = failure.attempt.http_status;
+  AddResponse(failure.attempt.response, responses, &json);
+  return json;
+}
+
+bool IsThrottleWait(const Json& wait) { return wait["reason"] == "THROTTLED"; }
+
+/// `json`: the rest of the queue's explanation.
+std::string SummaryOfQueue(const Json& json, QueueStatus status,
+                           const core::ActivityStats& activity) {
+  std::vector<std::string> parts;
+  const std::string failure =
+      json.contains("last_failure") ? json["last_failure"]["text"].get<std::string>() : "";
+  if (status == QueueStatus::kFailing) {
+    parts.push_back(activity.recent_attempts == 1
+                        ? fmt::format("its last attempt failed ({})", failure)
+                        : fmt::format("{} of its last {} attempts failed ({})",
+                                      activity.recent_failures, activity.recent_attempts, failure));
+  }
+  if (!json["waits"].empty()) parts.push_back(json["waits"][0]["text"].get<std::string>());
+  if (status != QueueStatus::kPaused && !json["warnings"].empty()) {
+    parts.push_back(json["warnings"][0]["text"].get<std::string>());
+  }
+  if (status == QueueStatus::kThrottled && !failure.empty()) {
+    parts.push_back("last failure: " + failure);
+  }
+  if (parts.empty()) {
+    return "nothing blocks it; its next task is dispatched when the server has capacity";
+  }
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
 }  // namespace
 
-Json QueueToJson(const core::Queue& queue, const core::QueueStats& stats, Time now) {
+Json QueueToJson(const core::Queue& queue, const core::QueueStats& stats, Time now,
+                 ResponseAccess responses) {
+  const QueueStatus status = StatusOfQueue(queue.state, stats, now);
   Json json = {{"name", queue.name.ToString()},
                {"state", config::StateName(queue.state)},
+               {"status", NameOf(status)},
                {"now", TimeText(now)},
+               {"warnings", Json::array()},
                {"waits", WaitsToJson(queue, stats, now)},
                {"tasks", stats.task_count},
                {"in_flight", stats.in_flight},
                {"max_dispatches_per_second", queue.config.rate.max_dispatches_per_second},
                {"max_concurrent_dispatches", queue.config.rate.max_concurrent_dispatches},
+               {"configured_rate", queue.config.rate.max_dispatches_per_second},
                {"effective_rate", stats.effective_rate},
                {"executed_last_minute", stats.executed_last_minute},
                {"dead_letters", stats.dead_letter_count}};
   if (stats.next_schedule_time) {
     json["next_schedule_time"] = TimeText(*stats.next_schedule_time);
   }
-  json["summary"] =
-      json["waits"].empty()
-          ? Json("nothing blocks it; its next task is dispatched when the server has capacity")
-          : json["waits"][0]["text"];
+  if (stats.activity.last_failure != nullptr) {
+    json["last_failure"] = QueueFailureToJson(*stats.activity.last_failure, responses);
+  }
+  if (IsThrottled(stats) &&
+      std::none_of(json["waits"].begin(), json["waits"].end(), IsThrottleWait)) {
+    AddWait(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats), std::nullopt,
+            &json["warnings"]);
+  }
+  json["summary"] = SummaryOfQueue(json, status, stats.activity);
   return json;
 }
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  const Respond& respond) {
-  const auto render = [&engine, respond](const std::vector<engine::Reply>& replies) {
+                  const Respond& respond, ResponseAccess responses) {
+  const auto render = [&engine, respond, responses](const std::vector<engine::Reply>& replies) {
     for (const engine::Reply& reply : replies) {
       if (!reply.ok()) return respond(ErrorResponse(reply.status()));
     }
@@ -100,7 +170,7 @@ void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& 
     const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
     // The queue was deleted between the two commands.
     if (stats.empty()) return respond(ErrorResponse(NotFound("queue {}", queue.name.ToString())));
-    respond(JsonResponse(200, QueueToJson(queue, stats.front().stats, engine.now())));
+    respond(JsonResponse(200, QueueToJson(queue, stats.front().stats, engine.now(), responses)));
   };
   SubmitAll(engine, worker,
             Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}),

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Explains why a queue sends nothing: its statistics, and the reasons why its next task waits.
+// Explains why a queue sends nothing: its status and statistics, its last failure, and the reasons
+// why its next task waits.
 //
 // Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
 // Failure: errors are JSON responses.
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "admin/explain/response.h"
 #include "admin/json_response.h"
 #include "base/names.h"
 #include "engine/engine.h"
@@ -17,9 +19,10 @@
 namespace sluice::admin {
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  const Respond& respond);
+                  const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied);
 
 [[nodiscard]] nlohmann::json QueueToJson(const core::Queue& queue, const core::QueueStats& stats,
-                                         Time now);
+                                         Time now,
+                                         ResponseAccess responses = ResponseAccess::kDenied);
 
 }  // namespace sluice::admin

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/task.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
 
+#include "admin/explain/failure.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
@@ -21,7 +24,41 @@ Json AttemptToJson(const core::Attempt& attempt) {
   return json;
 }
 
+/// `failure`: that of the last attempt, or empty.
+std::string DescribeBackoff(const core::Wait& wait, const std::string& failure, Time now) {
+  return fmt::format("its last attempt failed{}; the next one is due at {}",
+                     failure.empty() ? "" : " (" + failure + ")", TimeAndDelay(wait.until, now));
+}
+
+void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanation, Time now,
+                        ResponseAccess responses, Json* json) {
+  const std::string queue = name.queue.ToString();
+  const std::optional<AttemptFailure> last = LastFailureOf(explanation.task.progress);
+  const std::string failure = last ? last->Describe(responses) : "";
+  Json waits = Json::array();
+  for (const core::Wait& wait : explanation.waits) {
+    Json entry = {{"reason", NameOf(wait.reason)},
+                  {"text", wait.reason == Reason::kBackoff ? DescribeBackoff(wait, failure, now)
+                                                           : DescribeWait(wait, queue, now)}};
+    if (wait.until.has_value()) entry["until"] = TimeText(*wait.until);
+    waits.push_back(std::move(entry));
+  }
+  std::string summary = waits.empty() ? "nothing blocks the task; it is about to be dispatched"
+                                      : waits[0]["text"].get<std::string>();
+  const bool names_failure = !waits.empty() && explanation.waits[0].reason == Reason::kBackoff;
+  if (!failure.empty() && !names_failure) summary += "; last failure: " + failure;
+  (*json)["waits"] = std::move(waits);
+  (*json)["summary"] = std::move(summary);
+}
+
 }  // namespace
+
+TaskState StateOf(const core::Task& task, Time now) {
+  const core::TaskProgress& progress = task.progress;
+  if (progress.last_attempt && !progress.last_attempt->response_time) return TaskState::kInFlight;
+  if (progress.dispatch_count > 0) return TaskState::kRetrying;
+  return progress.schedule_time > now ? TaskState::kScheduled : TaskState::kDue;
+}
 
 Json PastAttemptToJson(const core::PastAttempt& attempt) {
   const double seconds = absl::ToDoubleSeconds(attempt.end_time - attempt.dispatch_time);
@@ -30,6 +67,29 @@ Json PastAttemptToJson(const core::PastAttempt& attempt) {
                {"code", attempt.code}};
   if (attempt.http_status != 0) json["http_status"] = attempt.http_status;
   return json;
+}
+
+Json PastAttemptsToJson(const std::vector<core::PastAttempt>& past, ResponseAccess responses) {
+  const auto with_response = std::ranges::find_if(
+      past, [](const core::PastAttempt& attempt) { return attempt.response != nullptr; });
+  Json attempts = Json::array();
+  for (std::size_t i = 0; i < past.size(); ++i) {
+    Json attempt = PastAttemptToJson(past[i]);
+    const core::SharedResponse& response = past[i].response;
+    if (responses == ResponseAccess::kDenied) {
+      // Which responses are still kept would show whether they were equal.
+      if (past[i].http_status != 0 && with_response != past.end()) {
+        AddResponse(with_response->response, responses, &attempt);
+      }
+    } else if (response != nullptr && i > 0 && i + kRepeatedResponsesShownMax < past.size() &&
+               core::AreEqual(response, past[i - 1].response)) {
+      attempt["same_response"] = true;
+    } else {
+      AddResponse(response, responses, &attempt);
+    }
+    attempts.push_back(std::move(attempt));
+  }
+  return attempts;
 }
 
 std::string_view NameOf(core::Wait::Reason reason) {
@@ -71,8 +131,7 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
     case Reason::kScheduled:
       return fmt::format("waiting for its schedule time {}", TimeAndDelay(wait.until, now));
     case Reason::kBackoff:
-      return fmt::format("its last attempt failed; the next one is due at {}",
-                         TimeAndDelay(wait.until, now));
+      return DescribeBackoff(wait, "", now);
     case Reason::kQueuePaused:
       return fmt::format("{} is paused; dispatching continues when it is resumed", queue);
     case Reason::kQueueDisabled:
@@ -83,9 +142,9 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           queue, TimeAndDelay(wait.until, now));
     case Reason::kThrottled:
       return fmt::format(
-          "{} is throttled because its target responded with 429 or 503; its next attempt may "
-          "start at {}",
-          queue, TimeAndDelay(wait.until, now));
+          "{} is throttled because its target responded with 429 or 503 or failed most attempts; "
+          "its next attempt may start at {}; {}",
+          queue, TimeAndDelay(wait.until, now), kThrottleAdvice);
     case Reason::kConcurrency:
       return fmt::format(
           "{} has as many attempts in flight as max_concurrent_dispatches allows; "
@@ -106,16 +165,20 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
   return "";
 }
 
-Json ExplanationToJson(const TaskName& name, const core::Explanation& explanation, Time now) {
+Json ExplanationToJson(const TaskName& name, const core::Explanation& explanation, Time now,
+                       ResponseAccess responses) {
   const core::TaskProgress& progress = explanation.task.progress;
-  const std::string queue = name.queue.ToString();
+  const auto state = static_cast<std::size_t>(StateOf(explanation.task, now));
   Json json = {{"name", name.ToString()},
                {"now", TimeText(now)},
                {"schedule_time", TimeText(progress.schedule_time)},
                {"dispatch_count", progress.dispatch_count},
                {"response_count", progress.response_count},
-               {"waits", Json::array()}};
+               {"state", ChoiceNames(kTaskStates)[state]},
+               {"attempts", PastAttemptsToJson(progress.past, responses)}};
   if (explanation.task.body != nullptr) {
+    json["method"] = core::MethodName(explanation.task.body->request.method);
+    json["url"] = explanation.task.body->request.url;
     json["create_time"] = TimeText(explanation.task.body->create_time);
     json["dispatch_deadline"] = DurationText(explanation.task.body->dispatch_deadline);
   }
@@ -125,14 +188,7 @@ Json ExplanationToJson(const TaskName& name, const core::Explanation& explanatio
   if (progress.last_attempt.has_value()) {
     json["last_attempt"] = AttemptToJson(*progress.last_attempt);
   }
-  for (const core::Wait& wait : explanation.waits) {
-    Json entry = {{"reason", NameOf(wait.reason)}, {"text", DescribeWait(wait, queue, now)}};
-    if (wait.until.has_value()) entry["until"] = TimeText(*wait.until);
-    json["waits"].push_back(std::move(entry));
-  }
-  json["summary"] = explanation.waits.empty()
-                        ? std::string("nothing blocks the task; it is about to be dispatched")
-                        : DescribeWait(explanation.waits.front(), queue, now);
+  AddWaitsAndSummary(name, explanation, now, responses, &json);
   return json;
 }
 

@@ -2,26 +2,51 @@
 #pragma once
 
 // Explains why a task has not run yet: its counters and all reasons why it waits, each as a code
-// and as a sentence.
+// and as a sentence, and its failed attempts.
 //
 // Pure functions; any thread.
 
+#include <cstddef>
+#include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "admin/explain/response.h"
 #include "base/names.h"
 #include "core/tasks/types.h"
 #include "sluice/time.h"
 
 namespace sluice::admin {
 
+/// A response that equals the one before it is shown only for this many of the latest attempts.
+inline constexpr std::size_t kRepeatedResponsesShownMax = 10;
+
+inline constexpr std::string_view kThrottleAdvice =
+    "the setting dispatch.throttle turns throttling off (--dispatch-throttle=false)";
+
+enum class TaskState : std::uint8_t {
+  kScheduled,  // its first attempt is due in the future
+  kDue,        // waits for its first attempt
+  kRetrying,   // waits for another attempt
+  kInFlight,
+  kCompleted,
+};
+inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT|COMPLETED";
+/// By the record alone. An attempt that a crash interrupted counts as in flight until the next one.
+[[nodiscard]] TaskState StateOf(const core::Task& task, Time now);
+
 [[nodiscard]] nlohmann::json ExplanationToJson(const TaskName& name,
-                                               const core::Explanation& explanation, Time now);
+                                               const core::Explanation& explanation, Time now,
+                                               ResponseAccess responses = ResponseAccess::kDenied);
 
 /// A failed attempt with its status and latency.
 [[nodiscard]] nlohmann::json PastAttemptToJson(const core::PastAttempt& attempt);
+/// The same for a task's history, with the responses.
+[[nodiscard]] nlohmann::json PastAttemptsToJson(const std::vector<core::PastAttempt>& past,
+                                                ResponseAccess responses);
 
 /// The reason's code in responses, such as `BACKOFF`.
 [[nodiscard]] std::string_view NameOf(core::Wait::Reason reason);

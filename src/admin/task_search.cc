@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/task_search.h"
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "admin/dead_letter_scan.h"
+#include "admin/explain/ended_task.h"
+#include "admin/explain/task.h"
+#include "admin/submit_all.h"
+#include "base/value_text.h"
+
+namespace sluice::admin {
+namespace {
+
+/// A running search, whose steps are defined in order. Its callbacks keep it alive.
+class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
+ public:
+  TaskSearch(TaskName name, ResponseAccess responses, engine::Engine& engine, env::Executor& worker,
+             Respond respond)
+      : name_(std::move(name)),
+        responses_(responses),
+        engine_(engine),
+        worker_(worker),
+        respond_(std::move(respond)) {}
+
+  void Begin() { Submit(engine::ExplainTask{name_}, &TaskSearch::OnLiveTask); }
+
+ private:
+  void OnLiveTask(const engine::Reply& reply) {
+    if (reply.ok()) {
+      const auto& found = std::get<core::Explanation>(*reply);
+      return respond_(
+          JsonResponse(200, ExplanationToJson(name_, found, engine_.now(), responses_)));
+    }
+    if (!absl::IsNotFound(reply.status())) return respond_(ErrorResponse(reply.status()));
+    not_found_ = reply.status();
+    Submit(engine::ListCompletedTasks{name_.queue}, &TaskSearch::OnCompletedTasks);
+  }
+
+  void OnCompletedTasks(const engine::Reply& reply) {
+    if (!reply.ok()) return Finish(reply.status());
+    const auto& tasks = std::get<std::vector<core::CompletedTask>>(*reply);
+    const auto found = std::ranges::find(tasks, name_.task_id, &core::CompletedTask::task_id);
+    core::DeadLetterSelection selection;
+    selection.count_max = kLettersPerScanStep;
+    if (found != tasks.end()) {
+      completed_ = *found;
+      selection.ended_from = found->end_time;
+    }
+    const auto self = shared_from_this();
+    ScanDeadLetters(
+        {name_.queue, selection}, engine_, worker_,
+        [self](const core::DeadLetter& letter) {
+          if (letter.task.body->task_id == self->name_.task_id) self->letter_ = letter;
+          return true;
+        },
+        [self](const Status& status) { self->Finish(status); });
+  }
+
+  void Finish(const Status& status) {
+    if (absl::IsNotFound(status)) return respond_(ErrorResponse(status));  // the queue
+    if (!status.ok()) {
+      return respond_(ErrorResponse(NotFound("{}; ended tasks could not be searched: {}",
+                                             Message(not_found_), Message(status))));
+    }
+    const Time now = engine_.now();
+    if (letter_) {
+      return respond_(JsonResponse(200, ExplainDeadLetter(name_.queue, *letter_, now, responses_)));
+    }
+    if (!completed_) return respond_(ErrorResponse(not_found_));
+    nlohmann::json json = CompletedTaskToJson(name_.queue, *completed_);
+    json["now"] = TimeText(now);
+    respond_(JsonResponse(200, json));
+  }
+
+  void Submit(engine::Command command, void (TaskSearch::*next)(const engine::Reply&)) {
+    SubmitAll(engine_, worker_, Commands(std::move(command)),
+              [self = shared_from_this(), next](const std::vector<engine::Reply>& replies) {
+                (*self.*next)(replies[0]);
+              });
+  }
+
+  const TaskName name_;
+  const ResponseAccess responses_;
+  engine::Engine& engine_;
+  env::Executor& worker_;
+  const Respond respond_;
+  Status not_found_;  // says whether the task has ever existed
+  std::optional<core::CompletedTask> completed_;
+  std::optional<core::DeadLetter> letter_;
+};
+
+}  // namespace
+
+void FindAndExplainTask(const TaskName& name, ResponseAccess responses, engine::Engine& engine,
+                        env::Executor& worker, const Respond& respond) {
+  std::make_shared<TaskSearch>(name, responses, engine, worker, respond)->Begin();
+}
+
+}  // namespace sluice::admin
