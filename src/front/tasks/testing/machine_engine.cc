@@ -73,6 +73,9 @@ struct TaskCommandRunner {
   engine::Reply operator()(engine::ExplainTask& c) {
     return ToTaskReply(machine.ExplainTask(c.name, now));
   }
+  engine::Reply operator()(engine::ListCompletedTasks& c) {
+    return ToTaskReply(machine.CompletedTasks(c.queue));
+  }
   engine::Reply operator()(engine::ListDeadLetters& c) {
     return ToTaskReply(machine.ListDeadLetters(c.queue, c.selection, now));
   }
