@@ -45,9 +45,7 @@ class FailedTasks : public ::testing::Test {
 
   void SetUp() override {
     world().DisableLedgerChecks();
-    core::QueuePatch settings;
-    settings.tombstone_ttl = absl::Seconds(1);
-    ASSERT_TRUE(world().CreateQueue("q", settings).ok());
+    ASSERT_TRUE(world().CreateQueue("q").ok());
     SetMaxAttempts(1);
   }
   void SetMaxAttempts(int count) {
@@ -145,7 +143,7 @@ TEST_F(FailedTasks, TheLatestUseOfANameIsExplained) {
        {std::pair(400, "HTTP 400"), std::pair(200, "HTTP 200"), std::pair(500, "HTTP 500")}) {
     Attempt("t", http_status);
     EXPECT_THAT(Explain("t")["summary"].dump(), HasSubstr(text));
-    world().RunFor(absl::Minutes(1));
+    world().RunFor(2 * core::kTombstoneTtlDefault);
   }
 }
 

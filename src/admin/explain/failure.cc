@@ -74,7 +74,7 @@ std::optional<AttemptFailure> LastFailureOf(const core::TaskProgress& progress) 
 
 AttemptFailure FailureOf(const core::DeadLetter& letter) {
   const core::TaskProgress& progress = letter.task.progress;
-  const AttemptFailure interrupted{.error = std::string(kInterruptedAttempt)};
+  AttemptFailure interrupted{.error = std::string(kInterruptedAttempt)};
   if (progress.last_attempt && !progress.last_attempt->response_time) return interrupted;
   return LastFailureOf(progress).value_or(interrupted);
 }
