@@ -109,6 +109,53 @@ class Explain(PubsubTest):
         target.answer = lambda request: 200
         wait_until(lambda: explain()["backlog"] == 0, SOON, lambda: str(explain()))
 
+    def admin(self, verb, **body):
+        status, response = http_call(self.server, "POST", f"/admin/v1/messages:{verb}", body)
+        self.assertEqual(status, 200, response)
+        return response
+
+    def test_a_redirected_push_is_reported_with_its_location(self):
+        target = Target(lambda request: (302, {"Location": "/login"}))
+        self.addCleanup(target.close)
+        self.new_pair(push_config={"push_endpoint": target.url})
+        self.addCleanup(self.subscriber.delete_subscription, subscription=self.subscription)
+        self.publish("m")
+        wait_until(lambda: "a redirect to /login" in self.run_sluice("explain", self.subscription), SOON,
+                   lambda: self.run_sluice("explain", self.subscription))
+
+    def test_a_redrive_reaches_only_the_source_and_survives_a_kill(self):
+        dead, letters, other = self.topic + "-dead", self.subscription + "-dead", self.subscription + "-other"
+        self.new_topic(dead)
+        self.new_subscription(letters, topic=dead)
+        self.new_pair(dead_letter_policy={"dead_letter_topic": dead, "max_delivery_attempts": 5})
+        self.new_subscription(other)
+        self.publish("a", "b", attributes={"kind": "order"})
+        self.ack(self.pull_until(2, other), other)
+        for _ in range(5):
+            self.nack(self.pull_until(2))
+        self.kill_and_start()  # the letters are on disk only
+        [group] = self.admin("groups", subscription=letters)["groups"]
+        self.assertEqual((group["source"], group["count"]), (self.subscription, 2))
+        self.assertEqual(self.admin("redrive", subscription=letters, source=group["source"])["redriven"], 2)
+        self.kill_and_start()
+        self.publish("c")
+        got = self.pull_until(3)
+        self.assertEqual(texts(got), ["a", "b", "c"])
+        self.assertEqual(dict(got[0].message.attributes), {"kind": "order"})
+        self.assertEqual(texts(self.pull_until(1, other)), ["c"])
+        self.assertEqual(self.admin("groups", subscription=letters)["count"], 0)
+
+    def test_the_tail_of_a_topic_needs_no_subscription_and_consumes_nothing(self):
+        self.new_topic()
+        after = self.admin("tail", topic=self.topic)["next_after"]
+        self.publish("a")
+        self.new_subscription()
+        self.publish("b")
+        page = self.admin("tail", topic=self.topic, after=after)
+        self.assertEqual([each["data"] for each in page["messages"]], ["YQ==", "Yg=="])
+        self.assertEqual(self.admin("tail", topic=self.topic, after=page["next_after"])["messages"], [])
+        self.assertEqual(texts(self.pull_until(1)), ["b"])
+
     def test_the_age_of_a_backlog_is_known_when_it_is_on_disk(self):
         self.new_pair()
         began = time.time()

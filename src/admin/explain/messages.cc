@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/messages.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/strings/escaping.h"
-#include "admin/explain/message_waits.h"
-#include "admin/explain/task.h"
-#include "admin/submit_all.h"
+#include "admin/explain/message_causes.h"
 #include "api/pubsub/inactive_settings.h"
-#include "base/text.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
@@ -33,36 +28,6 @@ std::string_view CollectionOf(std::string_view name) {
   return rest.substr(0, rest.find('/'));
 }
 
-Json MessageWaitsToJson(const std::vector<core::MessageWait>& waits, Time now) {
-  Json list = Json::array();
-  for (const core::MessageWait& wait : waits) {
-    Json entry = {{"reason", NameOf(wait.reason)}, {"text", DescribeWait(wait, now)}};
-    if (wait.until) entry["until"] = TimeText(*wait.until);
-    list.push_back(std::move(entry));
-  }
-  return list;
-}
-
-std::string SummaryOfWaits(const std::vector<core::MessageWait>& waits, Time now) {
-  return waits.empty() ? "nothing blocks it; it is about to be delivered"
-                       : DescribeWait(waits.front(), now);
-}
-
-Json ReceiverToJson(const core::ReceiverStats& receiver) {
-  Json json = {{"kind", receiver.is_stream ? "stream" : "pull"}};
-  if (!receiver.is_stream) return json;
-  json["peer"] = receiver.peer;
-  if (!receiver.client_id.empty()) json["client_id"] = receiver.client_id;
-  json["outstanding_messages"] = receiver.outstanding;
-  json["outstanding_bytes"] = receiver.outstanding_bytes;
-  if (receiver.outstanding_max > 0) json["outstanding_messages_max"] = receiver.outstanding_max;
-  if (receiver.outstanding_bytes_max > 0) {
-    json["outstanding_bytes_max"] = receiver.outstanding_bytes_max;
-  }
-  if (receiver.is_behind) json["does_not_read"] = true;
-  return json;
-}
-
 /// The configured and the effective retention.
 Json RetentionToJson(const std::optional<Duration>& asked,
                      const std::optional<Duration>& effective) {
@@ -72,18 +37,11 @@ Json RetentionToJson(const std::optional<Duration>& asked,
   return json;
 }
 
-Json PushToJson(const core::SubscriptionExplanation& e) {
+Json PushToJson(const core::SubscriptionExplanation& e, ResponseAccess access) {
   Json json = {{"endpoint", e.resource.config.push->endpoint},
                {"requests_open", e.pushes_open},
                {"requests_allowed", e.pushes_allowed}};
-  if (!e.push_failure) return json;
-  const core::PushOutcome& outcome = e.push_failure->outcome;
-  Json failure = {{"time", TimeText(e.push_failure->time)}, {"outcome", NameOf(outcome.kind)}};
-  if (outcome.kind == core::PushOutcome::Kind::kRefused) {
-    failure["http_status"] = outcome.http_status;
-  }
-  if (!outcome.message.empty()) failure["message"] = outcome.message;
-  json["last_failure"] = std::move(failure);
+  if (e.push_failure) json["last_failure"] = PushFailureToJson(*e.push_failure, access);
   return json;
 }
 
@@ -123,20 +81,6 @@ Json WarningsOf(const core::SubscriptionExplanation& e) {
   return warnings;
 }
 
-Json MessageToJson(const core::MessageExplanation& message, Time now) {
-  Json json = {{"message_id", fmt::format("{}", message.sequence)},
-               {"failures", message.failures},
-               {"summary", SummaryOfWaits(message.waits, now)},
-               {"waits", MessageWaitsToJson(message.waits, now)}};
-  if (message.batch) {
-    json["publish_time"] = TimeText(message.batch->publish_time);
-    const core::MessageView view = message.batch->At(message.sequence);
-    if (!view.ordering_key().empty()) json["ordering_key"] = std::string(view.ordering_key());
-  }
-  if (message.holder) json["receiver"] = ReceiverToJson(*message.holder);
-  return json;
-}
-
 Json TopicToJson(const core::TopicExplanation& e, Time now) {
   Json json = {{"name", e.resource.name.ToString()},
                {"now", TimeText(now)},
@@ -150,10 +94,13 @@ Json TopicToJson(const core::TopicExplanation& e, Time now) {
         {{"reason", "INGESTION_INACTIVE"},
          {"text", "its ingestion is inactive: it receives only published messages"}});
   }
+  if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &json);
   if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
   if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept);
   if (e.subscriptions > 0) {
-    json["summary"] = fmt::format("{} subscriptions receive its messages", e.subscriptions);
+    json["summary"] = e.subscriptions == 1
+                          ? "1 subscription receives its messages"
+                          : fmt::format("{} subscriptions receive its messages", e.subscriptions);
   } else if (e.retention) {
     json["summary"] = fmt::format(
         "it has no subscription: messages are kept for {}, and a new subscription can seek to them",
@@ -164,42 +111,6 @@ Json TopicToJson(const core::TopicExplanation& e, Time now) {
   return json;
 }
 
-Json PeekedToJson(const core::MessageExplanation& message, Time now) {
-  Json json = MessageToJson(message, now);
-  const core::MessageView view = message.batch->At(message.sequence);
-  json["data"] = absl::Base64Escape(absl::string_view(view.data().data(), view.data().size()));
-  Json attributes = Json::object();
-  view.ForEachAttribute([&attributes](std::string_view key, std::string_view value) {
-    attributes[std::string(key)] = std::string(value);
-  });
-  if (!attributes.empty()) json["attributes"] = std::move(attributes);
-  return json;
-}
-
-Json PageToJson(const core::MessagePage& page, Time now) {
-  Json json = {{"messages", Json::array()}};
-  core::MessageSequence next_after = page.next_after;
-  std::size_t bytes = 0;
-  core::MessageSequence last = 0;
-  for (const core::MessageExplanation& message : page.messages) {
-    bytes += message.batch->payload->SizeOf(message.sequence - message.batch->first);
-    if (last != 0 && bytes > kPeekBytesMax) {
-      next_after = last;
-      break;
-    }
-    json["messages"].push_back(PeekedToJson(message, now));
-    last = message.sequence;
-  }
-  if (next_after != 0) json["next_after"] = fmt::format("{}", next_after);
-  return json;
-}
-
-StatusOr<core::MessageSequence> ParseMessageId(std::string_view text) {
-  const auto id = ParseNumber<core::MessageSequence>(text);
-  if (!id) return InvalidArgument("\"{}\" is not a message id, which is a decimal number", text);
-  return *id;
-}
-
 StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
   SLUICE_ASSIGN_OR_RETURN(const std::string decoded, DecodeName(name));
   if (CollectionOf(decoded) == TopicCollection::kName) {
@@ -208,7 +119,8 @@ StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
   }
   engine::ExplainSubscription command;
   std::string_view subscription = decoded;
-  if (const std::size_t at = subscription.find(kMessagesPart); at != std::string_view::npos) {
+  if (const std::size_t at = MessageExplainer::ResourceOf(decoded).size();
+      subscription.substr(at).starts_with(kMessagesPart)) {
     SLUICE_ASSIGN_OR_RETURN(command.message,
                             ParseMessageId(subscription.substr(at + kMessagesPart.size())));
     subscription = subscription.substr(0, at);
@@ -217,24 +129,13 @@ StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
   return engine::MessageCommand(std::move(command));
 }
 
-StatusOr<engine::PeekMessages> ParsePeek(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json,
-                          ParseObject(body, {"subscription", "after", "page_size"}));
-  engine::PeekMessages command;
-  const Json name = json.value("subscription", Json());
-  if (!name.is_string()) return InvalidArgument("subscription: is required, as a string");
-  SLUICE_ASSIGN_OR_RETURN(command.name, SubscriptionName::Parse(name.get<std::string>()));
-  if (json.contains("after")) {
-    if (!json["after"].is_string()) return InvalidArgument("after: must be a string");
-    SLUICE_ASSIGN_OR_RETURN(command.after, ParseMessageId(json["after"].get<std::string>()));
-  }
-  SLUICE_ASSIGN_OR_RETURN(command.count_max, PageSize(json, kPeekPageDefault, kPeekPageMax));
-  return command;
-}
-
 }  // namespace
 
-Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
+Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now, ResponseAccess access) {
+  return SubscriptionToJson(e, now, MessageAccess{access, false});
+}
+
+Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now, MessageAccess access) {
   const core::SubscriptionStats& stats = e.stats;
   Json json = {{"name", e.resource.name.ToString()},
                {"topic", e.resource.topic.ToString()},
@@ -255,29 +156,19 @@ Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now) {
   for (const core::ReceiverStats& receiver : e.receivers) {
     json["receivers"].push_back(ReceiverToJson(receiver));
   }
-  if (e.resource.config.push) json["push"] = PushToJson(e);
+  if (e.resource.config.push) json["push"] = PushToJson(e, access.responses);
   if (const auto& policy = e.resource.config.dead_letters) {
     json["dead_letters"] = {{"topic", policy->topic.ToString()},
                             {"delivery_attempts_max", policy->delivery_attempts_max},
                             {"subscriptions", e.dead_letter_subscriptions},
                             {"sent", stats.dead_lettered}};
   }
-  if (e.message) json["message"] = MessageToJson(*e.message, now);
-  return json;
-}
-
-std::string_view NameOf(core::PushOutcome::Kind kind) {
-  switch (kind) {
-    case core::PushOutcome::Kind::kAcknowledged:
-      return "acknowledged";
-    case core::PushOutcome::Kind::kRefused:
-      return "refused";
-    case core::PushOutcome::Kind::kTimedOut:
-      return "timed_out";
-    case core::PushOutcome::Kind::kConnectionFailed:
-      break;
+  if (!e.push_failures.empty()) {
+    json["push_failures"] = PushFailuresToJson(e.push_failures, access.responses);
   }
-  return "connection_failed";
+  if (e.message) json["message"] = MessageToJson(*e.message, now, access);
+  AddSubscriptionCauses(e, access, &json);
+  return json;
 }
 
 bool MessageExplainer::IsFor(std::string_view name) {
@@ -285,30 +176,30 @@ bool MessageExplainer::IsFor(std::string_view name) {
   return collection == SubscriptionCollection::kName || collection == TopicCollection::kName;
 }
 
-template <typename T, typename Render>
-void MessageExplainer::Query(engine::MessageCommand command, const Respond& respond,
-                             Render render) {
-  SubmitAll(engine_, worker_, Commands(std::move(command)),
-            [this, respond, render](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              const T& found = std::get<T>(std::get<engine::MessageResult>(*replies[0]));
-              respond(JsonResponse(200, render(found, engine_.now())));
-            });
+std::string_view MessageExplainer::ResourceOf(std::string_view name) {
+  int slashes = 0;
+  for (std::size_t i = 0; i < name.size(); ++i) {
+    if (name[i] == '/' && ++slashes == 4) return name.substr(0, i);
+  }
+  return name;
 }
 
-void MessageExplainer::Explain(std::string_view name, const Respond& respond) {
+void MessageExplainer::Explain(std::string_view name, MessageAccess access,
+                               const Respond& respond) {
   StatusOr<engine::MessageCommand> command = ParseExplain(name);
   if (!command.ok()) return respond(ErrorResponse(command.status()));
-  if (std::holds_alternative<engine::ExplainTopic>(*command)) {
-    return Query<core::TopicExplanation>(*std::move(command), respond, &TopicToJson);
-  }
-  Query<core::SubscriptionExplanation>(*std::move(command), respond, &SubscriptionToJson);
+  call_.Submit(*std::move(command), [this, access, respond](const MessageReply& reply) {
+    if (!reply.ok()) return respond(ErrorResponse(reply.status()));
+    if (const auto* topic = std::get_if<core::TopicExplanation>(&*reply)) {
+      return respond(JsonResponse(200, TopicToJson(*topic, call_.now())));
+    }
+    const auto& subscription = std::get<core::SubscriptionExplanation>(*reply);
+    respond(JsonResponse(200, SubscriptionToJson(subscription, call_.now(), access)));
+  });
 }
 
 void MessageExplainer::Peek(std::string_view body, const Respond& respond) {
-  StatusOr<engine::PeekMessages> command = ParsePeek(body);
-  if (!command.ok()) return respond(ErrorResponse(command.status()));
-  Query<core::MessagePage>(*std::move(command), respond, &PageToJson);
+  PeekBacklog(body, call_, respond);
 }
 
 }  // namespace sluice::admin

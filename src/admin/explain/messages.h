@@ -10,44 +10,42 @@
 // Threading: `respond` runs on the worker, or at once for an invalid request.
 // Ownership: engine and worker outlive the response. Failure: errors are JSON responses.
 
-#include <cstddef>
 #include <nlohmann/json_fwd.hpp>
-#include <string>
 #include <string_view>
 
+#include "admin/explain/message_json.h"
+#include "admin/explain/response.h"
 #include "admin/json_response.h"
+#include "admin/message_call.h"
+#include "admin/message_reading.h"
 #include "core/messages/explain_types.h"
 #include "engine/engine.h"
 #include "env/executor.h"
 
 namespace sluice::admin {
 
-inline constexpr int kPeekPageDefault = 10;
-inline constexpr int kPeekPageMax = 1000;
-/// Data and attributes in one page. The remaining messages are on the next one.
-inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
-
 class MessageExplainer {
  public:
-  MessageExplainer(engine::Engine& engine, env::Executor& worker)
-      : engine_(engine), worker_(worker) {}
+  MessageExplainer(engine::Engine& engine, env::Executor& worker) : call_(engine, worker) {}
 
   /// Whether the path after `explain/` is the name of a topic or subscription.
   [[nodiscard]] static bool IsFor(std::string_view name);
-  void Explain(std::string_view name, const Respond& respond);
+  /// The topic or subscription at the start of a decoded name.
+  [[nodiscard]] static std::string_view ResourceOf(std::string_view name);
+
+  void Explain(std::string_view name, MessageAccess access, const Respond& respond);
+  /// For a caller who may read neither responses nor the content of messages.
+  void Explain(std::string_view name, const Respond& respond) { Explain(name, {}, respond); }
   void Peek(std::string_view body, const Respond& respond);
 
  private:
-  template <typename T, typename Render>
-  void Query(engine::MessageCommand command, const Respond& respond, Render render);
-
-  engine::Engine& engine_;
-  env::Executor& worker_;
+  MessageCall call_;
 };
 
-[[nodiscard]] nlohmann::json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now);
-
-/// The outcome of a push request, such as `timed_out`.
-[[nodiscard]] std::string_view NameOf(core::PushOutcome::Kind kind);
+[[nodiscard]] nlohmann::json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now,
+                                                MessageAccess access);
+/// Without the content of messages.
+[[nodiscard]] nlohmann::json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now,
+                                                ResponseAccess access = ResponseAccess::kDenied);
 
 }  // namespace sluice::admin

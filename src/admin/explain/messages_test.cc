@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -20,13 +21,20 @@ using Json = nlohmann::json;
 
 class ExplainMessages : public ::testing::Test {
  protected:
-  Json Explain(std::string_view name) {
-    explainer_.Explain(name, [this](net::HttpResponse response) { Take(response); });
+  Json Explain(std::string_view name, MessageAccess access = {}) {
+    explainer_.Explain(name, access, [this](net::HttpResponse response) { Take(response); });
     return response_;
   }
   Json Peek(std::string_view body) {
     explainer_.Peek(body, [this](net::HttpResponse response) { Take(response); });
     return response_;
+  }
+  /// The text of the warning; empty: there is none.
+  static std::string Warning(const Json& explanation, const std::string& reason) {
+    for (const Json& each : explanation["warnings"]) {
+      if (each["reason"] == reason) return each["text"];
+    }
+    return "";
   }
   void Take(const net::HttpResponse& response) {
     status_ = response.status;
@@ -76,6 +84,71 @@ TEST_F(ExplainMessages, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessag
   const Json kept = Explain("projects/p/topics/kept");
   EXPECT_THAT(kept["summary"].get<std::string>(), HasSubstr("kept for 1h"));
   EXPECT_EQ(kept["retention"]["effective"], "1h");
+}
+
+constexpr MessageAccess kMayReadAll{ResponseAccess::kAllowed, true};
+
+TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
+  world().MakeTopic("top");
+  world().MakeSubscription("sub", "top", {.is_ordered = true});
+  world().PublishData("top", {"bad", "b", "c"}, "customer\n12");
+  world().Nack("sub", world().Pull("sub", 1));
+  EXPECT_EQ(Explain("projects/p/subscriptions/sub")["status"], "HEALTHY");
+  world().Nack("sub", world().Pull("sub", 1));
+  const Json all = Explain("projects/p/subscriptions/sub", kMayReadAll);
+  EXPECT_EQ(all["status"], "FAILING");
+  EXPECT_EQ(all["failing_message"],
+            Json({{"id", "1"}, {"failures", 2}, {"blocked", 2}, {"ordering_key", "customer\n12"}}));
+  EXPECT_THAT(Warning(all, "MESSAGE_FAILING"), HasSubstr("message 1 has failed 2 times"));
+  EXPECT_THAT(Warning(all, "KEY_BLOCKED"),
+              HasSubstr(R"(2 messages of ordering key "customer\n12")"));
+  EXPECT_THAT(Explain("projects/p/subscriptions/sub").dump(),
+              ::testing::Not(HasSubstr("customer")));
+  EXPECT_FALSE(Explain("projects/p/subscriptions/sub/messages/1")["message"].contains("data"));
+  EXPECT_EQ(Explain("projects/p/subscriptions/sub/messages/2", kMayReadAll)["message"]["data"],
+            "Yg==");
+}
+
+TEST_F(ExplainMessages, AFailedPushHasItsResponseForThoseWhoMayReadIt) {
+  world().MakeTopic("top");
+  core::SubscriptionConfig config;
+  config.push = core::PushTarget{.endpoint = "http://x/"};
+  world().MakeSubscription("sub", "top", config);
+  world().PublishData("top", {"a"});
+  world().machine().PushFinished(
+      world().pushes().at(0).id,
+      {.kind = core::PushOutcome::Kind::kRefused,
+       .http_status = 302,
+       .response = std::make_shared<core::KeptResponse>(core::KeptResponse{.location = "/login"})},
+      world().now());
+  const Json all = Explain("projects/p/subscriptions/sub/messages/1", kMayReadAll);
+  EXPECT_EQ(all["status"], "FAILING");
+  EXPECT_THAT(Warning(all, "PUSH_FAILING"), HasSubstr("a redirect to /login"));
+  EXPECT_EQ(all["push_failures"][0]["response"]["location"], "/login");
+  EXPECT_EQ(all["message"]["push_failures"], all["push_failures"]);
+  EXPECT_EQ(all["push"]["last_failure"], all["push_failures"][0]);
+  EXPECT_THAT(Explain("projects/p/subscriptions/sub/messages/1").dump(),
+              ::testing::Not(HasSubstr("/login")));
+  world().RunFor(absl::Seconds(2));
+  world().FinishPush(world().pushes().at(1), true);
+  EXPECT_EQ(Explain("projects/p/subscriptions/sub")["status"], "HEALTHY");
+}
+
+TEST_F(ExplainMessages, MessagesThatNeverArriveAreExplained) {
+  world().MakeTopic("top");
+  world().PublishData("top", {"early"});
+  world().MakeSubscription("messages", "top", {.filter = "attributes:Kind"});
+  const Json early = Explain("projects/p/subscriptions/messages/messages/1");
+  EXPECT_EQ(early["message"]["waits"][0]["reason"], "BEFORE_SUBSCRIPTION");
+  EXPECT_THAT(Warning(early, "BEFORE_SUBSCRIPTION"), HasSubstr("1 message before"));
+  EXPECT_THAT(Warning(Explain("projects/p/topics/top"), "NO_SUBSCRIPTION"),
+              HasSubstr("1 message "));
+  world().Publish("top", {{"a", "", {{"kind", "paid"}}}});
+  const Json picky = Explain("projects/p/subscriptions/messages", kMayReadAll);
+  EXPECT_THAT(Warning(picky, "FILTER_DROPS_ALL"), HasSubstr("attributes of the first: kind"));
+  EXPECT_EQ(Warning(picky, "BEFORE_SUBSCRIPTION"), "");
+  ASSERT_TRUE(world().machine().DetachSubscription({"p", "messages"}).ok());
+  EXPECT_EQ(Explain("projects/p/subscriptions/messages")["status"], "PAUSED");
 }
 
 TEST_F(ExplainMessages, InvalidRequestsAreRefused) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/cold_read.h"
+#include "core/messages/recent_items.h"
 #include "core/messages/testing/message_machine_harness.h"
 
 // The reasons why messages are not delivered, and Peek.
@@ -262,6 +263,154 @@ TEST_F(Explain, PeekLeasesNothingAndContinuesAfterAPage) {
   EXPECT_EQ(Peek(first.next_after).next_after, 0u);
   EXPECT_EQ(harness_.Stats("sub").leased, 1u);
   EXPECT_EQ(harness_.Pull("sub").size(), 2u);
+}
+
+TEST_F(Explain, PeekCountsTheMessagesAheadAcrossGaps) {
+  harness_.MakeSubscription("sub", "top");
+  harness_.PublishData("top", {"a", "b", "c", "d", "e"});
+  harness_.Acknowledge("sub", {harness_.Pull("sub", 3).at(1)});
+  const MessagePage page = Peek(1);
+  ASSERT_EQ(page.messages.size(), 3u);
+  EXPECT_EQ(page.messages[1].waits.at(0).other, 2u);
+  EXPECT_EQ(page.messages[2].waits.at(0).other, 3u);
+  EXPECT_THAT(Peeked(UINT64_MAX), IsEmpty());
+}
+
+TEST_F(Explain, TheMessageThatFailedMostIsNamedUntilItIsDone) {
+  harness_.MakeSubscription("sub", "top");
+  harness_.PublishData("top", {"a", "b"});
+  EXPECT_FALSE(Of().failing.has_value());
+  harness_.Nack("sub", harness_.Pull("sub"));
+  harness_.Nack("sub", {harness_.Pull("sub").at(1)});
+  harness_.Restart();
+  EXPECT_EQ(Of().failing->sequence, 2u);
+  EXPECT_EQ(Of().failing->failures, 2);
+  const auto got = harness_.Pull("sub");
+  harness_.Acknowledge("sub", {got.at(1)});
+  EXPECT_EQ(Of().failing->sequence, 1u);
+  harness_.Acknowledge("sub", {got.at(0)});
+  EXPECT_FALSE(Of().failing.has_value());
+}
+
+TEST_F(Explain, BlockedMessagesAreCountedWhetherHeldOrFresh) {
+  harness_.MakeSubscription("sub", "top", {.is_ordered = true});
+  harness_.PublishData("top", {"bad", "b", "c"}, "k");
+  harness_.Nack("sub", {harness_.Pull("sub", 2).at(0)});
+  harness_.PublishData("top", {"other"}, "j");
+  harness_.PublishData("top", {"d"}, "k");
+  const FailingMessage failing = Of().failing.value();
+  EXPECT_EQ(failing.sequence, 1u);
+  EXPECT_EQ(failing.ordering_key, "k");
+  EXPECT_EQ(failing.blocked, 3u);
+}
+
+TEST_F(Explain, AFilterThatDropsEverythingIsFoundBeforeAndAfterAPull) {
+  harness_.MakeSubscription("sub", "top", {.filter = "attributes:Kind"});
+  EXPECT_FALSE(Of().filter.drops_all());
+  harness_.Publish("top", {{"a", "", {{"kind", ""}}}, {"b"}});
+  harness_.ledger().DropFromMemory();
+  EXPECT_EQ(Of().filter.dropped, 2u) << "read from disk";
+  EXPECT_THAT(Of().filter.dropped_attributes, ElementsAre("kind"));
+  harness_.PublishData("top", {"c"});
+  EXPECT_THAT(harness_.Pull("sub"), IsEmpty());
+  EXPECT_EQ(Of().filter.dropped, 3u) << "each counts once";
+  EXPECT_TRUE(Of().filter.drops_all());
+  harness_.Publish("top", {{"d", "", {{"Kind", ""}}}});
+  EXPECT_FALSE(Of().filter.drops_all());
+}
+
+TEST_F(Explain, MessagesFromBeforeTheSubscriptionAreReported) {
+  harness_.PublishData("top", {"a", "b"});
+  harness_.MakeSubscription("first", "top");
+  harness_.PublishData("top", {"c"});
+  harness_.MakeSubscription("sub", "top");
+  EXPECT_THAT(Reasons(2), ElementsAre(Reason::kBeforeSubscription));
+  EXPECT_EQ(Of(2).message->waits[0].other, 1u) << "the topic had no subscription";
+  EXPECT_THAT(Reasons(3), ElementsAre(Reason::kBeforeSubscription));
+  EXPECT_EQ(Of(3).message->waits[0].other, 0u);
+  EXPECT_EQ(harness_.machine().ExplainTopic(TestTopic("top"))->unsubscribed.count, 2u);
+}
+
+TEST_F(Explain, AMessageThatASeekBroughtBackIsNoLongerFromBeforeTheSubscription) {
+  harness_.MakeTopic("kept", {.retention = absl::Hours(1)});
+  harness_.PublishData("kept", {"a"});
+  harness_.MakeSubscription("sub", "kept");
+  ASSERT_TRUE(harness_.SeekToTime("sub", absl::UnixEpoch()).ok());
+  harness_.Acknowledge("sub", harness_.Pull("sub"));
+  EXPECT_THAT(Reasons(1), ElementsAre(Reason::kDone));
+}
+
+TEST_F(Explain, ALostMessageIsNotReadAgain) {
+  harness_.MakeSubscription("sub", "top");
+  harness_.PublishData("top", {"a"});
+  harness_.ledger().DropFromMemory();
+  harness_.machine().MessagesLost(Of().resource.topic_incarnation, {1, 1}, harness_.now());
+  EXPECT_THAT(Reasons(1), ElementsAre(Reason::kNotStored));
+  EXPECT_EQ(harness_.loads(), 0);
+}
+
+TEST(RecentItems, TheOldestAreEvictedOfOneResourceAndOfAll) {
+  constexpr std::size_t kEntry = sizeof(RecentItems<int>::Entry);
+  RecentItems<int> recent({.count_each = 2, .bytes_total = 3 * kEntry});
+  for (const int item : {1, 2, 3}) recent.Add(7, item, 0);
+  EXPECT_EQ(recent.Find(7)->front().item, 2);
+  for (const int item : {4, 5}) recent.Add(8, item, 0);
+  EXPECT_EQ(recent.Find(7)->front().item, 3);
+  recent.Erase(8);
+  EXPECT_EQ(recent.Find(8), nullptr);
+  recent.Add(9, 6, 3 * kEntry);
+  EXPECT_EQ(recent.Find(7), nullptr);
+  EXPECT_EQ(recent.Find(9), nullptr) << "larger than the limit";
+}
+
+class Tail : public Explain {
+ protected:
+  Tail() : Explain({.tail_bytes_per_topic_max = 2500}) {}
+
+  TailPage Read(std::optional<MessageSequence> after, std::size_t max = 100) {
+    return Ask([&] {
+             return harness_.machine().Tail(TestTopic("top"), after, max, harness_.now());
+           })
+        .value();
+  }
+  static std::string DataIn(const TailPage& page) {
+    std::string data;
+    for (const BatchedMessage& each : page.messages) data += each.view().data();
+    return data;
+  }
+};
+
+TEST_F(Tail, StartsAtTheLatestStoredMessagesAndConsumesNothing) {
+  harness_.MakeSubscription("sub", "top");
+  harness_.PublishData("top", {"a", "b", "c"});
+  harness_.ledger().DropFromMemory();
+  EXPECT_EQ(DataIn(Read(std::nullopt, 2)), "bc");
+  EXPECT_EQ(Read(0, 2).next_after, 2u);
+  EXPECT_EQ(DataIn(Read(77, 1)), "c") << "a position in an earlier topic of this name";
+  EXPECT_EQ(harness_.Pull("sub").size(), 3u);
+}
+
+TEST_F(Tail, HasMessagesThatWereAcknowledgedOrNeverStored) {
+  EXPECT_EQ(Read(std::nullopt).next_after, 0u);
+  harness_.PublishData("top", {"a"});
+  const Incarnation topic = harness_.MakeSubscription("sub", "top").topic_incarnation;
+  harness_.PublishData("top", {"b"});
+  harness_.Acknowledge("sub", harness_.Pull("sub"));
+  harness_.RunFor(absl::Seconds(20));
+  ASSERT_EQ(harness_.ledger().StoredCount(topic), 0u);
+  EXPECT_EQ(DataIn(Read(0)), "ab");
+}
+
+TEST_F(Tail, SkipsWhatExceedsItsLimitAndEndsWhenNobodyPolls) {
+  Read(std::nullopt);
+  for (const char c : {'a', 'b', 'c'}) harness_.PublishData("top", {std::string(1000, c)});
+  const TailPage page = Read(0);
+  EXPECT_EQ(page.skipped, 1u);
+  EXPECT_EQ(page.messages.size(), 2u);
+  harness_.RunFor(absl::Minutes(2));
+  harness_.PublishData("top", {"d"});
+  EXPECT_EQ(Read(0).skipped, 4u);
+  EXPECT_EQ(Read(0).next_after, 4u);
 }
 
 TEST_F(Explain, StatisticsAreReadInParts) {

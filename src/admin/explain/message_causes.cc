@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/explain/message_causes.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string_view>
+#include <utility>
+
+#include "base/printable.h"
+#include "base/value_text.h"
+
+namespace sluice::admin {
+namespace {
+
+using Json = nlohmann::json;
+
+/// A single failure is routine: a receiver stopped, or its lease expired.
+constexpr std::int32_t kRepeatedFailuresMin = 2;
+
+void AddCauseWarning(std::string_view reason, const std::string& text, Json* explanation) {
+  (*explanation)["warnings"].push_back({{"reason", reason}, {"text", Printable(text)}});
+}
+
+bool HasFailingMessage(const core::SubscriptionExplanation& e) {
+  return e.failing && e.failing->failures >= kRepeatedFailuresMin;
+}
+
+/// The last push failed, or that of the failing message did while others succeed.
+bool ArePushesFailing(const core::SubscriptionExplanation& e) {
+  if (!e.resource.config.push || !e.push_failure || e.stats.backlog == 0) return false;
+  return e.pushes_failed_in_row > 0 ||
+         (HasFailingMessage(e) && e.push_failure->message == e.failing->sequence);
+}
+
+std::string_view SubscriptionStatusOf(const core::SubscriptionExplanation& e) {
+  if (e.resource.is_detached) return "PAUSED";
+  if (HasFailingMessage(e) || ArePushesFailing(e)) return "FAILING";
+  const bool is_at_limit = std::ranges::any_of(e.waits, [](const core::MessageWait& wait) {
+    using enum core::MessageWait::Reason;
+    return wait.reason == kLeaseLimit || wait.reason == kNoCredit || wait.reason == kPushBusy;
+  });
+  return is_at_limit ? "THROTTLED" : "HEALTHY";
+}
+
+std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
+  const auto& policy = e.resource.config.dead_letters;
+  if (!policy || e.is_dead_letter_topic_gone) {
+    return "without a dead letter topic it is redelivered until it expires";
+  }
+  return fmt::format("it becomes a dead letter after {} attempts", policy->delivery_attempts_max);
+}
+
+void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Json* explanation) {
+  const core::FailingMessage& failing = *e.failing;
+  Json json = {{"id", fmt::to_string(failing.sequence)},
+               {"failures", failing.failures},
+               {"blocked", failing.blocked}};
+  const bool shows_key = may_peek && !failing.ordering_key.empty();
+  if (shows_key) json["ordering_key"] = failing.ordering_key;
+  (*explanation)["failing_message"] = std::move(json);
+  AddCauseWarning("MESSAGE_FAILING",
+                  fmt::format("message {} has failed {} times; {}", failing.sequence,
+                              failing.failures, FateOfFailingMessage(e)),
+                  explanation);
+  if (failing.blocked == 0) return;
+  AddCauseWarning("KEY_BLOCKED",
+                  fmt::format("message {} blocks at least {} of {}", failing.sequence,
+                              MessageCountText(failing.blocked),
+                              shows_key ? fmt::format("ordering key \"{}\"", failing.ordering_key)
+                                        : "its ordering key"),
+                  explanation);
+}
+
+std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
+  const std::string text =
+      fmt::format("its filter, {}, matches no message: {} checked", e.resource.config.filter,
+                  MessageCountText(e.filter.dropped));
+  if (!may_peek) return text;
+  const auto& names = e.filter.dropped_attributes;
+  if (names.empty()) return text + "; the first has no attributes, and filters do not read data";
+  return fmt::format("{}; attributes of the first: {}", text, fmt::join(names, ", "));
+}
+
+}  // namespace
+
+std::string MessageCountText(std::uint64_t count) {
+  return fmt::format("{} message{}", count, count == 1 ? "" : "s");
+}
+
+void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
+                           Json* explanation) {
+  (*explanation)["status"] = SubscriptionStatusOf(e);
+  if (e.resource.is_detached) return;
+  if (ArePushesFailing(e)) {
+    AddCauseWarning("PUSH_FAILING",
+                    fmt::format("the push of message {} failed: {}", e.push_failure->message,
+                                DescribePush(e.push_failure->outcome, access.responses)),
+                    explanation);
+  }
+  if (HasFailingMessage(e)) AddFailingMessage(e, access.may_peek, explanation);
+  if (e.filter.drops_all()) {
+    AddCauseWarning("FILTER_DROPS_ALL", DescribeDroppingFilter(e, access.may_peek), explanation);
+  }
+  // Only until the first message arrives: from then on it no longer explains an empty backlog.
+  if (e.earlier_messages > 0 && e.earlier_messages == e.stats.published && e.stats.backlog == 0) {
+    AddCauseWarning("BEFORE_SUBSCRIPTION",
+                    fmt::format("its topic had {} before the subscription was created, and none "
+                                "since; a subscription receives only later messages",
+                                MessageCountText(e.earlier_messages)),
+                    explanation);
+  }
+}
+
+void AddUnsubscribed(const core::UnsubscribedMessages& messages, Json* explanation) {
+  (*explanation)["published_without_subscription"] = messages.count;
+  AddCauseWarning("NO_SUBSCRIPTION",
+                  fmt::format("it received {} while it had no subscription, most recently message "
+                              "{} at {}",
+                              MessageCountText(messages.count), messages.latest.last,
+                              TimeText(messages.last_time)),
+                  explanation);
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Names the causes of common troubles in the explanation of a subscription or topic.
+//
+// Pure functions; any thread.
+
+#include <cstdint>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+
+#include "admin/explain/message_json.h"
+#include "core/messages/explain_types.h"
+
+namespace sluice::admin {
+
+/// Sets `status` and `failing_message`, and appends to `warnings`.
+void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
+                           nlohmann::json* explanation);
+
+/// Sets `published_without_subscription`, and appends to `warnings`.
+void AddUnsubscribed(const core::UnsubscribedMessages& messages, nlohmann::json* explanation);
+
+/// `1 message`, `2 messages`
+[[nodiscard]] std::string MessageCountText(std::uint64_t count);
+
+}  // namespace sluice::admin

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads messages without leasing them:
+//   POST /admin/v1/messages:peek {"subscription", "after", "page_size", "filter"}
+//   POST /admin/v1/messages:tail {"topic", "after", "page_size", "filter"}
+//
+// Threading: `respond` runs on the worker, or at once for an invalid request.
+// Failure: errors are JSON responses.
+
+#include <cstddef>
+#include <string_view>
+
+#include "admin/json_response.h"
+#include "admin/message_call.h"
+
+namespace sluice::admin {
+
+inline constexpr int kPeekPageDefault = 10;
+inline constexpr int kTailPageDefault = 100;
+inline constexpr int kPeekPageMax = 1000;
+/// Data and attributes in one page. The remaining messages are on the next one.
+inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
+/// What one peek with a filter reads before it returns a short page.
+inline constexpr std::size_t kSearchMessagesMax = 50'000;
+inline constexpr std::size_t kSearchBytesMax = std::size_t{64} << 20;
+
+void PeekBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
+void TailTopic(std::string_view body, const MessageCall& call, const Respond& respond);
+
+}  // namespace sluice::admin

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/messages/testing/message_machine_harness.h"
+
+// Redrives dead letters, and deletes messages from a backlog.
+
+namespace sluice::core::redrive_test {
+namespace {
+
+using testing::DataOf;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+using testing::MessageMachineHarness;
+using testing::TestSubscription;
+using testing::TestTopic;
+using enum RemovalOutcome;
+
+class Redrive : public ::testing::Test {
+ protected:
+  /// `sub` and `other` have the topic; `letters` has the dead letters of `sub`.
+  void Make(SubscriptionConfig config = {}, const SubscriptionConfig& letters = {}) {
+    harness_.MakeTopic("top");
+    harness_.MakeTopic("dead");
+    config.dead_letters = DeadLetterPolicy{TestTopic("dead"), 1};
+    harness_.MakeSubscription("sub", "top", config);
+    harness_.MakeSubscription("other", "top");
+    harness_.MakeSubscription("letters", "dead", letters);
+  }
+  void FailForGood(const std::string& data, const std::string& key = "") {
+    harness_.Publish("top", {{data, key, {{"kind", "order"}}}});
+    harness_.Nack("sub", harness_.Pull("sub"));
+    harness_.Acknowledge("other", harness_.Pull("other"));
+  }
+  RedriveRequest AllLetters() {
+    const MessagePage page =
+        harness_.machine().Peek(TestSubscription("letters"), 0, 100, harness_.now()).value();
+    RedriveRequest request{page.subscription, TestSubscription("sub"), TestTopic("top"), {}, {}};
+    for (const MessageExplanation& each : page.messages) {
+      request.letters.push_back({each.sequence, *each.batch});
+    }
+    return request;
+  }
+  StatusOr<std::vector<RemovalOutcome>> Send(const RedriveRequest& request) {
+    const auto result =
+        harness_.machine().Redrive(TestSubscription("letters"), request, harness_.now());
+    harness_.Settle();
+    if (!result.ok()) return result.status();
+    return std::get<RemovalReport>(*result).outcomes;
+  }
+
+  MessageMachineHarness harness_;
+};
+
+TEST_F(Redrive, ReachesOnlyTheSourceAlsoAfterARestart) {
+  Make();
+  FailForGood("a");
+  FailForGood("b");
+  harness_.PublishData("top", {"c"});
+  EXPECT_THAT(Send(AllLetters()).value(), ElementsAre(kRemoved, kRemoved));
+  EXPECT_EQ(harness_.Stats("sub").published, 5u);
+  EXPECT_EQ(harness_.Stats("other").published, 3u);
+  harness_.PublishData("top", {"d"});
+  harness_.Restart();
+  EXPECT_THAT(DataOf(harness_.Pull("other")), ElementsAre("c", "d"));
+  EXPECT_THAT(harness_.Pull("letters"), IsEmpty());
+  const auto got = harness_.Pull("sub");
+  ASSERT_THAT(DataOf(got), ElementsAre("c", "a", "b", "d"));
+  EXPECT_EQ(got[1].attempt, 1);
+  std::vector<std::string> names;
+  got[1].view().ForEachAttribute(
+      [&names](std::string_view key, std::string_view) { names.emplace_back(key); });
+  EXPECT_THAT(names, ElementsAre("kind"));
+}
+
+TEST_F(Redrive, ALetterIsRedrivenOnce) {
+  Make();
+  FailForGood("a");
+  RedriveRequest request = AllLetters();
+  request.letters.push_back(request.letters[0]);
+  EXPECT_THAT(Send(request).value(), ElementsAre(kRemoved, kNotFound));
+  EXPECT_THAT(Send(request).value(), ElementsAre(kNotFound, kNotFound));
+  EXPECT_THAT(DataOf(harness_.Pull("sub")), ElementsAre("a"));
+}
+
+TEST_F(Redrive, EndsTheLeaseOfALetterAndReleasesItsKey) {
+  Make({.is_ordered = true}, {.is_ordered = true, .is_exactly_once = true});
+  FailForGood("a", "k");
+  FailForGood("b", "k");
+  const auto leased = harness_.Pull("letters", 1);
+  RedriveRequest request = AllLetters();
+  request.letters.pop_back();
+  EXPECT_THAT(Send(request).value(), ElementsAre(kRemoved));
+  EXPECT_THAT(harness_.Acknowledge("letters", leased), ElementsAre(AckOutcome::kStale));
+  harness_.Restart();
+  EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("b"));
+  EXPECT_EQ(harness_.Pull("sub").at(0).view().ordering_key(), "k");
+}
+
+TEST_F(Redrive, ALetterThatTheSourceWouldDropStays) {
+  Make({.filter = "attributes:kind"});
+  harness_.PublishData("dead", {"forged"});
+  FailForGood("a");
+  EXPECT_THAT(Send(AllLetters()).value(), ElementsAre(kFiltered, kRemoved));
+  EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("forged"));
+}
+
+TEST_F(Redrive, ASourceThatCannotReceiveChangesNothing) {
+  Make();
+  FailForGood("a");
+  RedriveRequest request = AllLetters();
+  request.topic = TestTopic("dead");
+  EXPECT_TRUE(absl::IsFailedPrecondition(Send(request).status())) << "not its topic";
+  request = AllLetters();
+  ++request.holder;
+  EXPECT_TRUE(absl::IsNotFound(Send(request).status())) << "another subscription of this name";
+  request = AllLetters();
+  ASSERT_TRUE(harness_.machine().DeleteTopic(TestTopic("top")).ok());
+  harness_.MakeTopic("top");
+  EXPECT_TRUE(absl::IsFailedPrecondition(Send(request).status()));
+  ASSERT_TRUE(harness_.machine().DeleteSubscription(TestSubscription("sub")).ok());
+  EXPECT_TRUE(absl::IsNotFound(Send(request).status()));
+  harness_.MakeSubscription("sub", "top");
+  ASSERT_TRUE(harness_.machine().DetachSubscription(TestSubscription("sub")).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(Send(request).status()));
+  EXPECT_EQ(harness_.Stats("letters").backlog, 1u);
+}
+
+TEST_F(Redrive, DeletedMessagesStayDeletedAfterARestart) {
+  Make();
+  harness_.PublishData("dead", {"a", "b", "c"});
+  harness_.Nack("letters", harness_.Pull("letters", 1));
+  const std::vector<MessageSequence> ids = {0, 1, 3, 4};
+  const auto report = harness_.machine().DeleteMessages(
+      TestSubscription("letters"), harness_.Stats("letters").incarnation, ids, harness_.now());
+  EXPECT_THAT(report.value().outcomes, ElementsAre(kNotFound, kRemoved, kRemoved, kNotFound));
+  harness_.Restart();
+  EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("b"));
+}
+
+}  // namespace
+}  // namespace sluice::core::redrive_test
