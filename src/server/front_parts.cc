@@ -142,6 +142,9 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
 
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   context.history = objects.Make<telemetry::History>(*context.engine, *context.host.clock);
+  context.resource_history =
+      objects.Make<admin::ResourceHistory>(admin::ResourceHistory::Dependencies{
+          context.engine, context.worker, context.host.clock, context.clock});
   admin::HttpApi::Dependencies api;
   api.engine = context.engine;
   api.clock = context.clock;
@@ -149,6 +152,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.faults = context.faults;
   api.collect_stats = [&context] { return CollectStats(context); };
   api.history = context.history;
+  api.resource_history = context.resource_history;
   api.worker = context.worker;
   api.backup_worker = context.backup_worker;
   api.log = context.host.log;

@@ -14,6 +14,7 @@
 #include "admin/cluster_api.h"
 #include "admin/faults/injector.h"
 #include "admin/http_api.h"
+#include "admin/resource_history.h"
 #include "base/compatibility.h"
 #include "config/queue_apply.h"
 #include "dispatch/push_sender.h"
@@ -96,6 +97,7 @@ struct Context {
   const admin::ClusterApi* cluster_api = nullptr;
 
   telemetry::History* history = nullptr;
+  admin::ResourceHistory* resource_history = nullptr;
   admin::HttpApi* admin_api = nullptr;
   AccessControl* access = nullptr;  // null: all requests are allowed
   HttpRoutes* routes = nullptr;

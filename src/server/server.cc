@@ -50,6 +50,7 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
 /// Starts what needs both the engine and the port.
 void BeginWork(Context& context) {
   context.history->Start();
+  context.resource_history->Start();
   context.engine->StartDispatch();
 }
 
