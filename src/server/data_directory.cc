@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/data_directory.h"
 
+#include <utility>
+#include <vector>
+
 #include "engine/backup.h"
 #include "env/posix/owner_rights.h"
 
@@ -28,10 +31,39 @@ Failure CannotUse(const std::string& path, const Status& status, Failure::Kind k
   return {kind, fmt::format("data directory {}: {}", path, Message(status))};
 }
 
+/// A start on the folder above a backup would look like a restore that has lost everything.
+Status CheckNotAboveBackup(const env::FileSystem& files, const std::string& path) {
+  if (!absl::IsNotFound(files.Stat(env::JoinPath(path, engine::kLogDirName)).status())) return {};
+  for (const std::string& name : files.List(path).value_or(std::vector<std::string>())) {
+    const std::string folder = env::JoinPath(path, name);
+    if (!files.Stat(env::JoinPath(folder, engine::kBackupManifestName)).ok()) continue;
+    return FailedPrecondition(
+        "it has no data, but contains the backup {0}; use --data-dir {0} to restore it, or "
+        "another directory for an empty server",
+        folder);
+  }
+  return {};
+}
+
 }  // namespace
+
+std::optional<Failure> DataDirectory::Check(env::FileSystem& files, const std::string& path) {
+  if (const auto stat = files.Stat(path); stat.ok() && !stat->is_directory) {
+    return CannotUse(path, FailedPrecondition("{} is a file, not a directory", path),
+                     Failure::Kind::kOther);
+  }
+  if (const Status status = engine::CheckBackupComplete(files, path); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kDataDamaged);
+  }
+  if (const Status status = CheckNotAboveBackup(files, path); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kSettings);
+  }
+  return std::nullopt;
+}
 
 std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
                                                          const std::string& path) {
+  if (std::optional<Failure> failure = Check(files, path)) return *std::move(failure);
   if (const Status status = CreateDurably(files, path); !status.ok()) {
     return CannotUse(path, status, Failure::Kind::kOther);
   }
@@ -43,9 +75,6 @@ std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
                                path, env::JoinPath(path, kLockName))};
   }
   if (!lock.ok()) return CannotUse(path, lock.status(), Failure::Kind::kOther);
-  if (const Status status = engine::CheckBackupComplete(files, path); !status.ok()) {
-    return CannotUse(path, status, Failure::Kind::kDataDamaged);
-  }
   DataDirectory directory(path, *std::move(lock));
   if (const Status status = CreateDurably(files, directory.log_dir()); !status.ok()) {
     return CannotUse(path, status, Failure::Kind::kOther);

@@ -13,6 +13,7 @@
 // Threading: one thread. Failure: see Open.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -23,8 +24,11 @@ namespace sluice::server {
 
 class DataDirectory {
  public:
-  /// Failures: kDataInUse if another process has locked it; kDataDamaged for an incomplete backup;
-  /// kOther for I/O errors.
+  /// Finds, without a lock or a write, that `path` is not meant to be a data directory. Failures:
+  /// kDataDamaged for an incomplete backup; kSettings for a folder of backups; kOther for a file.
+  static std::optional<Failure> Check(env::FileSystem& files, const std::string& path);
+
+  /// Failures: those of Check; kDataInUse if another process has locked it; kOther for I/O errors.
   static std::variant<DataDirectory, Failure> Open(env::FileSystem& files, const std::string& path);
 
   /// Removes the permissions of other users from the data, which a copy made with other tools may

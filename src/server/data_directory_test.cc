@@ -41,6 +41,21 @@ TEST(DataDirectory, AFileInsteadOfADirectoryIsAnError) {
   EXPECT_THAT(std::get<Failure>(opened).message, HasSubstr("is a file"));
 }
 
+TEST(DataDirectory, TheFolderAboveABackupIsRefusedUnlessItHasData) {
+  env::SimFileSystem files(1);
+  ASSERT_TRUE(files.CreateDirectory("backups").ok());
+  ASSERT_TRUE(files.CreateDirectory("backups/monday").ok());
+  const std::string manifest = env::JoinPath("backups/monday", engine::kBackupManifestName);
+  ASSERT_TRUE(env::WriteFileAtomically(files, manifest, "1\n").ok());
+  const auto opened = DataDirectory::Open(files, "backups");
+  ASSERT_TRUE(std::holds_alternative<Failure>(opened));
+  EXPECT_THAT(std::get<Failure>(opened).message, HasSubstr("--data-dir backups/monday"));
+  EXPECT_EQ(files.List("backups")->size(), 1U);
+  EXPECT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "backups/monday")));
+  ASSERT_TRUE(files.CreateDirectory("backups/log").ok());
+  EXPECT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "backups")));
+}
+
 TEST(DataDirectory, TheDirectoryIsDurableBeforeItIsUsed) {
   env::SimFileSystem files(1);
   ASSERT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "a/data")));
