@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "base/printable.h"
 #include "cli/port_file.h"
@@ -21,6 +22,7 @@
 #include "server/descriptor_limit.h"
 #include "server/restart.h"
 #include "server/server.h"
+#include "server/start_check.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -139,6 +141,29 @@ class ServerProcess final : public server::NodeProcess {
 };
 
 }  // namespace
+
+ExitCode CheckServe(const FlagValues& flags) {
+  env::PosixFileSystem files;
+  env::SystemClock clock;
+  const StatusOr<server::Settings> settings = Load(flags, files);
+  if (!settings.ok()) {
+    return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
+  }
+  const config::ServerOptions& options = settings->options;
+  telemetry::Logger log(telemetry::LogLevel::kWarn, options.log_format, clock);
+  ExitCode code = ExitCode::kOk;
+  for (const server::Failure& failure : server::CheckStart(*settings, files, clock, log)) {
+    const ExitCode failed = FailServer(failure);
+    if (code == ExitCode::kOk) code = failed;
+  }
+  if (code != ExitCode::kOk) return code;
+  const config::Config& declared = settings->config;
+  Print(stdout, fmt::format("the settings are valid{}; queues: {}, topics: {}, subscriptions: {}\n",
+                            options.config.empty() ? "" : fmt::format(" ({})", options.config),
+                            declared.queues.size(), declared.messaging.topics.size(),
+                            declared.messaging.subscriptions.size()));
+  return code;
+}
 
 ExitCode Serve(const FlagValues& flags) {
   Signals signals;  // first: all other threads must inherit the blocked signals

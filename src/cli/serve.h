@@ -13,4 +13,7 @@ using server::FlagValues;
 /// Blocks until the server has stopped. Prints errors.
 ExitCode Serve(const FlagValues& flags);
 
+/// `--check`: prints what would keep the server from starting, and returns that exit code.
+ExitCode CheckServe(const FlagValues& flags);
+
 }  // namespace sluice::cli

@@ -24,6 +24,7 @@ sluice_library(sluice_server
     server.cc
     settings.cc
     shared_issuer.cc
+    start_check.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka sluice_pages
     sluice_store_rocksdb)

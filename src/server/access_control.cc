@@ -21,23 +21,31 @@ std::unique_ptr<front::StoredPolicies> PoliciesOf(const config::AccessOptions& o
   return std::make_unique<front::StoredPolicies>(parts.engine, parts.clock, parts.worker);
 }
 
+void WarnOfMissingActAs(const config::AccessOptions& options, telemetry::Logger& log) {
+  if (options.require_act_as) return;
+  log.Warn("act_as_not_required",
+           {{"reason",
+             "any client that can create a task or a push subscription can obtain a token for any "
+             "service account"},
+            {"advice",
+             "bind roles/iam.serviceAccountUser on projects/-/serviceAccounts/EMAIL in "
+             "access.bindings, then set access.require_act_as: true"}});
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& settings,
                                                               const Dependencies& dependencies) {
   auto access = std::make_unique<AccessControl>(settings, dependencies);
   SLUICE_RETURN_IF_ERROR(access->sources_.Load());
-  if (!settings.options.access.require_act_as) {
-    dependencies.log->Warn(
-        "act_as_not_required",
-        {{"reason",
-          "any client that can create a task or a push subscription can obtain a token for any "
-          "service account"},
-         {"advice",
-          "bind roles/iam.serviceAccountUser on projects/-/serviceAccounts/EMAIL in "
-          "access.bindings, then set access.require_act_as: true"}});
-  }
+  WarnOfMissingActAs(settings.options.access, *dependencies.log);
   return access;
+}
+
+Status AccessControl::Check(const Settings& settings, const Dependencies& dependencies) {
+  SLUICE_RETURN_IF_ERROR(AccessControl(settings, dependencies).sources_.ReadFiles());
+  WarnOfMissingActAs(settings.options.access, *dependencies.log);
+  return {};
 }
 
 AccessControl::AccessControl(const Settings& settings, const Dependencies& dependencies)

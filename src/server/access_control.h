@@ -37,6 +37,9 @@ class AccessControl {
   static StatusOr<std::unique_ptr<AccessControl>> Start(const Settings& settings,
                                                         const Dependencies& dependencies);
 
+  /// Fails and warns as Start does, but fetches no URL.
+  static Status Check(const Settings& settings, const Dependencies& dependencies);
+
   AccessControl(const Settings& settings, const Dependencies& dependencies);
 
   /// Uses the bindings of `settings`, and reads all files that have changed.

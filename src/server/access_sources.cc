@@ -56,14 +56,17 @@ AccessSources::AccessSources(const config::AccessOptions& options,
   }
 }
 
-Status AccessSources::Load() {
-  bool has_urls = false;
+Status AccessSources::ReadFiles() {
   for (Source& source : sources_) {
-    has_urls |= source.is_url;
     const Status status = source.is_url ? absl::OkStatus() : Read(&source);
     if (!status.ok()) return InvalidArgument("{}", Message(status));
   }
-  if (has_urls) Refresh();
+  return absl::OkStatus();
+}
+
+Status AccessSources::Load() {
+  SLUICE_RETURN_IF_ERROR(ReadFiles());
+  if (std::ranges::any_of(sources_, &Source::is_url)) Refresh();
   Watch();
   return absl::OkStatus();
 }

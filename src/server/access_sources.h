@@ -32,6 +32,8 @@ class AccessSources {
   AccessSources& operator=(const AccessSources&) = delete;
   ~AccessSources() { reader_.Stop(); }
 
+  /// Errors: INVALID_ARGUMENT naming the file.
+  Status ReadFiles();
   /// Reads all files, and then begins to watch them. Errors: INVALID_ARGUMENT naming the file.
   Status Load();
   /// Reloads all sources in the background.
