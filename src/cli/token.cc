@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/token.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
 #include <array>
+#include <string_view>
 
 #include "access/token_table.h"
-#include "base/text_encoding.h"
+#include "cli/terminal.h"
+#include "cli/token_file.h"
 #include "env/posix/file_system.h"
 
 namespace sluice::cli {
@@ -23,21 +27,14 @@ StatusOr<access::NewToken> GenerateToken(const std::string& name,
   return access::MakeToken(name, groups, random);
 }
 
-/// Appends a line, even if the file does not end with a newline.
-Status Append(const std::string& path, std::string line) {
-  env::PosixFileSystem files;
-  SLUICE_ASSIGN_OR_RETURN(const auto file, files.Open(path, env::OpenMode::kCreate));
-  SLUICE_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
-  std::string head(std::min<std::uint64_t>(size, kEncodingProbeBytes), '\0');
-  if (size > 0) SLUICE_RETURN_IF_ERROR(file->ReadAt(0, head.size(), head.data()).status());
-  if (DetectTextEncoding(head).encoding != TextEncoding::kUtf8) {
-    return FailedPrecondition("cannot append to UTF-16 or UTF-32; save the file as UTF-8");
-  }
-  char last = '\n';
-  if (size > 0) SLUICE_RETURN_IF_ERROR(file->ReadAt(size - 1, 1, &last).status());
-  if (last != '\n') line.insert(0, 1, '\n');
-  SLUICE_RETURN_IF_ERROR(file->WriteAt(size, line + "\n"));
-  return file->SyncData();
+Status InTokenFile(const std::string& path, const Status& status) {
+  const std::string_view reason = Message(status);
+  const bool has_path = reason.find(path + ":") != std::string_view::npos;
+  return has_path ? FailedPrecondition("{}", reason) : FailedPrecondition("{}: {}", path, reason);
+}
+
+void PrintTokenJson(const TokenEntry& entry) {
+  PrintJson({{"id", entry.id()}, {"member", entry.member}, {"groups", entry.groups}});
 }
 
 }  // namespace
@@ -54,16 +51,69 @@ void TokenCommands::AddTo(CLI::App* app) {
       ->type_name("NAME");
   create->add_option("--file", file_, "Append the entry to this file and print only the token")
       ->type_name("FILE");
+  list_ = command_->add_subcommand("list", "List the ids and principals in a token file.");
+  revoke_ = command_->add_subcommand(
+      "revoke", "Remove tokens from a token file. A running server refuses them within seconds.");
+  revoke_
+      ->add_option("NAME", selectors_,
+                   "A principal, for all its tokens; or the id of one token, or the token itself")
+      ->required();
+  for (CLI::App* const command : {list_, revoke_}) {
+    command->add_option("--file", file_, "The server's token file (access.tokens)")
+        ->type_name("FILE")
+        ->envname("SLUICE_ACCESS_TOKENS");
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
+  }
 }
 
 CommandResult TokenCommands::Run() const {
+  if (!*list_ && !*revoke_) return Create();
+  if (file_.empty()) {
+    return InvalidArgument(
+        "name the server's token file (access.tokens) with --file or SLUICE_ACCESS_TOKENS");
+  }
+  return *list_ ? List() : Revoke();
+}
+
+CommandResult TokenCommands::List() const {
+  env::PosixFileSystem files;
+  const StatusOr<std::vector<TokenEntry>> entries = ListTokens(files, file_);
+  if (!entries.ok()) return InTokenFile(file_, entries.status());
+  if (is_json_) {
+    std::ranges::for_each(*entries, PrintTokenJson);
+    return ExitCode::kOk;
+  }
+  PrintLine("{:<12}  {}", "ID", "PRINCIPAL");
+  for (const TokenEntry& entry : *entries) {
+    const std::string groups = fmt::format(" (groups: {})", fmt::join(entry.groups, ", "));
+    PrintLine("{}  {}{}", entry.id(), entry.member, entry.groups.empty() ? "" : groups);
+  }
+  return ExitCode::kOk;
+}
+
+CommandResult TokenCommands::Revoke() const {
+  env::PosixFileSystem files;
+  const StatusOr<std::vector<TokenEntry>> revoked = RevokeTokens(files, file_, selectors_);
+  if (!revoked.ok()) return InTokenFile(file_, revoked.status());
+  for (const TokenEntry& entry : *revoked) {
+    if (is_json_) {
+      PrintTokenJson(entry);
+    } else {
+      PrintLine("revoked token {} of {}", entry.id(), entry.member);
+    }
+  }
+  return ExitCode::kOk;
+}
+
+CommandResult TokenCommands::Create() const {
   SLUICE_ASSIGN_OR_RETURN(const access::NewToken created, GenerateToken(name_, groups_));
   if (file_.empty()) {
     fmt::print("token: {}\nline:  {}\n", created.token, created.line);
     return ExitCode::kOk;
   }
-  if (const Status status = Append(file_, created.line); !status.ok()) {
-    return FailedPrecondition("{}: {}", file_, Message(status));
+  env::PosixFileSystem files;
+  if (const Status status = AppendTokenLine(files, file_, created.line); !status.ok()) {
+    return InTokenFile(file_, status);
   }
   fmt::print("{}\n", created.token);
   return ExitCode::kOk;

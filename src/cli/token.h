@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice token create`: creates a bearer token for a client and its entry for the server's token
-// file (access/token_table.h). Needs no running server.
+// `sluice token create|list|revoke`: manages the bearer tokens of clients in the server's token
+// file. Needs no running server.
 //
 // Threading: blocks the calling thread.
 
@@ -16,16 +16,24 @@ namespace sluice::cli {
 
 class TokenCommands {
  public:
-  /// Adds `token` with its subcommand. This must outlive the parser.
+  /// Adds `token` with its subcommands. This must outlive the parser.
   void AddTo(CLI::App* app);
   [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
   CommandResult Run() const;
 
  private:
+  CommandResult Create() const;
+  CommandResult List() const;
+  CommandResult Revoke() const;
+
   CLI::App* command_ = nullptr;
+  CLI::App* list_ = nullptr;
+  CLI::App* revoke_ = nullptr;
   std::string name_;
   std::vector<std::string> groups_;
+  std::vector<std::string> selectors_;
   std::string file_;
+  bool is_json_ = false;
 };
 
 }  // namespace sluice::cli

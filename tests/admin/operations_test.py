@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The history of queues and subscriptions, `serve --check` and `token`, with the real binary.
+Run: operations_test.py --server BINARY
+"""
+
+import argparse
+import concurrent.futures
+import json
+import pathlib
+import sys
+import time
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests/support")]
+import reset_test  # noqa: E402
+from certificates import Authority  # noqa: E402
+from reset_test import MAIL, PROJECT, SOON, WORKER, Case  # noqa: E402
+from server import wait_until  # noqa: E402
+
+ADMIN = "access:\n  bindings:\n    - {role: admin, members: [serviceAccount:root]}\n"
+
+
+def wait_slowly(condition, describe):
+    """For what the server does only every second or two."""
+    wait_until(lambda: condition() or time.sleep(0.1), SOON, describe)
+
+
+class History(Case):
+    def series(self, name):
+        return self.ok("POST", "/admin/v1/history", {"name": name})["series"]
+
+    def test_charts_follow_the_work_and_begin_again_after_a_reset(self):
+        self.start("--virtual-time")
+        self.create_task(self.target().url)
+        self.create_task(self.target(lambda request: 500).url)
+        self.publish()
+        self.server.wait(MAIL, ignore_scheduled=True)
+        self.ok("POST", f"/v2/{MAIL}:pause", {})
+        self.server.advance(3600)
+        wait_slowly(lambda: 3600 in self.series(WORKER)["latency_seconds"], lambda: str(self.series(WORKER)))
+        queue, subscription = self.series(MAIL), self.series(WORKER)
+        self.assertEqual([sum(queue[name]) for name in ("created", "succeeded", "failed")], [2, 1, 1])
+        self.assertEqual([queue["backlog"][-1], subscription["backlog"][-1], sum(subscription["created"])], [1, 1, 1])
+        self.server.reset()
+        self.assertFalse(any(self.series(MAIL)["created"] + self.series(WORKER)["created"]))
+        self.publish()
+        wait_slowly(lambda: sum(self.series(WORKER)["created"]) == 1, lambda: str(self.series(WORKER)))
+        self.assert_refused(404, "other", "POST", "/admin/v1/history", {"name": f"{PROJECT}/subscriptions/other"})
+
+
+class Check(Case):
+    def setUp(self):
+        super().setUp()
+        self.data = self.folder / "data"
+        self.start(data=("--data-dir", self.data))
+
+    def check(self, *arguments, code=0):
+        done = self.command("serve", "--check", *arguments, code=code)
+        return done.stdout + done.stderr
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+        return self.folder / name
+
+    def test_runs_beside_the_server_and_changes_nothing(self):
+        port = self.folder / "port"
+        same = ("--listen", f"127.0.0.1:{self.port}", "--port-file", port, "--queues", "other")
+        self.assertIn("valid; queues: 1", self.check(*same, "--data-dir", self.data))
+        self.assertEqual(int(port.read_text()), self.port)
+        self.assertNotIn("other", self.command("queues", "list").stdout)
+        self.check(*same, "--data-dir", self.folder / "new")
+        self.assertFalse((self.folder / "new").exists())
+
+    def test_refuses_what_a_start_refuses_with_its_message_and_exit_code(self):
+        authority = Authority(self.folder, "authority")
+        (certificate, key), (_, other_key) = authority.sign("one"), authority.sign("two")
+        admin, nonsense = self.write("admin.yaml", ADMIN), self.write("nonsense", "nonsense\n")
+        (self.folder / "backups").mkdir()
+        self.command("backup", self.folder / "backups/monday")
+        fresh = ("--data-dir", self.folder / "fresh")
+        self.check(*fresh, "--tls-cert", certificate, "--tls-key", key)
+        for code, *arguments in (
+                (2, *fresh, "--config", self.write("typo.yaml", "lisen: 1\n")),
+                (2, *fresh, "--tls-cert", certificate, "--tls-key", other_key),
+                (2, *fresh, "--tls-cert", certificate, "--tls-key", self.folder / "missing"),
+                (2, *fresh, "--config", admin, "--access-tokens", nonsense),
+                (2, *fresh, "--config", admin, "--access-issuers", f"https://issuer.example={nonsense}"),
+                (2, *fresh, "--journal", "kafka://127.0.0.1:1/t", "--advertise", "127.0.0.1:1",
+                 "--journal-properties", nonsense),
+                (2, "--data-dir", self.folder / "backups"),
+                (1, "--data-dir", nonsense)):
+            with self.subTest(arguments=arguments):
+                start = self.command("serve", "--listen", "127.0.0.1:0", *arguments, code=code)
+                self.assertIn(start.stderr.splitlines()[-1], self.check(*arguments, code=code))
+
+    def test_an_undeclared_topic_is_an_error_unless_the_data_may_have_it(self):
+        config = self.write("c.yaml", "subscriptions:\n  - {name: billing, topic: orders}\n")
+        self.assertIn("subscriptions/billing", self.check("--config", config, "--in-memory", code=2))
+        self.assertIn("WARN resource_refused", self.check("--config", config, "--data-dir", self.data))
+
+
+class Tokens(Case):
+    def test_a_running_server_refuses_a_revoked_token(self):
+        file, config = self.folder / "tokens", self.folder / "config.yaml"
+        file.touch()
+        file.chmod(0o644)
+        config.write_text(ADMIN)
+        self.start("--config", config, "--access-tokens", file)
+
+        def create(name):
+            return self.command("token", "create", name, "--group", "ops", "--file", file).stdout.strip()
+
+        def statuses():
+            return [self.call("POST", "/admin/v1/history", {"name": MAIL}, Authorization=f"Bearer {token}")[0]
+                    for token in tokens]
+
+        tokens = [create("root"), create("root"), create("shop")]
+        wait_slowly(lambda: statuses() == [200, 200, 403], lambda: str(statuses()))
+        first = json.loads(self.command("token", "list", "--json", "--file", file).stdout.splitlines()[0])
+        self.assertIn(f"{first['id']}  serviceAccount:root (groups: ops)\n",
+                      self.command("token", "list", SLUICE_ACCESS_TOKENS=str(file)).stdout)
+        self.command("token", "revoke", first["id"], "shop", "--file", file)
+        wait_slowly(lambda: statuses() == [401, 200, 401], lambda: str(statuses()))
+        self.assertEqual(file.stat().st_mode & 0o777, 0o644)
+        self.assertIn("--file", self.command("token", "list", code=2).stderr)
+        self.assertIn("shop", self.command("token", "revoke", "shop", "--file", file, code=1).stderr)
+
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            created = pool.map(create, [f"client{i}" for i in range(8)])
+            self.command("token", "revoke", "root", "--file", file)
+            self.assertEqual(len(set(created)), 8)
+        self.assertCountEqual([line.split()[0] for line in file.read_text().splitlines()],
+                              [f"serviceAccount:client{i}" for i in range(8)])
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--server", required=True)
+    known, rest = parser.parse_known_args()
+    reset_test.BINARY = known.server
+    unittest.main(argv=[sys.argv[0], *rest])
