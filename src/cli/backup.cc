@@ -3,11 +3,19 @@
 
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <string_view>
 
 #include "cli/admin_client.h"
 #include "cli/terminal.h"
 
 namespace sluice::cli {
+namespace {
+
+constexpr std::string_view kBackupPathAdvice =
+    "; the server must be able to create this folder (with the Debian package, use "
+    "/var/lib/sluice-backups/NAME)";
+
+}  // namespace
 
 CommandResult Backup(const std::string& server, const std::string& dir) {
   std::error_code error;
@@ -16,14 +24,22 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
   AdminRequest request;
   request.server = server;
   request.path = "/admin/v1/backup";
-  request.json_body = BodyOf({{"dir", absolute.lexically_normal().string()}});
+  const std::string path = absolute.lexically_normal().string();
+  request.json_body = BodyOf({{"dir", path}});
   request.has_timeout = false;
   const StatusOr<nlohmann::json> response = CallAdmin(request);
   if (!response.ok()) {
+    const std::string_view reason = Message(response.status());
+    const bool is_of_path = reason.find(path + ": ") != std::string_view::npos;
     return Status(response.status().code(),
-                  fmt::format("backup failed: {}", Message(response.status())));
+                  fmt::format("backup failed: {}{}", reason, is_of_path ? kBackupPathAdvice : ""));
   }
   PrintLine("backup written to {}", response->value("dir", dir));
+  if (std::filesystem::status(path, error).type() == std::filesystem::file_type::not_found) {
+    PrintError(
+        "warning: only the server sees this folder; a container's own files and a service's "
+        "private /tmp are deleted with it");
+  }
   return ExitCode::kOk;
 }
 
