@@ -100,6 +100,10 @@ def test_official_clients(sluice_server):
 
 """ + """
 
+@pytest.mark.sluice("--topics", "orders:worker")
+def test_the_marker_declares_the_topic_of_the_examples(sluice_server):
+    pubsub_v1.PublisherClient().get_topic(topic="TOPIC")
+
 @pytest.mark.sluice(virtual_time=True)
 def test_virtual_time(sluice_server):
     queue = {"name": "projects/test/locations/local/queues/late"}
@@ -109,13 +113,13 @@ def test_virtual_time(sluice_server):
     sluice_server.advance(3600)
     later = client.create_task(parent=queue["name"], task={"http_request": {"url": "http://127.0.0.1:9/"}}).create_time
     assert 3600 <= (later - now).total_seconds() < 3601
-"""
+""".replace("TOPIC", re.search(r"projects/\w+/topics/orders", example)[0])
         test = pathlib.Path(self.folder.name, "test_example.py")
         test.write_text(example)
         clients = os.pathsep.join(path for path in sys.path if path.endswith("site-packages"))
         output = run(venv / "bin" / "python", "-m", "pytest", "-q", test, cwd=self.folder.name,
                      env={**os.environ, "PYTHONPATH": clients})
-        self.assertIn("5 passed", output)
+        self.assertIn("6 passed", output)
 
     def test_the_first_commands_of_the_readme(self):
         install, use = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)[:2]
@@ -152,6 +156,17 @@ def test_virtual_time(sluice_server):
                      "usr/share/man/man1/sluice.1.gz", "usr/share/bash-completion/completions/sluice"):
             self.assertIn(f"./{path}\n", contents)
         self.assertIn("libc6 (>= ", run("dpkg-deb", "--field", self.package("*.deb"), "Depends"))
+
+    def test_the_manual_names_the_folders_and_the_group_of_the_debian_service(self):
+        """service_test runs the unit."""
+        debian = ROOT / "packaging" / "debian"
+        unit = dict(re.findall(r"^(\w+)=(.*)$", (debian / "sluice.service").read_text(), re.M))
+        manual = (ROOT / "docs/operations/packages.md").read_text()
+        data, backups = unit["StateDirectory"].split()
+        self.assertIn(f"data_dir: /var/lib/{data}\n", (debian / "sluice.yaml").read_text())
+        self.assertIn(f"sluice backup /var/lib/{backups}/", manual)
+        self.assertIn(f"-g {unit['SupplementaryGroups']} ", manual)
+        self.assertIn(f"groupadd --system {unit['SupplementaryGroups']}\n", (debian / "postinst").read_text())
 
     def test_the_program_of_the_debian_package_runs(self):
         """debian_test installs the package in a new root, which takes longer."""

@@ -5,7 +5,7 @@
     from google.cloud import pubsub_v1
 
     with sluice.running():
-        pubsub_v1.PublisherClient().create_topic(name="projects/test/topics/orders")
+        pubsub_v1.PublisherClient().create_topic(name="projects/local/topics/orders")
 
 Inside the block, environment variables point Google's clients at the server. With pytest, the fixture `sluice_server`
 does the same for one test; `@pytest.mark.sluice(virtual_time=True)` passes arguments to `running`.
