@@ -168,7 +168,7 @@ sluice_binary_test(conformance_google_sink_here
   COMMAND "${SLUICE_PYTHON}" "${google_sink_test}" --sink "$<TARGET_FILE:sluice>" --sluice
   LABELS conformance TIMEOUT 120)
 
-foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries queue_faults reset)
+foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries operations queue_faults reset)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
@@ -421,6 +421,11 @@ sluice_binary_test(packaging_npm
 sluice_binary_test(wheel_from_git
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/git_wheel_test" "${SLUICE_PYTHON}"
   LABELS soak-only TIMEOUT 3600)
+
+# Runs systemd, which needs root and control groups: only in `make soak`.
+sluice_binary_test(debian_service
+  COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/service_test" "$<TARGET_FILE:sluice>"
+  LABELS soak-only TIMEOUT 300 SKIP 77)
 
 # In a new root of each release, which takes minutes: only in `make soak`.
 foreach(release bookworm trixie)

@@ -11,18 +11,21 @@ sluice_library(sluice_admin
     explain/ended_task.cc explain/failure.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
     explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
-    idle_waits.cc issuer_api.cc json_response.cc overview.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
+    idle_waits.cc issuer_api.cc json_response.cc overview.cc resource_history.cc resource_history_samples.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
     explain/response.cc
+    explain/message_causes.cc explain/message_json.cc message_call.cc message_groups.cc message_handlers.cc
+    message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
   DEPS
-    sluice_access sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
+    sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
     sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 
 sluice_test(admin_test
   SOURCES
     explain/failure_test.cc explain/queue_status_test.cc failed_tasks_test.cc
     explain/messages_test.cc faults/injector_test.cc faults/queue_faults_test.cc http_api_test.cc idle_waits_test.cc
-    issuer_api_test.cc overview_test.cc routes_test.cc task_list_test.cc
+    issuer_api_test.cc overview_test.cc resource_history_test.cc routes_test.cc task_list_test.cc
     explain/response_test.cc
+    message_calls_test.cc
     ${config_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -17,6 +17,7 @@
 #include "admin/explain/queue.h"
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
+#include "admin/resource_history.h"
 #include "admin/submit_all.h"
 #include "admin/task_list.h"
 #include "admin/task_search.h"
@@ -170,6 +171,11 @@ void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond
             render);
 }
 
+void GetResourceHistory(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.resource_history == nullptr) return respond(NoSuchPath(request));
+  api.parts.resource_history->Show(request.body, respond);
+}
+
 Response GetHistory(Context& api, const Request& request) {
   if (api.parts.history == nullptr) return NoSuchPath(request);
   return JsonResponse(200, api.parts.history->ToJson());
@@ -179,9 +185,14 @@ Response GetHistory(Context& api, const Request& request) {
 
 void GetExplanation(Context& api, const Request& request, const Respond& respond) {
   const std::string_view name = PathAfter("/explain/", request);
-  if (MessageExplainer::IsFor(name)) return api.messages.Explain(name, respond);
   const StatusOr<std::string> decoded = DecodeName(name);
   if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
+  if (MessageExplainer::IsFor(name)) {
+    const std::string_view resource = MessageExplainer::ResourceOf(*decoded);
+    const MessageAccess readable{ResponseAccessOf(api, request, resource),
+                                 Allows(api, request, "sluice.messages.peek", resource)};
+    return api.messages.Explain(name, readable, respond);
+  }
   const ResponseAccess responses = ResponseAccessOf(api, request, *decoded);
   if (const auto queue = QueueName::Parse(*decoded); queue.ok()) {
     return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond, responses);

@@ -38,6 +38,7 @@ class Logger;
 namespace sluice::admin {
 class ClusterApi;
 class FaultInjector;
+class ResourceHistory;
 }  // namespace sluice::admin
 
 namespace sluice::admin::handlers {
@@ -52,6 +53,7 @@ struct Dependencies {
   /// Statistics of all parts except the engine, which GetMetrics queries itself.
   std::function<telemetry::MetricsInput()> collect_stats;
   const telemetry::History* history = nullptr;  // null: none is kept
+  ResourceHistory* resource_history = nullptr;  // null: none is kept
   env::Executor* worker = nullptr;              // renders responses
   env::Executor* backup_worker = nullptr;       // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
@@ -104,6 +106,7 @@ using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 void GetCaller(Context& api, const Request& request, const Respond& respond);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
+void GetResourceHistory(Context& api, const Request& request, const Respond& respond);
 void GetOverview(Context& api, const Request& request, const Respond& respond);
 void GetTasks(Context& api, const Request& request, const Respond& respond);
 void PeekMessages(Context& api, const Request& request, const Respond& respond);

@@ -221,8 +221,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
                                                busy_queues_[i].stats, now, query_->responses));
         continue;
       }
-      Json row =
-          SubscriptionToJson(MessageResultIn<core::SubscriptionExplanation>(replies[i]), now);
+      Json row = SubscriptionToJson(MessageResultIn<core::SubscriptionExplanation>(replies[i]), now,
+                                    query_->responses);
       row.erase("receivers");
       report["subscriptions"].push_back(std::move(row));
     }

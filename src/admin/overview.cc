@@ -265,14 +265,14 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
     holds.push_back(source == sources.end() ? Json() : source->second);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), holds = std::move(holds),
+            [this, json = std::move(json), holds = std::move(holds), responses = request.responses,
              respond](const std::vector<engine::Reply>& replies) mutable {
               json["subscriptions"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
                 Json row = SubscriptionToJson(std::get<core::SubscriptionExplanation>(
                                                   std::get<engine::MessageResult>(*replies[i])),
-                                              engine_.now());
+                                              engine_.now(), responses);
                 row.erase("receivers");
                 if (!holds[i].is_null()) row["dead_letters_of"] = std::move(holds[i]);
                 json["subscriptions"].push_back(std::move(row));

@@ -2,6 +2,7 @@
 #include "admin/routes.h"
 
 #include "access/permission.h"
+#include "admin/message_handlers.h"
 
 namespace sluice::admin {
 
@@ -25,8 +26,13 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/explain/*",            P("sluice.resources.explain"), kPath},                &GetExplanation},
       {{"POST",   "/admin/v1/overview",             P("sluice.resources.overview"), kProject, "project"}, &GetOverview},
       {{"GET",    "/admin/v1/history",              P("sluice.resources.overview")},                      &GetHistory},
+      {{"POST",   "/admin/v1/history",              P("sluice.resources.explain"), kBody, "name"},        &GetResourceHistory},
       {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
+      {{"POST",   "/admin/v1/messages:tail",        P("sluice.messages.peek"), kBody, "topic"},           &TailMessages},
+      {{"POST",   "/admin/v1/messages:groups",      P("sluice.messages.peek"), kBody, "subscription"},    &GroupMessages},
+      {{"POST",   "/admin/v1/messages:redrive",     P("sluice.deadLetters.redrive"), kBody, "subscription"}, &RedriveMessages},
+      {{"POST",   "/admin/v1/messages:delete",      P("sluice.deadLetters.delete"), kBody, "subscription"},  &DeleteMessages},
       {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:groups",  P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters},

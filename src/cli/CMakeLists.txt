@@ -41,6 +41,7 @@ sluice_library(sluice_cli
     suggestion.cc
     tasks.cc
     token.cc
+    token_file.cc
     topics.cc
     wait.cc
     work.cc
@@ -86,7 +87,7 @@ endif()
 
 sluice_test(cli_test
   SOURCES
-    admin_client_test.cc client_token_test.cc program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc
+    admin_client_test.cc client_token_test.cc program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc token_file_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

@@ -125,6 +125,8 @@ class Commands {
   void AddTo(CLI::App* app) {
     serve_ = app->add_subcommand(
         "serve", "Run the server. Precedence: flags, environment, configuration file.");
+    serve_->add_flag("--check", is_check_,
+                     "Validate the settings and their files, and exit; safe beside a server");
     AddServeFlags(serve_, &serve_flags_);
     version_ =
         app->add_subcommand("version", "Print the version and the commit it was built from.");
@@ -156,7 +158,7 @@ class Commands {
   }
 
   [[nodiscard]] bool is_serve() const { return serve_->parsed(); }
-  ExitCode RunServer() { return Serve(serve_flags_.Given()); }
+  ExitCode RunServer() { return (is_check_ ? CheckServe : Serve)(serve_flags_.Given()); }
 
   /// Runs the parsed command, which is not serve. May throw std::system_error from fmt::print.
   CommandResult Run() {
@@ -184,6 +186,7 @@ class Commands {
   CLI::App* backup_ = nullptr;
   CLI::App* explain_ = nullptr;
   ServeFlags serve_flags_;
+  bool is_check_ = false;
   std::string server_;
   std::string backup_dir_;
   std::string explained_;

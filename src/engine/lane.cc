@@ -17,7 +17,7 @@ bool NeedsSpace(const Command& command) {
   if (const auto* message = std::get_if<MessageCommand>(&command)) {
     return IsOneOf<Publish, CreateTopic, UpdateTopic, CreateSubscription, UpdateSubscription,
                    CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
-                   SetMessagePolicy>(*message);
+                   SetMessagePolicy, RedriveMessages>(*message);
   }
   return IsOneOf<CreateTask, CreateTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
                  RedriveDeadLetters>(command);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "listener/tls.h"
 
+#include <cerrno>
 #include <fstream>
 #include <sstream>
 #include <string_view>
+#include <system_error>
 
 namespace sluice::listener {
 namespace {
@@ -11,9 +13,12 @@ namespace {
 StatusOr<std::string> ReadPem(const std::string& path, std::string_view what,
                               std::string_view marker) {
   std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    const std::string reason = std::generic_category().message(errno);
+    return InvalidArgument("TLS {} file {} cannot be read: {}", what, path, reason);
+  }
   std::ostringstream text;
   text << file.rdbuf();
-  if (!file) return InvalidArgument("TLS {} file {} cannot be read", what, path);
   if (text.str().find(marker) == std::string::npos) {
     return InvalidArgument("TLS {} file {} holds no PEM block of that kind", what, path);
   }

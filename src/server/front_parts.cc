@@ -163,6 +163,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
     api.request_stop = context.host.request_stop;
   }
   api.allows_remote_reset = context.options.allow_remote_reset;
+  api.is_open_to_all = !context.settings.is_access_controlled();
   context.admin_api = objects.Make<admin::HttpApi>(std::move(api));
   return std::nullopt;
 }

@@ -2,6 +2,7 @@
 #include "server/readiness.h"
 
 #include "admin/explain/messages.h"
+#include "admin/explain/response.h"
 #include "telemetry/attempt_log.h"
 
 namespace sluice::server {
@@ -103,7 +104,8 @@ void Readiness::OnTaskGaveUp(const core::TaskGaveUp& task) {
                               {"task", task.body->task_id},
                               {"attempts", task.dispatch_count},
                               {"url", telemetry::UrlForLog(task.body->request.url)},
-                              {"last", task.last.message}});
+                              {"last", task.last.message},
+                              {"response", admin::ResponseExcerpt(task.response)}});
   });
 }
 
@@ -114,7 +116,8 @@ void Readiness::OnPushFailed(const core::FailedPush& push) {
                              {"endpoint", telemetry::UrlForLog(push.endpoint)},
                              {"status", push.outcome.http_status},
                              {"reason", admin::NameOf(push.outcome.kind)},
-                             {"message", push.outcome.message}});
+                             {"message", push.outcome.message},
+                             {"response", admin::ResponseExcerpt(push.outcome.response)}});
   });
 }
 

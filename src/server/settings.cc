@@ -72,6 +72,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_RETURN_IF_ERROR(config::AddEmulatorDeclarations(read_variable, &config.messaging));
   SLUICE_RETURN_IF_ERROR(config::CheckOptions(settings.options));
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
+  if (settings.is_access_controlled()) settings.delivery.transfer.keeps_private_responses = true;
   SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
   SLUICE_RETURN_IF_ERROR(config::CheckQueues(settings.config, settings.options.limits));
   SLUICE_RETURN_IF_ERROR(config::CheckMessaging(settings.config.messaging, settings.options.pubsub,

@@ -97,6 +97,19 @@ TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
   EXPECT_EQ(proxies.exceptions.size(), 2u);
 }
 
+TEST_F(SettingsTest, ResponsesOfPrivateTargetsAreKeptOnLoopbackOrUnderAccessControl) {
+  const auto are_kept = [this](FlagValues flags) {
+    flags_ = std::move(flags);
+    return Load().value().delivery.transfer.keeps_private_responses;
+  };
+  EXPECT_TRUE(are_kept({}));
+  EXPECT_TRUE(are_kept({{"listen", "127.0.0.1:1,[::1]:1"}}));
+  EXPECT_FALSE(are_kept({{"listen", "127.0.0.1:1,10.0.0.1:1"}}));
+  EXPECT_FALSE(are_kept({{"listen", "0.0.0.0:1"}}));
+  WriteConfig("access:\n  bindings: [{role: admin, members: [serviceAccount:root]}]\n");
+  EXPECT_TRUE(are_kept({{"listen", "0.0.0.0:1"}, {"config", "c.yaml"}}));
+}
+
 TEST_F(SettingsTest, DeliverySettingsThatCannotWorkAreRefusedAtTheStart) {
   const std::vector<std::pair<FlagValues, std::string>> cases = {
       {{{"dispatch.no_proxy", "localhost"}}, "needs dispatch.proxy"},
