@@ -5,16 +5,19 @@
 // base/printable.h; the format string is not.
 //
 // Threading: any thread, one line at a time. Failure: as fmt::print, std::system_error if a full
-// buffer cannot be written.
+// buffer of standard output cannot be written.
 
 #include <fmt/format.h>
 
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <string>
 #include <string_view>
 #include <type_traits>
 
 #include "base/printable.h"
+#include "cli/status_line.h"
+#include "sluice/time.h"
 
 namespace sluice::cli {
 
@@ -37,10 +40,17 @@ void PrintLine(LineFormat<Args...> format, const Args&... args) {
   fmt::print("{}\n", fmt::format(format, Shown(args)...));
 }
 
-/// One line on standard error, with the name of the program.
+/// One line on standard error, with the name of the program, above any status line.
 template <typename... Args>
 void PrintError(LineFormat<Args...> format, const Args&... args) {
-  fmt::print(stderr, "sluice: {}\n", fmt::format(format, Shown(args)...));
+  WriteErrorLines(fmt::format("sluice: {}\n", fmt::format(format, Shown(args)...)));
+}
+
+/// The last line of `consume`, `work run` and `sink`. `ending`: "finished", "stopped" or "failed".
+inline void PrintSummary(std::string_view ending, Duration elapsed, std::string_view counts) {
+  const Duration unit = elapsed < absl::Minutes(1) ? absl::Milliseconds(100) : absl::Seconds(1);
+  const std::string span = absl::FormatDuration(absl::Ceil(elapsed, unit));
+  PrintError("{} after {}: {}", ending, span, counts);
 }
 
 /// One line with the exact JSON.
