@@ -5,6 +5,7 @@ sluice_library(sluice_core
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
+    messages/causes.cc
     messages/dead_letter_counts.cc
     messages/dead_letters.cc
     messages/delivery.cc
@@ -23,6 +24,7 @@ sluice_library(sluice_core
     messages/receivers.cc
     messages/recovery.cc
     messages/redelivery.cc
+    messages/redrive.cc
     messages/schema.cc
     messages/schema_commands.cc
     messages/seek.cc
@@ -34,6 +36,7 @@ sluice_library(sluice_core
     messages/subscription_failure.cc
     messages/subscription_machine.cc
     messages/subscription_pull.cc
+    messages/tail.cc
     messages/topic_commands.cc
     messages/topic_messages.cc
     tasks/activity.cc
@@ -88,6 +91,7 @@ sluice_test(core_test
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/schema_test.cc
     messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
+    tasks/machine_activity_test.cc
     tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
     tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
     tasks/machine_explain_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
