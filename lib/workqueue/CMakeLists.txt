@@ -7,8 +7,8 @@ set(SLUICE_SPEAKS_API OFF)
 sluice_library(sluice_workqueue
   SOURCES
     src/candidates.cc src/census.cc src/claim.cc src/claiming.cc src/cloud_json.cc
-    src/cloud_store.cc src/dead_letter_index.cc
-    src/dispatcher.cc src/enqueue.cc src/folder_database.cc src/folder_store.cc src/hints.cc
+    src/cloud_store.cc src/dead_letter_index.cc src/deletion.cc
+    src/dispatcher.cc src/empty_check.cc src/enqueue.cc src/folder_database.cc src/folder_store.cc src/hints.cc
     src/key.cc src/key_metadata.cc
     src/lease_keeper.cc src/memory_store.cc src/metrics.cc src/object_store.cc src/outcome.cc
     src/queue.cc src/retrying_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
@@ -47,6 +47,7 @@ endif()
 sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
   SOURCES
     src/cloud_store_test.cc src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
+    src/deletion_test.cc src/empty_check_test.cc
     src/folder_store_test.cc src/in_parallel_test.cc src/key_metadata_test.cc src/key_test.cc
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/queue_test.cc
     src/races_test.cc src/retrying_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc

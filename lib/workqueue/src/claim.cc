@@ -81,11 +81,14 @@ StatusOr<Requeued> Claim::Requeue(const RequeueOptions& options) {
   return MoveToQueued(context, Held(*held_), metadata);
 }
 
-Status Claim::DeadLetter() {
+Status Claim::DeadLetter() { return DeadLetterWith(""); }
+
+Status Claim::DeadLetterWith(std::string_view reason) {
   held_->keeper.Release(held_->lease);
   Context& context = held_->context;
   CountOutcome(*held_, "dead-lettered");
-  const Metadata metadata = MetadataForDeadLetter(held_->object.metadata, context.store.Now());
+  const Metadata metadata =
+      MetadataForDeadLetter(held_->object.metadata, context.store.Now(), reason);
   return MoveToDeadLetters(context, Held(*held_), metadata).status();
 }
 

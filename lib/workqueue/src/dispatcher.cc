@@ -11,6 +11,7 @@
 #include "census.h"
 #include "context.h"
 #include "dead_letter_index.h"
+#include "empty_check.h"
 #include "env/sleep.h"
 #include "hints.h"
 #include "listing.h"
@@ -47,7 +48,10 @@ class Dispatcher::Parts {
                     context_.options.tenant_of),
         sweep_(&context_, &candidates_, options_.sweep_round, options_.pass_interval),
         hints_(&context_, &candidates_),
-        dead_letters_(&context_) {}
+        dead_letters_(&context_),
+        empty_check_(&context_, {.pass_interval = options_.pass_interval,
+                                 .on_waiting = options_.on_waiting,
+                                 .on_error = options_.on_error}) {}
 
   void Run(const std::stop_token& stop);
   Status Pass();
@@ -86,13 +90,14 @@ class Dispatcher::Parts {
   Sweep sweep_;
   HintReader hints_;
   DeadLetterIndex dead_letters_;
+  EmptyCheck empty_check_;
   Duration next_save_ = -absl::InfiniteDuration();
   Duration last_page_ = absl::ZeroDuration();
   std::uint64_t idle_polls_ = 0;
   std::atomic<bool> has_claimed_ = false;  // since CheckIdle
   std::atomic<std::uint64_t> started_ = 0;
   std::atomic<std::uint64_t> finished_ = 0;
-  std::stop_source finish_;  // when runs_max runs have ended
+  std::stop_source finish_;  // when runs_max runs have ended, or the queue is empty
 };
 
 void Dispatcher::Parts::ReturnTicket() {
@@ -184,10 +189,11 @@ Status Dispatcher::Parts::RecoverOrphans() {
 Status Dispatcher::Parts::Recover(const Object& orphan) {
   const std::int64_t attempts = AttemptsOf(orphan.metadata);
   if (options_.attempts_max > 0 && attempts >= options_.attempts_max) {
-    SLUICE_ASSIGN_OR_RETURN(const bool is_done, queue_.DeadLetter(orphan));
+    constexpr const char* kReason = "its process exited during the last attempt";
+    SLUICE_ASSIGN_OR_RETURN(const bool is_done, queue_.DeadLetterWith(orphan, kReason));
     if (is_done && options_.on_failure) {
       options_.on_failure({.key = std::string(KeyOf(orphan.name)),
-                           .error = "its process exited during the last attempt",
+                           .error = kReason,
                            .attempts = attempts,
                            .action = FailureEvent::Action::kDeadLettered,
                            .is_infrastructure = true});
@@ -208,6 +214,7 @@ bool Dispatcher::Parts::RunNext(const std::stop_token& stop) {
       return false;
     }
     has_claimed_ = true;
+    const EmptyCheck::Activity activity(&empty_check_);
     StatusOr<Claim> claim = queue_.Start(*queued);
     if (claim.ok()) {
       RunClaimed(*std::move(claim), queued->name, stop);
@@ -261,7 +268,12 @@ void Dispatcher::Parts::RunClaimed(Claim claim, const std::string& queued_name,
   if (!is_expired && !(settled.failure && options_.on_failure)) Report(lease);
   if (settled.is_complete && !may_have_dead_letter) dead_letters_.Completed(key, Now());
   if (settled.failure && options_.on_failure) {
-    if (claim.ownership().stop_requested()) settled.failure->action = FailureEvent::Action::kLost;
+    // The key may have been taken or deleted since the last refresh.
+    const bool is_gone = settled.failure->action == FailureEvent::Action::kRequeued &&
+                         settled.status.ok() && !settled.queued;
+    if (is_gone || claim.ownership().stop_requested()) {
+      settled.failure->action = FailureEvent::Action::kLost;
+    }
     options_.on_failure(*settled.failure);
   }
   if (settled.queued) candidates_.Offer(*std::move(settled.queued), Now());
@@ -273,6 +285,9 @@ void Dispatcher::Parts::RunKeys(const std::stop_token& ending, const std::stop_t
   while (!ending.stop_requested()) {
     const std::uint64_t seen = candidates_.changes();
     if (RunNext(stop)) continue;
+    if (options_.stops_when_empty && !stop.stop_requested() && empty_check_.IsEmpty()) {
+      finish_.request_stop();
+    }
     const Duration until_next =
         candidates_.next_time().value_or(absl::InfiniteFuture()) - context_.store.Now();
     const Duration wait = std::clamp(until_next, absl::Milliseconds(1), options_.pass_interval);

@@ -181,6 +181,8 @@ class FolderStore::Writer {
 
   Status Remove(const std::string& name) { return remove_.Start(std::string_view(name)).Finish(); }
 
+  void SkipGeneration() { ++last_generation_; }
+
  private:
   Status Transact(Sync sync, const std::function<Status()>& body) {
     return database_->Transact(sync, [&]() -> Status {
@@ -281,6 +283,13 @@ Status FolderStore::Delete(const std::string& name, ObjectVersion version) {
     SLUICE_ASSIGN_OR_RETURN(const Object object, writer_->Find(name));
     SLUICE_RETURN_IF_ERROR(CheckVersion(name, object.version, version));
     return writer_->Remove(name);
+  });
+}
+
+Status FolderStore::MakeDurable() {
+  return writer_->Commit(Sync::kYes, [&]() -> Status {
+    writer_->SkipGeneration();  // SQLite does not sync a commit that changes nothing
+    return absl::OkStatus();
   });
 }
 

@@ -70,7 +70,7 @@ class Settler {
       Requeue({.delay = InterruptedDelay(context_.random)});
       Report(FailureEvent::Action::kRequeued, reason);
     } else if (is_exhausted || outcome_.kind == Outcome::Kind::kDeadLetter) {
-      settled_.status = WithRetries(context_, [&] { return claim_.DeadLetter(); });
+      settled_.status = WithRetries(context_, [&] { return claim_.DeadLetterWith(reason); });
       Report(FailureEvent::Action::kDeadLettered, reason);
     } else if (outcome_.kind == Outcome::Kind::kDropped) {
       Complete();

@@ -7,6 +7,7 @@
 #include "census.h"
 #include "claiming.h"
 #include "context.h"
+#include "deletion.h"
 #include "enqueue.h"
 #include "held_lease.h"
 #include "hints.h"
@@ -225,8 +226,13 @@ StatusOr<Requeued> WorkQueue::Requeue(const Object& in_progress) {
 }
 
 StatusOr<bool> WorkQueue::DeadLetter(const Object& in_progress) {
+  return DeadLetterWith(in_progress, "");
+}
+
+StatusOr<bool> WorkQueue::DeadLetterWith(const Object& in_progress, std::string_view reason) {
   if (IsOrphaned(in_progress)) context_->metrics.Add("workqueue_expired_leases_total");
-  const Metadata metadata = MetadataForDeadLetter(in_progress.metadata, context_->store.Now());
+  const Metadata metadata =
+      MetadataForDeadLetter(in_progress.metadata, context_->store.Now(), reason);
   SLUICE_ASSIGN_OR_RETURN(const Settled settled,
                           MoveToDeadLetters(*context_, Observed(in_progress), metadata));
   return settled == Settled::kDone;
@@ -243,6 +249,15 @@ StatusOr<bool> WorkQueue::Revive(const std::string& key) {
   const std::vector<Status> results = EnqueueWithHints({&revived, 1}, &ValidateRunnableKey);
   SLUICE_RETURN_IF_ERROR(results.front());
   return true;
+}
+
+Status WorkQueue::Delete(const std::string& key, IfLeased if_leased) {
+  SLUICE_RETURN_IF_ERROR(ValidateStoredKey(KeyState::kQueued, key));
+  const auto may_take = [&](const Object& held) {
+    return if_leased == IfLeased::kDelete || IsOrphaned(held);
+  };
+  SLUICE_ASSIGN_OR_RETURN(const bool is_deleted, DeleteKey(*context_, key, may_take));
+  return is_deleted ? context_->store.MakeDurable() : MissingKey(key);
 }
 
 Duration WorkQueue::RefreshLeases() { return leases_->RefreshDue(); }

@@ -117,4 +117,9 @@ Status ShardedStore::Delete(const std::string& name, ObjectVersion version) {
   return Of(name).Delete(name, version);
 }
 
+Status ShardedStore::MakeDurable() {
+  for (const auto& shard : shards_) SLUICE_RETURN_IF_ERROR(shard->MakeDurable());
+  return absl::OkStatus();
+}
+
 }  // namespace sluice::workqueue

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
+#include "base/text.h"
 #include "key_backoff.h"
 
 namespace sluice::workqueue {
@@ -60,9 +62,16 @@ Metadata MetadataForRequeue(Metadata held, const RequeueOptions& options, const 
   return held;
 }
 
-Metadata MetadataForDeadLetter(Metadata held, Time now) {
+Metadata MetadataForDeadLetter(Metadata held, Time now, std::string_view reason) {
   RemoveClaim(&held);
+  RemoveEntry(&held, kFailureReason);
   Set(&held, kFailedTime, FormatWholeSeconds(now));
+  std::size_t used = kFailureReason.size();
+  for (const auto& [name, value] : held) used += name.size() + value.size();
+  const std::size_t room = kMetadataBytesMax - std::min(used, kMetadataBytesMax);
+  std::string text = Printable(reason).substr(0, std::min(room, kReasonBytesMax));
+  while (!IsUtf8(text)) text.pop_back();  // the cut has split a character
+  if (!text.empty()) Set(&held, kFailureReason, std::move(text));
   return held;
 }
 

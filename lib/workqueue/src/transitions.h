@@ -6,8 +6,10 @@
 //
 // Pure functions; any thread.
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "sluice/workqueue/key_metadata.h"
 #include "sluice/workqueue/options.h"
@@ -26,7 +28,9 @@ struct ClaimDetails {
 /// `now` becomes the time of the last attempt.
 [[nodiscard]] Metadata MetadataForRequeue(Metadata held, const RequeueOptions& options,
                                           const QueueOptions& queue, Time now);
-[[nodiscard]] Metadata MetadataForDeadLetter(Metadata held, Time now);
+/// `reason` is escaped, and cut to kReasonBytesMax or to the room that the other entries leave.
+[[nodiscard]] Metadata MetadataForDeadLetter(Metadata held, Time now, std::string_view reason);
+inline constexpr std::size_t kReasonBytesMax = 500;
 
 enum class MergeSource : std::uint8_t { kEnqueue, kRequeue };
 

@@ -114,5 +114,16 @@ TEST(Transitions, BackoffOfPriorityKeysHasALimit) {
   EXPECT_EQ(NotBeforeOf(queued), kNow + absl::Minutes(10));
 }
 
+TEST(DeadLetterMetadata, ReasonIsOneLineOfUtf8WithinTheLimits) {
+  const auto reason = [](const Metadata& held, const std::string& text) {
+    return MetadataForDeadLetter(held, absl::UnixEpoch(), text)[std::string(kFailureReason)];
+  };
+  EXPECT_EQ(reason({}, "a\nb\xff"), "a\\nb\\xff");
+  const std::string longest(kReasonBytesMax, 'x');
+  EXPECT_EQ(reason({}, longest), longest);
+  EXPECT_EQ(reason({}, longest.substr(1) + "é"), longest.substr(1));
+  EXPECT_EQ(reason({{"other", std::string(kMetadataBytesMax - 40, 'x')}}, "no room"), "");
+}
+
 }  // namespace
 }  // namespace sluice::workqueue::transitions_test

@@ -55,6 +55,7 @@ class WatchedStore final : public ObjectStore {
     const InFlight call(this);
     return below_.Delete(name, version);
   }
+  Status MakeDurable() override { return below_.MakeDurable(); }
   [[nodiscard]] std::size_t calls_max() const override { return below_.calls_max(); }
   [[nodiscard]] Duration ConflictPause() const override { return below_.ConflictPause(); }
   [[nodiscard]] std::size_t requests_per_listing() const override {

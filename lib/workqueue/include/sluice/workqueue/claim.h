@@ -49,6 +49,8 @@ class Claim {
   [[nodiscard]] Status Complete(bool may_have_dead_letter = true);
   [[nodiscard]] StatusOr<Requeued> Requeue(const RequeueOptions& options = {});
   [[nodiscard]] Status DeadLetter();
+  /// DeadLetter, and keeps the start of `reason` in the metadata (kFailureReason).
+  [[nodiscard]] Status DeadLetterWith(std::string_view reason);
 
  private:
   std::unique_ptr<HeldLease> held_;

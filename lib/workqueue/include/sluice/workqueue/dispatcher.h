@@ -43,6 +43,12 @@ struct DispatcherOptions {
   std::function<Duration(std::int64_t attempt)> backoff;
   std::function<void(const FailureEvent&)> on_failure;  // called from any thread
   std::function<void(const Status&)> on_error;          // called from any thread
+  /// Run returns when no key is in progress in any process, is due, or awaits another run. Dead
+  /// letters remain, and so do keys that were queued for a later time and have never run.
+  bool stops_when_empty = false;
+  /// With `stops_when_empty`: called from time to time with a key that an idle dispatcher waits
+  /// for, from one thread at a time.
+  std::function<void(const KeyInfo&)> on_waiting = nullptr;
 };
 
 /// Errors: INVALID_ARGUMENT if `owner_concurrency` is set and the queue has no identity.
@@ -54,8 +60,8 @@ class Dispatcher {
   Dispatcher(WorkQueue* queue, Handler handler, DispatcherOptions options);
   ~Dispatcher();
 
-  /// Runs keys until a stop is requested or runs_max is reached, and returns when the last run has
-  /// been settled. The runs are told to stop, too. Called once.
+  /// Runs keys until a stop is requested or the options end it, and returns when the last run has
+  /// been settled. A stop request reaches the runs, too. Called once.
   void Run(const std::stop_token& stop);
 
   /// The steps of Run, for tests and for callers with threads of their own. Errors: of the first

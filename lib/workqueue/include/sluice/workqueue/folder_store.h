@@ -46,6 +46,7 @@ class FolderStore : public ObjectStore {
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                          const MetadataChange& change) override;
   Status Delete(const std::string& name, ObjectVersion version) override;
+  Status MakeDurable() override;
   [[nodiscard]] Duration ConflictPause() const override { return absl::Milliseconds(1); }
   [[nodiscard]] std::size_t requests_per_listing() const override { return 0; }
   [[nodiscard]] Time Now() const override { return clock_.Now(); }

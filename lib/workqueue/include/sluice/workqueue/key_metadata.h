@@ -24,6 +24,8 @@ inline constexpr std::string_view kLastAttempted = "last-attempted";
 inline constexpr std::string_view kLeaseExpiration = "lease-expiration";
 inline constexpr std::string_view kOwner = "owner";
 inline constexpr std::string_view kFailedTime = "failed-time";
+/// Of a dead letter: one line that says why its last run failed. The Go queue does not write it.
+inline constexpr std::string_view kFailureReason = "failure-reason";
 /// Random text of one claim, by which its owner recognises it when the reply was lost.
 inline constexpr std::string_view kClaimId = "claim-id";
 

@@ -105,6 +105,9 @@ class ObjectStore {
   /// Errors: NOT_FOUND, FAILED_PRECONDITION for another version.
   [[nodiscard]] virtual Status Delete(const std::string& name, ObjectVersion version) = 0;
 
+  /// Makes all earlier changes survive a power failure, in a store that defers this for some.
+  [[nodiscard]] virtual Status MakeDurable() { return absl::OkStatus(); }
+
   /// The useful number of concurrent calls for one operation on many keys.
   [[nodiscard]] virtual std::size_t calls_max() const { return 1; }
 

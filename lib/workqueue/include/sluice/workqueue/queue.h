@@ -99,10 +99,21 @@ class WorkQueue {
   [[nodiscard]] StatusOr<Requeued> Requeue(const Object& in_progress);
   /// False if nothing changed.
   [[nodiscard]] StatusOr<bool> DeadLetter(const Object& in_progress);
+  /// DeadLetter, and keeps the start of `reason` in the metadata (kFailureReason).
+  [[nodiscard]] StatusOr<bool> DeadLetterWith(const Object& in_progress, std::string_view reason);
 
   /// Queues a dead-lettered key with its priority. The dead letter stays until the key succeeds.
   /// False if the key is queued or runs. Errors: NOT_FOUND.
   [[nodiscard]] StatusOr<bool> Revive(const std::string& key);
+
+  /// What Delete does with a key whose lease has not expired.
+  enum class IfLeased : std::uint8_t {
+    kFail,    // FAILED_PRECONDITION
+    kDelete,  // its owner ends the run at the next refresh, and does not put the key back
+  };
+  /// Durably removes a key in all its states. After an error or a crash, some may remain; call it
+  /// again. Errors: NOT_FOUND; ABORTED if the key keeps coming back.
+  [[nodiscard]] Status Delete(const std::string& key, IfLeased if_leased = IfLeased::kFail);
 
   /// Sends the refreshes that are due, and returns the time until the next.
   Duration RefreshLeases();

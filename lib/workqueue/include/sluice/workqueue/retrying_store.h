@@ -47,6 +47,7 @@ class RetryingStore : public ObjectStore {
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                          const MetadataChange& change) override;
   Status Delete(const std::string& name, ObjectVersion version) override;
+  Status MakeDurable() override { return below_->MakeDurable(); }
   [[nodiscard]] std::size_t calls_max() const override { return below_->calls_max(); }
   [[nodiscard]] Duration ConflictPause() const override { return below_->ConflictPause(); }
   [[nodiscard]] std::size_t requests_per_listing() const override {

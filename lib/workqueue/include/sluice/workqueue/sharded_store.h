@@ -38,6 +38,7 @@ class ShardedStore : public ObjectStore {
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                          const MetadataChange& change) override;
   Status Delete(const std::string& name, ObjectVersion version) override;
+  Status MakeDurable() override;
   [[nodiscard]] std::size_t calls_max() const override { return shards_.front()->calls_max(); }
   [[nodiscard]] Duration ConflictPause() const override { return shards_.front()->ConflictPause(); }
   [[nodiscard]] std::size_t requests_per_listing() const override;
