@@ -116,6 +116,13 @@ class Consumer::Impl {
     return state_;
   }
 
+  Duration StreamAge() const {
+    const env::MutexLock lock(mutex_);
+    Duration age = runners_.empty() ? absl::ZeroDuration() : absl::InfiniteDuration();
+    for (const std::shared_ptr<Runner>& runner : runners_) age = std::min(age, runner->StreamAge());
+    return age;
+  }
+
   std::string Metrics() const {
     const env::MutexLock lock(mutex_);
     std::vector<NamedStats> stats;
@@ -248,6 +255,7 @@ Status Consumer::Resume(std::string_view subscription) {
   return impl_->ForEach(subscription, &Runner::Open);
 }
 Consumer::State Consumer::state() const { return impl_->state(); }
+Duration Consumer::StreamAge() const { return impl_->StreamAge(); }
 std::string Consumer::Metrics() const { return impl_->Metrics(); }
 
 int Consumer::Main() {

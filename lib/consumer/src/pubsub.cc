@@ -82,6 +82,7 @@ class PubSubReceiver final : public Receiver {
     return true;
   }
   [[nodiscard]] bool is_drained() const override { return subscriber_.is_drained(); }
+  [[nodiscard]] Duration StreamAge() const override { return subscriber_.StreamAge(); }
 
  private:
   gcp::Subscriber subscriber_;

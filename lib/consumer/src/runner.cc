@@ -55,6 +55,11 @@ void Runner::Open() {
   Schedule();
 }
 
+Duration Runner::StreamAge() {
+  const env::MutexLock lock(mutex_);
+  return receiver_ == nullptr ? absl::ZeroDuration() : receiver_->StreamAge();
+}
+
 void Runner::OnChange() {
   env::MutexLock lock(mutex_);
   Status status = Refill();

@@ -55,6 +55,8 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   /// Returns the messages of running handlers, and asks the handlers to stop.
   void Abandon();
 
+  /// As Receiver::StreamAge; zero while stopped.
+  [[nodiscard]] Duration StreamAge();
   [[nodiscard]] const std::string& subscription() const { return registration_.subscription; }
   [[nodiscard]] const HandlerStats& stats() const { return stats_; }
 

@@ -245,6 +245,11 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
   stats_.Count(IsLastAttempt(message)         ? HandlerStats::kDeadLettered
                : delay > absl::ZeroDuration() ? HandlerStats::kDelayed
                                               : HandlerStats::kReturned);
+  if (settings_.on_disposition) {
+    using Kind = Disposition::Kind;
+    const Kind kind = IsLastAttempt(message) ? Kind::kDeadLettered : Kind::kReturned;
+    settings_.on_disposition(message, {.kind = kind, .delay = delay});
+  }
   job.receiver->Return(
       job.leases[index], delay,
       [this, settled = WhenSettled(std::move(then))](Status status) mutable {
@@ -256,6 +261,13 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
 
 void Settler::Acknowledge(Job& job, std::size_t index, HandlerStats::Settled kind, Then then) {
   stats_.Count(kind);
+  if (settings_.on_disposition) {
+    using Kind = Disposition::Kind;
+    settings_.on_disposition(job.messages[index],
+                             {.kind = kind == HandlerStats::kDropped        ? Kind::kDropped
+                                      : kind == HandlerStats::kDeadLettered ? Kind::kDeadLettered
+                                                                            : Kind::kAcknowledged});
+  }
   job.receiver->Acknowledge(job.leases[index], WhenSettled(std::move(then)));
 }
 

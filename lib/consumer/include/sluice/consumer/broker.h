@@ -105,6 +105,9 @@ class Receiver {
   [[nodiscard]] virtual bool Drain() { return false; }
   /// Whether the last message after Drain has been taken. `on_change` announces it.
   [[nodiscard]] virtual bool is_drained() const { return true; }
+  /// How long the current stream has been open; zero without one. Infinite for a receiver that
+  /// needs no connection.
+  [[nodiscard]] virtual Duration StreamAge() const { return absl::InfiniteDuration(); }
 };
 
 class Broker {

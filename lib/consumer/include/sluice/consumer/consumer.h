@@ -32,6 +32,7 @@
 #include "sluice/consumer/handler.h"
 #include "sluice/consumer/settings.h"
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::consumer {
 
@@ -69,6 +70,9 @@ class Consumer {
   Status Resume(std::string_view subscription);
 
   [[nodiscard]] State state() const;
+  /// How long all subscriptions have had their current streams: only during this time does the
+  /// absence of messages say something about them. Zero while one is reconnecting or paused.
+  [[nodiscard]] Duration StreamAge() const;
   /// In Prometheus' text format (docs/reference/consumer.md).
   [[nodiscard]] std::string Metrics() const;
 

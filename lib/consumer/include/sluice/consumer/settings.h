@@ -16,12 +16,21 @@
 #include <vector>
 
 #include "sluice/consumer/codec.h"
+#include "sluice/consumer/message.h"
 #include "sluice/consumer/middleware.h"
 #include "sluice/consumer/outcome.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::consumer {
+
+/// What the consumer has decided for a message.
+struct Disposition {
+  enum class Kind : std::uint8_t { kAcknowledged, kReturned, kDropped, kDeadLettered };
+  Kind kind = Kind::kAcknowledged;
+  /// kReturned: the time until it is redelivered, without the subscription's own backoff.
+  Duration delay = absl::ZeroDuration();
+};
 
 struct HandlerSettings {
   /// Handlers that run at the same time.
@@ -75,6 +84,9 @@ struct HandlerSettings {
   Duration backoff = absl::ZeroDuration();
   /// Whether each failure and dead letter is logged, with its consequence.
   bool log_failures = false;
+  /// Called for each message that got a worker, just before its settlement is sent. Runs on any
+  /// thread, and must neither block nor throw.
+  std::function<void(const Message&, const Disposition&)> on_disposition = nullptr;
 };
 
 struct ConsumerOptions {
