@@ -5,11 +5,14 @@
 #include <nlohmann/json.hpp>
 #include <stop_token>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "cli/admin_client.h"
 #include "cli/client_token.h"
+#include "cli/consume_watch.h"
 #include "cli/resources.h"
+#include "cli/run_report.h"
 #include "cli/signals.h"
 #include "cli/terminal.h"
 #include "sluice/consumer/consumer.h"
@@ -22,6 +25,10 @@ namespace {
 using MessageOutcome = consumer::Outcome;
 
 constexpr std::size_t kWorkersMax = 10'000;
+// A new stream may need a second for its first message, and at Google several.
+constexpr Duration kIdleMin = absl::Seconds(1);
+constexpr Duration kIdleDefault = absl::Seconds(2);
+constexpr Duration kIdleAtGoogle = absl::Seconds(10);
 /// Time for a killed command to exit.
 constexpr Duration kKillMargin = absl::Seconds(5);
 /// Linux refuses to start a program with a longer variable (MAX_ARG_STRLEN).
@@ -40,28 +47,80 @@ bool IsVariableName(std::string_view name) {
   });
 }
 
-/// Runs until a signal or an error.
-Status RunConsumer(std::shared_ptr<consumer::Broker> broker, const std::string& subscription,
-                   const Program& program, Duration later, consumer::HandlerSettings settings) {
-  const env::SignalHandler signals = HandleSignals();
+struct ConsumeJob {
+  std::shared_ptr<consumer::Broker> broker;
+  std::string server;
+  std::string subscription;
+  Program program;
+  Duration later;
+  Duration idle;  // infinite without --until-empty
+  consumer::HandlerSettings settings;
+};
+
+/// A command that was stopped by its timeout has failed, whatever its exit code.
+void CountResult(const MessageOutcome& outcome, const consumer::Message& message,
+                 RunReport* report) {
+  const bool was_stopped = message.stop().stop_requested();
+  if (outcome.kind == MessageOutcome::Kind::kAck && !was_stopped) return;  // see CountDisposition
+  const bool is_postponed = outcome.delay > absl::ZeroDuration() && !was_stopped;
+  report->Count(is_postponed ? RunReport::kPostponed : RunReport::kFailed);
+}
+
+void CountDisposition(const consumer::Disposition& disposition, RunReport* report) {
+  using Kind = consumer::Disposition::Kind;
+  if (disposition.kind == Kind::kAcknowledged) report->Count(RunReport::kDone);
+  if (disposition.kind == Kind::kDeadLettered) report->Count(RunReport::kDeadLetter);
+}
+
+/// Runs until a signal, an error, or the end of the messages. No command runs when it returns.
+Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* report) {
   std::stop_source running;
+  PendingMessages pending;
+  const consumer::Timers& clock = job.broker->timers();
   consumer::ConsumerOptions options;
-  options.drain = program.grace;
-  options.overtime = program.grace + kKillMargin;
+  options.drain = job.program.grace;
+  options.overtime = job.program.grace + kKillMargin;
   options.after_drain = [&] {
     running.request_stop();
     return absl::OkStatus();
   };
   options.log = [](std::string_view line) { PrintError("{}", line); };
-  consumer::Consumer consumer(std::move(broker), std::move(options));
-  consumer.Handle(
-      subscription,
-      [&](const consumer::Message& message) {
-        return RunForMessage(program, later, message, running.get_token());
-      },
-      std::move(settings));
+  const bool stops_when_empty = job.idle != absl::InfiniteDuration();
+  job.settings.on_disposition = [&](const consumer::Message& message,
+                                    const consumer::Disposition& disposition) {
+    CountDisposition(disposition, report);
+    if (stops_when_empty) pending.OnDisposition(message.id(), disposition, clock.Now());
+  };
+  const std::string first_line = fmt::format("consuming {} at {} with {}", job.subscription,
+                                             job.server, Counted(job.settings.workers, "worker"));
+  const auto handle = [&](const consumer::Message& message) {
+    report->Begin(first_line);  // a message may arrive before Start returns
+    const RunReport::Running counted(report);
+    pending.OnBegin(message.id());
+    MessageOutcome outcome = RunForMessage(job.program, job.later, message, running.get_token());
+    pending.OnEnd(clock.Now());
+    CountResult(outcome, message, report);
+    return outcome;
+  };
+  consumer::Consumer consumer(job.broker, std::move(options));
+  consumer.Handle(job.subscription, handle, std::move(job.settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
-  const std::stop_callback on_signal(signals.stop_token(), [&consumer] { consumer.Stop(); });
+  report->Begin(first_line);
+  const std::stop_callback on_signal(signal, [&] {
+    if (report->running() > 0) PrintShutdown(job.program.grace);
+    consumer.Stop();
+  });
+  std::jthread watcher;
+  if (stops_when_empty) {
+    watcher = std::jthread([&](const std::stop_token& stop) {
+      const EmptyWatch watch{.consumer = &consumer,
+                             .broker = job.broker.get(),
+                             .subscription = job.subscription,
+                             .pending = &pending,
+                             .idle = job.idle};
+      if (WaitUntilEmpty(watch, stop)) consumer.Stop();
+    });
+  }
   return consumer.Wait();
 }
 
@@ -140,9 +199,24 @@ void ConsumeCommand::AddTo(CLI::App* app) {
   AddSpanFlag(command_, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
   AddSpanFlag(command_, "--grace", &grace_,
               "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+  AddSpanFlag(command_, "--timeout", &timeout_,
+              "Stop a command after this time and retry its message; 0: no limit");
+  CLI::Option* const until_empty =
+      command_->add_flag("--until-empty", stops_when_empty_,
+                         "Exit when no message arrives, is in progress, or awaits a retry");
   command_
-      ->add_option("--timeout", timeout_, "Stop a command after this time and retry its message")
-      ->type_name("DURATION");
+      ->add_option("--idle", idle_,
+                   "Time without a message that counts as empty [default: 2s; 10s at Google]")
+      ->type_name("DURATION")
+      ->needs(until_empty);
+}
+
+StatusOr<Duration> ConsumeCommand::IdleTime(bool is_google) const {
+  if (!stops_when_empty_) return absl::InfiniteDuration();
+  if (idle_.empty()) return is_google ? kIdleAtGoogle : kIdleDefault;
+  SLUICE_ASSIGN_OR_RETURN(const Duration idle, ParseSpan("idle", idle_));
+  if (idle >= kIdleMin) return idle;
+  return InvalidArgument("--idle {}: the minimum is {}", idle_, absl::FormatDuration(kIdleMin));
 }
 
 StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) const {
@@ -156,8 +230,10 @@ StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) con
   SLUICE_ASSIGN_OR_RETURN(settings.lease, ParseSpan("lease", lease_));
   SLUICE_ASSIGN_OR_RETURN(settings.lease_max, ParseSpan("max-lease", lease_max_));
   settings.lease_max = std::max(settings.lease_max, later);
-  if (!timeout_.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(settings.timeout, ParseSpan("timeout", timeout_));
+  SLUICE_ASSIGN_OR_RETURN(const Duration timeout,
+                          ParseSpan("timeout", timeout_.empty() ? "0" : timeout_));
+  if (timeout > absl::ZeroDuration()) {
+    settings.timeout = timeout;
     settings.lease_max = std::max(settings.lease_max, settings.timeout + settings.lease);
   }
   return settings;
@@ -172,9 +248,20 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
   SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
   SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
-  SLUICE_RETURN_IF_ERROR(RunConsumer(consumer::PubSub({.service = std::move(service)}),
-                                     names_.Subscription(subscription_), program, later,
-                                     std::move(settings)));
+  const env::SignalHandler signals = HandleSignals();
+  std::shared_ptr<consumer::Broker> broker = consumer::PubSub({.service = std::move(service)});
+  SLUICE_ASSIGN_OR_RETURN(const Duration idle, IdleTime(broker->is_google()));
+  RunReport report;
+  const Status status = RunConsumer({.broker = std::move(broker),
+                                     .server = url,
+                                     .subscription = names_.Subscription(subscription_),
+                                     .program = std::move(program),
+                                     .later = later,
+                                     .idle = idle,
+                                     .settings = std::move(settings)},
+                                    signals.stop_token(), &report);
+  report.Finish(!status.ok() ? "failed" : signals.stop_requested() ? "stopped" : "finished", "");
+  SLUICE_RETURN_IF_ERROR(status);
   return ExitCode::kOk;
 }
 

@@ -40,6 +40,8 @@ class ConsumeCommand {
 
  private:
   StatusOr<consumer::HandlerSettings> Settings(Duration later) const;
+  /// The value of --idle; infinite without --until-empty.
+  StatusOr<Duration> IdleTime(bool is_google) const;
 
   CLI::App* command_ = nullptr;
   ShortNames names_;
@@ -56,7 +58,9 @@ class ConsumeCommand {
   std::string later_ = "30s";
   std::string backoff_ = "1s";
   std::string grace_ = "10s";
-  std::string timeout_;
+  std::string timeout_ = "0";
+  bool stops_when_empty_ = false;
+  std::string idle_;
 };
 
 }  // namespace sluice::cli

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "runner/text_input.h"
@@ -81,6 +82,18 @@ Status ReadInputLines(const LineHandler& handler) {
     SLUICE_RETURN_IF_ERROR(handler.flush());
   }
   return absl::OkStatus();
+}
+
+Status ReadInputKeys(const std::function<Status(std::string_view)>& take,
+                     std::function<Status()> flush) {
+  // Above the limit of keys, so that a longer one is reported like any invalid key.
+  constexpr std::size_t kKeyLineBytesMax = 64 << 10;
+  const auto take_line = [&take](std::string_view line) {
+    const absl::string_view key = absl::StripAsciiWhitespace({line.data(), line.size()});
+    return key.empty() ? absl::OkStatus() : take({key.data(), key.size()});
+  };
+  return ReadInputLines(
+      {.line_bytes_max = kKeyLineBytesMax, .take = take_line, .flush = std::move(flush)});
 }
 
 }  // namespace sluice::cli

@@ -29,4 +29,8 @@ struct LineHandler {
 /// Reads to the end of the input, or to the first error of a function.
 [[nodiscard]] Status ReadInputLines(const LineHandler& handler);
 
+/// The same for the keys of a work queue, without the white space around each.
+[[nodiscard]] Status ReadInputKeys(const std::function<Status(std::string_view)>& take,
+                                   std::function<Status()> flush);
+
 }  // namespace sluice::cli

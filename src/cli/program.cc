@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "cli/group_watchdog.h"
+#include "cli/status_line.h"
 #include "env/thread_pool.h"
 
 namespace sluice::cli {
@@ -69,7 +70,9 @@ void ReapOrphans(pid_t group) {
 
 ProgramResult RunProgram(const Program& program, ProgramRun run) {
   GroupWatchdog& watchdog = ProcessWatchdog();
-  const auto tie_to_parent = [&watchdog, parent = ::getpid()] {
+  const ProgramTerminal terminal;
+  const auto prepare_child = [&watchdog, &terminal, parent = ::getpid()] {
+    terminal.Attach();
     watchdog.Add(::getpid());
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);               // in case the watchdog dies, too
     if (::getppid() != parent) ::_exit(EX_TEMPFAIL);  // it died before the line above
@@ -78,7 +81,7 @@ ProgramResult RunProgram(const Program& program, ProgramRun run) {
                             .variables = std::move(run.variables),
                             .input = run.input,
                             .searches_path = true,
-                            .before_exec = tie_to_parent};
+                            .before_exec = prepare_child};
   options.words.insert(options.words.end(), run.arguments.begin(), run.arguments.end());
   env::ChildProcess child;
   Status started = watchdog.EnsureRunning();

@@ -8,11 +8,14 @@
 #include <string_view>
 #include <utility>
 
+#include "cli/status_line.h"
+
 namespace sluice::cli {
 namespace {
 
 void ExitImmediately(int /*signal*/) {
   constexpr std::string_view kText = "sluice: received a second signal; exiting immediately\n";
+  EraseStatusLine();
   [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
   ::_exit(EXIT_FAILURE);
 }

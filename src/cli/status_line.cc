@@ -227,9 +227,10 @@ StatusLine::StatusLine(Options options) {
   if (event.get() < 0) return;
   const int relay = options.has_programs ? ErrorScreen::Get().OpenRelay() : -1;
   if (options.has_programs && relay < 0) return;
-  thread_ = std::jthread(
-      [text = std::move(options.text), relay, wakeup = std::move(event)](
-          const std::stop_token& stop) { KeepStatusLine(text, relay, wakeup.get(), stop); });
+  thread_ = std::jthread([text = std::move(options.text), relay,
+                          wakeup = std::move(event)](const std::stop_token& stop) {
+    KeepStatusLine(text, relay, wakeup.get(), stop);
+  });
 }
 
 StatusLine::~StatusLine() {

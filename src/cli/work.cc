@@ -8,9 +8,9 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "cli/input_lines.h"
 #include "cli/terminal.h"
+#include "cli/work_delete.h"
 #include "cli/work_queue.h"
 #include "sluice/workqueue/key_metadata.h"
 
@@ -38,12 +38,15 @@ Time TimeOf(KeyState state, const Object& object) {
 std::string TimeText(Time time) { return workqueue::FormatWholeSeconds(time); }
 
 Json JsonOf(KeyState state, const Object& object) {
-  return {{"key", workqueue::KeyOf(object.name)},
-          {"state", NameOf(state)},
-          {"priority", workqueue::PriorityOf(object.metadata)},
-          {"attempts", workqueue::AttemptsOf(object.metadata)},
-          {"time", TimeText(TimeOf(state, object))},
-          {"metadata", object.metadata}};
+  Json json = {{"key", workqueue::KeyOf(object.name)},
+               {"state", NameOf(state)},
+               {"priority", workqueue::PriorityOf(object.metadata)},
+               {"attempts", workqueue::AttemptsOf(object.metadata)},
+               {"time", TimeText(TimeOf(state, object))},
+               {"metadata", object.metadata}};
+  const auto reason = object.metadata.find(workqueue::kFailureReason);
+  if (reason != object.metadata.end()) json["reason"] = reason->second;
+  return json;
 }
 
 void PrintKeyRow(KeyState state, const Object& object) {
@@ -101,17 +104,9 @@ class Enqueuer {
   ExitCode code_ = ExitCode::kOk;
 };
 
-/// The limit is above that of keys, so that a longer one is reported like any invalid key.
-constexpr std::size_t kLineMax = 64 << 10;
-
 Status EnqueueLines(Enqueuer* enqueuer) {
-  const auto take = [enqueuer](std::string_view line) {
-    const absl::string_view key = absl::StripAsciiWhitespace({line.data(), line.size()});
-    return key.empty() ? absl::OkStatus() : enqueuer->Add({key.data(), key.size()});
-  };
-  Status read = ReadInputLines({.line_bytes_max = kLineMax, .take = take, .flush = [enqueuer] {
-                                  return enqueuer->Flush();
-                                }});
+  Status read = ReadInputKeys([enqueuer](std::string_view key) { return enqueuer->Add(key); },
+                              [enqueuer] { return enqueuer->Flush(); });
   SLUICE_RETURN_IF_ERROR(enqueuer->Flush());  // the lines before one that could not be read
   return read;
 }
@@ -179,17 +174,21 @@ void WorkCommands::AddTo(CLI::App* app) {
   revive_ = work_->add_subcommand("revive", "Return dead letters to the queue.");
   auto* const revived = revive_->add_option("KEY", keys_, "One or more keys");
   revive_->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
+  delete_ = work_->add_subcommand("delete", "Delete keys that are queued or dead letters.");
+  AddWorkDeleteFlags(delete_, &delete_flags_);
   depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
   AddLimitOption(depth_, &limit_);
   run_ = work_->add_subcommand("run", "Run a command for each key.");
-  run_->footer("Example: sluice work run --store ./queue -- ./handler");
+  run_->footer(
+      "Example: sluice work run --store ./queue -- sha256sum --\n"
+      "The last -- keeps the command from reading a key such as --version as an option.");
   AddWorkRunFlags(run_, &run_flags_);
   receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
   AddWorkReceiveFlags(receive_, &receive_flags_);
   dispatch_ = work_->add_subcommand("dispatch", "Dispatch keys to a worker over gRPC.");
   AddWorkDispatchFlags(dispatch_, &dispatch_flags_);
   for (CLI::App* command :
-       {enqueue_, list_, get_, requeue_, revive_, depth_, run_, receive_, dispatch_}) {
+       {enqueue_, list_, get_, requeue_, revive_, delete_, depth_, run_, receive_, dispatch_}) {
     command
         ->add_option("--store", stores_,
                      "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
@@ -208,6 +207,7 @@ CommandResult WorkCommands::Run() const {
   if (*get_) return Get();
   if (*requeue_) return Requeue();
   if (*revive_) return Revive();
+  if (*delete_) return RunWorkDelete(stores_, delete_flags_);
   return Depth();
 }
 

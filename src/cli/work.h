@@ -10,6 +10,7 @@
 
 #include "cli/exit_code.h"
 #include "cli/resources.h"
+#include "cli/work_delete.h"
 #include "cli/work_dispatch.h"
 #include "cli/work_receive.h"
 #include "cli/work_run.h"
@@ -37,6 +38,7 @@ class WorkCommands {
   CLI::App* get_ = nullptr;
   CLI::App* requeue_ = nullptr;
   CLI::App* revive_ = nullptr;
+  CLI::App* delete_ = nullptr;
   CLI::App* depth_ = nullptr;
   CLI::App* run_ = nullptr;
   CLI::App* receive_ = nullptr;
@@ -50,6 +52,7 @@ class WorkCommands {
   bool is_json_ = false;
   bool is_forced_ = false;
   bool has_all_ = false;
+  WorkDeleteFlags delete_flags_;
   WorkRunFlags run_flags_;
   WorkReceiveFlags receive_flags_;
   WorkDispatchFlags dispatch_flags_;

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work_dispatcher.h"
 
-#include <array>
 #include <chrono>
 #include <map>
 #include <stop_token>
 #include <thread>
+#include <utility>
 
 #include "cli/resources.h"
 #include "cli/signals.h"
 #include "cli/terminal.h"
 #include "cli/work_events.h"
 #include "cli/work_queue.h"
+#include "cli/work_report.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "sluice/env/mutex.h"
@@ -29,13 +30,6 @@ struct DispatchSettings {
   workqueue::QueueOptions queue;
   workqueue::DispatcherOptions dispatcher;
 };
-
-void PrintFailure(const FailureEvent& failure) {
-  constexpr std::array<std::string_view, 5> kActions = {
-      "retrying", "dead-lettered", "dropped", "lease lost", "retrying after the lease expires"};
-  PrintError("key {}: attempt {}: {}; {}", failure.key, failure.attempts, failure.error,
-             kActions.at(static_cast<std::size_t>(failure.action)));
-}
 
 /// The event and its fields have the names that the Go queue logs.
 void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
@@ -89,6 +83,7 @@ StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
   settings.dispatcher.owner_concurrency = flags.owner_concurrency;
   settings.dispatcher.batch_size = flags.batch_size;
   settings.dispatcher.runs_max = flags.runs_max;
+  settings.dispatcher.stops_when_empty = flags.stops_when_empty;
   settings.dispatcher.attempts_max = flags.attempts_max;
   SLUICE_RETURN_IF_ERROR(Validate(settings.dispatcher, settings.queue));
   return settings;
@@ -115,6 +110,8 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
   command->add_option("--batch-size", flags->batch_size,
                       "Maximum number of keys started per second; 0: no limit");
   command->add_option("--max", flags->runs_max, "Exit after this many runs; 0: no limit");
+  command->add_flag("--until-empty", flags->stops_when_empty,
+                    "Exit when no key is due, in progress, or awaiting a retry");
   command
       ->add_option("--max-attempts", flags->attempts_max,
                    "Attempts before a key becomes a dead letter; 0: unlimited")
@@ -148,18 +145,24 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
                             const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler) {
   SLUICE_ASSIGN_OR_RETURN(DispatchSettings settings, SettingsOf(flags));
   const env::SignalHandler signals = HandleSignals();
-  SLUICE_ASSIGN_OR_RETURN(
-      const auto open,
-      OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate, settings.queue));
+  // A mistyped store would be empty, and the run would seem to have succeeded.
+  const auto missing =
+      flags.stops_when_empty ? OpenQueue::Missing::kFail : OpenQueue::Missing::kCreate;
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores, missing, settings.queue));
   SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
   SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
-  settings.dispatcher.on_failure = [&events](const FailureEvent& failure) {
-    PrintFailure(failure);
+  WorkReport report(open.get(), stores, flags.concurrency);
+  settings.dispatcher.on_waiting = [&report](const workqueue::KeyInfo& key) {
+    report.OnWaiting(key);
+  };
+  settings.dispatcher.on_failure = [&events, &report](const FailureEvent& failure) {
+    report.OnFailure(failure);
     if (events != nullptr) events->Report(failure);
   };
   StoreErrorLog errors;
   settings.dispatcher.on_error = [&errors](const Status& error) { errors.Report(error); };
-  workqueue::Dispatcher dispatcher(&open->queue(), std::move(handler), settings.dispatcher);
+  workqueue::Dispatcher dispatcher(&open->queue(), report.Counting(std::move(handler)),
+                                   settings.dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
   {
     const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
@@ -168,6 +171,7 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
     dispatcher.Run(signals.stop_token());
   }
   write_metrics();
+  report.Finish(signals.stop_requested(), flags.stops_when_empty);
   return ExitCode::kOk;
 }
 

@@ -28,6 +28,7 @@ struct WorkDispatcherFlags {
   std::uint64_t owner_concurrency = 0;
   std::uint64_t batch_size = 0;
   std::uint64_t runs_max = 0;
+  bool stops_when_empty = false;
   std::int64_t attempts_max = 100;
   std::string lease = "1m";
   std::string backoff = "30s";
@@ -46,7 +47,7 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags);
 using MakeWorkHandler =
     std::function<StatusOr<workqueue::Handler>(const workqueue::ObjectStore& store)>;
 
-/// Runs keys until --max or a signal.
+/// Runs keys until --max, --until-empty or a signal.
 CommandResult RunDispatcher(const std::vector<std::string>& stores,
                             const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler);
 

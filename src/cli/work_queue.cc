@@ -67,6 +67,7 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
   if (location.find("://") != std::string::npos) {
     return InvalidArgument("--store {}: expected a directory or {}BUCKET", location, kBucketScheme);
   }
+  if (std::error_code error; !std::filesystem::exists(location, error)) is_new_ = true;
   return workqueue::FolderStore::Open(location, missing);
 }
 

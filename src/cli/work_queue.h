@@ -31,6 +31,8 @@ class OpenQueue {
   [[nodiscard]] workqueue::WorkQueue& queue() { return *queue_; }
   [[nodiscard]] workqueue::ObjectStore& store() { return *store_; }
   [[nodiscard]] const workqueue::Metrics& metrics() const { return metrics_; }
+  /// Whether Open has created a folder.
+  [[nodiscard]] bool is_new() const { return is_new_; }
 
  private:
   explicit OpenQueue(const std::string& queue_name);
@@ -42,6 +44,7 @@ class OpenQueue {
   std::unique_ptr<workqueue::HttpTransport> transport_;  // of all buckets; null for folders
   std::unique_ptr<workqueue::ObjectStore> store_;
   std::unique_ptr<workqueue::WorkQueue> queue_;
+  bool is_new_ = false;
 };
 
 }  // namespace sluice::cli

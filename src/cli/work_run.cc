@@ -5,7 +5,7 @@
 #include <stop_token>
 
 #include "cli/resources.h"
-#include "cli/terminal.h"
+#include "cli/run_report.h"
 #include "cli/work_command.h"
 
 namespace sluice::cli {
@@ -42,8 +42,7 @@ CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags
   const auto run_key = [&](const workqueue::Run& run) {
     const std::stop_callback announce(run.stop, [&] {
       if (run.lost.stop_requested() || is_announced.exchange(true)) return;
-      PrintError("shutting down: running commands have {} to finish; a second signal kills them",
-                 absl::FormatDuration(command.program.grace));
+      PrintShutdown(command.program.grace);
     });
     return RunWorkCommand(command, run);
   };

@@ -17,10 +17,12 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from server import Server, wait_until  # noqa: E402
+from terminal import Terminal  # noqa: E402
 
 SLUICE = None
 WAIT_FOR = 'wait_for() { until [ -e "$1" ]; do sleep 0.02; done; }; wait_for'
 FAST = ("--backoff", "10ms", "--later", "10ms")
+UNTIL_EMPTY = ("--until-empty", "--idle", "1s")
 
 
 class ConsumeTest(unittest.TestCase):
@@ -149,6 +151,7 @@ class ConsumeTest(unittest.TestCase):
         self.subscribe()
         self.sluice("publish", self.name, "x")
         process = self.consume("exec sleep 60", "--timeout", "100ms", "--backoff", "50ms")
+        self.assertIn("sluice: consuming ", process.stderr.readline())
         for delay in ("50ms", "100ms", "200ms"):
             self.assertRegex(process.stderr.readline(), f": timed out after 100ms; retrying in {delay}$")
 
@@ -156,6 +159,7 @@ class ConsumeTest(unittest.TestCase):
         self.subscribe()
         self.sluice("publish", self.name, "x")
         process = self.consume("exit 65", *FAST)
+        self.assertIn("sluice: consuming ", process.stderr.readline())
         for delay in ("10ms", "20ms", "40ms"):
             self.assertRegex(process.stderr.readline(),
                              f": exit code 65, but the subscription has no dead letter topic; retrying in {delay}$")
@@ -234,6 +238,52 @@ class ConsumeTest(unittest.TestCase):
             self.assertIn("pubsub.subscriptions.get", errors)
             self.assertNotIn("has no dead letter topic", errors)
 
+    def test_until_empty_waits_for_commands_and_retries_that_outlast_the_idle_time(self):
+        self.subscribe_with_dead_letters()
+        self.sluice("publish", self.name, "0", "3", "65", "75")
+        process = self.consume('[ $SLUICE_ATTEMPT = 1 ] && exit $(cat); sleep 1.6', *UNTIL_EMPTY, "--workers", "2",
+                               "--backoff", "2s", "--later", "2s", "--grace", "10ms", "--timeout", "0")
+        first, *_, last = process.communicate(timeout=30)[1].splitlines()
+        self.assertEqual(process.returncode, 0)
+        self.assertEqual(first, f"sluice: consuming projects/local/subscriptions/{self.name} "
+                                f"at http://{self.server.address} with 2 workers")
+        self.assertRegex(last, "^sluice: finished after .*: 3 done, 2 failed attempts, 1 postponed, 1 dead letter$")
+        self.assertEqual(self.metric("backlog_messages"), 0)
+
+    def test_until_empty_waits_for_the_retry_policy_of_the_subscription(self):
+        self.sluice("topics", "create", self.name)
+        subscription = {"topic": f"projects/local/topics/{self.name}", "retryPolicy": {"minimumBackoff": "3s"}}
+        urllib.request.urlopen(urllib.request.Request(
+            f"http://{self.server.address}/v1/projects/local/subscriptions/{self.name}",
+            json.dumps(subscription).encode(), {"Content-Type": "application/json"}, method="PUT"), timeout=30).close()
+        self.sluice("publish", self.name, "x")
+        process = self.consume(f"! mkdir {self.name}.failed 2>/dev/null", *UNTIL_EMPTY, *FAST)
+        self.assertRegex(process.communicate(timeout=30)[1], ": 1 done, 1 failed attempt\n$")
+
+    def test_until_empty_does_not_take_an_outage_for_an_empty_subscription(self):
+        server = Server(SLUICE, self.folder / "outage", "--topics", f"jobs:{self.name}").start()
+        self.addCleanup(server.stop)
+        self.server = server
+        self.sluice("publish", "jobs", "a", "b", "c")
+        process = self.consume(f"cat; echo; {WAIT_FOR} {self.name}.go", *UNTIL_EMPTY, "--lease", "10s")
+        self.wait_for_lines(1)
+        server.kill()
+        (self.folder / f"{self.name}.go").touch()
+        self.assertRaises(subprocess.TimeoutExpired, process.wait, 2)
+        server.start(server.port)
+        self.assertEqual(process.wait(60), 0)
+        self.assertEqual(set(self.read()), {"a", "b", "c"})
+
+    def test_progress_on_a_terminal_stays_below_the_output_of_commands(self):
+        self.subscribe()
+        self.sluice("publish", self.name, "one\n", "two")
+        terminal = Terminal([SLUICE, "consume", self.name, "--server", self.server.address, "--", "cat"])
+        self.addCleanup(terminal.close)
+        terminal.read_until(lambda lines: lines[-1].startswith("2 done, 0 running, "))
+        terminal.process.terminate()
+        self.assertRegex("\n".join(terminal.finish()),
+                         r"\Asluice: consuming .*\none\ntwo\nsluice: stopped after .*: 2 done\n\Z")
+
     def test_wrong_usage(self):
         def errors(*arguments, code):
             done = subprocess.run([SLUICE, "consume", "--server", self.server.address, *arguments],
@@ -244,6 +294,8 @@ class ConsumeTest(unittest.TestCase):
         self.assertIn("no such program", errors("worker", "--", "no-such-program", code=2))
         errors("worker", code=2)
         errors("worker", "--grace", "soon", "--", "true", code=2)
+        self.assertIn("--until-empty", errors("worker", "--idle", "5s", "--", "true", code=2))
+        self.assertIn("minimum", errors("worker", "--until-empty", "--idle", "0", "--", "true", code=2))
         errors("worker", "--max-messages", "0", "--", "true", code=2)
         self.assertIn("outside 10s to 10m", errors("worker", "--lease", "1s", "--", "true", code=2))
         errors("worker", "--max-attempts", "3", "--dead-letter", "dead", "--", "true", code=2)

@@ -59,7 +59,9 @@ class Commands(unittest.TestCase):
         self.assertEqual(set(output.splitlines()), {"bad", "a", odd})
         self.assertEqual(self.listed(), [("dead-letter", "bad")])
         self.work("revive", "bad")
-        self.work("run", "--max", "1", "--", "true")
+        self.work("enqueue", "--delay", "1h", odd)
+        self.assertEqual(self.work("run", "--until-empty", "--", "echo"), "bad\n")
+        self.work("delete", odd)
         self.assertEqual(self.listed(), [])
 
 

@@ -53,7 +53,7 @@ class FullDiskTest(unittest.TestCase):
     def drain(self, expected, concurrency=4):
         ran = self.work("run", "--max", str(len(expected)), "--concurrency", str(concurrency), "--", "echo").split()
         if concurrency <= 4:
-            self.assertEqual(self.errors, "")
+            self.assertRegex(self.errors, r"\Asluice: working on .*\nsluice: finished after .*\n\Z")
         self.assertTrue(sorted(ran) == expected)
         self.assertEqual(self.work("ls", "--json"), "")
 

@@ -17,6 +17,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from server import wait_until  # noqa: E402
+from terminal import Terminal  # noqa: E402
 
 SLUICE = None
 FAST = ("--backoff", "1s", "--later", "1s", "--lease", "5s")
@@ -64,7 +65,13 @@ class WorkTest(unittest.TestCase):
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
+        self.assertIn("sluice: working on ", process.stdout.readline())
         return process
+
+    def on_terminal(self, *arguments, **options):
+        terminal = Terminal([SLUICE, "work", "run", "--store", str(self.store), *arguments], **options)
+        self.addCleanup(terminal.close)
+        return terminal
 
     def test_keys_run_once_by_priority_and_age(self):
         for key in ("c", "a", "b", "a"):  # keys of one command may be of the same age
@@ -103,7 +110,7 @@ class WorkTest(unittest.TestCase):
         output = self.work("run", "--max", "2", "--max-attempts", "2", *FAST, "--", script)
         self.assertEqual(output, "1 of 2\n2 of 2\n")
         self.assertEqual(self.listed(), [("dead-letter", "bad")])
-        self.assertIn("dead-letter", self.work("get", "bad"))
+        self.assertRegex(self.work("get", "bad"), r"reason +exit code 1\nstate +dead-letter")
         self.assertEqual(self.work("revive", "--all"), "1 of 1 keys were revived\n")
         self.work("run", "--max", "1", "--", "true")
         self.assertEqual(self.listed(), [])
@@ -141,7 +148,8 @@ class WorkTest(unittest.TestCase):
         self.work("depth", "--store", self.store + "/.", code=2)
 
     def test_missing_queue_and_wrong_usage(self):
-        for command in (["depth"], ["ls"], ["get", "k"], ["revive", "--all"], ["requeue", "k"]):
+        for command in (["depth"], ["ls"], ["get", "k"], ["revive", "--all"], ["requeue", "k"], ["delete", "k"],
+                        ["run", "--until-empty", "--", "true"]):
             self.work(*command, code=1)
             self.assertIn(str(self.store), self.errors)
         self.assertFalse(self.store.exists())
@@ -218,6 +226,90 @@ class WorkTest(unittest.TestCase):
         self.assertEqual(self.listed(), [("queued", "k")])
         self.assertIn("attempt 1: signal 15; lease lost", process.stdout.readline())
         self.assertEqual(process.stdout.readline(), "begun\n")
+
+    def test_delete_removes_keys_in_any_state_but_leased_ones_only_by_force(self):
+        self.work("enqueue", "3", "65")
+        self.work("run", "--max", "2", "--backoff", "5m", "--", self.script("exit $1"))
+        self.work("enqueue", "running")
+        process = self.start("--lease", "3s", "--until-empty", "--", self.script("echo begun; exec sleep 600"))
+        self.assertEqual(process.stdout.readline(), "begun\n")
+        self.work("enqueue", "a", "b")
+        self.assertEqual(self.work("delete", "3", "running", "missing", "65", code=1), "3: deleted\n65: deleted\n")
+        self.assertRegex(self.errors, 'key running: in progress.*--force.*\n.*"missing" is not in the queue')
+        self.assertEqual(self.work("delete", "--json", "-", text="\ufeffa \r\n\nb"),
+                         '{"deleted":true,"key":"a"}\n{"deleted":true,"key":"b"}\n')
+        self.work("delete", "--force", "running")
+        self.assertIn("signal 15; lease lost", process.stdout.readline())
+        self.assertEqual(process.wait(30), 0)
+        self.assertEqual(self.listed(), [])
+
+    def test_until_empty_waits_for_retries_but_not_for_delayed_keys(self):
+        self.work("enqueue", "0", "3", "65", "75")
+        self.work("enqueue", "--delay", "1h", "tomorrow")
+        self.work("run", "--until-empty", "--concurrency", "2", *FAST, "--",
+                  self.script(f"mkdir {self.folder}/$1 2>/dev/null || exit 0; exit $1"))
+        first, *_, last = self.errors.splitlines()
+        self.assertEqual(first, f"sluice: working on {self.store} (5 queued) with 2 workers")
+        self.assertRegex(last, "finished after .*: 3 done, 2 failed attempts, 1 postponed, 1 dead letter; 1 queued$")
+        self.assertEqual(self.listed(), [("dead-letter", "65"), ("queued", "tomorrow")])
+
+    def test_until_empty_takes_over_the_key_of_a_killed_process(self):
+        self.work("enqueue", "k")
+        other = self.start("--lease", "3s", "--", self.script("echo begun; exec sleep 60"))
+        self.assertEqual(other.stdout.readline(), "begun\n")
+        process = self.start("--lease", "3s", "--until-empty", "--", "echo")
+        self.assertIn("key k is leased by another process", process.stdout.readline())
+        other.kill()
+        self.assertEqual(process.stdout.readline(), "k\n")
+        self.assertEqual(process.wait(30), 0)
+
+    def test_new_store_is_announced_and_a_signal_gets_a_summary(self):
+        terminal = self.on_terminal("--", "true", kind="dumb")
+        terminal.read_until(lambda lines: len(lines) > 1)
+        terminal.process.terminate()
+        first, last, _ = terminal.finish()
+        self.assertEqual(first, f"sluice: working on {self.store} (new directory, 0 queued) with 1 worker")
+        self.assertRegex(last, "^sluice: stopped after .*: 0 done$")
+        self.assertNotIn(b"\x1b", terminal.raw)
+
+    def test_second_double_hyphen_protects_keys_that_look_like_options(self):
+        self.work("enqueue", "--", "--version")
+        self.assertEqual(self.work("run", "--until-empty", "--", "basename", "--"), "--version\n")
+
+    def test_progress_on_a_terminal_stays_below_the_output_of_commands(self):
+        self.work("enqueue", "k")
+        terminal = self.on_terminal("--until-empty", "--max-attempts", "1", "--", self.script(f"""
+            wait_for() {{ until [ -e {self.folder}/$1 ]; do sleep 0.02; done; }}
+            [ -t 1 ] && [ -t 2 ] && echo terminal; wait_for one
+            printf 'half ' >&2; wait_for two; sleep 0.3; echo whole; wait_for three
+            seq 2000; printf unfinished; exit 3"""))
+        status = "0 done, 1 running, 0.0/s"
+        for screen, step in ((["terminal", status], "one"), (["terminal", "half "], "two"),
+                             (["terminal", "half whole", status], "three")):
+            terminal.read_until(lambda lines, screen=screen: lines[1:] == screen)
+            (self.folder / step).touch()
+        _, *output, summary, cursor = terminal.finish()
+        self.assertEqual(output, ["terminal", "half whole", *map(str, range(1, 2001)), "unfinished",
+                                  "sluice: key k: attempt 1: exit code 3; dead-lettered"])
+        self.assertRegex(summary, "^sluice: finished after .*: 0 done, 1 failed attempt, 1 dead letter; 0 queued$")
+        self.assertEqual(cursor, "")
+
+    def test_no_progress_is_drawn_in_a_pipeline_or_in_the_background(self):
+        run = f"{SLUICE} work run --store {self.store} --until-empty -- {self.script('sleep 0.3; echo $1')}"
+        for suffix, is_drawn in (("", True), ("| cat", False), ("& wait", False)):
+            self.work("enqueue", "k")
+            terminal = Terminal(["sh", "-c", f"exec setsid --ctty sh -mc '{run} {suffix}' <&2"])
+            self.addCleanup(terminal.close)
+            self.assertIn("k", terminal.finish())
+            self.assertEqual(b" running, " in terminal.raw, is_drawn, terminal.raw)
+
+    def test_redirected_output_is_exact_while_the_terminal_shows_progress(self):
+        self.work("enqueue", "a", "b")
+        terminal = self.on_terminal("--", "printf", "%s", stdout=subprocess.PIPE)
+        terminal.read_until(lambda lines: lines[-1].startswith("2 done, 0 running, "))
+        terminal.process.terminate()
+        self.assertEqual(len(terminal.finish()), 3)
+        self.assertIn(terminal.process.stdout.read(), (b"ab", b"ba"))
 
     def test_metrics_have_the_names_of_the_go_queue(self):
         self.work("enqueue", "a", "b")
