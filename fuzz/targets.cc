@@ -7,6 +7,7 @@
 #include "consumer_targets.h"
 #include "dispatch_targets.h"
 #include "front_targets.h"
+#include "sink_targets.h"
 #endif
 
 namespace sluice::fuzz {
@@ -38,6 +39,7 @@ const std::vector<Target>& Targets() {
       {"avro", FuzzAvro},
       {"consumer_json", FuzzConsumerJson},
       {"url", FuzzUrl},
+      {"csv", FuzzCsv},
 #endif
   };
   return targets;

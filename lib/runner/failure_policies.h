@@ -29,7 +29,7 @@ using Warn = std::function<void(std::string_view)>;
 /// Logs the position and the error of each record and continues.
 std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn);
 
-/// Checks a run that reached the end of its input. Errors: FAILED_PRECONDITION if all records were
+/// Checks a run that has ended. Errors: FAILED_PRECONDITION if all records were
 /// dropped.
 Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped);
 /// The same for dead letters; `destination` is their file or topic.

@@ -13,6 +13,7 @@
 #include "base/codec.h"
 #include "base/text_encoding.h"
 #include "runner/blank.h"
+#include "runner/csv_header.h"
 
 namespace sluice::runner {
 namespace {
@@ -37,7 +38,8 @@ std::size_t FindLineBreak(std::string_view text, std::size_t from) {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> names) {
+StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> names,
+                                                       InputOptions options, Warn warn) {
   if (names.empty()) return InvalidArgument("no source of records was given");
   for (const std::string& name : names) {
     if (name.empty()) return InvalidArgument("a source of records has an empty name");
@@ -45,10 +47,11 @@ StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> 
   if (std::count(names.begin(), names.end(), "-") > 1) {
     return InvalidArgument("standard input can be read only once");
   }
-  return std::unique_ptr<FileSource>(new FileSource(std::move(names)));
+  return std::unique_ptr<FileSource>(new FileSource(std::move(names), options, std::move(warn)));
 }
 
-FileSource::FileSource(std::vector<std::string> names) : names_(std::move(names)) {}
+FileSource::FileSource(std::vector<std::string> names, InputOptions options, Warn warn)
+    : names_(std::move(names)), options_(options), warn_(std::move(warn)) {}
 FileSource::~FileSource() = default;
 
 void FileSource::CloseCurrent() {
@@ -103,14 +106,14 @@ Status FileSource::Seek(const SourcePosition& position) {
     return {};
   }
   const std::size_t tail = std::min<std::uint64_t>(position.offset, kTailBytes);
-  SLUICE_ASSIGN_OR_RETURN(head_, input_->ReadAt(0, kHeadBytes));
+  SLUICE_ASSIGN_OR_RETURN(head_, input_->ReadAt(0, kCsvHeadBytes));
   SLUICE_ASSIGN_OR_RETURN(buffer_, input_->ReadAt(position.offset - tail, tail));
   if (buffer_.size() < tail) return TooShort();
-  framing_ = FramingOf(head_, true);
-  head_.resize(std::min<std::uint64_t>(position.offset, head_.size()));
   begin_ = scanned_ = tail;
-  SLUICE_RETURN_IF_ERROR(input_->Seek(position.offset));
-  return CheckIdentity();
+  SLUICE_RETURN_IF_ERROR(CheckIdentity());
+  SLUICE_RETURN_IF_ERROR(Detect(true));
+  head_.resize(std::min<std::uint64_t>(position.offset, head_.size()));  // Fill continues it
+  return input_->Seek(position.offset);
 }
 
 SourcePosition FileSource::position() {
@@ -129,6 +132,7 @@ void FileSource::Return(const SourcePosition& begin) {
   const std::uint64_t bytes = position_.offset - begin.offset;
   begin_ = begin.source == position_.source && begin_ > bytes ? begin_ - bytes : 0;
   position_ = begin;
+  if (begin.offset == 0) position_.line = 0;  // the first row of CSV begins with its header
   is_overlong_ = false;
 }
 
@@ -155,14 +159,42 @@ StatusOr<bool> FileSource::Fill(Duration timeout) {
   }
   const std::size_t old_size = buffer_.size();
   SLUICE_ASSIGN_OR_RETURN(const bool has_more, input_->Read(timeout, &buffer_));
-  if (head_.size() < kHeadBytes) head_.append(buffer_, old_size, kHeadBytes - head_.size());
+  has_new_text_ = has_new_text_ || has_more;
+  if (head_.size() < kCsvHeadBytes) head_.append(buffer_, old_size, kCsvHeadBytes - head_.size());
   return has_more;
 }
 
-bool FileSource::Take(Record* record) {
-  if (framing_ == Framing::kUnknown) framing_ = FramingOf(head_, input_->is_end());
+Status FileSource::Detect(bool is_whole) {
+  StatusOr<CsvDetection> csv =
+      DetectCsv({.name = input_->name(), .text = head_, .is_whole = is_whole}, options_);
+  if (!csv.ok()) return FailedPrecondition("source {} {}", input_->name(), Message(csv.status()));
+  is_ambiguous_ = csv->verdict == CsvDetection::Verdict::kAmbiguous;
+  if (csv->verdict == CsvDetection::Verdict::kNotCsv) framing_ = FramingOf(head_, is_whole);
+  if (csv->verdict == CsvDetection::Verdict::kCsv) {
+    framing_ = Framing::kCsv;
+    layout_ = std::move(csv->layout);
+    row_scanner_ = CsvScanner({&layout_.delimiter, 1});
+  }
+  return {};
+}
+
+void FileSource::WarnIfAmbiguous() {
+  if (!is_ambiguous_ || !warn_ || std::exchange(has_warned_, true)) return;
+  warn_(fmt::format("{} may be CSV or JSON lines; waiting for more input, which --format avoids",
+                    input_->name()));
+}
+
+StatusOr<bool> FileSource::Take(Record* record) {
+  if (framing_ == Framing::kUnknown && std::exchange(has_new_text_, false)) {
+    SLUICE_RETURN_IF_ERROR(Detect(input_->is_end()));
+  }
   if (framing_ == Framing::kUnknown) return false;
-  return framing_ == Framing::kLines ? TakeLine(record) : TakeValue(record);
+  if (framing_ == Framing::kCsv) return TakeRow(record);
+  while (framing_ == Framing::kLines ? TakeLine(record) : TakeValue(record)) {
+    if (!IsBlank(record->text) || record->is_too_long) return true;
+    ++blank_lines_;
+  }
+  return false;
 }
 
 /// All at once, since a few compressed kilobytes may hold millions.
@@ -243,6 +275,7 @@ void FileSource::DiscardIfOverlong(std::size_t end) {
 
 void FileSource::Emit(Record* record, std::size_t end, std::size_t break_bytes) {
   const std::size_t length = end - begin_;
+  record->defect.clear();
   record->is_too_long = is_overlong_ || length > kRecordBytesMax;
   record->text = is_overlong_
                      ? overlong_head_
@@ -268,7 +301,7 @@ Status FileSource::CheckProgress() const {
     return {};
   return FailedPrecondition(
       "source {} has more than {} MiB of decoded text without a record after {} {}", input_->name(),
-      kBytesWithoutRecordMax >> 20, framing_ == Framing::kLines ? "line" : "record",
+      kBytesWithoutRecordMax >> 20, framing_ == Framing::kValues ? "record" : "line",
       position_.line);
 }
 
@@ -292,14 +325,10 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
     if (input_ == nullptr) SLUICE_RETURN_IF_ERROR(OpenCurrent());
     SLUICE_ASSIGN_OR_RETURN(const bool is_there, Skip(timeout));
     if (!is_there) return Outcome::kNotYet;
-    while (Take(record)) {
-      if (IsBlank(record->text) && !record->is_too_long) {
-        ++blank_lines_;
-        continue;
-      }
-      const bool has_lines = framing_ == Framing::kLines;
-      record->place =
-          fmt::format("{}{}{}", input_->name(), has_lines ? ":" : ", record ", position_.line);
+    SLUICE_ASSIGN_OR_RETURN(const bool has_record, Take(record));
+    if (has_record) {
+      const std::string_view separator = framing_ == Framing::kValues ? ", record " : ":";
+      record->place = fmt::format("{}{}{}", input_->name(), separator, record->begin.line + 1);
       record_offset_ = position_.offset;
       return Outcome::kRecord;
     }
@@ -315,7 +344,9 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
     }
     SLUICE_RETURN_IF_ERROR(CheckProgress());
     SLUICE_ASSIGN_OR_RETURN(const bool has_more, Fill(timeout));
-    if (!has_more) return Outcome::kNotYet;
+    if (has_more) continue;
+    WarnIfAmbiguous();
+    return Outcome::kNotYet;
   }
   return Outcome::kEnd;
 }

@@ -1,24 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads records from files or standard input: one for each line, or one for each JSON value
-// (framing.h).
+// Reads records from files or standard input: one for each line, one for each JSON value
+// (framing.h), or one for each row of CSV (csv_header.h).
 //
 // Positions are byte offsets in the text, so that a later run can continue from a checkpoint. It
 // opens a file at the offset. Input that cannot seek (standard input, a pipe) or that must be
 // decoded (text_input.h) is read from the beginning, and the bytes before the offset are skipped. A
 // digest of the text before the position detects a file that has replaced the one that was read.
 //
-// Records are not parsed here. A line ends with LF, CR or CR LF. Blank lines are counted and
-// skipped.
+// JSON is not parsed here. A line ends with LF, CR or CR LF. Blank lines are counted and skipped.
+// An invalid row of CSV is a record with a defect, unless it is unknown where the next row begins:
+// that is an error of the source, since skipping the row could lose others.
 //
 // Threading and failure: see RecordSource.
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "runner/csv_layout.h"
+#include "runner/csv_row.h"
 #include "runner/framing.h"
+#include "runner/input_options.h"
 #include "runner/record_source.h"
 #include "runner/text_input.h"
 
@@ -35,9 +41,12 @@ inline constexpr std::size_t kBytesWithoutRecordMax = std::size_t{64} << 20;
 /// The source for `--from FILE` and `--from -`.
 class FileSource final : public RecordSource {
  public:
+  using Warn = std::function<void(std::string_view)>;
+
   /// `names` are paths, or "-" for standard input. Errors: INVALID_ARGUMENT if there are none or
   /// "-" occurs twice.
-  static StatusOr<std::unique_ptr<FileSource>> Make(std::vector<std::string> names);
+  static StatusOr<std::unique_ptr<FileSource>> Make(std::vector<std::string> names,
+                                                    InputOptions options = {}, Warn warn = nullptr);
   ~FileSource() override;
 
   /// Errors, from this call or the first `Next`: FAILED_PRECONDITION if the source is shorter than
@@ -50,17 +59,24 @@ class FileSource final : public RecordSource {
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
 
  private:
-  explicit FileSource(std::vector<std::string> names);
+  FileSource(std::vector<std::string> names, InputOptions options, Warn warn);
   /// Checks all names at the start, so that a wrong one is reported before the first record.
   [[nodiscard]] Status CheckNames() const;
   Status OpenCurrent();
   void CloseCurrent();
   StatusOr<bool> Skip(Duration timeout);  // to the position; false: more input is needed
   StatusOr<bool> Fill(Duration timeout);  // false: no input within the timeout
-  bool Take(Record* record);              // false: no complete record in the buffer
+  Status Detect(bool is_whole);           // sets the framing, unless more input is needed
+  void WarnIfAmbiguous();
+  StatusOr<bool> Take(Record* record);  // false: no complete record in the buffer
   void SkipEmptyLines();
   bool TakeLine(Record* record);
   bool TakeValue(Record* record);
+  void SkipHeader();
+  StatusOr<bool> TakeRow(Record* record);
+  /// Consumes the row up to `end`. Returns whether it is a record.
+  StatusOr<bool> EmitRow(std::size_t end, Record* record);
+  [[nodiscard]] Status RowError(std::string_view what) const;
   void Emit(Record* record, std::size_t end, std::size_t break_bytes);
   void DiscardIfOverlong(std::size_t end);
   /// The digest that identifies the text before `offset`; empty if that text is no longer in the
@@ -72,6 +88,8 @@ class FileSource final : public RecordSource {
   [[nodiscard]] Status CheckEnd() const;
 
   std::vector<std::string> names_;
+  const InputOptions options_;
+  const Warn warn_;
   bool has_begun_ = false;
   SourcePosition position_;
   std::uint64_t next_offset_ = 0;    // the beginning of the next record
@@ -79,7 +97,12 @@ class FileSource final : public RecordSource {
   std::uint64_t blank_lines_ = 0;
   std::unique_ptr<TextInput> input_;  // null: the source is not open
   Framing framing_ = Framing::kUnknown;
+  bool has_new_text_ = false;  // since the last attempt to detect it
+  bool is_ambiguous_ = false;  // the framing is unknown although records may have arrived
+  bool has_warned_ = false;    // about that
   ValueScanner scanner_;
+  CsvLayout layout_;
+  CsvScanner row_scanner_;
   std::string head_;  // the first bytes of the text
   std::string buffer_;
   std::uint64_t skip_left_ = 0;  // bytes to skip before the position

@@ -14,13 +14,14 @@
 
 namespace sluice::runner {
 
-enum class Framing : std::uint8_t { kUnknown, kLines, kValues };
+enum class Framing : std::uint8_t { kUnknown, kLines, kValues, kCsv };
 
 /// The number of bytes that is always enough for FramingOf.
 inline constexpr std::size_t kFramingBytes = 4096;
 
-/// Detects the framing from the first line that is not blank. `is_whole` means that the text is
-/// complete. Returns kValues only for text that cannot be a file with one record for each line.
+/// Detects the framing of JSON from the first line that is not blank. `is_whole` means that the
+/// text is complete. Returns kValues only for text that cannot be a file with one record for each
+/// line.
 [[nodiscard]] Framing FramingOf(std::string_view head, bool is_whole);
 
 /// The characters that may occur between values, including the brackets of an enclosing array.

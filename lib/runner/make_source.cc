@@ -17,7 +17,8 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
     return topic;
   }
   if (options.subscription.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> files, FileSource::Make(options.from));
+    SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> files,
+                            FileSource::Make(options.from, options.input, std::move(warn)));
     return files;
   }
   const sink::ServiceLocation& service = options.messages_at;
@@ -36,6 +37,7 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
                                              .bytes_max = options.message_bytes_max,
                                              .warn = std::move(warn)},
                               .wants_exactly_once = options.sink_options.is_exactly_once(),
+                              .stops_when_empty = options.stops_when_empty,
                           }));
   return subscription;
 }

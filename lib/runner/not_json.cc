@@ -61,7 +61,7 @@ NotJsonReason WhyNotJson(std::string_view text) {
       return {"there is more text after its object", kOnePerLine};
     }
   } else if (text.find_first_of(",;\t") != std::string_view::npos) {
-    return {"it looks like CSV", "mlr --icsv --ojsonl cat"};
+    return {"it looks like CSV", "", true};
   }
   Stop stop;
   Json::sax_parse(text, &stop);

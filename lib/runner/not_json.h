@@ -15,6 +15,7 @@ namespace sluice::runner {
 struct NotJsonReason {
   std::string cause;
   std::string_view command;  // converts a file to JSON; empty if there is none
+  bool may_be_csv = false;
 };
 
 /// `text` must not be valid JSON.

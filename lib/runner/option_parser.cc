@@ -4,6 +4,7 @@
 #include <absl/strings/ascii.h>
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 
@@ -92,7 +93,11 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
   for (sink::ServiceLocation* const service : {&options.tasks_at, &options.messages_at}) {
     if (SchemeOf(service->endpoint) == UrlScheme::kHttps) service->is_tls = true;
   }
+  if (options.stops_when_empty && !options.kafka.topic.empty()) options.kafka.stops_at_end = true;
   SLUICE_RETURN_IF_ERROR(CheckRules(given, options));
+  const auto is_of_csv = [](const auto& option) { return option.first.starts_with("csv."); };
+  if (std::ranges::any_of(given, is_of_csv)) options.input.format = InputFormat::kCsv;
+  options.input.skips_failures = options.failure_policy != "fail";
   // Without an endpoint of its own, Pub/Sub is at the address of the queue.
   if (!HasPubsubEndpoint(given)) options.messages_at = options.tasks_at;
   return options;

@@ -31,6 +31,7 @@ class Checker {
   Status Check() const {
     SLUICE_RETURN_IF_ERROR(CheckHeaderForms());
     SLUICE_RETURN_IF_ERROR(CheckSourceAndQueue());
+    SLUICE_RETURN_IF_ERROR(CheckInput());
     SLUICE_RETURN_IF_ERROR(CheckEndpoints());
     SLUICE_RETURN_IF_ERROR(CheckMessages());
     SLUICE_RETURN_IF_ERROR(CheckKafka());
@@ -69,6 +70,24 @@ class Checker {
     if (options_.queue.empty())
       return InvalidArgument("--queue is required: the queue to create tasks in");
     return QueueName::Parse(options_.queue).status();
+  }
+
+  Status CheckInput() const {
+    const bool has_files = options_.subscription.empty() && options_.kafka.topic.empty();
+    if (has_files && options_.stops_when_empty) {
+      return InvalidArgument(
+          "until-empty requires --from pubsub:SUBSCRIPTION or kafka:TOPIC: a run ends at the end "
+          "of its files anyway");
+    }
+    const std::string csv_key = FirstWith("csv.");
+    if (!has_files && (!csv_key.empty() || options_.input.format == InputFormat::kCsv)) {
+      return InvalidArgument("{} requires a file or standard input: messages have no header row",
+                             csv_key.empty() ? "format csv" : csv_key);
+    }
+    if (!csv_key.empty() && options_.input.format == InputFormat::kJson) {
+      return InvalidArgument("{} cannot be combined with format json", csv_key);
+    }
+    return {};
   }
 
   Status CheckEndpoints() const {

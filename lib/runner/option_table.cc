@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/option_table.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -84,7 +85,7 @@ StatusOr<Duration> ParseAckDeadline(std::string_view value) {
   return InvalidArgument("\"{}\" is not between 10s and 10min", value);
 }
 
-StatusOr<std::int64_t> ParseMessagesMax(std::string_view value) {
+StatusOr<std::int64_t> ParsePositive(std::string_view value) {
   const auto number = ParseNumber<std::int64_t>(value);
   if (number && *number >= 1) return *number;
   return InvalidArgument("\"{}\" is not a positive integer", value);
@@ -112,14 +113,58 @@ Status SetHeaders(RunnerOptions& o, std::string_view value) {
   return {};
 }
 
+StatusOr<InputFormat> ParseInputFormat(std::string_view value) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string name, OneOf({"auto", "json", "csv"})(value));
+  if (name == "auto") return InputFormat::kAuto;
+  return name == "json" ? InputFormat::kJson : InputFormat::kCsv;
+}
+
+StatusOr<char> ParseDelimiter(std::string_view value) {
+  if (value == "tab" || value == "\\t") return '\t';
+  const auto first = static_cast<unsigned char>(value.front());
+  if (value.size() == 1 && first != '"' && (first == '\t' || absl::ascii_ispunct(first))) {
+    return value.front();
+  }
+  return InvalidArgument("\"{}\" is neither tab nor a punctuation character such as , ; or |",
+                         value);
+}
+
+/// For a part of short names, which WithDefaults has expanded; errors are those of the full names.
+Status AcceptNamePart(RunnerOptions& /*options*/, std::string_view /*value*/) { return {}; }
+
+std::vector<Option> CsvOptions() {
+  using R = RunnerOptions;
+  using I = InputOptions;
+  return {
+      {"format", kValue, "FORMAT", "Format of files and pipes: auto, json or csv",
+       StoreIn(ParseInputFormat, &R::input, &I::format), "auto"},
+      {"csv.delimiter", kValue, "CHARACTER", "A character, or tab. Default: that of the header",
+       StoreIn(ParseDelimiter, &R::input, &I::delimiter)},
+      {"csv.header-line", kValue, "N", "Line of the header; the lines above it are skipped",
+       StoreIn(ParsePositive, &R::input, &I::header_line)},
+      {"csv.encoding", kValue, "NAME", "utf-8, or windows-1252 for rows that are not UTF-8",
+       StoreIn(IsSecondOf("utf-8", "windows-1252"), &R::input, &I::has_windows_1252), "utf-8"},
+  };
+}
+
 std::vector<Option> SourceAndQueueOptions() {
   std::vector<Option> table = {
       {"from", kValue, "SOURCE", "FILE or - (repeatable); pubsub:SUBSCRIPTION; kafka:TOPIC",
        SetFrom},
-      {"queue", kValue, "NAME", "projects/P/locations/L/queues/Q",
+      {"until-empty", kSwitch, "", "Exit when the subscription or Kafka topic has no more records",
+       StoreIn(ParseBool, &RunnerOptions::stops_when_empty)},
+      {"queue", kValue, "NAME", "A short name, or projects/P/locations/L/queues/Q",
        StoreIn(AnyText, &RunnerOptions::queue)},
+      {"project", kValue, "ID", "Project for short names [SLUICE_PROJECT]", AcceptNamePart,
+       "local"},
+      {"location", kValue, "ID", "Location for short names [SLUICE_LOCATION]", AcceptNamePart,
+       "local"},
+      {kServerKey, kValue, "ADDRESS",
+       "HOST:PORT or URL [SLUICE_SERVER]. Default: 127.0.0.1:8085; Google for a full queue name",
+       StoreIn(sink::ParseAddress, &RunnerOptions::tasks_at, &sink::ServiceLocation::endpoint)},
   };
   sink::AppendRows(sink::ServiceLocationRows(), &RunnerOptions::tasks_at, &table);
+  std::ranges::find(table, sink::kEndpointKey, &Option::key)->help = "The same as --server";
   return table;
 }
 
@@ -140,7 +185,7 @@ std::vector<Option> PubSubOptions() {
        "Lease of a message: the redelivery delay after a crash",
        StoreIn(ParseAckDeadline, &R::ack_deadline), "60s"},
       {"pubsub.max-outstanding-messages", kValue, "N", "Maximum number of unacknowledged messages",
-       StoreIn(ParseMessagesMax, &R::messages_max), "10000"},
+       StoreIn(ParsePositive, &R::messages_max), "10000"},
       {"pubsub.max-outstanding-bytes", kValue, "SIZE", "Maximum size of unacknowledged messages",
        StoreIn(ParseSize, &R::message_bytes_max), "64mb"},
   };
@@ -159,7 +204,7 @@ std::vector<Option> CheckpointAndFailureOptions() {
                &R::failure_policy)},
       {"dead-letter-file", kValue, "FILE", "File for records that cannot become tasks",
        StoreIn(AnyText, &R::dead_letter_file)},
-      {"dead-letter-topic", kValue, "NAME", "Topic for these records: projects/P/topics/T",
+      {"dead-letter-topic", kValue, "NAME", "Topic for these records",
        StoreIn(TopicName::Parse, &R::dead_letter_topic)},
   };
 }
@@ -239,7 +284,7 @@ std::vector<Option> LibraryOptions() {
 std::vector<Option> BuildTable() {
   std::vector<Option> table;
   for (const std::vector<Option>& part :
-       {SourceAndQueueOptions(), PubSubOptions(), CheckpointAndFailureOptions(),
+       {SourceAndQueueOptions(), CsvOptions(), PubSubOptions(), CheckpointAndFailureOptions(),
         KafkaSourceOptions(), TargetOptions(), LibraryOptions()}) {
     table.insert(table.end(), part.begin(), part.end());
   }

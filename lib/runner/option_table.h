@@ -19,6 +19,9 @@ namespace sluice::runner {
 using Option = OptionRow<RunnerOptions>;
 [[nodiscard]] const std::vector<Option>& Options();
 
+/// Another name of `endpoint`: that of the other commands.
+inline constexpr std::string_view kServerKey = "server";
+
 // Prefixes of keys that end with the name of a header; such keys are not in the table.
 inline constexpr std::string_view kHttpHeaders = "http.headers.";
 inline constexpr std::string_view kAppEngineHeaders = "app-engine.headers.";

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/message_names.h"
+#include "runner/input_options.h"
 #include "sink/src/service_location.h"
 #include "sink/src/sink_option_table.h"
 #include "sluice/time.h"
@@ -53,6 +54,8 @@ struct KafkaOptions {
 struct RunnerOptions {
   std::vector<std::string> from;
   std::string subscription;  // projects/P/subscriptions/S when that is the source
+  InputOptions input;
+  bool stops_when_empty = false;  // of a subscription or a Kafka topic
   std::string queue;
   sink::ServiceLocation tasks_at;
   sink::ServiceLocation messages_at;  // of the subscription and the dead-letter topic

@@ -72,10 +72,8 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
   return text;
 }
 
-void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
+std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
-  const auto interval = is_terminal_ ? SteadyTime::duration(kTerminalInterval) : kPlainInterval;
-  if (!is_last && now - last_.time < interval) return;
   ProgressStats shown;
   shown.records = stats.records;
   shown.blank_lines = stats.blank_lines;
@@ -101,7 +99,15 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   for (const auto& [name, value] : metrics_->SampleAll()) {
     if (name.find("errorClass.") != std::string::npos) shown.failed_attempts += value;
   }
-  std::string text = ProgressText(shown);
+  last_ = {now, shown.records};
+  return ProgressText(shown);
+}
+
+void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
+  if (!began_) began_ = last_ = {now, 0};
+  const auto interval = is_terminal_ ? SteadyTime::duration(kTerminalInterval) : kPlainInterval;
+  if (!is_last && now - last_.time < interval) return;
+  std::string text = Line(stats, now, is_last);
   if (is_terminal_ && !is_last) {
     // Without wrapping, since a wrapped line could not be cleared completely.
     text = fmt::format("{}{}{}{}", kClearLine, kWrapOff, text, kWrapOn);
@@ -112,7 +118,6 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   // Write errors are ignored: the run continues when nobody reads the progress.
   std::fputs(text.c_str(), out_);
   std::fflush(out_);
-  last_ = {now, shown.records};
 }
 
 }  // namespace sluice::runner

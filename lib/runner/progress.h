@@ -55,6 +55,10 @@ class Progress {
   /// queues.
   void Show(const HostStats& stats, SteadyTime now, bool is_last = false);
 
+  /// The text of such a line, for callers that print it themselves. The rate is that since the
+  /// previous one.
+  std::string Line(const HostStats& stats, SteadyTime now, bool is_last = false);
+
  private:
   std::FILE* out_;
   bool is_terminal_;

@@ -123,6 +123,17 @@ Status AddFormType(MappingOptions* options) {
   return {};
 }
 
+/// The end of the error for a record that is not JSON. Only files can be converted.
+std::string RemedyFor(const NotJsonReason& why, const Record& record) {
+  if (record.has_metadata()) return {};
+  // The header of a single column has nothing by which it could be recognized.
+  const bool may_be_header =
+      record.begin.line == 0 && why.command.empty() && record.text.find('{') == std::string::npos;
+  if (why.may_be_csv || may_be_header) return "; for CSV with a header row, use --format csv";
+  if (why.command.empty()) return {};
+  return fmt::format("; convert it: {} FILE | sluice sink --from -", why.command);
+}
+
 nlohmann::json ToJson(const MessageMetadata& metadata) {
   return {{"id", metadata.id},
           {"publish_time", metadata.publish_time},
@@ -155,6 +166,7 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
   if (parsed->record.is_too_long) {
     return InvalidArgument("the record is longer than {} bytes", kRecordBytesMax);
   }
+  if (!parsed->record.defect.empty()) return InvalidArgument("{}", parsed->record.defect);
   const std::string& text = parsed->record.text;
   bool is_json = false;
   bool is_object = false;
@@ -171,11 +183,8 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
   }
   if (!is_json) {
     const NotJsonReason why = WhyNotJson(text);
-    // The commands convert files, not messages.
-    const bool has_remedy = !parsed->record.has_metadata() && !why.command.empty();
-    return InvalidArgument(
-        "the record is not JSON: {}{}", why.cause,
-        has_remedy ? fmt::format("; convert it: {} FILE | sluice sink --from -", why.command) : "");
+    return InvalidArgument("the record is not JSON: {}{}", why.cause,
+                           RemedyFor(why, parsed->record));
   }
   if (!is_object) return InvalidArgument("the record is not a JSON object");
   if (wants_fields && parsed->record.has_metadata()) {

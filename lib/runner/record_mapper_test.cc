@@ -83,6 +83,19 @@ TEST(RecordMapper, AMissingOrNullFieldIsNamedAndTheRecordIsNotShown) {
   EXPECT_EQ(Message(Map(To("http://h/${z}")).status()), "the record's field \"z\" is null");
 }
 
+TEST(RecordMapper, TheNameOfAFieldMayHaveDotsAndSpaces) {
+  const auto task = Map(To("http://h/${a.b}/${c.d}/${Order no.}"),
+                        R"({"a.b":"1","c":{"d":"2"},"c.d":"x","Order no.":"3"})");
+  EXPECT_EQ(task.value().http_request().url(), "http://h/1/2/3");
+}
+
+TEST(RecordMapper, AMistypedFieldGetsASuggestion) {
+  for (const std::string name : {"EMAIL", "emial"}) {
+    const Status status = Map(To("http://h/${" + name + "}"), R"({"email":"a"})").status();
+    EXPECT_THAT(std::string(Message(status)), HasSubstr("is missing; did you mean email?"));
+  }
+}
+
 TEST(RecordMapper, BadTemplatesAndUrlsAreRefusedBeforeAnyRecord) {
   for (const char* url :
        {"ftp://h/", "http://", "http:///p", "http://:80/p", "http://user@/p", "h/p", "http://h/a b",

@@ -54,6 +54,7 @@ struct Record {
   bool is_too_long = false;                                  // `text` is only its beginning
   std::shared_ptr<const MessageMetadata> message = nullptr;  // set for subscriptions
   std::shared_ptr<const KafkaMetadata> kafka = nullptr;      // set for Kafka topics
+  std::string defect = {};  // why a row of CSV is not a record; `text` is then the row
 
   [[nodiscard]] bool has_metadata() const { return message != nullptr || kafka != nullptr; }
 };

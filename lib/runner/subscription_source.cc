@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/subscription_source.h"
 
+#include <google/pubsub/v1/pubsub.pb.h>
+
 #include <algorithm>
 #include <utility>
+
+#include "sluice/gcp/unary_client.h"
 
 namespace sluice::runner {
 namespace {
@@ -13,6 +17,14 @@ using google::pubsub::v1::PubsubMessage;
 constexpr Duration kCloseTimeout = absl::Seconds(10);
 // The same after a failure, where the only cost of a shorter wait is a later redelivery.
 constexpr Duration kCloseTimeoutAfterFailure = absl::Seconds(2);
+
+constexpr gcp::Method kPull{"/google.pubsub.v1.Subscriber/Pull", "subscription"};
+constexpr gcp::Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAckDeadline",
+                                         "subscription"};
+// Of the check whether a subscription is empty, during which a stop has to wait.
+constexpr Duration kCheckTimeout = absl::Seconds(5);
+// Longer than the backoff of the subscriber's stream.
+constexpr Duration kQuietTimeMax = absl::Seconds(16);
 
 Time PublishTimeOf(const PubsubMessage& message) {
   return absl::FromUnixSeconds(message.publish_time().seconds()) +
@@ -57,12 +69,14 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
 StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Record* record) {
   if (subscriber_ == nullptr) {
     subscriber_ = std::make_unique<gcp::Subscriber>(pool_, options_.subscriber);
+    active_at_ = steady_clock_.Now();
   }
   for (;;) {
     ProcessAckResults();
     SLUICE_RETURN_IF_ERROR(error_);
     SLUICE_ASSIGN_OR_RETURN(std::optional<gcp::Delivery> delivery, subscriber_->Next(timeout));
-    if (!delivery) return Outcome::kNotYet;
+    if (!delivery) return IsEmpty() ? Outcome::kEnd : Outcome::kNotYet;
+    active_at_ = steady_clock_.Now();
     PubsubMessage& message = delivery->message;
     MessageKey key{.id = message.message_id(),
                    .published_micros = ToMicros(PublishTimeOf(message))};
@@ -87,6 +101,40 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
   }
 }
 
+bool SubscriptionSource::is_quiet() const {
+  return options_.stops_when_empty && steady_clock_.Now() >= env::After(active_at_, quiet_time_);
+}
+
+/// A stream is also silent while the service is unreachable, so a pull has to confirm it.
+bool SubscriptionSource::IsEmpty() {
+  if (!open_.empty() || !is_quiet()) return false;
+  namespace pubsub = google::pubsub::v1;
+  const std::string& name = options_.subscriber.subscription;
+  gcp::UnaryClient client(pool_);
+  pubsub::PullRequest pull;
+  pull.set_subscription(name);
+  pull.set_max_messages(1);
+  // Deprecated because it is slow for reading, but only it makes the service respond at once.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  pull.set_return_immediately(true);
+#pragma GCC diagnostic pop
+  const auto pulled = client.Ask<pubsub::PullResponse>(kPull, name, pull, kCheckTimeout);
+  if (pulled.ok() && pulled->received_messages().empty()) return true;
+  if (pulled.ok()) {  // the stream is about to be reopened, and will deliver it
+    pubsub::ModifyAckDeadlineRequest nack;
+    nack.set_subscription(name);
+    nack.add_ack_ids(pulled->received_messages(0).ack_id());
+    client.Send(kModifyAckDeadline, name, nack, kCheckTimeout, [](const Status& /*status*/) {});
+    client.Close(kCheckTimeout);
+  } else if (IsPermanent(pulled.status())) {
+    error_ = Status(pulled.status().code(), fmt::format("{}: {}", name, Message(pulled.status())));
+  }
+  quiet_time_ = std::min(2 * quiet_time_, kQuietTimeMax);
+  active_at_ = steady_clock_.Now();
+  return false;
+}
+
 SourcePosition SubscriptionSource::position() {
   ProcessAckResults();
   return {.source = 0, .offset = number_, .line = number_, .held = taken_.Encode(clock_.Now())};
@@ -105,11 +153,13 @@ void SubscriptionSource::Settle(const SourcePosition& position) {
     open_bytes_ -= open_.front().bytes;
     Acknowledge(open_.front().lease, std::move(open_.front().key));
     open_.pop_front();
+    active_at_ = steady_clock_.Now();  // the next message of its ordering key may follow
   }
 }
 
 RecordSource::Unsettled SubscriptionSource::unsettled() const {
   if (open_.empty()) return Unsettled::kNone;
+  if (is_quiet()) return Unsettled::kMany;  // the run need not wait for its next checkpoint
   const auto messages = static_cast<std::int64_t>(open_.size());
   return messages * 2 >= options_.subscriber.messages_max ||
                  open_bytes_ * 2 >= options_.subscriber.bytes_max
@@ -118,6 +168,7 @@ RecordSource::Unsettled SubscriptionSource::unsettled() const {
 }
 
 bool SubscriptionSource::is_full() const {
+  if (is_quiet()) return true;
   // The service counts bytes in its own way, and stops before a message that does not fit.
   return std::cmp_greater_equal(open_.size(), options_.subscriber.messages_max) ||
          open_bytes_ * 2 >= options_.subscriber.bytes_max;

@@ -31,6 +31,8 @@ struct SubscriptionSourceOptions {
   gcp::SubscriberSettings subscriber;
   /// Warn if the subscription does not have exactly-once delivery.
   bool wants_exactly_once = false;
+  /// End when all records are settled and the service has no message to deliver.
+  bool stops_when_empty = false;
 };
 
 /// The source for `--from pubsub:SUBSCRIPTION`.
@@ -68,10 +70,15 @@ class SubscriptionSource final : public RecordSource {
   explicit SubscriptionSource(SubscriptionSourceOptions options) : options_(std::move(options)) {}
   void Acknowledge(std::uint64_t lease, MessageKey key);
   void ProcessAckResults();
+  [[nodiscard]] bool is_quiet() const;  // with `stops_when_empty`: no message arrived for a while
+  bool IsEmpty();
   void End(Duration timeout);
 
   const SubscriptionSourceOptions options_;
   const env::SystemClock clock_;
+  const env::SteadyClock steady_clock_;
+  env::MonotonicTime active_at_;  // the last message, acknowledgement or check for more
+  Duration quiet_time_ = absl::Seconds(1);
   std::shared_ptr<gcp::ChannelPool> pool_;
   std::shared_ptr<AckResults> ack_results_ = std::make_shared<AckResults>();
   std::unique_ptr<gcp::Subscriber> subscriber_;  // created by the first `Next`

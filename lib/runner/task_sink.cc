@@ -160,10 +160,12 @@ class TaskSink : public SinkPort {
   Status Write(Record record) override {
     Item item;
     item.failure = ParseRecord(std::move(record), wants_fields_, &item.parsed);
+    const bool is_object = item.failure.ok();
     Item* const address = &item;
     current_ = &item;
     const Status status = writer_->Write({.value = &address, .context = {}});
     current_ = nullptr;
+    if (guards_drops_) NoteMapping(item, is_object);
     if (!status.ok() && writer_->held() > 0) return ExplainHeld(status);
     if (!status.ok()) {
       // If failed records do not end the run, the handler itself has failed, which may affect more
@@ -202,11 +204,17 @@ class TaskSink : public SinkPort {
 
   StatusOr<bool> DrainAndCheckHeld() override {
     SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Drain()));
-    return writer_->held() > 0;
+    return writer_->held() > 0 || !unmapped_.ok();
   }
 
   Status Flush(bool is_end_of_input) override {
-    return ExplainHeld(writer_->Flush(is_end_of_input));
+    SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Flush(is_end_of_input)));
+    if (unmapped_.ok()) return {};
+    return FailedPrecondition(
+        "all {} records were dropped, and none became a task: {}; they were not acknowledged or "
+        "checkpointed. If the options are right, --{} false discards them",
+        unmapped_records_, Message(unmapped_),
+        sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard));
   }
 
   StatusOr<std::unique_ptr<Batch>> TakeBatch() override {
@@ -253,6 +261,7 @@ class TaskSink : public SinkPort {
     };
     parts.mapper = std::move(mapping);
     fails_job_ = parts.handler->fails_job();
+    guards_drops_ = has_startup_guard_ && options.failure_policy == "drop";
     parts.make_creator =
         RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
     parts.options = settings.writer_options;
@@ -285,6 +294,17 @@ class TaskSink : public SinkPort {
   }
 
  private:
+  /// Until a record fits the templates, one that does not may as well show a mistyped template.
+  void NoteMapping(const Item& item, bool is_object) {
+    if (item.failure.ok()) {
+      guards_drops_ = false;
+      unmapped_ = {};
+      return;
+    }
+    ++unmapped_records_;
+    if (is_object) unmapped_.Update(item.failure);
+  }
+
   /// Adds to an error what becomes of the records that the startup guard holds.
   [[nodiscard]] Status ExplainHeld(const Status& status) const {
     if (status.ok() || writer_->held() == 0) return status;
@@ -341,6 +361,9 @@ class TaskSink : public SinkPort {
   bool has_refused_record_ = false;
   bool has_refused_batch_ = false;  // set by Commit, read after it
   bool has_reported_held_ = false;
+  bool guards_drops_ = false;  // no record has become a task yet
+  Status unmapped_;            // meanwhile: the first that did not fit the templates
+  std::uint64_t unmapped_records_ = 0;
   BatchFill fill_;
   std::unique_ptr<sink::SinkCommitter> committer_;
   std::unique_ptr<sink::SinkWriter> writer_;

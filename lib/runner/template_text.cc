@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/template_text.h"
 
+#include <absl/strings/match.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "base/nearest.h"
 #include "base/text.h"
 #include "runner/json_text.h"
 
@@ -51,6 +54,20 @@ const nlohmann::json* Find(const nlohmann::json& record, const std::vector<std::
   return at;
 }
 
+/// Suggests only a field that is nearly `name`, so that the error reveals nothing of the record.
+std::string SuggestField(const nlohmann::json& record, const std::string& name) {
+  constexpr std::size_t kEditsMax = 2;
+  if (!record.is_object()) return {};
+  std::vector<std::string_view> similar;
+  for (auto field = record.begin(); field != record.end(); ++field) {
+    const std::string& key = field.key();
+    if (absl::EqualsIgnoreCase(key, name)) return fmt::format("; did you mean {}?", key);
+    const auto [shorter, longer] = std::minmax({key.size(), name.size()});
+    if (longer > kEditsMax && longer - shorter <= kEditsMax) similar.push_back(key);
+  }
+  return DidYouMean(name, similar);
+}
+
 }  // namespace
 
 StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encoding) {
@@ -83,7 +100,9 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
       part.encoding = *named;
       place = place.substr(0, bar);
     }
-    part.path = SplitPath(place);
+    // Names of columns may end with a dot: "Order no."
+    part.path = place.size() > 1 && place.ends_with('.') ? std::vector{std::string(place)}
+                                                         : SplitPath(place);
     if (std::any_of(part.path.begin(), part.path.end(),
                     [](const std::string& step) { return step.empty(); })) {
       return InvalidArgument("column {}: \"{}\" is not a valid field name", i + 1, place);
@@ -103,10 +122,12 @@ StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record) const {
     out += part.text;
     if (part.name.empty()) continue;
     const nlohmann::json* value = Find(record, part.path);
-    if (value == nullptr || value->is_null()) {
-      return InvalidArgument("the record's field \"{}\" is {}", part.name,
-                             value == nullptr ? "missing" : "null");
+    if (value == nullptr) value = Find(record, {part.name});
+    if (value == nullptr) {
+      return InvalidArgument("the record's field \"{}\" is missing{}", part.name,
+                             SuggestField(record, part.name));
     }
+    if (value->is_null()) return InvalidArgument("the record's field \"{}\" is null", part.name);
     const std::string text = value->is_string() && part.encoding != Encoding::kJson
                                  ? value->get<std::string>()
                                  : DumpJson(*value);

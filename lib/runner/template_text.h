@@ -3,6 +3,7 @@
 
 // Text with placeholders for fields of a record, such as `http://shop/orders/${order.id}`.
 //   ${a}       the field a; ${a.b} the field b of the object a; ${a.0} an array element
+//              if there is none, a field whose name has these dots, such as a column of CSV
 //   ${a|url}   percent-encoded; ${a|json} as JSON with quotes; ${a|raw} unchanged
 //   $$         a dollar sign
 // If the records are messages, `${@message.id}`, `${@message.publish_time}`,

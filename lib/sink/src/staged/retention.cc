@@ -13,7 +13,6 @@ std::string HintFor(absl::StatusCode code) {
   if (code == absl::StatusCode::kPermissionDenied) {
     return "; it needs the permission cloudtasks.queues.get";
   }
-  if (code == absl::StatusCode::kNotFound) return "; " + NotFoundHint();
   return "";
 }
 
@@ -25,6 +24,9 @@ Status VerifyRetention(const QueueDestination& queue, const StagedOptions& optio
       reader.ReadTombstoneTtl(queue, absl::FromChrono(options.request_timeout()));
   if (const Failure* failure = std::get_if<Failure>(&result)) {
     const absl::StatusCode code = failure->code().value_or(absl::StatusCode::kUnknown);
+    if (code == absl::StatusCode::kNotFound) {
+      return NotFound("queue {} was not found (NOT_FOUND); {}", queue.path(), NotFoundHint());
+    }
     return Status(code, fmt::format("reading how long queue {} keeps task names failed with {}{}",
                                     queue.path(), failure->class_name(), HintFor(code)));
   }

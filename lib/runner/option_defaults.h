@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Completes the given options as the other commands do: short names become full ones, and the
+// server is that of `server`, of SLUICE_SERVER or, for a short queue name, the local one. A full
+// queue name without a server means Google's service.
+//
+// Threading: pure. Failure: INVALID_ARGUMENT naming the key or the variable.
+
+#include <string>
+
+#include "runner/options.h"
+#include "sluice/status.h"
+
+namespace sluice::runner {
+
+/// The values of environment variables; empty if they are not set.
+struct OptionEnvironment {
+  std::string server = {};              // SLUICE_SERVER
+  std::string project = {};             // SLUICE_PROJECT
+  std::string location = {};            // SLUICE_LOCATION
+  std::string google_credentials = {};  // GOOGLE_APPLICATION_CREDENTIALS
+};
+
+/// Returns the options for ParseOptions.
+StatusOr<GivenOptions> WithDefaults(GivenOptions given, const OptionEnvironment& environment);
+
+}  // namespace sluice::runner
