@@ -4,24 +4,25 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <optional>
 #include <thread>
 
 #include "base/http_headers.h"
-#include "base/printable.h"
 #include "cli/client_token.h"
 #include "cli/signals.h"
+#include "cli/status_line.h"
+#include "cli/terminal.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
 #include "runner/host.h"
 #include "runner/make_source.h"
+#include "runner/option_defaults.h"
 #include "runner/option_parser.h"
 #include "runner/option_table.h"
 #include "runner/progress.h"
@@ -39,16 +40,11 @@ constexpr Duration kAcknowledgeInterval = absl::Seconds(1);
 // The interval for checking whether the next progress line is due.
 constexpr Duration kProgressPollInterval = absl::Milliseconds(100);
 
-/// Ignores write errors: a full disk for standard error must not end the run.
-void PrintSinkMessage(std::string_view line) {
-  const std::string_view begin = isatty(STDERR_FILENO) == 1 ? runner::kClearLine : "";
-  std::fputs(fmt::format("{}sluice: {}\n", begin, Printable(line)).c_str(), stderr);
-}
-
 void PrintHelp() {
   fmt::print(
       "Usage: sluice sink --from FILE --queue NAME --http.url URL [OPTION ...]\n\n"
-      "Reads records (JSON objects) and creates a task for each.\n\n");
+      "Reads records (JSON objects, or rows of CSV with a header) and creates a task for "
+      "each.\n\n");
   for (const runner::Option& option : runner::Options()) {
     const std::string& value = option.default_value;
     fmt::print("  --{:<42} {}{}\n", fmt::format("{} {}", option.key, option.value_form),
@@ -102,7 +98,10 @@ Status CheckFlagsExist(const std::vector<std::string>& arguments) {
 /// Whether a flag overrides an option from the file. Header names are case-insensitive, and one
 /// option may set all headers.
 bool Replaces(std::string_view flag, std::string_view in_file) {
-  if (flag == in_file) return true;
+  const auto is_server = [](std::string_view key) {
+    return key == runner::kServerKey || key == sink::kEndpointKey;
+  };
+  if (flag == in_file || (is_server(flag) && is_server(in_file))) return true;
   for (const std::string_view each : {runner::kHttpHeaders, runner::kAppEngineHeaders}) {
     if (!in_file.starts_with(each)) continue;
     if (flag == each.substr(0, each.size() - 1)) return true;
@@ -138,8 +137,19 @@ StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments
   return all;
 }
 
+runner::OptionEnvironment ReadOptionEnvironment() {
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never set
+    return std::string(value == nullptr ? "" : value);
+  };
+  return {.server = variable("SLUICE_SERVER"),
+          .project = variable("SLUICE_PROJECT"),
+          .location = variable("SLUICE_LOCATION"),
+          .google_credentials = variable("GOOGLE_APPLICATION_CREDENTIALS")};
+}
+
 ExitCode FailSink(ExitCode code, const Status& status) {
-  PrintSinkMessage(Message(status));
+  PrintError("{}", Message(status));
   return code;
 }
 
@@ -164,7 +174,7 @@ ExitCode ExitCodeOfCheckpoint(const Status& status) {
                                                                    : ExitCode::kFailure;
 }
 
-/// For a run that reached the end of its input.
+/// For a run that ended without an error, also after a signal.
 Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t records,
                          std::uint64_t failed) {
   if (options.failure_policy == "drop") return runner::CheckNotAllDropped(records, failed);
@@ -180,13 +190,35 @@ Status CheckTokenFor(const sink::ServiceLocation& place) {
                            .key_file = place.key_file});
 }
 
+void PrintFirstLine(const runner::RunnerOptions& options) {
+  std::vector<std::string> sources = options.from;
+  std::ranges::replace(sources, std::string("-"), std::string("standard input"));
+  const sink::ServiceLocation& service = options.tasks_at;
+  const std::string address = service.endpoint + service.emulator_endpoint;  // at most one is set
+  PrintError("sending {} to {} at {}, {}", fmt::format("{}", fmt::join(sources, ", ")),
+             options.queue, address.empty() ? gcp::kCloudTasksTarget : std::string_view(address),
+             options.sink_options.is_exactly_once() ? "exactly once" : "at least once");
+}
+
+/// Reports from other threads, because the run may block for a long time on a commit.
+Status RunWithProgress(runner::Host& host, runner::Progress& progress) {
+  const env::SteadyClock clock;
+  progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
+  const StatusLine line({.text = [&] { return progress.Line(host.stats(), clock.Now()); }});
+  if (line.is_live()) return host.Run();
+  const std::jthread reporter([&](const std::stop_token& stop) {
+    while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
+  });
+  return host.Run();
+}
+
 ExitCode RunWith(const runner::RunnerOptions& options) {
   Status token = CheckTokenFor(options.tasks_at);
   token.Update(CheckTokenFor(options.messages_at));
   if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
   env::PosixFileSystem files;
   const env::SteadyClock clock;
-  const auto warn = [](std::string_view line) { PrintSinkMessage(line); };
+  const auto warn = [](std::string_view line) { PrintError("{}", line); };
   auto source = runner::MakeSource(options, warn);
   if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
 
@@ -215,8 +247,6 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   const env::SignalHandler signals(
       {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
   std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
-  const bool is_terminal = isatty(STDERR_FILENO) == 1;
-  runner::Progress progress(stderr, is_terminal, &metrics);
   runner::Host* running = nullptr;
   runner::Host host(
       {.source = source->get(),
@@ -230,20 +260,18 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
              if (signals.stop_requested()) running->Stop();
            }});
   running = &host;
-  progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
-  Status status;
-  {
-    // On its own thread, because the run may block for a long time on a commit.
-    const std::jthread reporter([&](const std::stop_token& stop) {
-      while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
-    });
-    status = host.Run();
-  }
-  progress.Show(host.stats(), clock.Now(), true);
-  if (status.ok() && !signals.stop_requested()) {
+  PrintFirstLine(options);
+  const runner::SteadyTime began = clock.Now();
+  runner::Progress progress(stderr, /*is_terminal=*/false, &metrics);
+  Status status = RunWithProgress(host, progress);
+  if (status.ok()) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
   }
+  const std::string_view ending = signals.stop_requested() ? "stopped" : "finished";
+  PrintSummary(status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
+               progress.Line(host.stats(), clock.Now(), /*is_last=*/true));
+  WriteErrorLines(runner::QueuesText(metrics));
   return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
 }
 
@@ -260,7 +288,9 @@ ExitCode Sink(const std::vector<std::string>& arguments) {
   env::PosixFileSystem files;
   const auto given = ReadAll(arguments, files);
   if (!given.ok()) return FailSink(ExitCode::kUsage, given.status());
-  const auto options = runner::ParseOptions(*given);
+  const auto complete = runner::WithDefaults(*given, ReadOptionEnvironment());
+  if (!complete.ok()) return FailSink(ExitCode::kUsage, complete.status());
+  const auto options = runner::ParseOptions(*complete);
   if (!options.ok()) return FailSink(ExitCode::kUsage, options.status());
   return RunWith(*options);
 }

@@ -39,16 +39,23 @@ WRAPPINGS = (
     lambda lines: "\r\n".join(lines).encode("utf-16"),
     lambda lines: f"[{','.join(lines)}]".encode(),
 )
+CSV_FORMS = ((";", "utf-8-sig"), ("\t", "utf-16"))
 
 
 class File:
     """Records in a file, with another format in each round."""
 
     def __init__(self, _server, _clients, name, folder):
-        self.place = f"{folder}/in.ndjson"
-        self.lines = sink.records(RECORDS)
-        wrap = WRAPPINGS[int(name.rsplit("-", 1)[1]) % len(WRAPPINGS)]
-        pathlib.Path(self.place).write_bytes(wrap(self.lines))
+        self.place = f"{folder}/records"
+        form = int(name.rsplit("-", 1)[1]) % (len(CSV_FORMS) + len(WRAPPINGS))
+        if form < len(CSV_FORMS):
+            delimiter, encoding = CSV_FORMS[form]
+            text, self.lines = sink.csv_records(RECORDS, delimiter)
+            data = text.encode(encoding)
+        else:
+            self.lines = sink.records(RECORDS)
+            data = WRAPPINGS[form - len(CSV_FORMS)](self.lines)
+        pathlib.Path(self.place).write_bytes(data)
         self.options = []
 
     def after_a_death(self):

@@ -278,6 +278,7 @@ class PubsubSinkTest(SinkFixture):
     def start_holding(self, *more):
         """Starts a run that drops invalid records, and waits until it holds a refused one."""
         process = self.start_sink("--on-failure", "drop", "--endpoint", f"http://{self.server.address}", *more)
+        self.assertIn("sending pubsub:", process.stdout.readline())
         self.assertIn("holding refused records", process.stdout.readline())
         return process
 
@@ -297,6 +298,30 @@ class PubsubSinkTest(SinkFixture):
         process = self.start_sink(mode="exactly-once")
         self.wait_tasks({text: 1 for text in texts})
         self.stop_sink(process)
+
+    def test_until_empty_ends_when_all_is_acknowledged(self):
+        self.new_pair(enable_message_ordering=True)
+        texts = sink.records(50)
+        self.publish(*({"data": text.encode(), "ordering_key": "k"} for text in texts))
+        process = self.start_sink("--until-empty", "--checkpoint-interval", "10min", mode="exactly-once")
+        output, _ = process.communicate(timeout=SOON)
+        self.assertEqual((process.returncode, self.backlog()), (0, 0), output)
+        self.assertEqual(sink.bodies(self.api, self.queue), {text: 1 for text in texts})
+
+    def test_a_mistyped_field_loses_no_message(self):
+        self.new_pair()
+        self.publish(*sink.records(3))
+        process = self.start_sink("--on-failure", "drop", "--until-empty", url="http://127.0.0.1:9/${ID}")
+        output, _ = process.communicate(timeout=SOON)
+        self.assertEqual((process.returncode, self.backlog()), (1, 3), output)
+        self.assertIn("did you mean id?", output)
+
+    def test_a_stopped_run_in_which_every_record_failed_has_failed(self):
+        self.new_pair()
+        self.publish("not json")
+        process = self.start_sink("--on-failure", "drop")
+        self.wait_backlog(0)
+        self.assertIn("none became a task", self.stop_sink(process, code=1))
 
     def test_a_held_message_is_dropped_after_the_first_task(self):
         self.new_pair()

@@ -7,6 +7,7 @@ Run: sink_test.py --server BINARY [unittest arguments]
 import base64
 import gzip
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -368,8 +369,40 @@ class SinkTest(sink.SinkTestCase):
                 self.assert_each_once(lines)
             shutil.rmtree(f"{self.folder}/checkpoints")
 
+    def test_csv_continues_after_its_position(self):
+        for source in (self.input, "-"):
+            self.queue = sink.paused_queue(self.api, f"csv-{len(source)}")
+            for count in (5, 20):
+                text, lines = sink.csv_records(count, ";")
+                pathlib.Path(self.input).write_bytes(text.encode())
+                code, output = self.run_sink(mode="exactly-once", source=source, stdin_text=text)
+                self.assertEqual(code, 0, output)
+                self.assert_each_once(lines)
+            shutil.rmtree(f"{self.folder}/checkpoints")
+
+    def test_an_invalid_row_of_csv_is_a_dead_letter(self):
+        pathlib.Path(self.input).write_text("id,name\no1,Anna\no2\n")
+        letters = pathlib.Path(self.folder, "dead")
+        code, output = self.run_sink("--on-failure", "dead-letter-file", "--dead-letter-file", str(letters))
+        self.assertEqual(code, 0, output)
+        self.assert_each_once(['{"id":"o1","name":"Anna"}'])
+        letter = json.loads(letters.read_text())
+        self.assertEqual((letter["record"], letter["place"]), ("o2", f"{self.input}:3"))
+        self.assertIn("only 1 of the header's 2 fields", letter["cause"])
+
+    def test_short_names_and_the_first_and_last_line(self):
+        lines = sink.write_records(self.input, 2)
+        env = {**os.environ, "SLUICE_SERVER": self.server.address, "SLUICE_PROJECT": "p"}
+        code, output = sink.run_sink(sink.BINARY, "--from", self.input, "--queue", self.queue.rsplit("/", 1)[1],
+                                     "--location", "l", "--http.url", "http://127.0.0.1:9/", env=env)
+        self.assertEqual(code, 0, output)
+        self.assert_each_once(lines)
+        first, *_, last = output.splitlines()
+        self.assertEqual(first, f"sluice: sending {self.input} to {self.queue} at {self.server.address}, at least once")
+        self.assertRegex(last, r"^sluice: finished after \S+: 2 records, 2 tasks created")
+
     def test_input_that_needs_converting_gets_a_command(self):
-        for data, command in (('{"a":"K\xf6ln"}\n'.encode("latin-1"), "iconv"), (b"id,name\no1,Bob\n", "mlr"),
+        for data, command in (('{"a":"K\xf6ln"}\n'.encode("latin-1"), "iconv"), (b"id\no1\n", "--format csv"),
                               (b"PK\x03\x04", "unzip")):
             pathlib.Path(self.input).write_bytes(data)
             code, output = self.run_sink()
@@ -385,7 +418,7 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual(self.run_sink("--on-failure", "drop")[0], 0)
 
     def test_a_run_that_made_only_dead_letters_has_failed(self):
-        pathlib.Path(self.input).write_text("id,name\no1,Anna\n")
+        pathlib.Path(self.input).write_text('broken\nas well\n')
         letters = pathlib.Path(self.folder, "dead")
         code, output = self.run_sink("--on-failure", "dead-letter-file", "--dead-letter-file", str(letters))
         self.assertEqual(code, 1, output)

@@ -2,6 +2,8 @@
 """Runs `sluice sink` with a server and reads the created tasks."""
 
 import collections
+import csv
+import io
 import json
 import pathlib
 import shutil
@@ -48,6 +50,16 @@ def records(count):
     return [json.dumps({"id": f"o{i}", "n": i}) for i in range(count)]
 
 
+def csv_records(count, delimiter=","):
+    """The text of a CSV file with quotes and line breaks in its values, and its records."""
+    rows = [{"id": f"{i:03}", "note": f'a "b";\nc,{i}'} for i in range(count)]
+    text = io.StringIO()
+    writer = csv.DictWriter(text, ["id", "note"], delimiter=delimiter)
+    writer.writeheader()
+    writer.writerows(rows)
+    return text.getvalue(), [json.dumps(row, separators=(",", ":")) for row in rows]
+
+
 def write_records(path, count):
     lines = records(count)
     pathlib.Path(path).write_text("".join(line + "\n" for line in lines))
@@ -71,9 +83,9 @@ def start_sink(binary, *arguments, stdin=None):
                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
-def run_sink(binary, *arguments, stdin_text=None, seconds=60):
+def run_sink(binary, *arguments, stdin_text=None, seconds=60, env=None):
     """Returns the exit code and the output."""
-    done = subprocess.run([str(binary), "sink", *arguments], input=stdin_text, text=True,
+    done = subprocess.run([str(binary), "sink", *arguments], input=stdin_text, text=True, env=env,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds, check=False)
     return done.returncode, done.stdout
 
