@@ -18,14 +18,20 @@ add_custom_target(sluice_commit
 sluice_library(sluice_cli
   SOURCES
     admin_client.cc
+    admin_listing.cc
     backup.cc
     client_token.cc
     cluster.cc
     command_line.cc
     consume.cc
+    dead_letter_choice.cc
     dead_letters.cc
+    dead_message_store.cc
+    dead_messages.cc
+    display.cc
     explain.cc
     group_watchdog.cc
+    input_data.cc
     input_lines.cc
     messages.cc
     program.cc
@@ -33,15 +39,18 @@ sluice_library(sluice_cli
     queues.cc
     resources.cc
     serve.cc
+    setting_flags.cc
     short_names.cc
     signals.cc
     sink.cc
     startup_message.cc
     subscriptions.cc
     suggestion.cc
+    task_listing.cc
     tasks.cc
     token.cc
     token_file.cc
+    topic_tail.cc
     topics.cc
     wait.cc
     work.cc
@@ -87,7 +96,8 @@ endif()
 
 sluice_test(cli_test
   SOURCES
-    admin_client_test.cc client_token_test.cc program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc token_file_test.cc
+    admin_client_test.cc client_token_test.cc dead_letter_choice_test.cc display_test.cc
+    program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc token_file_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

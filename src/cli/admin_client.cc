@@ -59,6 +59,24 @@ absl::StatusCode StatusCodeNamed(std::string_view name) {
   return absl::StatusCode::kInternal;
 }
 
+/// Replaces the server's message, which is written for clients of Google's APIs.
+Status CredentialsRefused(const std::string& server) {
+  const gcp::ClientIdentity identity = gcp::ClientIdentity::FromEnvironment();
+  constexpr std::string_view kAdvice =
+      "set SLUICE_TOKEN_FILE to a file with a valid token (`sluice token create` makes one)";
+  if (identity.token_file.empty() && identity.certificate_file.empty()) {
+    return absl::UnauthenticatedError(
+        fmt::format("{} requires credentials; {}, or SLUICE_CLIENT_CERTIFICATE and "
+                    "SLUICE_CLIENT_KEY to a client certificate",
+                    server, kAdvice));
+  }
+  const bool has_token = !identity.token_file.empty();
+  return absl::UnauthenticatedError(
+      fmt::format("{} refused the {} in {}; {}. The server's log has the reason (access_refused)",
+                  server, has_token ? "token" : "certificate",
+                  has_token ? identity.token_file : identity.certificate_file, kAdvice));
+}
+
 }  // namespace
 
 StatusOr<std::string> BaseUrl(std::string_view server) {
@@ -121,6 +139,7 @@ StatusOr<Json> CallAdmin(const AdminRequest& request) {
                     response.http_status);
   }
   if (response.http_status == 200) return json;
+  if (response.http_status == 401) return CredentialsRefused(request.server);
   const Json error = json.value("error", Json::object());
   if (!error.is_object()) return Internal("HTTP {}", response.http_status);
   return Status(StatusCodeNamed(error.value("status", "")),

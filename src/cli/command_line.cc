@@ -140,6 +140,7 @@ class Commands {
         ->required();
     names_.AddLocationOptions(explain_);
     explain_->add_option("MESSAGE_ID", message_, "A message in the subscription");
+    AddJsonFlag(explain_, &explains_as_json_);
     for (CLI::App* command : {backup_, explain_}) AddServerOption(command, &server_);
     queues_.AddTo(app);
     CLI::App* tasks = app->add_subcommand("tasks", "Create, list, show, run and delete tasks.");
@@ -163,7 +164,8 @@ class Commands {
   /// Runs the parsed command, which is not serve. May throw std::system_error from fmt::print.
   CommandResult Run() {
     if (*backup_) return Backup(server_, backup_dir_);
-    if (*explain_) return Explain(server_, names_.Resource(explained_), message_);
+    if (*explain_)
+      return Explain(server_, names_.Resource(explained_), message_, explains_as_json_);
     if (queues_.is_chosen()) return queues_.Run();
     if (tasks_.is_chosen()) return tasks_.Run();
     if (dead_letters_.is_chosen()) return dead_letters_.Run();
@@ -191,6 +193,7 @@ class Commands {
   std::string backup_dir_;
   std::string explained_;
   std::string message_;
+  bool explains_as_json_ = false;
   ShortNames names_;
   QueueCommands queues_;
   TaskCommands tasks_;

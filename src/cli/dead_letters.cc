@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/dead_letters.h"
 
-#include <nlohmann/json.hpp>
+#include <cstdint>
+#include <set>
+#include <string_view>
 
-#include "cli/admin_client.h"
-#include "cli/resources.h"
+#include "base/names.h"
+#include "cli/admin_listing.h"
+#include "cli/display.h"
 #include "cli/terminal.h"
 
 namespace sluice::cli {
@@ -12,63 +15,84 @@ namespace {
 
 using Json = nlohmann::json;
 
-StatusOr<Json> CallDeadLetters(const std::string& server, const std::string& verb,
-                               const Json& body) {
-  AdminRequest request;
-  request.server = server;
-  request.path = "/admin/v1/dead-letters:" + verb;
-  request.json_body = BodyOf(body);
-  request.has_timeout = false;  // a hundred thousand dead letters take seconds
-  return CallAdmin(request);
+constexpr PagedMethod kListLetters = {"dead-letters:list", "dead_letters", kPageMax, "page_token",
+                                      /*has_timeout=*/false};
+constexpr std::string_view kLetterRow = "{:<12} {:<28} {:>8} {:<11} {}";
+constexpr std::string_view kCauseRow = "{:<12} {:>8}  {:<28} {}";
+
+void PrintLetterRow(const Json& letter) {
+  PrintLine(kLetterRow, letter.value("id", ""), letter.value("end_time", ""),
+            letter.value("dispatch_count", 0), LastStatusText(letter), letter.value("name", ""));
 }
 
-Json ToJson(const std::string& queue, const DeadLetterCommands::Selection& selection) {
-  Json body = {{"queue", queue}};
-  if (!selection.ids.empty()) body["ids"] = selection.ids;
-  if (!selection.ended_from.empty()) body["ended_from"] = selection.ended_from;
-  if (!selection.ended_before.empty()) body["ended_before"] = selection.ended_before;
-  if (selection.last_status >= 0) body["last_status"] = selection.last_status;
-  return body;
-}
-
-std::string LastStatus(const Json& letter) {
-  const Json attempts = letter.value("attempts", Json::array());
-  if (attempts.empty()) return "-";
-  const Json& last = attempts.back();
-  return last.contains("http_status") ? std::to_string(last.value("http_status", 0))
-                                      : "no response";
+void PrintCauseRow(const Json& group) {
+  PrintLine(kCauseRow, group.value("cause", ""), group.value("count", 0),
+            group.value("last_end_time", ""), group.value("text", ""));
 }
 
 void PrintLetter(const Json& letter) {
   PrintLine("{}", letter.value("name", ""));
   PrintLine("  id {}, created {}, ended {}", letter.value("id", ""),
             letter.value("create_time", ""), letter.value("end_time", ""));
+  PrintLine("  a dead letter of group {}", letter.value("cause", "-"));
   PrintLine("  {} {}", letter.value("method", ""), letter.value("url", ""));
   const Json headers = letter.value("headers", Json::object());
   for (const auto& [name, value] : headers.items()) {
     PrintLine("  {}: {}", name, value.get<std::string>());
   }
-  PrintLine("  body (base64): {}", letter.value("body", ""));
-  PrintLine("  {} attempts", letter.value("dispatch_count", 0));
-  for (const Json& attempt : letter.value("attempts", Json::array())) {
-    const std::string status = attempt.contains("http_status")
-                                   ? fmt::format("HTTP {}", attempt.value("http_status", 0))
-                                   : fmt::format("no response, code {}", attempt.value("code", 0));
-    PrintLine("  {}  {:<22} {:.3f} s", attempt.value("dispatch_time", ""), status,
-              attempt.value("latency_seconds", 0.0));
+  const std::string body = letter.value("body", "");
+  if (!body.empty()) PrintLine("  body: {}", DataText(body));
+  PrintLine("  {}", AttemptsText(letter));
+  const Json attempts = letter.value("attempts", Json::array());
+  for (const std::string& line : FailureLines(attempts, attempts.size())) PrintLine("  {}", line);
+  const std::string detail = ErrorDetail(letter.value("last_message", ""));
+  if (!detail.empty()) PrintLine("  last error: {}", detail);
+}
+
+/// The server names only the first thousand.
+void PrintChangedLetters(const Json& response, const char* done) {
+  const Json tasks = response.value("tasks", response.value("deleted_tasks", Json::array()));
+  for (const Json& task : tasks) {
+    PrintLine("{}: {}", task.is_string() ? task.get<std::string>() : task.value("name", ""), done);
   }
-  if (letter.contains("last_message"))
-    PrintLine("  last error: {}", letter.value("last_message", ""));
+  const auto count = response.value(done, std::uint64_t{0});
+  if (count > tasks.size()) PrintLine("and {} more", count - tasks.size());
+  PrintLine("{} {}", count, done);
 }
 
 }  // namespace
 
-void DeadLetterCommands::AddSelection(CLI::App* command) {
-  command->add_option("ID,--id", selection_.ids, "Only these IDs, as printed by list");
-  command->add_option("--ended-from", selection_.ended_from,
-                      "Only tasks that ended at or after this time");
-  command->add_option("--ended-before", selection_.ended_before,
-                      "Only tasks that ended before this time");
+Status ShowDeadLetter(const std::string& server, const std::string& queue, const std::string& id,
+                      bool is_json) {
+  const Json request = {{"queue", queue}, {"ids", Json::array({id})}, {"view", "FULL"}};
+  SLUICE_ASSIGN_OR_RETURN(const Json response, PostAdmin(server, kListLetters.method, request));
+  const Json letters = response.value("dead_letters", Json::array());
+  if (letters.empty()) return NotFound("queue {} has no dead letter {}", queue, id);
+  is_json ? PrintJson(letters[0]) : PrintLetter(letters[0]);
+  return absl::OkStatus();
+}
+
+void DeadLetterCommands::AddNames(CLI::App* command) {
+  LetterNames& names = selection_.names;
+  command->add_option("LETTER", names.words, "ID of a dead letter, or the name of its task");
+  command->add_option("--id", names.ids, "ID of a dead letter, as printed by list")
+      ->type_name("ID");
+  command->add_option("--task", names.tasks, "Name of its task; with --id, both must match")
+      ->type_name("TASK");
+}
+
+void DeadLetterCommands::AddFilters(CLI::App* command) {
+  AddSearchOption(command, &selection_.search,
+                  "Only tasks with this text in their name, URL, body, error or responses");
+  command->add_option("--group,--cause", selection_.group, "Only this group, as printed by groups")
+      ->type_name("GROUP")
+      ->check(&CheckNotEmpty);
+  command
+      ->add_option("--ended-from", selection_.ended_from,
+                   "Only tasks that ended at or after this time, or this duration before now")
+      ->type_name("TIME");
+  command->add_option("--ended-before", selection_.ended_before, "Only tasks that ended before it")
+      ->type_name("TIME");
   command->add_option("--last-status", selection_.last_status,
                       "Only tasks with this last HTTP status; 0: no response");
 }
@@ -77,85 +101,144 @@ void DeadLetterCommands::AddTo(CLI::App* tasks) {
   command_ = tasks->add_subcommand("dead-letters", "Manage tasks whose retries are exhausted.");
   command_->require_subcommand(1);
   list_ = command_->add_subcommand("list", "List dead letters, oldest first.");
+  groups_ = command_->add_subcommand("groups", "Count dead letters by cause, largest first.");
   show_ = command_->add_subcommand("show", "Show a dead letter with its request and attempts.");
   redrive_ =
       command_->add_subcommand("redrive", "Return dead letters to their queue as new tasks.");
   delete_ = command_->add_subcommand("delete", "Delete dead letters. This cannot be undone.");
-  for (CLI::App* command : {list_, show_, redrive_, delete_}) {
+  for (CLI::App* command : {list_, groups_, show_, redrive_, delete_}) {
     command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
-    command->add_flag("--json", is_json_, "Print JSON");
+    if (command != groups_) AddNames(command);
+    if (command != show_) AddFilters(command);
+    if (command == list_ || command == groups_) AddLimitOption(command, &limit_);
+    if (command == redrive_ || command == delete_) {
+      command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
+    }
+    AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
-  show_->add_option("ID", shown_id_, "The ID, as printed by list")->required();
-  AddLimitOption(list_, &limit_);
-  for (CLI::App* command : {list_, redrive_, delete_}) AddSelection(command);
-  for (CLI::App* command : {redrive_, delete_}) {
-    command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
+}
+
+StatusOr<Json> DeadLetterCommands::FilterRequest() const {
+  Json request = {{"queue", Queue()}};
+  if (!selection_.search.empty()) request["filter"] = selection_.search;
+  if (!selection_.group.empty()) request["cause"] = selection_.group;
+  if (selection_.last_status) request["last_status"] = *selection_.last_status;
+  if (!selection_.ended_from.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(request["ended_from"],
+                            ParseMoment("ended-from", selection_.ended_from));
   }
+  if (!selection_.ended_before.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(request["ended_before"],
+                            ParseMoment("ended-before", selection_.ended_before));
+  }
+  const int ways =
+      int{request.size() > 1} + int{!selection_.names.empty()} + int{selection_.is_all};
+  if (ways > 1 || (ways == 0 && (*redrive_ || *delete_))) {
+    return InvalidArgument(
+        "select dead letters in one way: by ID or task name, by filters such as --group and "
+        "--search, or with --all");
+  }
+  return request;
+}
+
+StatusOr<LetterChoice> DeadLetterCommands::Choose() const {
+  SLUICE_ASSIGN_OR_RETURN(LetterNames names, NormalizeLetterNames(selection_.names, Queue()));
+  const bool is_pair = names.ids.size() == 1 && names.tasks.size() == 1 && names.words.empty();
+  if (*show_ && !is_pair && names.ids.size() + names.tasks.size() + names.words.size() != 1) {
+    return InvalidArgument("name one dead letter, by its ID or the name of its task");
+  }
+  std::set<std::string> tasks;
+  for (const auto* list : {&names.ids, &names.tasks, &names.words}) {
+    tasks.insert(list->begin(), list->end());
+  }
+  std::vector<NamedLetter> named;
+  std::uint64_t left = kUnlimited;
+  const Json request = {{"queue", Queue()}, {"tasks", tasks}};
+  SLUICE_RETURN_IF_ERROR(ListAdmin(server_, kListLetters, request, &left, [&](const Json& letter) {
+    const std::string name = letter.value("name", "");
+    named.push_back({letter.value("id", ""), name.substr(name.rfind('/') + 1)});
+  }));
+  StatusOr<LetterChoice> choice = ChooseLetters(names, named);
+  if (choice.ok() || !*show_ || names.words.empty()) return choice;
+  // Showing changes nothing, so a number that is not an ID can only mean the task.
+  const Json by_id = {{"queue", Queue()}, {"ids", names.words}};
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PostAdmin(server_, kListLetters.method, by_id));
+  if (!found.value("dead_letters", Json::array()).empty()) return choice;
+  names.tasks.swap(names.words);
+  return ChooseLetters(names, named);
 }
 
 CommandResult DeadLetterCommands::Run() const {
-  if (*list_) return List();
-  if (*show_) return Show();
-  return Change(*redrive_ ? "redrive" : "delete");
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
+  SLUICE_ASSIGN_OR_RETURN(Json request, FilterRequest());
+  if (*groups_) return Groups(request);
+  if (selection_.is_all) request["all"] = true;
+  if (selection_.names.empty() && !*show_) return *list_ ? List(request) : Change(request);
+
+  SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose());
+  for (const std::string& task : choice.missing_tasks) {
+    PrintError("queue {} has no dead letter of task {}", Queue(), task);
+  }
+  if (choice.ids.empty()) return ExitCode::kFailure;
+  if (*show_) {
+    if (choice.ids.size() > 1) {
+      PrintError("this is the latest of {} dead letters with this task name", choice.ids.size());
+    }
+    SLUICE_RETURN_IF_ERROR(ShowDeadLetter(server_, Queue(), choice.ids.back(), is_json_));
+    return ExitCode::kOk;
+  }
+  request["ids"] = choice.ids;
+  SLUICE_ASSIGN_OR_RETURN(const ExitCode code, *list_ ? List(request) : Change(request));
+  return choice.missing_tasks.empty() ? code : ExitCode::kFailure;
 }
 
-CommandResult DeadLetterCommands::List() const {
-  Json body = ToJson(Queue(), selection_);
-  for (std::uint64_t left = limit_; left > 0;) {
-    if (left < kPageMax) body["page_size"] = left;
-    SLUICE_ASSIGN_OR_RETURN(const Json response, CallDeadLetters(server_, "list", body));
-    if (!is_json_ && !body.contains("page_token")) {
-      PrintLine("{:<12} {:<28} {:>8} {:<11} {}", "ID", "ENDED", "ATTEMPTS", "LAST", "NAME");
-    }
-    for (const Json& letter : response.value("dead_letters", Json::array())) {
-      --left;
-      if (is_json_) {
-        PrintJson(letter);
-        continue;
-      }
-      PrintLine("{:<12} {:<28} {:>8} {:<11} {}", letter.value("id", ""),
-                letter.value("end_time", ""), letter.value("dispatch_count", 0), LastStatus(letter),
-                letter.value("name", ""));
-    }
-    if (!response.contains("next_page_token")) break;
-    body["page_token"] = response["next_page_token"];
+CommandResult DeadLetterCommands::List(const Json& request) const {
+  Listing listing(is_json_, fmt::format(kLetterRow, "ID", "ENDED", "ATTEMPTS", "LAST", "NAME"),
+                  &PrintLetterRow);
+  std::uint64_t left = limit_;
+  SLUICE_RETURN_IF_ERROR(listing.End(ListAdmin(server_, kListLetters, request, &left,
+                                               [&listing](const Json& row) { listing.Add(row); })));
+  return ExitCode::kOk;
+}
+
+CommandResult DeadLetterCommands::Groups(const Json& request) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json response, PostAdmin(server_, "dead-letters:groups", request,
+                                                         /*has_timeout=*/false));
+  Listing listing(is_json_, fmt::format(kCauseRow, "GROUP", "COUNT", "LAST ENDED", "CAUSE"),
+                  &PrintCauseRow);
+  const Json groups = response.value("groups", Json::array());
+  for (std::size_t i = 0; i < groups.size() && i < limit_; ++i) listing.Add(groups[i]);
+  SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
+  if (response.contains("other_count") && limit_ > groups.size()) {
+    PrintError("{} more dead letters are in smaller groups; --search finds them",
+               response.value("other_count", 0));
   }
   return ExitCode::kOk;
 }
 
-CommandResult DeadLetterCommands::Show() const {
+CommandResult DeadLetterCommands::Change(const Json& request) const {
+  const char* const done = *redrive_ ? "redriven" : "deleted";
+  // A hundred thousand dead letters take seconds.
   SLUICE_ASSIGN_OR_RETURN(
       const Json response,
-      CallDeadLetters(server_, "list",
-                      {{"queue", Queue()}, {"ids", {shown_id_}}, {"view", "FULL"}}));
-  const Json letters = response.value("dead_letters", Json::array());
-  if (letters.empty()) return NotFound("queue {} has no dead letter {}", Queue(), shown_id_);
-  is_json_ ? PrintJson(letters[0]) : PrintLetter(letters[0]);
-  return ExitCode::kOk;
-}
-
-CommandResult DeadLetterCommands::Change(const std::string& verb) const {
-  Json body = ToJson(Queue(), selection_);
-  if (selection_.is_all) body["all"] = true;
-  SLUICE_ASSIGN_OR_RETURN(const Json response, CallDeadLetters(server_, verb, body));
-  if (is_json_) {
-    PrintJson(response);
-  } else if (verb == "redrive") {
-    PrintLine("{} redriven", response.value("redriven", 0));
-    for (const Json& id : response.value("name_taken", Json::array())) {
-      PrintLine("{} not redriven: its task name is in use", id.get<std::string>());
-    }
-  } else {
-    PrintLine("{} deleted", response.value("deleted", 0));
+      PostAdmin(server_, *redrive_ ? "dead-letters:redrive" : "dead-letters:delete", request,
+                /*has_timeout=*/false));
+  is_json_ ? PrintJson(response) : PrintChangedLetters(response, done);
+  FlushOutput();
+  const Json taken = response.value("name_taken", Json::array());
+  const Json missing = response.value("not_found", Json::array());
+  for (const Json& id : taken) {
+    PrintError("dead letter {} not redriven: its task name is in use", id.get<std::string>());
   }
-  bool is_complete = true;
-  for (const Json& id : response.value("not_found", Json::array())) {
+  for (const Json& id : missing) {
     PrintError("queue {} has no dead letter {}", Queue(), id.get<std::string>());
-    is_complete = false;
   }
-  return is_complete ? ExitCode::kOk : ExitCode::kFailure;
+  if (!taken.empty() || !missing.empty()) return ExitCode::kFailure;
+  if (response.value(done, 0) > 0 || selection_.group.empty()) return ExitCode::kOk;
+  return NotFound("no dead letter of queue {} is in group {}{}", Queue(), selection_.group,
+                  request.size() > 2 ? " and matches the other filters" : "");
 }
 
 }  // namespace sluice::cli

@@ -1,28 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice tasks dead-letters`: lists, shows, redrives and deletes tasks whose retries are
+// `sluice tasks dead-letters`: lists, groups, shows, redrives and deletes tasks whose retries are
 // exhausted, through the admin API of a running server.
 //
 // Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "cli/dead_letter_choice.h"
 #include "cli/exit_code.h"
 #include "cli/resources.h"
 #include "cli/short_names.h"
 
 namespace sluice::cli {
 
+/// Prints a dead letter with its request and attempts.
+Status ShowDeadLetter(const std::string& server, const std::string& queue, const std::string& id,
+                      bool is_json);
+
 class DeadLetterCommands {
  public:
   struct Selection {
-    std::vector<std::string> ids;
+    LetterNames names;
+    std::string search;
+    std::string group;
     std::string ended_from;
     std::string ended_before;
-    int last_status = -1;
+    std::optional<int> last_status;
     bool is_all = false;
   };
 
@@ -32,21 +41,25 @@ class DeadLetterCommands {
   CommandResult Run() const;
 
  private:
-  void AddSelection(CLI::App* command);
+  void AddNames(CLI::App* command);
+  void AddFilters(CLI::App* command);
   [[nodiscard]] std::string Queue() const { return names_.Queue(queue_); }
-  CommandResult List() const;
-  CommandResult Show() const;
-  CommandResult Change(const std::string& verb) const;
+  /// The request with the queue and the filters.
+  [[nodiscard]] StatusOr<nlohmann::json> FilterRequest() const;
+  [[nodiscard]] StatusOr<LetterChoice> Choose() const;
+  CommandResult List(const nlohmann::json& request) const;
+  CommandResult Groups(const nlohmann::json& request) const;
+  CommandResult Change(const nlohmann::json& request) const;
 
   CLI::App* command_ = nullptr;
   CLI::App* list_ = nullptr;
+  CLI::App* groups_ = nullptr;
   CLI::App* show_ = nullptr;
   CLI::App* redrive_ = nullptr;
   CLI::App* delete_ = nullptr;
   std::string server_;
   ShortNames names_;
   std::string queue_;
-  std::string shown_id_;
   std::uint64_t limit_ = kUnlimited;
   bool is_json_ = false;
   Selection selection_;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/explain.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "base/message_names.h"
 #include "base/names.h"
 #include "base/text.h"
 #include "cli/admin_client.h"
+#include "cli/display.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
 
@@ -15,9 +17,11 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr std::size_t kFailuresExplainedMax = 5;
+
 void PrintReasons(const Json& response, const char* list) {
   for (const Json& each : response.value(list, Json::array())) {
-    PrintLine("  {:<18} {}", each.value("reason", ""), each.value("text", ""));
+    PrintLine("  {:<19} {}", each.value("reason", ""), each.value("text", ""));
   }
 }
 
@@ -28,17 +32,49 @@ void PrintWaits(const Json& response) {
   PrintReasons(response, "waits");
 }
 
-void PrintTask(const Json& response) {
-  PrintLine("{}", response.value("name", ""));
-  PrintWaits(response);
-  PrintLine("  schedule time {}, {} attempts", response.value("schedule_time", ""),
-            response.value("dispatch_count", 0));
-  const Json attempt = response.value("last_attempt", Json::object());
-  if (attempt.contains("response_status")) {
-    const Json& status = attempt["response_status"];
-    PrintLine("  last attempt at {}: code {} {}", attempt.value("dispatch_time", ""),
-              status.value("code", 0), status.value("message", ""));
+/// `failures`: oldest first.
+void PrintLatestFailures(const char* what, const Json& failures) {
+  if (failures.empty()) return;
+  PrintLine("  {}failed {}:", failures.size() > kFailuresExplainedMax ? "latest " : "", what);
+  for (const std::string& line : FailureLines(failures, kFailuresExplainedMax)) {
+    PrintLine("    {}", line);
   }
+}
+
+void PrintFailedPushes(const Json& response) {
+  Json failures = response.value("push_failures", Json::array());
+  std::reverse(failures.begin(), failures.end());
+  PrintLatestFailures("pushes", failures);
+}
+
+/// The name, and the status or state if the server reports one.
+void PrintExplainedName(const Json& response, const char* member) {
+  PrintLine("{}", response.value("name", ""));
+  if (response.contains(member)) PrintLine("  {} {}", member, response.value(member, ""));
+}
+
+void PrintTask(const Json& response) {
+  PrintExplainedName(response, "state");
+  PrintWaits(response);
+  if (response.contains("url")) {
+    PrintLine("  {} {}", response.value("method", ""), response.value("url", ""));
+  }
+  const std::string state = response.value("state", "");
+  if (state == "DEAD_LETTER") {
+    PrintLine("  dead letter {}, ended {}", ValueText(response, "/dead_letter/id", ""),
+              ValueText(response, "/dead_letter/end_time", ""));
+  } else if (state != "COMPLETED") {
+    PrintLine("  schedule time {}, {}", response.value("schedule_time", ""),
+              AttemptsText(response));
+  }
+  PrintLatestFailures("attempts", response.value("attempts", Json::array()));
+  // Says why there was no response, or why a redirect was not followed.
+  const std::string error = ValueText(response, "/last_attempt/response_status/message",
+                                      ValueText(response, "/dead_letter/last_message", ""));
+  const std::string detail = ErrorDetail(error);
+  const bool is_in_summary =
+      state == "DEAD_LETTER" && response.value("summary", "").ends_with(detail);
+  if (!detail.empty() && !is_in_summary) PrintLine("  last error: {}", detail);
 }
 
 std::string Retention(const Json& response) {
@@ -67,32 +103,44 @@ void PrintMessageWaits(const Json& message) {
     PrintLine("  published {}, failed {} times", message.value("publish_time", ""),
               message.value("failures", 0));
   }
+  if (message.contains("ordering_key")) PrintLine("  key {}", message.value("ordering_key", ""));
+  if (message.contains("data")) {
+    PrintLine("  data: {}{}", DataText(message.value("data", "")), AttributesText(message));
+  }
+  PrintFailedPushes(message);
 }
 
 void PrintSubscription(const Json& response) {
   if (response.contains("message")) PrintMessageWaits(response["message"]);
-  PrintLine("{}", response.value("name", ""));
+  PrintExplainedName(response, "status");
   PrintWaits(response);
   PrintReasons(response, "warnings");
   PrintLine("  backlog {}, leased {}, waiting {}; retention {}", response.value("backlog", 0),
             response.value("leased", 0), response.value("waiting", 0), Retention(response));
   for (const Json& receiver : response.value("receivers", Json::array())) PrintReceiver(receiver);
   const Json push = response.value("push", Json::object());
-  if (push.contains("last_failure")) {
-    const Json& failure = push["last_failure"];
-    PrintLine("  last failed push at {}: {} {}", failure.value("time", ""),
-              failure.value("outcome", ""),
-              failure.contains("http_status") ? fmt::format("{}", failure["http_status"].get<int>())
-                                              : failure.value("message", ""));
+  if (!response.value("push_failures", Json::array()).empty()) {
+    PrintFailedPushes(response);
+  } else if (push.contains("last_failure")) {
+    PrintLine("  last failed push at {}: {}", ValueText(push, "/last_failure/time", ""),
+              FailureText(push["last_failure"]));
   }
 }
 
 void PrintQueue(const Json& response) {
-  PrintLine("{}", response.value("name", ""));
+  PrintExplainedName(response, "status");
   PrintWaits(response);
+  PrintReasons(response, "warnings");
   PrintLine("  {} tasks, {} in flight; {} attempts in the last minute; {} dead letters",
             response.value("tasks", 0), response.value("in_flight", 0),
             response.value("executed_last_minute", 0), response.value("dead_letters", 0));
+  PrintLine("  rate {} per second", RateText(response.value("effective_rate", 0.0),
+                                             response.value("max_dispatches_per_second", 0.0)));
+  if (!response.contains("last_failure")) return;
+  const Json& failure = response["last_failure"];
+  PrintLine("  last failure at {}, of task {}: {}", failure.value("time", ""),
+            failure.value("task", ""),
+            failure.contains("http_status") ? FailureText(failure) : failure.value("text", ""));
 }
 
 void PrintTopic(const Json& response) {
@@ -132,7 +180,7 @@ StatusOr<Json> FetchExplanation(const std::string& server, std::string_view name
 }
 
 CommandResult Explain(const std::string& server, const std::string& name,
-                      const std::string& message) {
+                      const std::string& message, bool is_json) {
   SLUICE_RETURN_IF_ERROR(CheckName(name));
   const bool is_subscription = SubscriptionName::Parse(name).ok();
   const bool is_topic = TopicName::Parse(name).ok();
@@ -141,7 +189,9 @@ CommandResult Explain(const std::string& server, const std::string& name,
     return InvalidArgument("MESSAGE_ID requires a subscription, but \"{}\" is not one", name);
   }
   SLUICE_ASSIGN_OR_RETURN(const Json response, FetchExplanation(server, name, message));
-  if (is_subscription) {
+  if (is_json) {
+    PrintJson(response);
+  } else if (is_subscription) {
     PrintSubscription(response);
   } else if (is_topic) {
     PrintTopic(response);

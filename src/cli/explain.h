@@ -18,8 +18,8 @@ namespace sluice::cli {
 StatusOr<nlohmann::json> FetchExplanation(const std::string& server, std::string_view name,
                                           std::string_view message = "");
 
-/// Prints it as text.
+/// Prints it.
 CommandResult Explain(const std::string& server, const std::string& name,
-                      const std::string& message);
+                      const std::string& message, bool is_json = false);
 
 }  // namespace sluice::cli

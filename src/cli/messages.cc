@@ -2,12 +2,12 @@
 #include "cli/messages.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <system_error>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "base/message_names.h"
+#include "cli/display.h"
+#include "cli/input_data.h"
 #include "cli/input_lines.h"
 #include "cli/terminal.h"
 
@@ -81,8 +81,9 @@ void WarnOfInvalidUtf8(std::size_t line) {
       line);
 }
 
-Status PublishAll(const std::vector<std::string>& messages, Publisher* publisher) {
-  if (messages == std::vector<std::string>{"-"}) {
+Status PublishAll(const std::vector<std::string>& messages, bool reads_lines,
+                  Publisher* publisher) {
+  if (reads_lines) {
     return ReadInputLines({.line_bytes_max = kMessageBytesMax,
                            .take = [&](std::string_view line) { return publisher->Add(line); },
                            .flush = [&] { return publisher->Flush(); },
@@ -92,16 +93,20 @@ Status PublishAll(const std::vector<std::string>& messages, Publisher* publisher
   return publisher->Flush();
 }
 
-void PrintMessage(const Json& received) {
-  std::string data;
-  absl::Base64Unescape(ValueText(received, "/message/data", ""), &data);
-  std::string attributes;
-  const Json message = received.value("message", Json::object());
-  const Json entries = message.value("attributes", Json::object());
-  for (const auto& [name, value] : entries.items()) {
-    attributes += fmt::format("  {}={}", name, value.get<std::string>());
+/// Reads all files first, so that a mistyped name publishes nothing.
+StatusOr<std::vector<std::string>> ReadMessageFiles(const std::vector<std::string>& files) {
+  if (std::ranges::count(files, "-") > 1) return InvalidArgument("--file - is given twice");
+  std::vector<std::string> contents;
+  for (const std::string& file : files) {
+    SLUICE_ASSIGN_OR_RETURN(contents.emplace_back(), ReadInputData(file, kMessageBytesMax));
   }
-  PrintLine("{:<10} {}{}", message.value("messageId", ""), data, attributes);
+  return contents;
+}
+
+void PrintMessage(const Json& received) {
+  const Json message = received.value("message", Json::object());
+  PrintLine("{:<10} {}{}", message.value("messageId", ""), DataText(message.value("data", "")),
+            AttributesText(message));
 }
 
 /// Makes the messages available to other receivers immediately.
@@ -123,16 +128,20 @@ Status Nack(const PublicApi& service, const std::string& subscription, const Jso
 void PublishCommand::AddTo(CLI::App* app) {
   command_ = app->add_subcommand("publish", "Publish messages and print their IDs.");
   command_->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
+  CLI::Option* const data = command_->add_option(
+      "MESSAGE", messages_, "Message data, or - to publish each line of standard input");
   command_
-      ->add_option("MESSAGE", messages_,
-                   "Message data, or - to publish each line of standard input")
-      ->required();
+      ->add_option("--file", files_,
+                   "Publish this file, or with - standard input, as one message; repeatable")
+      ->type_name("FILE")
+      ->allow_extra_args(false)
+      ->excludes(data);
   command_->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
       ->allow_extra_args(false);
   command_->add_option(
       "--ordering-key", ordering_key_,
       "Messages with the same key are delivered in order if the subscription enables it");
-  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
+  AddJsonFlag(command_, &is_json_);
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
@@ -152,12 +161,15 @@ StatusOr<Json> PublishCommand::Attributes() const {
 CommandResult PublishCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(topic_)));
   SLUICE_ASSIGN_OR_RETURN(const Json attributes, Attributes());
+  if (messages_.empty() && files_.empty()) return InvalidArgument("MESSAGE or --file is required");
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> contents, ReadMessageFiles(files_));
   Json common = Json::object();
   if (!attributes.empty()) common["attributes"] = attributes;
   if (!ordering_key_.empty()) common["orderingKey"] = ordering_key_;
   const PublicApi service(server_, PublicApi::kPubsub);
   Publisher publisher(&service, topic.ToString(), std::move(common), is_json_);
-  SLUICE_RETURN_IF_ERROR(PublishAll(messages_, &publisher));
+  SLUICE_RETURN_IF_ERROR(PublishAll(files_.empty() ? messages_ : contents,
+                                    messages_ == std::vector<std::string>{"-"}, &publisher));
   return ExitCode::kOk;
 }
 
@@ -170,7 +182,7 @@ void PullCommand::AddTo(CLI::App* app) {
       ->check(&CheckCount)
       ->capture_default_str();
   command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
-  command_->add_flag("--json", is_json_, "Print JSON, one object per line");
+  AddJsonFlag(command_, &is_json_);
   names_.AddProjectOption(command_);
   AddServerOption(command_, &server_);
 }
@@ -200,7 +212,7 @@ CommandResult PullCommand::Run() const {
       continue;
     }
     // Do not acknowledge messages that could not be written.
-    if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
+    FlushOutput();
     SLUICE_RETURN_IF_ERROR(service.Call(name, "acknowledge", {{"ackIds", ids}}).status());
   }
   SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));

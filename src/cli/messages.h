@@ -32,6 +32,7 @@ class PublishCommand {
   ShortNames names_;
   std::string topic_;
   std::vector<std::string> messages_;
+  std::vector<std::string> files_;
   std::vector<std::string> attributes_;  // NAME=VALUE
   std::string ordering_key_;
   bool is_json_ = false;

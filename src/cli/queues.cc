@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/queues.h"
 
+#include <map>
 #include <nlohmann/json.hpp>
+#include <utility>
 
+#include "admin/overview.h"
 #include "base/names.h"
+#include "cli/admin_listing.h"
+#include "cli/display.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
 
@@ -15,24 +20,73 @@ using Json = nlohmann::json;
 // All fields, including statistics, which are returned only with a read mask.
 constexpr std::string_view kWithStats = "readMask=*";
 
+constexpr std::string_view kQueueRow = "{:<8} {:>9} {:>9} {:>12}  {:<9}  {}";
+
+constexpr SettingFlag kQueueFlags[] = {
+    {"max-dispatches-per-second", "rateLimits.maxDispatchesPerSecond", SettingFlag::Kind::kNumber,
+     "Rate limit of the queue", SettingFlag::kNotZero},
+    {"max-burst-size", "rateLimits.maxBurstSize", SettingFlag::Kind::kInteger,
+     "Attempts that may start at once after an idle period", SettingFlag::kNotZero},
+    {"max-concurrent-dispatches", "rateLimits.maxConcurrentDispatches", SettingFlag::Kind::kInteger,
+     "Maximum number of requests in flight", SettingFlag::kNotZero},
+    {"max-attempts", "retryConfig.maxAttempts", SettingFlag::Kind::kInteger,
+     "Attempts before a task becomes a dead letter; -1: unlimited", SettingFlag::kNotZero},
+    {"max-retry-duration", "retryConfig.maxRetryDuration", SettingFlag::Kind::kWholeDuration,
+     "How long after its first attempt a task is still retried; 0s: unlimited"},
+    {"min-backoff", "retryConfig.minBackoff", SettingFlag::Kind::kDuration,
+     "Backoff before the first retry", SettingFlag::kNotZero},
+    {"max-backoff", "retryConfig.maxBackoff", SettingFlag::Kind::kDuration, "Maximum backoff",
+     SettingFlag::kNotZero},
+    {"max-doublings", "retryConfig.maxDoublings", SettingFlag::Kind::kInteger,
+     "How many times the backoff doubles before it grows linearly", SettingFlag::kNotZero},
+    {"task-ttl", "taskTtl", SettingFlag::Kind::kDuration,
+     "How long a task may wait before it expires", SettingFlag::kNotZero},
+    {"tombstone-ttl", "tombstoneTtl", SettingFlag::Kind::kDuration,
+     "How long the name of a finished task stays reserved", SettingFlag::kNotZero},
+    {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
+     "Share of attempts that are logged, 0 to 1"},
+};
+
 double NumberAt(const Json& queue, const char* pointer) {
   const Json::json_pointer place(pointer);
   return queue.contains(place) && queue.at(place).is_number() ? queue.at(place).get<double>() : 0;
 }
 
-/// The configured rate, preceded by the effective one while the target is overloaded.
-std::string RateText(const Json& queue) {
-  const double configured = NumberAt(queue, "/rateLimits/maxDispatchesPerSecond");
-  const double now = NumberAt(queue, "/stats/effectiveExecutionRate");
-  return now < configured ? fmt::format("{:g} of {:g}", now, configured)
-                          : fmt::format("{:g}", configured);
-}
+/// The status of queues, which the public API lacks. Reads only as much of the overview as needed.
+class QueueStatuses {
+ public:
+  QueueStatuses(std::string server, const std::string& project)
+      : server_(std::move(server)),
+        request_({{"project", project}, {"page_size", admin::kOverviewPageMax}}) {}
 
-void PrintQueueRow(const Json& queue) {
-  PrintLine("{:<8} {:>9} {:>9} {:>12}  {}", ValueText(queue, "/state", "-"),
-            ValueText(queue, "/stats/tasksCount", "0"),
-            ValueText(queue, "/stats/concurrentDispatchesCount", "0"), RateText(queue),
-            ValueText(queue, "/name", "-"));
+  /// `-` if it is unknown, as for a caller who may list queues but not read the overview.
+  std::string Of(const std::string& queue) {
+    while (has_more_ && !statuses_.contains(queue)) {
+      const Json page = PostAdmin(server_, "overview", request_).value_or(Json::object());
+      for (const Json& row : page.value("queues", Json::array())) {
+        statuses_[row.value("name", "")] = row.value("status", "-");
+      }
+      has_more_ = page.contains("next_page_token");
+      request_["page_token"] = page.value("next_page_token", "");
+    }
+    const auto found = statuses_.find(queue);
+    return found == statuses_.end() ? "-" : found->second;
+  }
+
+ private:
+  const std::string server_;
+  Json request_;
+  std::map<std::string, std::string> statuses_;
+  bool has_more_ = true;
+};
+
+void PrintQueueRow(const Json& queue, QueueStatuses* statuses) {
+  const std::string name = ValueText(queue, "/name", "-");
+  PrintLine(kQueueRow, ValueText(queue, "/state", "-"), ValueText(queue, "/stats/tasksCount", "0"),
+            ValueText(queue, "/stats/concurrentDispatchesCount", "0"),
+            RateText(NumberAt(queue, "/stats/effectiveExecutionRate"),
+                     NumberAt(queue, "/rateLimits/maxDispatchesPerSecond")),
+            statuses->Of(name), name);
 }
 
 /// `parent` itself if it is a location, or all locations of a project.
@@ -55,43 +109,37 @@ StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std
 }  // namespace
 
 void QueueCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("queues", "Create, list, show, pause, purge and delete queues.");
+  command_ =
+      app->add_subcommand("queues", "Create, list, show, update, pause, purge and delete queues.");
   command_->require_subcommand(1);
-  AddCreate();
+  create_ = command_->add_subcommand("create", "Create queues.");
   list_ = command_->add_subcommand("list", "List the queues of a project or a location.");
   list_->add_option("PARENT", parent_, "A project, or projects/P/locations/L [default: --project]");
   AddLimitOption(list_, &limit_);
   show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
-  std::vector<CLI::App*> commands = {create_, list_, show_};
+  update_ = command_->add_subcommand("update", "Change the limits and retry settings of queues.");
+  settings_.AddTo(create_, update_, kQueueFlags);
+  std::vector<CLI::App*> commands = {create_, update_};
   for (const auto& [verb, help] :
        {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
         std::pair("resume", "Resume dispatching tasks."),
         std::pair("purge", "Delete all tasks. This cannot be undone."),
         std::pair("delete", "Delete queues with all their tasks. This cannot be undone.")}) {
     commands.push_back(command_->add_subcommand(verb, help));
-    commands.back()
-        ->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
+  }
+  for (CLI::App* command : commands) {
+    command->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
         ->required();
   }
+  commands.insert(commands.end(), {list_, show_});
   show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
       ->required()
       ->expected(1);
   for (CLI::App* command : commands) {
-    command->add_flag("--json", is_json_, "Print JSON, one object per line");
+    AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
-}
-
-void QueueCommands::AddCreate() {
-  create_ = command_->add_subcommand("create", "Create queues.");
-  create_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
-      ->required();
-  create_->add_option("--max-dispatches-per-second", rate_, "Rate limit of the queue");
-  create_->add_option("--max-concurrent-dispatches", concurrency_,
-                      "Maximum number of requests in flight");
-  create_->add_option("--max-attempts", attempts_max_,
-                      "Attempts before a task becomes a dead letter; -1: unlimited");
 }
 
 CommandResult QueueCommands::Run() const {
@@ -102,15 +150,14 @@ CommandResult QueueCommands::Run() const {
     SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
   }
   if (*create_) return Create(queues);
+  if (*update_) return Update(queues);
   return *show_ ? Show(queues.front())
                 : Change(queues, command_->get_subcommands().front()->get_name());
 }
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
-  Json queue = Json::object();
-  if (rate_) queue["rateLimits"]["maxDispatchesPerSecond"] = *rate_;
-  if (concurrency_) queue["rateLimits"]["maxConcurrentDispatches"] = *concurrency_;
-  if (attempts_max_) queue["retryConfig"]["maxAttempts"] = *attempts_max_;
+  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  Json queue = patch.resource;
   const PublicApi service(server_);
   return ForEachName(queues, [&](const std::string& name) -> Status {
     queue["name"] = name;
@@ -121,21 +168,34 @@ CommandResult QueueCommands::Create(const std::vector<std::string>& queues) cons
   });
 }
 
+CommandResult QueueCommands::Update(const std::vector<std::string>& queues) const {
+  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  const PublicApi service(server_);
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    // UpdateQueue would create a queue whose name is mistyped.
+    SLUICE_RETURN_IF_ERROR(service.Get(name, "").status());
+    SLUICE_ASSIGN_OR_RETURN(const Json updated,
+                            service.Patch(name, "updateMask=" + patch.mask, patch.resource));
+    PrintChange(updated, "updated", is_json_);
+    return absl::OkStatus();
+  });
+}
+
 CommandResult QueueCommands::List() const {
   const PublicApi service(server_);
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> locations,
-                          Locations(service, names_.Project(parent_)));
-  if (!is_json_) {
-    PrintLine("{:<8} {:>9} {:>9} {:>12}  {}", "STATE", "TASKS", "IN FLIGHT", "RATE/S", "NAME");
-  }
+  const std::string parent = names_.Project(parent_);
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> locations, Locations(service, parent));
+  const std::size_t id_begin = parent.find('/') + 1;
+  QueueStatuses statuses(server_, parent.substr(id_begin, parent.find('/', id_begin) - id_begin));
+  Listing listing(is_json_,
+                  fmt::format(kQueueRow, "STATE", "TASKS", "IN FLIGHT", "RATE/S", "STATUS", "NAME"),
+                  [&statuses](const Json& queue) { PrintQueueRow(queue, &statuses); });
   std::uint64_t left = limit_;
   for (const std::string& location : locations) {
-    Status status = service.List(location, "queues", kWithStats, &left, [this](const Json& queue) {
-      if (is_json_) PrintJson(queue);
-      if (!is_json_) PrintQueueRow(queue);
-    });
-    if (!status.ok()) return status;
+    SLUICE_RETURN_IF_ERROR(service.List(location, "queues", kWithStats, &left,
+                                        [&listing](const Json& queue) { listing.Add(queue); }));
   }
+  SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
   return ExitCode::kOk;
 }
 
@@ -153,8 +213,7 @@ CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
     SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, verb));
     const std::string now = verb == "purge" ? "purged at " + ValueText(queue, "/purgeTime", "?")
                                             : ValueText(queue, "/state", "?");
-    if (is_json_) PrintJson(queue);
-    if (!is_json_) PrintLine("{}: {}", name, now);
+    PrintChange(queue, now, is_json_);
     return absl::OkStatus();
   });
 }

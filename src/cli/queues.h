@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice queues`: creates, lists, shows, pauses, resumes, purges and deletes queues through the
-// public API of a running server.
+// `sluice queues`: creates, lists, shows, updates, pauses, resumes, purges and deletes queues
+// through the public API of a running server.
 //
 // Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "cli/exit_code.h"
 #include "cli/resources.h"
+#include "cli/setting_flags.h"
 #include "cli/short_names.h"
 
 namespace sluice::cli {
@@ -26,8 +26,8 @@ class QueueCommands {
   CommandResult Run() const;
 
  private:
-  void AddCreate();
   CommandResult Create(const std::vector<std::string>& queues) const;
+  CommandResult Update(const std::vector<std::string>& queues) const;
   CommandResult List() const;
   CommandResult Show(const std::string& queue) const;
   /// Runs `verb` for the queues.
@@ -35,15 +35,14 @@ class QueueCommands {
 
   CLI::App* command_ = nullptr;
   CLI::App* create_ = nullptr;
+  CLI::App* update_ = nullptr;
   CLI::App* list_ = nullptr;
   CLI::App* show_ = nullptr;
   std::string server_;
   ShortNames names_;
   std::string parent_;
   std::vector<std::string> queues_;
-  std::optional<double> rate_;
-  std::optional<int> concurrency_;
-  std::optional<int> attempts_max_;
+  SettingFlags settings_;
   std::uint64_t limit_ = kUnlimited;
   bool is_json_ = false;
 };

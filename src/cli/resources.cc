@@ -2,15 +2,20 @@
 #include "cli/resources.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
 #include <cstdlib>
+#include <system_error>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "base/duration_text.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "base/value_text.h"
 #include "cli/admin_client.h"
+#include "cli/display.h"
 #include "cli/terminal.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
@@ -21,14 +26,12 @@ std::string LeafText(const Json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
-/// A body as text if it is UTF-8, otherwise in base64.
-std::string BodyText(const Json& value) {
-  std::string bytes;
-  if (!value.is_string() || !absl::Base64Unescape(value.get_ref<const std::string&>(), &bytes) ||
-      !IsUtf8(bytes)) {
-    return "(base64) " + LeafText(value);
+std::string FieldText(const std::string& path, const Json& value) {
+  if (path.ends_with("equest.body")) return DataText(LeafText(value));
+  if (path == "stats.effectiveExecutionRate" && value.is_number()) {
+    return RateText(value.get<double>());
   }
-  return bytes;
+  return LeafText(value);
 }
 
 using Rows = std::vector<std::pair<std::string, std::string>>;
@@ -43,8 +46,7 @@ void AppendRows(const std::string& path, const Json& value, Rows* rows) {
       AppendRows(fmt::format("{}[{}]", path, i), value[i], rows);
     }
   } else {
-    rows->emplace_back(Printable(path),
-                       path.ends_with("equest.body") ? BodyText(value) : LeafText(value));
+    rows->emplace_back(Printable(path), FieldText(path, value));
   }
 }
 
@@ -71,6 +73,32 @@ std::string CheckCount(const std::string& text) {
 
 void AddLimitOption(CLI::App* command, std::uint64_t* limit) {
   command->add_option("--limit", *limit, "Print at most this many entries")->check(&CheckCount);
+}
+
+void AddJsonFlag(CLI::App* command, bool* is_json) {
+  command->add_flag("--json", *is_json, "Print JSON, one object per line");
+}
+
+std::string CheckNotEmpty(const std::string& text) {
+  return text.empty() ? "the value is empty" : "";
+}
+
+void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
+  command->add_option("--search,--filter", *text, help)->check(&CheckNotEmpty);
+}
+
+StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text) {
+  if (ParseTime(text).ok()) return text;
+  if (const StatusOr<Duration> ago = ParseSpan(flag, text); ago.ok()) {
+    return TimeText(env::SystemClock().Now() - *ago);
+  }
+  return InvalidArgument(
+      "--{} {}: expected a time such as 2030-01-31T10:00:00Z, or a duration before now such as 2h",
+      flag, text);
+}
+
+void FlushOutput() {
+  if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
 }
 
 void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const char* help) {
@@ -115,6 +143,14 @@ StatusOr<Json> PublicApi::Put(std::string_view name, const Json& resource) const
   AdminRequest request = To(name);
   request.json_body = BodyOf(resource);
   request.method = "PUT";
+  return CallAdmin(request);
+}
+
+StatusOr<Json> PublicApi::Patch(std::string_view name, std::string_view query,
+                                const Json& body) const {
+  AdminRequest request = To(name, query);
+  request.json_body = BodyOf(body);
+  request.method = "PATCH";
   return CallAdmin(request);
 }
 
@@ -180,6 +216,11 @@ void PrintResource(const Json& resource, bool is_json) {
 void PrintName(const Json& resource, bool is_json) {
   if (is_json) return PrintJson(resource);
   PrintLine("{}", ValueText(resource, "/name", ""));
+}
+
+void PrintChange(const Json& resource, std::string_view what, bool is_json) {
+  if (is_json) return PrintJson(resource);
+  PrintLine("{}: {}", ValueText(resource, "/name", ""), what);
 }
 
 ExitCode ForEachName(const std::vector<std::string>& names,

@@ -38,6 +38,23 @@ inline constexpr std::uint64_t kPageMax = 1000;
 inline constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
 void AddLimitOption(CLI::App* command, std::uint64_t* limit);
 
+/// `--json`.
+void AddJsonFlag(CLI::App* command, bool* is_json);
+
+/// Refuses an empty value, such as that of an unset shell variable, which would select everything.
+[[nodiscard]] std::string CheckNotEmpty(const std::string& text);
+
+/// `--search`, which is also called `--filter`, as in the admin API.
+void AddSearchOption(CLI::App* command, std::string* text, const char* help);
+inline constexpr const char* kMessageSearchHelp =
+    "Only messages with this text in their data, attributes, ordering key or ID";
+
+/// The value of `--flag`, a time or a duration before now, in RFC 3339. Errors: INVALID_ARGUMENT.
+StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text);
+
+/// Throws std::system_error, as fmt::print does, if standard output cannot be written.
+void FlushOutput();
+
 /// Adds a flag for a duration, which ParseSpan reads.
 void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const char* help);
 
@@ -70,6 +87,8 @@ class PublicApi {
   StatusOr<Json> Create(std::string_view collection, const Json& resource) const;
   /// Creates the resource with this name.
   StatusOr<Json> Put(std::string_view name, const Json& resource) const;
+  /// `query` without its question mark, or empty.
+  StatusOr<Json> Patch(std::string_view name, std::string_view query, const Json& body) const;
   Status Delete(std::string_view name) const;
 
   /// Calls `each` for every `member` below `parent`, in the server's order and across all pages.
@@ -94,6 +113,9 @@ void PrintResource(const nlohmann::json& resource, bool is_json);
 
 /// Prints the name of a resource, or the server's JSON.
 void PrintName(const nlohmann::json& resource, bool is_json);
+
+/// Prints `NAME: WHAT`, or the JSON of the resource.
+void PrintChange(const nlohmann::json& resource, std::string_view what, bool is_json);
 
 /// Runs `act` for all names, even after a failure.
 ExitCode ForEachName(const std::vector<std::string>& names,

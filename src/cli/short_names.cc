@@ -51,6 +51,10 @@ std::string ShortNames::Subscription(std::string_view text) const {
   return Below(Project(), "subscriptions", text);
 }
 
+std::string ShortNames::Snapshot(std::string_view text) const {
+  return Below(Project(), "snapshots", text);
+}
+
 std::string ShortNames::Queue(std::string_view text) const {
   return Below(Location(), "queues", text);
 }

@@ -27,6 +27,7 @@ class ShortNames {
   [[nodiscard]] std::string Location() const;
   [[nodiscard]] std::string Topic(std::string_view text) const;
   [[nodiscard]] std::string Subscription(std::string_view text) const;
+  [[nodiscard]] std::string Snapshot(std::string_view text) const;
   [[nodiscard]] std::string Queue(std::string_view text) const;
   /// QUEUE/TASK is the short form.
   [[nodiscard]] std::string Task(std::string_view text) const;

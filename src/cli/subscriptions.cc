@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/subscriptions.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/escaping.h"
 #include "admin/explain/messages.h"
 #include "base/message_names.h"
-#include "cli/admin_client.h"
+#include "cli/admin_listing.h"
+#include "cli/display.h"
 #include "cli/explain.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
@@ -17,26 +16,52 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::size_t kDataShownMax = 60;
 constexpr const char* kSubscription = "S or projects/P/subscriptions/S";
+constexpr std::string_view kSubscriptionRow = "{:>9} {:>9} {:>12}  {:<12}  {:<9}  {}";
+/// A seek to it acknowledges all messages, whatever the clocks of client and server say.
+constexpr const char* kEndOfTime = "9999-01-01T00:00:00Z";
 
-/// The beginning of the data, without an incomplete character at the end.
-std::string DataPreview(const Json& message) {
-  std::string data;
-  if (!absl::Base64Unescape(message.value("data", ""), &data)) return "";
-  if (data.size() <= kDataShownMax) return data;
-  std::size_t end = kDataShownMax;
-  constexpr std::size_t kContinuationBytesMax = 3;
-  while (end > kDataShownMax - kContinuationBytesMax &&
-         (static_cast<unsigned char>(data[end]) >> 6) == 2) {
-    --end;
-  }
-  return data.substr(0, end) + "...";
-}
+constexpr SettingFlag kSubscriptionFlags[] = {
+    {"topic", "topic", SettingFlag::Kind::kTopic, "T or projects/P/topics/T",
+     SettingFlag::kCreateOnly},
+    {"message-filter", "filter", SettingFlag::Kind::kText,
+     "Deliver only messages that match this filter", SettingFlag::kCreateOnly},
+    {"enable-message-ordering", "enableMessageOrdering", SettingFlag::Kind::kSwitch,
+     "Deliver messages with the same ordering key in order", SettingFlag::kCreateOnly},
+    {"enable-exactly-once-delivery", "enableExactlyOnceDelivery", SettingFlag::Kind::kSwitch,
+     "Never redeliver an acknowledged message"},
+    {"ack-deadline", "ackDeadlineSeconds", SettingFlag::Kind::kSeconds,
+     "Redeliver a message that is not acknowledged within this time", SettingFlag::kNotZero},
+    {"message-retention-duration", "messageRetentionDuration", SettingFlag::Kind::kWholeDuration,
+     "How long messages are kept"},
+    {"retain-acked-messages", "retainAckedMessages", SettingFlag::Kind::kSwitch,
+     "Keep acknowledged messages too, for seek"},
+    {"expiration-period", "expirationPolicy", SettingFlag::Kind::kExpiration,
+     "Delete the subscription after this time without use, or never"},
+    {"min-retry-delay", "retryPolicy.minimumBackoff", SettingFlag::Kind::kDuration,
+     "Backoff before the first redelivery"},
+    {"max-retry-delay", "retryPolicy.maximumBackoff", SettingFlag::Kind::kDuration,
+     "Maximum backoff"},
+    {"clear-retry-policy", "retryPolicy", SettingFlag::Kind::kClear, "Redeliver without a backoff",
+     SettingFlag::kUpdateOnly},
+    {"dead-letter-topic", "deadLetterPolicy.deadLetterTopic", SettingFlag::Kind::kTopic,
+     "Topic for messages whose delivery attempts are exhausted"},
+    {"max-delivery-attempts", "deadLetterPolicy.maxDeliveryAttempts", SettingFlag::Kind::kInteger,
+     "Attempts before a message becomes a dead letter", SettingFlag::kNotZero},
+    {"clear-dead-letter-policy", "deadLetterPolicy", SettingFlag::Kind::kClear,
+     "Redeliver messages until they expire", SettingFlag::kUpdateOnly},
+    {"push-endpoint", "pushConfig.pushEndpoint", SettingFlag::Kind::kMainText,
+     "Push messages to this URL; empty: they are pulled"},
+    {"push-auth-service-account", "pushConfig.oidcToken.serviceAccountEmail",
+     SettingFlag::Kind::kMainText, "Send a token of this account with each push; empty: none"},
+    {"push-auth-token-audience", "pushConfig.oidcToken.audience", SettingFlag::Kind::kText,
+     "Audience of that token"},
+};
 
 void PrintPeeked(const Json& message) {
-  PrintLine("{:<10} {:<28} {}", message.value("message_id", ""), message.value("publish_time", ""),
-            DataPreview(message));
+  PrintLine("{:<10} {:<28} {}{}", message.value("message_id", ""),
+            message.value("publish_time", ""), DataPreview(message.value("data", "")),
+            AttributesText(message));
   if (message.contains("ordering_key")) {
     PrintLine("{:<10} key {}", "", message.value("ordering_key", ""));
   }
@@ -58,69 +83,96 @@ std::string AgeText(const Json& subscription) {
 }
 
 void PrintSubscriptionRow(const Json& subscription) {
-  PrintLine("{:>9} {:>9} {:>12}  {:<12}  {}", subscription.value("backlog", 0),
-            subscription.value("leased", 0), AgeText(subscription),
-            ValueText(subscription, "/waits/0/reason", "-"), ValueText(subscription, "/name", "-"));
+  PrintLine(kSubscriptionRow, subscription.value("backlog", 0), subscription.value("leased", 0),
+            AgeText(subscription), ValueText(subscription, "/waits/0/reason", "-"),
+            subscription.value("status", "-"), ValueText(subscription, "/name", "-"));
+}
+
+/// The server would only report that the name of a topic is empty.
+Status CheckDeadLetterTopic(const PublicApi& service, const std::string& name,
+                            const Json& changes) {
+  const Json policy = changes.value("deadLetterPolicy", Json::object());
+  if (policy.empty() || policy.contains("deadLetterTopic")) return absl::OkStatus();
+  const StatusOr<Json> present = service.Get(name, "");
+  if (!present.ok() || present->contains("deadLetterPolicy")) return absl::OkStatus();
+  return InvalidArgument("--max-delivery-attempts requires --dead-letter-topic: {} has none", name);
+}
+
+/// Without retention a seek into the past succeeds, but brings nothing back.
+void WarnIfNothingIsRetained(const PublicApi& service, const std::string& name) {
+  const StatusOr<Json> subscription = service.Get(name, "");
+  if (!subscription.ok() || subscription->value("retainAckedMessages", false) ||
+      subscription->contains("topicMessageRetentionDuration")) {
+    return;
+  }
+  PrintError(
+      "warning: {} does not retain acknowledged messages (--retain-acked-messages), so "
+      "they are not delivered again",
+      name);
 }
 
 }  // namespace
 
 void SubscriptionCommands::AddTo(CLI::App* app) {
   command_ = app->add_subcommand("subscriptions",
-                                 "Create, list and delete subscriptions, and show their backlogs.");
+                                 "Manage subscriptions, their backlogs and their dead letters.");
   command_->require_subcommand(1);
-  AddCreate();
+  create_ = command_->add_subcommand("create", "Create subscriptions to a topic.");
   list_ =
       command_->add_subcommand("list", "List the subscriptions of a project and their backlogs.");
   list_->add_option("PROJECT", project_, "P or projects/P [default: --project]");
   AddLimitOption(list_, &limit_);
-  peek_ = command_->add_subcommand("peek", "Show messages in the backlog without leasing them.");
+  AddPeek();
   show_ = command_->add_subcommand("show", "Show all settings of a subscription.");
+  update_ = command_->add_subcommand("update", "Change the settings of subscriptions.");
+  settings_.AddTo(create_, update_, kSubscriptionFlags);
+  create_->get_option("--topic")->required();
+  create_->get_option("--max-delivery-attempts")->needs("--dead-letter-topic");
+  AddSeek();
   delete_ = command_->add_subcommand("delete",
                                      "Delete subscriptions with their backlogs. This cannot be "
                                      "undone.");
   for (CLI::App* command : {peek_, show_}) {
     command->add_option("SUBSCRIPTION", subscriptions_, kSubscription)->required()->expected(1);
   }
-  delete_->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
-      ->required();
+  for (CLI::App* command : {create_, update_, purge_, seek_, delete_}) {
+    command
+        ->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
+        ->required();
+  }
+  for (CLI::App* command : {create_, list_, show_, peek_, update_, purge_, seek_, delete_}) {
+    AddJsonFlag(command, &is_json_);
+    names_.AddProjectOption(command);
+    AddServerOption(command, &server_);
+  }
+  dead_letters_.AddTo(command_);
+}
+
+void SubscriptionCommands::AddPeek() {
+  peek_ = command_->add_subcommand("peek", "Show messages in the backlog without leasing them.");
   peek_->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
   peek_->add_option("--after", after_, "Start after the message with this ID");
-  for (CLI::App* command : {create_, list_, show_, peek_, delete_}) {
-    command->add_flag("--json", is_json_, "Print JSON, one object per line");
-    names_.AddProjectOption(command);
-    AddServerOption(command, &server_);
-  }
+  AddSearchOption(peek_, &search_, kMessageSearchHelp);
 }
 
-void SubscriptionCommands::AddCreate() {
-  create_ = command_->add_subcommand("create", "Create subscriptions to a topic.");
-  create_->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
-      ->required();
-  create_->add_option("--topic", new_.topic, "T or projects/P/topics/T")->required();
-  create_
-      ->add_option("--ack-deadline", new_.ack_deadline,
-                   "Redeliver a message that is not acknowledged within this time")
-      ->type_name("DURATION");
-  create_->add_option("--message-filter", new_.filter,
-                      "Deliver only messages that match this filter");
-  create_->add_option("--push-endpoint", new_.push_endpoint, "Push messages to this URL");
-  auto* const topic =
-      create_->add_option("--dead-letter-topic", new_.dead_letter_topic,
-                          "Topic for messages whose delivery attempts are exhausted");
-  create_
-      ->add_option("--max-delivery-attempts", new_.attempts_max,
-                   "Attempts before a message becomes a dead letter")
-      ->needs(topic);
-  create_->add_flag("--enable-message-ordering", new_.is_ordered,
-                    "Deliver messages with the same ordering key in order");
-  create_->add_flag("--enable-exactly-once-delivery", new_.is_exactly_once,
-                    "Never redeliver an acknowledged message");
+void SubscriptionCommands::AddSeek() {
+  purge_ = command_->add_subcommand("purge", "Acknowledge all messages in the backlog.");
+  seek_ = command_->add_subcommand("seek", "Replay or skip messages.");
+  CLI::Option* const time =
+      seek_
+          ->add_option("--time", seek_time_,
+                       "Deliver the messages published since this time, or this duration before "
+                       "now, and acknowledge older ones")
+          ->type_name("TIME");
+  seek_->add_option("--snapshot", snapshot_, "Restore the backlog of this snapshot")
+      ->type_name("SNAPSHOT")
+      ->excludes(time);
 }
 
 CommandResult SubscriptionCommands::Run() const {
+  if (dead_letters_.is_chosen()) return dead_letters_.Run();
   if (*list_) return List();
   const std::vector<std::string> names = names_.All(subscriptions_, &ShortNames::Subscription);
   // Checks all names before the first call, so that a typo changes nothing.
@@ -128,7 +180,8 @@ CommandResult SubscriptionCommands::Run() const {
     SLUICE_RETURN_IF_ERROR(SubscriptionName::Parse(each).status());
   }
   const PublicApi service(server_, PublicApi::kPubsub);
-  if (*create_) return Create(names);
+  if (*create_ || *update_) return CreateOrUpdate(names);
+  if (*purge_ || *seek_) return Seek(names);
   if (*delete_) return DeleteNamed(service, names, is_json_);
   if (*peek_) return Peek(names.front());
   SLUICE_ASSIGN_OR_RETURN(const Json subscription, service.Get(names.front(), ""));
@@ -136,35 +189,36 @@ CommandResult SubscriptionCommands::Run() const {
   return ExitCode::kOk;
 }
 
-StatusOr<Json> SubscriptionCommands::NewSubscription() const {
-  const auto topic_name = [this](const std::string& text) -> StatusOr<std::string> {
-    SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(text)));
-    return topic.ToString();
-  };
-  Json resource;
-  SLUICE_ASSIGN_OR_RETURN(resource["topic"], topic_name(new_.topic));
-  if (!new_.filter.empty()) resource["filter"] = new_.filter;
-  if (!new_.push_endpoint.empty()) resource["pushConfig"]["pushEndpoint"] = new_.push_endpoint;
-  if (new_.is_ordered) resource["enableMessageOrdering"] = true;
-  if (new_.is_exactly_once) resource["enableExactlyOnceDelivery"] = true;
-  if (!new_.ack_deadline.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(resource["ackDeadlineSeconds"],
-                            ParseSeconds("ack-deadline", new_.ack_deadline));
-  }
-  if (!new_.dead_letter_topic.empty()) {
-    Json& policy = resource["deadLetterPolicy"];
-    SLUICE_ASSIGN_OR_RETURN(policy["deadLetterTopic"], topic_name(new_.dead_letter_topic));
-    if (new_.attempts_max) policy["maxDeliveryAttempts"] = *new_.attempts_max;
-  }
-  return resource;
+CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string>& names) const {
+  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  const PublicApi service(server_, PublicApi::kPubsub);
+  const Json update = {{"subscription", patch.resource}, {"updateMask", patch.mask}};
+  return ForEachName(names, [&](const std::string& name) -> Status {
+    SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(service, name, patch.resource));
+    SLUICE_ASSIGN_OR_RETURN(const Json subscription, *create_ ? service.Put(name, patch.resource)
+                                                              : service.Patch(name, "", update));
+    *create_ ? PrintName(subscription, is_json_) : PrintChange(subscription, "updated", is_json_);
+    return absl::OkStatus();
+  });
 }
 
-CommandResult SubscriptionCommands::Create(const std::vector<std::string>& names) const {
-  SLUICE_ASSIGN_OR_RETURN(const Json subscription, NewSubscription());
+CommandResult SubscriptionCommands::Seek(const std::vector<std::string>& names) const {
+  std::string target = kEndOfTime;
+  if (!snapshot_.empty()) {
+    target = names_.Snapshot(snapshot_);
+    SLUICE_RETURN_IF_ERROR(SnapshotName::Parse(target).status());
+  } else if (*seek_) {
+    if (seek_time_.empty()) return InvalidArgument("--time or --snapshot is required");
+    SLUICE_ASSIGN_OR_RETURN(target, ParseMoment("time", seek_time_));
+  }
+  const Json request = Json::object({{snapshot_.empty() ? "time" : "snapshot", target}});
   const PublicApi service(server_, PublicApi::kPubsub);
   return ForEachName(names, [&](const std::string& name) -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const Json created, service.Put(name, subscription));
-    PrintName(created, is_json_);
+    SLUICE_RETURN_IF_ERROR(service.Call(name, "seek", request).status());
+    if (!seek_time_.empty()) WarnIfNothingIsRetained(service, name);
+    Json done = *purge_ ? Json::object({{"purged", true}}) : request;
+    done["name"] = name;
+    PrintChange(done, *purge_ ? "purged" : "moved to " + target, is_json_);
     return absl::OkStatus();
   });
 }
@@ -182,7 +236,7 @@ CommandResult SubscriptionCommands::List() const {
                       });
   if (!listed.ok()) return listed;
   if (!is_json_) {
-    PrintLine("{:>9} {:>9} {:>12}  {:<12}  {}", "BACKLOG", "LEASED", "OLDEST", "WAITS FOR", "NAME");
+    PrintLine(kSubscriptionRow, "BACKLOG", "LEASED", "OLDEST", "WAITS FOR", "STATUS", "NAME");
   }
   for (const std::string& name : names) {
     const StatusOr<Json> subscription = FetchExplanation(server_, name);
@@ -197,23 +251,11 @@ CommandResult SubscriptionCommands::List() const {
 CommandResult SubscriptionCommands::Peek(const std::string& subscription) const {
   Json body = {{"subscription", subscription}};
   if (!after_.empty()) body["after"] = after_;
-  int left = count_max_;
-  while (left > 0) {
-    body["page_size"] = std::min(left, admin::kPeekPageMax);
-    AdminRequest request;
-    request.server = server_;
-    request.path = "/admin/v1/messages:peek";
-    request.json_body = BodyOf(body);
-    SLUICE_ASSIGN_OR_RETURN(const Json response, CallAdmin(request));
-    for (const Json& message : response.value("messages", Json::array())) {
-      if (is_json_) PrintJson(message);
-      if (!is_json_) PrintPeeked(message);
-      --left;
-    }
-    // A page may be short or empty because of a filter or a read from disk.
-    if (!response.contains("next_after")) break;
-    body["after"] = response["next_after"];
-  }
+  if (!search_.empty()) body["filter"] = search_;
+  std::uint64_t left = count_max_;
+  SLUICE_RETURN_IF_ERROR(ListAdmin(
+      server_, {"messages:peek", "messages", admin::kPeekPageMax, "after"}, body, &left,
+      [this](const Json& message) { is_json_ ? PrintJson(message) : PrintPeeked(message); }));
   return ExitCode::kOk;
 }
 

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice subscriptions`: creates, lists, shows and deletes subscriptions, and shows the messages
-// of their backlogs without leasing them, through the APIs of a running server.
+// `sluice subscriptions`: creates, lists, shows, updates, purges, seeks and deletes subscriptions,
+// and shows the messages of their backlogs without leasing them, through the APIs of a running
+// server. For dead letters see dead_messages.h.
 //
 // Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-#include <optional>
 #include <string>
 #include <vector>
 
+#include "cli/dead_messages.h"
 #include "cli/exit_code.h"
 #include "cli/resources.h"
+#include "cli/setting_flags.h"
 #include "cli/short_names.h"
 
 namespace sluice::cli {
@@ -26,20 +27,10 @@ class SubscriptionCommands {
   CommandResult Run() const;
 
  private:
-  struct Settings {
-    std::string topic;
-    std::string filter;
-    std::string ack_deadline;
-    std::string push_endpoint;
-    std::string dead_letter_topic;
-    std::optional<int> attempts_max;
-    bool is_ordered = false;
-    bool is_exactly_once = false;
-  };
-
-  void AddCreate();
-  [[nodiscard]] StatusOr<nlohmann::json> NewSubscription() const;
-  CommandResult Create(const std::vector<std::string>& names) const;
+  void AddPeek();
+  void AddSeek();
+  CommandResult CreateOrUpdate(const std::vector<std::string>& names) const;
+  CommandResult Seek(const std::vector<std::string>& names) const;
   CommandResult List() const;
   CommandResult Peek(const std::string& subscription) const;
 
@@ -49,14 +40,21 @@ class SubscriptionCommands {
   CLI::App* delete_ = nullptr;
   CLI::App* list_ = nullptr;
   CLI::App* peek_ = nullptr;
+  CLI::App* update_ = nullptr;
+  CLI::App* purge_ = nullptr;
+  CLI::App* seek_ = nullptr;
   std::string server_;
   ShortNames names_;
   std::string project_;
   std::vector<std::string> subscriptions_;
-  Settings new_;
+  SettingFlags settings_;
+  DeadMessageCommands dead_letters_;
+  std::string seek_time_;
+  std::string snapshot_;
+  std::string search_;
   std::string after_;
   std::uint64_t limit_ = kUnlimited;
-  int count_max_ = 10;
+  std::uint64_t count_max_ = 10;
   bool is_json_ = false;
 };
 

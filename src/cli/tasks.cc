@@ -6,9 +6,11 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "api/errors.h"
 #include "base/names.h"
-#include "base/text.h"
+#include "cli/dead_letters.h"
+#include "cli/display.h"
+#include "cli/explain.h"
+#include "cli/input_data.h"
 #include "cli/resources.h"
 #include "cli/terminal.h"
 #include "sluice/env/system.h"
@@ -20,23 +22,23 @@ using Json = nlohmann::json;
 
 constexpr const char* kQueue = "Q or projects/P/locations/L/queues/Q";
 
-/// The status code of the last attempt.
-std::string LastText(const Json& task) {
-  const Json attempt = task.value("lastAttempt", Json::object());
-  if (!attempt.contains("dispatchTime")) return "-";
-  if (!attempt.contains("responseTime")) return "in flight";
-  const auto code = ParseNumber<int>(ValueText(attempt, "/responseStatus/code", "0"));
-  return std::string(api::NameOf(static_cast<absl::StatusCode>(code.value_or(0))));
-}
+/// Only bounds the memory of the command; the server has its own limit.
+constexpr std::size_t kBodyFileBytesMax = std::size_t{32} << 20;
 
-void PrintTaskRow(const Json& task) {
-  PrintLine("{:<28} {:>8} {:<19} {}", ValueText(task, "/scheduleTime", "-"),
-            ValueText(task, "/dispatchCount", "0"), LastText(task), ValueText(task, "/name", "-"));
+StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
+  if (task.body.empty()) return task.raw_body;
+  if (task.body != "-" && !task.body.starts_with('@')) return task.body;
+  StatusOr<std::string> body =
+      ReadInputData(task.body == "-" ? task.body : task.body.substr(1), kBodyFileBytesMax);
+  if (body.ok()) return body;
+  return InvalidArgument("--body: {} (--body-raw takes its value literally)",
+                         Message(body.status()));
 }
 
 StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queue) {
   Json request = {{"url", task.url}, {"httpMethod", task.method}};
-  if (!task.body.empty()) request["body"] = absl::Base64Escape(task.body);
+  SLUICE_ASSIGN_OR_RETURN(const std::string body, BodyOfTask(task));
+  if (!body.empty()) request["body"] = absl::Base64Escape(body);
   for (const std::string& header : task.headers) {
     const std::size_t colon = header.find(':');
     if (colon == 0 || colon == std::string::npos) {
@@ -64,7 +66,10 @@ void TaskCommands::AddCreate(CLI::App* tasks) {
   create_->add_option("URL", new_.url, "Target URL")->required();
   create_->add_option("--method", new_.method, "HTTP method")->capture_default_str();
   create_->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
-  create_->add_option("--body", new_.body, "Request body");
+  CLI::Option* const body = create_->add_option(
+      "--body", new_.body, "Request body; @FILE reads a file, and - standard input");
+  create_->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
+      ->excludes(body);
   create_->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
   create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
@@ -73,19 +78,19 @@ void TaskCommands::AddCreate(CLI::App* tasks) {
 void TaskCommands::AddTo(CLI::App* tasks) {
   AddCreate(tasks);
   list_ = tasks->add_subcommand("list", "List the tasks of a queue.");
-  show_ = tasks->add_subcommand("show", "Show all fields of a task, including its body.");
+  show_ = tasks->add_subcommand("show", "Show a task with its body and failed attempts.");
   run_ = tasks->add_subcommand(
       "run", "Dispatch tasks now, ignoring their schedule and the queue's state and limits.");
   delete_ = tasks->add_subcommand("delete", "Delete tasks. This cannot be undone.");
   list_->add_option("QUEUE", queue_, kQueue)->required();
-  AddLimitOption(list_, &limit_);
+  listing_.AddTo(list_);
   constexpr const char* kTask = "Q/T or projects/P/locations/L/queues/Q/tasks/T";
   show_->add_option("TASK", tasks_, kTask)->required()->expected(1);
   for (CLI::App* command : {run_, delete_}) {
     command->add_option("TASK", tasks_, fmt::format("{}; one or more", kTask))->required();
   }
   for (CLI::App* command : {create_, list_, show_, run_, delete_}) {
-    command->add_flag("--json", is_json_, "Print JSON, one object per line");
+    AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
@@ -99,7 +104,9 @@ CommandResult TaskCommands::Run() const {
   if (*create_ || *list_) {
     const std::string queue = names_.Queue(queue_);
     SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
-    return *create_ ? Create(queue) : List(queue);
+    if (*create_) return Create(queue);
+    SLUICE_RETURN_IF_ERROR(listing_.Print(server_, queue, is_json_));
+    return ExitCode::kOk;
   }
   // Checks all names before the first call, so that a typo changes nothing.
   const std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
@@ -121,26 +128,32 @@ CommandResult TaskCommands::Create(const std::string& queue) const {
   return ExitCode::kOk;
 }
 
-CommandResult TaskCommands::List(const std::string& queue) const {
-  bool has_headings = is_json_;
-  const auto print_headings = [&has_headings] {  // not above an error
-    if (std::exchange(has_headings, true)) return;
-    PrintLine("{:<28} {:>8} {:<19} {}", "DUE", "ATTEMPTS", "LAST", "NAME");
-  };
-  std::uint64_t left = limit_;
-  Status status = PublicApi(server_).List(queue, "tasks", "", &left, [&](const Json& task) {
-    print_headings();
-    if (is_json_) PrintJson(task);
-    if (!is_json_) PrintTaskRow(task);
-  });
-  if (!status.ok()) return status;
-  print_headings();
+CommandResult TaskCommands::Show(const std::string& task) const {
+  StatusOr<Json> found = PublicApi(server_).Get(task, "responseView=FULL");
+  if (absl::IsNotFound(found.status())) return ShowEnded(task, found.status());
+  if (!found.ok()) return found.status();
+  if (found->contains("lastAttempt")) {
+    // The task may have ended since, or the caller may lack the permission to explain it.
+    const Json explanation = FetchExplanation(server_, task).value_or(Json::object());
+    const Json attempts = explanation.value("attempts", Json::array());
+    if (!attempts.empty()) {
+      (*found)["attempts"] = is_json_ ? attempts : Json(FailureLines(attempts, attempts.size()));
+    }
+  }
+  PrintResource(*found, is_json_);
   return ExitCode::kOk;
 }
 
-CommandResult TaskCommands::Show(const std::string& task) const {
-  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(task, "responseView=FULL"));
-  PrintResource(found, is_json_);
+CommandResult TaskCommands::ShowEnded(const std::string& task, const Status& missing) const {
+  const Json explanation = FetchExplanation(server_, task).value_or(Json::object());
+  if (explanation.value("state", "") == "COMPLETED") {
+    return NotFound("task {} no longer exists: it completed at {} with HTTP {}", task,
+                    explanation.value("end_time", ""), explanation.value("http_status", 0));
+  }
+  const std::string id = ValueText(explanation, "/dead_letter/id", "");
+  if (id.empty()) return missing;
+  SLUICE_RETURN_IF_ERROR(
+      ShowDeadLetter(server_, task.substr(0, task.rfind("/tasks/")), id, is_json_));
   return ExitCode::kOk;
 }
 

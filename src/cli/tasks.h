@@ -13,6 +13,7 @@
 #include "cli/exit_code.h"
 #include "cli/resources.h"
 #include "cli/short_names.h"
+#include "cli/task_listing.h"
 
 namespace sluice::cli {
 
@@ -22,7 +23,8 @@ class TaskCommands {
     std::string url;
     std::string method = "POST";
     std::vector<std::string> headers;  // NAME: VALUE
-    std::string body;
+    std::string body;                  // a text, @FILE or -
+    std::string raw_body;
     std::string delay;
     std::string id;  // empty: the server chooses
   };
@@ -35,8 +37,9 @@ class TaskCommands {
  private:
   void AddCreate(CLI::App* tasks);
   CommandResult Create(const std::string& queue) const;
-  CommandResult List(const std::string& queue) const;
   CommandResult Show(const std::string& task) const;
+  /// `missing` is the error of the public API, which knows no task that has ended.
+  CommandResult ShowEnded(const std::string& task, const Status& missing) const;
   CommandResult RunNow(const std::vector<std::string>& tasks) const;
 
   CLI::App* create_ = nullptr;
@@ -49,7 +52,7 @@ class TaskCommands {
   std::string queue_;
   std::vector<std::string> tasks_;
   NewTask new_;
-  std::uint64_t limit_ = kUnlimited;
+  TaskListing listing_;
   bool is_json_ = false;
 };
 

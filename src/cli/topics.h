@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice topics create|list|show|delete`, through the public API of a running server.
+// `sluice topics create|list|show|update|delete|tail`, through the APIs of a running server.
 //
 // Threading: blocks the calling thread.
 
@@ -11,7 +11,9 @@
 
 #include "cli/exit_code.h"
 #include "cli/resources.h"
+#include "cli/setting_flags.h"
 #include "cli/short_names.h"
+#include "cli/topic_tail.h"
 
 namespace sluice::cli {
 
@@ -23,18 +25,21 @@ class TopicCommands {
   CommandResult Run() const;
 
  private:
-  CommandResult Create(const std::vector<std::string>& topics) const;
+  CommandResult CreateOrUpdate(const std::vector<std::string>& topics) const;
   CommandResult List() const;
 
   CLI::App* command_ = nullptr;
   CLI::App* create_ = nullptr;
   CLI::App* list_ = nullptr;
   CLI::App* show_ = nullptr;
+  CLI::App* update_ = nullptr;
+  CLI::App* tail_ = nullptr;
   std::string server_;
   ShortNames names_;
   std::string project_;
   std::vector<std::string> topics_;
-  std::string retention_;
+  SettingFlags settings_;
+  TopicTail tail_flags_;
   std::uint64_t limit_ = kUnlimited;
   bool is_json_ = false;
 };

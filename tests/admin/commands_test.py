@@ -99,7 +99,7 @@ class Commands(unittest.TestCase):
         self.create("t")
         head, *rows = self.sluice("queues", "list", self.parent)[0].splitlines()
         self.assertEqual([row.split() for row in rows],
-                         [["PAUSED", "1", "0", "500", self.queue], ["RUNNING", "0", "0", "0.5", slow]])
+                         [["PAUSED", "1", "0", "500", "PAUSED", self.queue], ["RUNNING", "0", "0", "0.5", "HEALTHY", slow]])
         for row in rows:
             self.assertEqual(row.index("projects/"), head.index("NAME"))
 
@@ -192,7 +192,7 @@ class Commands(unittest.TestCase):
         self.assertEqual(shown["name"], name)
         self.assertEqual(shown["httpRequest.body"], '{"größe": 1}\\n')
         binary = self.create("b", body=b"\xff\x00")
-        self.assertIn("(base64) /wA=", self.sluice("tasks", "show", binary)[0])
+        self.assertIn("binary data, 2 bytes (base64) /wA=", self.sluice("tasks", "show", binary)[0])
         control = self.create("c", body=b"\x1b]0;title\x07")
         self.assertIn("\\x1b]0;title\\x07", self.sluice("tasks", "show", control)[0])
         (task,) = self.objects("tasks", "show", binary)
@@ -253,7 +253,7 @@ class Commands(unittest.TestCase):
 
         def row():
             return self.sluice("tasks", "list", self.queue)[0].splitlines()[1].split()
-        wait_until(lambda: row()[1:] == ["1", "UNAVAILABLE", name], 20, lambda: str(row()))
+        wait_until(lambda: row()[1:] == ["1", "503", name], 20, lambda: str(row()))
         self.assertEqual(target.count(), 1, "the other one waits: its queue is paused")
         self.assertEqual(self.sluice("tasks", "delete", name)[0], f"{name}: deleted\n")
         self.assertEqual(self.task_ids(), [other.rsplit("/", 1)[1]])

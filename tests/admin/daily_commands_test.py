@@ -18,7 +18,7 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from server import Server, Target, end_with_the_test, scratch, wait_until  # noqa: E402
 
 BINARY = None
 
@@ -149,6 +149,102 @@ class DailyCommands(unittest.TestCase):
             self.assertIn("schedule", self.sluice("explain", "queues/q/tasks/later"))
             self.sluice("tasks", "delete", "q/later")
             self.assertEqual(self.objects("tasks", "list", "q"), [])
+
+    def test_an_update_of_a_queue_changes_only_what_is_given(self):
+        self.sluice("queues", "create", "q", "--max-attempts", "-1", "--min-backoff", "250ms", "--max-backoff", "1m",
+                    "--max-doublings", "3", "--max-retry-duration", "1d", "--max-concurrent-dispatches", "2")
+        (before,) = self.objects("queues", "show", "q")
+        self.assertEqual(before["retryConfig"], {"maxAttempts": -1, "minBackoff": "0.250s", "maxBackoff": "60s",
+                                                 "maxDoublings": 3, "maxRetryDuration": "86400s"})
+        (after,) = self.objects("queues", "update", "q", "--max-dispatches-per-second", "0.5", "--max-burst-size", "7",
+                                "--max-attempts", "default", "--task-ttl", "20d", "--tombstone-ttl", "2h",
+                                "--log-sampling-ratio", "1")
+        self.assertEqual(after["rateLimits"], {"maxDispatchesPerSecond": 0.5, "maxBurstSize": 7, "maxConcurrentDispatches": 2})
+        self.assertEqual(after["retryConfig"], {**before["retryConfig"], "maxAttempts": 100})
+        self.assertEqual((after["taskTtl"], after["tombstoneTtl"], after["stackdriverLoggingConfig"]),
+                         ("1728000s", "7200s", {"samplingRatio": 1}))
+        for flags, cause in (([], "nothing to update"), (["--max-dispatches-per-second", "0"], "zero"),
+                             (["--min-backoff", "10"], "--min-backoff 10"), (["--max-attempts", "1.5"], "an integer"),
+                             (["--min-backoff", "2m"], "max_backoff")):
+            self.assertIn(cause, self.sluice("queues", "update", "q", *flags, code=2))
+        self.assertIn("does not exist", self.sluice("queues", "update", "typo", "--max-attempts", "2", code=1))
+        self.assertEqual(len(self.objects("queues", "list")), 1)
+
+    def test_an_update_of_a_subscription_changes_only_what_is_given(self):
+        def update(*flags):
+            return self.objects("subscriptions", "update", "sub", *flags)[0]
+
+        url = self.enterContext(contextlib.closing(Target())).url
+        self.sluice("topics", "create", "top", "dead")
+        self.sluice("subscriptions", "create", "sub", "--topic", "top", "--min-retry-delay", "1s", "--retain-acked-messages",
+                    "--dead-letter-topic", "dead", "--push-endpoint", url, "--expiration-period", "40d",
+                    "--push-auth-service-account", "a@example.com", "--push-auth-token-audience", "us")
+        (before,) = self.objects("subscriptions", "show", "sub")
+        self.assertEqual(before["expirationPolicy"], {"ttl": "3456000s"})
+        self.assertEqual(update("--max-retry-delay", "1m", "--max-delivery-attempts", "9", "--ack-deadline", "1m",
+                                "--push-endpoint", url + "/new", "--message-retention-duration", "1h"), {
+            **before, "retryPolicy": {"minimumBackoff": "1s", "maximumBackoff": "60s"}, "ackDeadlineSeconds": 60,
+            "deadLetterPolicy": {**before["deadLetterPolicy"], "maxDeliveryAttempts": 9}, "messageRetentionDuration": "3600s",
+            "pushConfig": {"pushEndpoint": url + "/new",
+                           "oidcToken": {"serviceAccountEmail": "a@example.com", "audience": "us"}}})
+        cleared = update("--clear-retry-policy", "--clear-dead-letter-policy", "--push-endpoint", "", "--expiration-period",
+                         "never", "--no-retain-acked-messages", "--enable-exactly-once-delivery")
+        self.assertEqual({key for key, value in cleared.items() if value},
+                         {"name", "topic", "state", "ackDeadlineSeconds", "messageRetentionDuration", "enableExactlyOnceDelivery"})
+        self.assertIn("--dead-letter-topic", self.sluice("subscriptions", "update", "sub", "--max-delivery-attempts", "6", code=2))
+        self.assertIn("contradicts", self.sluice("subscriptions", "update", "sub", "--clear-retry-policy",
+                                                 "--min-retry-delay", "1s", code=2))
+
+    def test_a_backlog_is_purged_and_replayed(self):
+        self.sluice("topics", "create", "top")
+        self.sluice("topics", "update", "top", "--message-retention-duration", "1h")
+        self.sluice("subscriptions", "create", "sub", "--topic", "top")
+        self.sluice("publish", "top", "old", "--attribute", "a=b")
+        self.assertIn("old  a=b", self.sluice("subscriptions", "peek", "sub", "--search", "OLD"))
+        self.assertIn("sub: purged", self.sluice("subscriptions", "purge", "sub"))
+        self.sluice("publish", "top", "new")
+        self.assertEqual(self.data(self.objects("pull", "sub", "--ack")), ["new"])
+        self.sluice("subscriptions", "seek", "sub", "--time", "10m")
+        self.assertEqual(self.data(self.objects("pull", "sub", "--ack")), ["old", "new"])
+        self.assertIn("snapshots/none", self.sluice("subscriptions", "seek", "sub", "--snapshot", "none", code=1))
+        for flags in ([], ["--time", "yesterday"]):
+            self.assertIn("--time", self.sluice("subscriptions", "seek", "sub", *flags, code=2))
+
+    def test_files_and_standard_input_are_sent_byte_for_byte(self):
+        content = b"\x00\xff\r\n\n"
+        self.sluice("queues", "create", "q")
+        self.sluice("topics", "create", "top")
+        self.sluice("subscriptions", "create", "sub", "--topic", "top")
+        with scratch() as path, contextlib.closing(Target()) as target:
+            pathlib.Path(path).write_bytes(content)
+            for flags in (["--body", f"@{path}"], ["--body", "-"], ["--body-raw", "@me"]):
+                self.sluice("tasks", "create", "q", target.url, *flags, text=b"piped\n")
+            self.assertIn("--body-raw", self.sluice("tasks", "create", "q", target.url, "--body", "@me", code=2))
+            self.sluice("wait", "queues/q")
+            self.assertCountEqual(target.bodies(), [content, b"piped\n", b"@me"])
+            self.assertIn("Is a directory", self.sluice("publish", "top", "--file", path, "--file", "/", code=2))
+            self.sluice("publish", "top", "--file", path, "--file", "-", text=b"one\ntwo")
+        self.assertEqual([line.split(None, 1)[1] for line in self.sluice("pull", "sub").splitlines()],
+                         ["binary data, 5 bytes (base64) AP8NCgo=", "one\\ntwo"])
+        self.assertIn("--file", self.sluice("publish", "top", code=2))
+
+    def test_a_tail_follows_a_topic_and_consumes_nothing(self):
+        self.sluice("topics", "create", "top")
+        self.sluice("subscriptions", "create", "sub", "--topic", "top")
+        self.sluice("publish", "top", "stored")
+        with subprocess.Popen([str(BINARY), "topics", "tail", "top", "--server", self.server.address, "--project", self.project],
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as tail:
+            end_with_the_test(tail)
+            try:
+                self.assertIn("stored", tail.stdout.readline())
+                self.sluice("publish", "top", "live", "--attribute", "a=b")
+                self.assertIn("live  a=b", tail.stdout.readline())
+            finally:
+                tail.terminate()
+        self.assertEqual(tail.returncode, 0)
+        self.assertEqual(len(self.objects("topics", "tail", "top", "--no-follow", "--search", "LIVE")), 1)
+        self.assertEqual(self.objects("topics", "tail", "top", "--after", "0", "--limit", "1")[0]["message_id"], "1")
+        self.assertEqual(self.data(self.objects("pull", "sub")), ["stored", "live"])
 
     def test_flags_override_the_environment(self):
         self.sluice("queues", "create", "q", "--project", "other-project", "--location", "here")
