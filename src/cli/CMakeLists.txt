@@ -24,6 +24,7 @@ sluice_library(sluice_cli
     cluster.cc
     command_line.cc
     consume.cc
+    consume_watch.cc
     dead_letter_choice.cc
     dead_letters.cc
     dead_message_store.cc
@@ -38,12 +39,14 @@ sluice_library(sluice_cli
     program_check.cc
     queues.cc
     resources.cc
+    run_report.cc
     serve.cc
     setting_flags.cc
     short_names.cc
     signals.cc
     sink.cc
     startup_message.cc
+    status_line.cc
     subscriptions.cc
     suggestion.cc
     task_listing.cc
@@ -55,11 +58,13 @@ sluice_library(sluice_cli
     wait.cc
     work.cc
     work_command.cc
+    work_delete.cc
     work_dispatch.cc
     work_dispatcher.cc
     work_events.cc
     work_queue.cc
     work_receive.cc
+    work_report.cc
     work_run.cc
     "${commit_source}"
   DEPS
@@ -97,6 +102,7 @@ endif()
 sluice_test(cli_test
   SOURCES
     admin_client_test.cc client_token_test.cc dead_letter_choice_test.cc display_test.cc
+    consume_watch_test.cc
     program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc token_file_test.cc
   DEPS sluice_cli sluice_env_sim)
 

@@ -110,7 +110,7 @@ class DeadLetters(unittest.TestCase):
         self.assertEqual(letter["name"], name)
         self.assertEqual([a["http_status"] for a in letter["attempts"]], [503, 503])
         text = self.sluice("show", QUEUE, letter["id"])
-        for part in ("order-17", "HTTP 503", "cGF5bG9hZA==", "X-Order: 17", "2 attempts"):
+        for part in ("order-17", "HTTP 503", "body: payload", "X-Order: 17", "2 attempts"):
             self.assertIn(part, text)
         self.status = 200
         arrived = len(self.target.requests)

@@ -68,7 +68,7 @@ class Explain(PubsubTest):
         row = {line.split()[-1]: line.split()[:-1] for line in rows}
         self.assertEqual([*row[self.subscription][:2], row[self.subscription][3]], ["2", "1", "NO_RECEIVER"])
         self.assertRegex(row[self.subscription][2], r"^\d+s?$")
-        self.assertEqual(row[idle], ["0", "0", "-", "NO_BACKLOG"])
+        self.assertEqual(row[idle], ["0", "0", "-", "NO_BACKLOG", "HEALTHY"])
         self.assertEqual({line.index("projects/") for line in rows}, {head.index("NAME")})
         shown = self.run_sluice("subscriptions", "list", "projects/p", "--json").splitlines()
         self.assertEqual({json.loads(line)["name"]: json.loads(line)["backlog"] for line in shown}[idle], 0)

@@ -218,7 +218,7 @@ def test_virtual_time(sluice_server):
         self.assertEqual(complete("sluice", "top"), ["topics"])
         self.assertEqual(complete("sluice", "wa"), ["wait"])
         self.assertEqual(complete("sluice", "wait", "queues/mail", "--ig"), ["--ignore-scheduled"])
-        self.assertEqual(complete("sluice", "topics", ""), ["create", "list", "show", "delete"])
+        self.assertEqual(complete("sluice", "topics", ""), ["create", "list", "show", "delete", "update", "tail"])
         self.assertEqual(complete("sluice", "queues", "list", "--pro"), ["--project"])
         self.assertEqual(complete("sluice", "sink", "--from", "a.json", "--conf"), ["--config"])
 

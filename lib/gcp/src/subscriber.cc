@@ -144,6 +144,10 @@ class Subscriber::Impl final : private PullStream::Owner,
     const env::MutexLock lock(mutex_);
     return state_.is_drained();
   }
+  Duration StreamAge() const {
+    const env::MutexLock lock(mutex_);
+    return state_.StreamAge(clock_.Now());
+  }
   Status status() const {
     const env::MutexLock lock(mutex_);
     return status_;
@@ -318,6 +322,7 @@ void Subscriber::Drain() { impl_->Drain(); }
 bool Subscriber::is_drained() const { return impl_->is_drained(); }
 void Subscriber::Stop() { impl_->Stop(); }
 std::size_t Subscriber::Close(Duration limit) { return impl_->Close(limit); }
+Duration Subscriber::StreamAge() const { return impl_->StreamAge(); }
 Status Subscriber::status() const { return impl_->status(); }
 std::optional<SubscriptionProperties> Subscriber::properties() const { return impl_->properties(); }
 std::optional<bool> Subscriber::is_exactly_once() const {

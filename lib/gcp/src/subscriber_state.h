@@ -72,6 +72,9 @@ class SubscriberState {
   void OnStreamResponse(google::pubsub::v1::StreamingPullResponse* response, When now);
   void OnStreamEnd();
   [[nodiscard]] bool has_stream() const { return stream_.has_value(); }
+  [[nodiscard]] Duration StreamAge(When now) const {
+    return stream_ ? absl::FromChrono(now - stream_->opened_at) : absl::ZeroDuration();
+  }
   /// The stream is to be half-closed, and read to its end.
   [[nodiscard]] bool is_stream_closing() const { return stream_ && stream_->is_closing; }
   /// Whether to continue reading. The messages of earlier streams count towards the limits of the

@@ -98,6 +98,8 @@ class Subscriber {
   /// UNAVAILABLE.
   std::size_t Close(Duration limit);
 
+  /// How long the current stream has been open; zero between two streams.
+  [[nodiscard]] Duration StreamAge() const;
   /// The permanent error, if there is one.
   [[nodiscard]] Status status() const;
   /// Unset before the first response.
