@@ -8,14 +8,13 @@
 #include "base/printable.h"
 #include "runner/create_results.h"
 
+#include <string_view>
+
 namespace sluice::runner {
 namespace {
 
 constexpr std::string_view kDestination = ".destination.";
-constexpr std::string_view kWrapOff = "\x1b[?7l";
-constexpr std::string_view kWrapOn = "\x1b[?7h";
-constexpr auto kTerminalInterval = std::chrono::milliseconds(500);
-constexpr auto kPlainInterval = std::chrono::seconds(10);
+constexpr auto kProgressInterval = std::chrono::seconds(10);
 
 double Seconds(SteadyTime::duration span) { return std::chrono::duration<double>(span).count(); }
 
@@ -105,15 +104,8 @@ std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last)
 
 void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
-  const auto interval = is_terminal_ ? SteadyTime::duration(kTerminalInterval) : kPlainInterval;
-  if (!is_last && now - last_.time < interval) return;
-  std::string text = Line(stats, now, is_last);
-  if (is_terminal_ && !is_last) {
-    // Without wrapping, since a wrapped line could not be cleared completely.
-    text = fmt::format("{}{}{}{}", kClearLine, kWrapOff, text, kWrapOn);
-  } else {
-    text = fmt::format("{}{}\n", is_terminal_ ? kClearLine : "", text);
-  }
+  if (!is_last && now - last_.time < kProgressInterval) return;
+  std::string text = Line(stats, now, is_last) + "\n";
   if (is_last) text += QueuesText(*metrics_);
   // Write errors are ignored: the run continues when nobody reads the progress.
   std::fputs(text.c_str(), out_);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Progress reports of a run: on a terminal one line that is updated in place, elsewhere a line at
-// regular intervals.
+// Progress reports of a run: a line at regular intervals, or its text for a status line.
 //
 // Threading: one thread at a time, which may differ from that of the host. Ownership: stats and
 // metrics must outlive it.
@@ -11,15 +10,11 @@
 #include <cstdio>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "runner/host.h"
 #include "sluice/sink/metrics.h"
 
 namespace sluice::runner {
-
-/// Clears the progress line of a terminal before other output.
-inline constexpr std::string_view kClearLine = "\r\x1b[K";
 
 /// The content of a progress line. The counts from `blank_lines` to `existing` are omitted if zero.
 struct ProgressStats {
@@ -47,8 +42,7 @@ struct ProgressStats {
 
 class Progress {
  public:
-  Progress(std::FILE* out, bool is_terminal, sink::MetricRegistry* metrics)
-      : out_(out), is_terminal_(is_terminal), metrics_(metrics) {}
+  Progress(std::FILE* out, sink::MetricRegistry* metrics) : out_(out), metrics_(metrics) {}
 
   /// Prints a line when the interval has passed; the first call starts the first interval. With
   /// `is_last` always prints a line, with the average rate of the run, and adds the lines of the
@@ -61,7 +55,6 @@ class Progress {
 
  private:
   std::FILE* out_;
-  bool is_terminal_;
   sink::MetricRegistry* metrics_;
   struct Sample {
     SteadyTime time;

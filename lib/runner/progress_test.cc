@@ -23,12 +23,12 @@ TEST(Progress, ShowsOnlyCountsAboveZero) {
   EXPECT_THAT(ProgressText({.checkpoint_age_seconds = 1.25}), HasSubstr("checkpoint 1.2 s old"));
 }
 
-TEST(Progress, UpdatesOneLineOnATerminalAndWritesAllLinesToAFile) {
-  const auto shown = [](bool is_terminal) {
+TEST(Progress, WritesALineEveryTenSecondsAndAtTheEnd) {
+  const auto shown = [] {
     std::FILE* const file = std::tmpfile();
     sink::MetricRegistry metrics;
     metrics.GetCounter("writer.numRecordsSendErrors").Add(2);
-    Progress progress(file, is_terminal, &metrics);
+    Progress progress(file, &metrics);
     HostStats stats;
     stats.records = 7;
     SteadyTime now{std::chrono::hours(1)};
@@ -44,18 +44,14 @@ TEST(Progress, UpdatesOneLineOnATerminalAndWritesAllLinesToAFile) {
   };
   const std::string line = "7 records, 2 failed permanently, 0 tasks created, ";
   const std::string rate = " records/s, 0 failed attempts";
-  EXPECT_EQ(shown(false), line + "0.66" + rate + "\n" + line + "0.66" + rate + "\n");
-  const std::string begin = std::string(kClearLine) + "\x1b[?7l" + line;
-  const std::string end = rate + "\x1b[?7h";
-  EXPECT_EQ(shown(true), begin + "12" + end + begin + "0" + end + std::string(kClearLine) + line +
-                             "0.66" + rate + "\n");
+  EXPECT_EQ(shown(), line + "0.66" + rate + "\n" + line + "0.66" + rate + "\n");
 }
 
 TEST(Progress, TheLastLineHasTheRateOfTheWholeRun) {
   const auto shown = [](std::uint64_t records, SteadyTime::duration span) {
     std::FILE* const file = std::tmpfile();
     sink::MetricRegistry metrics;
-    Progress progress(file, false, &metrics);
+    Progress progress(file, &metrics);
     HostStats stats;
     SteadyTime now{std::chrono::hours(1)};
     progress.Show(stats, now);
