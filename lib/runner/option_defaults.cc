@@ -53,9 +53,10 @@ StatusOr<std::string> DefaultServer(const GivenOptions& given,
        {kServerKey, sink::kEndpointKey, sink::kEmulatorEndpointKey, sink::kKeyFileKey}) {
     if (!GivenValue(given, key).empty()) return std::string();
   }
-  const bool is_short = IsShortName(GivenValue(given, "queue"));
+  const std::string queue = GivenValue(given, "queue");
+  const bool is_short = IsShortName(queue);
   if (environment.server.empty()) return std::string(is_short ? kLocalServer : "");
-  if (!is_short && !environment.google_credentials.empty()) return std::string();
+  if (!is_short && queue.find("/locations/local/") == std::string::npos) return std::string();
   SLUICE_RETURN_IF_ERROR(ServerAddress::Parse("SLUICE_SERVER", environment.server).status());
   return environment.server;
 }

@@ -3,7 +3,8 @@
 
 // Completes the given options as the other commands do: short names become full ones, and the
 // server is that of `server`, of SLUICE_SERVER or, for a short queue name, the local one. A full
-// queue name without a server means Google's service.
+// queue name without `server` means Google's service, as in earlier releases, unless SLUICE_SERVER
+// is set and the location is `local`, which Google does not have.
 //
 // Threading: pure. Failure: INVALID_ARGUMENT naming the key or the variable.
 
@@ -16,10 +17,9 @@ namespace sluice::runner {
 
 /// The values of environment variables; empty if they are not set.
 struct OptionEnvironment {
-  std::string server = {};              // SLUICE_SERVER
-  std::string project = {};             // SLUICE_PROJECT
-  std::string location = {};            // SLUICE_LOCATION
-  std::string google_credentials = {};  // GOOGLE_APPLICATION_CREDENTIALS
+  std::string server = {};    // SLUICE_SERVER
+  std::string project = {};   // SLUICE_PROJECT
+  std::string location = {};  // SLUICE_LOCATION
 };
 
 /// Returns the options for ParseOptions.

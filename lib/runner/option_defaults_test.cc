@@ -45,7 +45,7 @@ TEST(OptionDefaults, ShortNamesAreExpanded) {
 TEST(OptionDefaults, TheServerIsTheFlagOrTheVariableOrTheLocalOne) {
   EXPECT_EQ(ServerOf({{"queue", "q"}}), "127.0.0.1:8085");
   EXPECT_EQ(ServerOf({{"queue", "q"}}, {.server = "h:1"}), "h:1");
-  EXPECT_EQ(ServerOf({{"queue", kFullQueue}}, {.server = "h:1"}), "h:1");
+  EXPECT_EQ(ServerOf({{"queue", "projects/p/locations/local/queues/q"}}, {.server = "h:1"}), "h:1");
   EXPECT_EQ(ServerOf({{"queue", "q"}, {"server", "h:2"}}, {.server = "h:1"}), "h:2");
   EXPECT_EQ(ServerOf({{"queue", "q"}, {"endpoint", "h:2"}}, {.server = "h:1"}), "h:2");
   EXPECT_EQ(ServerOf({{"queue", "q"}, {"server", "http://h:2"}, {"endpoint", "h:2"}}), "h:2");
@@ -56,7 +56,7 @@ TEST(OptionDefaults, TheServerIsTheFlagOrTheVariableOrTheLocalOne) {
 
 TEST(OptionDefaults, GoogleStaysTheDefaultOfAFullName) {
   EXPECT_EQ(ServerOf({{"queue", kFullQueue}}), "");
-  EXPECT_EQ(ServerOf({{"queue", kFullQueue}}, {.server = "h:1", .google_credentials = "k"}), "");
+  EXPECT_EQ(ServerOf({{"queue", kFullQueue}}, {.server = "h:1"}), "");
   EXPECT_EQ(ServerOf({{"queue", "q"}, {"service-account-key-file", "k"}}, {.server = "h:1"}), "");
 }
 

@@ -144,8 +144,7 @@ runner::OptionEnvironment ReadOptionEnvironment() {
   };
   return {.server = variable("SLUICE_SERVER"),
           .project = variable("SLUICE_PROJECT"),
-          .location = variable("SLUICE_LOCATION"),
-          .google_credentials = variable("GOOGLE_APPLICATION_CREDENTIALS")};
+          .location = variable("SLUICE_LOCATION")};
 }
 
 ExitCode FailSink(ExitCode code, const Status& status) {
@@ -262,7 +261,7 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   running = &host;
   PrintFirstLine(options);
   const runner::SteadyTime began = clock.Now();
-  runner::Progress progress(stderr, /*is_terminal=*/false, &metrics);
+  runner::Progress progress(stderr, &metrics);
   Status status = RunWithProgress(host, progress);
   if (status.ok()) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
@@ -288,10 +287,15 @@ ExitCode Sink(const std::vector<std::string>& arguments) {
   env::PosixFileSystem files;
   const auto given = ReadAll(arguments, files);
   if (!given.ok()) return FailSink(ExitCode::kUsage, given.status());
-  const auto complete = runner::WithDefaults(*given, ReadOptionEnvironment());
+  const runner::OptionEnvironment environment = ReadOptionEnvironment();
+  const auto complete = runner::WithDefaults(*given, environment);
   if (!complete.ok()) return FailSink(ExitCode::kUsage, complete.status());
   const auto options = runner::ParseOptions(*complete);
   if (!options.ok()) return FailSink(ExitCode::kUsage, options.status());
+  if (!environment.server.empty() && options->tasks_at.endpoint.empty() &&
+      options->tasks_at.emulator_endpoint.empty()) {
+    PrintError("the queue is at Google; for one at SLUICE_SERVER, use a short name or --server");
+  }
   return RunWith(*options);
 }
 
