@@ -185,10 +185,9 @@ async fn a_stale_id_is_told_as_failed() {
             .expect("a seek");
         match handler.confirmed_ack().await {
             Err(AckError::Rpc { source, .. }) => {
-                assert_eq!(
-                    source.status().map(|status| status.code),
-                    Some(Code::FailedPrecondition)
-                );
+                let is_strict = std::env::var_os("SLUICE_STRICT").is_some();
+                let code = if is_strict { Code::InvalidArgument } else { Code::FailedPrecondition };
+                assert_eq!(source.status().map(|status| status.code), Some(code));
             }
             other => panic!("the acknowledgement ended with {other:?}"),
         }
