@@ -48,7 +48,7 @@ TEST_F(PagesTest, FilesAreCompressedIfTheClientAcceptsGzip) {
     EXPECT_EQ(unpacked, plain.body);
     bytes += packed.body.size();
   }
-  EXPECT_THAT(bytes, Lt(100'000u)) << "what the pages add to the server";
+  EXPECT_THAT(bytes, Lt(250'000u)) << "what the pages add to the server";
 }
 
 TEST_F(PagesTest, ACachedFileGetsNotModified) {

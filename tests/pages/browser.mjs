@@ -14,6 +14,9 @@ const SLOW_MS = 20_000;
 const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run',
                '--disable-quic', '--disable-gpu'];
 
+// The accessibility of each kind of dialog is checked once.
+const checkedDialogs = new Set();
+
 function findChromium() {
   const folders = process.env.PATH.split(':');
   const names = folders.flatMap((folder) => ['chromium', 'google-chrome'].map((name) => path.join(folder, name)));
@@ -37,7 +40,8 @@ export class Browser {
   }
 
   async newTab(address, options = {}) {
-    const context = await this.#chromium.newContext({viewport: {width: 1040, height: 600}, locale: 'en-GB', ...options});
+    const context = await this.#chromium.newContext({viewport: {width: 1280, height: 720}, locale: 'en-GB',
+                                                     permissions: ['clipboard-read', 'clipboard-write'], ...options});
     return new Tab(await context.newPage(), address, this.#axe);
   }
 
@@ -69,16 +73,43 @@ export class Tab {
   }
 
   async go(hash) {
+    await this.page.evaluate(() => document.getElementById('main')?.removeAttribute('data-updates'));
     await this.page.goto(`http://${this.address}/ui/${hash}`);
     await this.page.locator('main[data-updates]').waitFor();
     return this;
   }
 
-  // Waits for an update of the page that began after this call.
-  async updated() {
-    const count = () => this.page.evaluate(() => Number(document.getElementById('main')?.dataset.updates ?? 0));
-    const before = await count();
-    await waitUntil(async () => await count() > before, () => 'the page is not updated');
+  // Refreshes the page as its timer does, without the wait.
+  async refresh() {
+    await this.page.evaluate(async () => (await import('./live.js')).live.refresh());
+  }
+
+  row(text) {
+    return this.page.getByRole('row').filter({hasText: text});
+  }
+
+  link(name, within = this.page) {
+    return within.getByRole('link', {name, exact: typeof name === 'string'}).first();
+  }
+
+  async follow(name) {
+    await this.click(this.link(name));
+  }
+
+  async heading(name) {
+    await this.page.getByRole('heading', {name, exact: true}).waitFor();
+  }
+
+  async find(text) {
+    await this.page.getByRole('searchbox').fill(text);
+  }
+
+  async copyAsCurl() {
+    const clipboard = () => this.page.evaluate(() => navigator.clipboard.readText());
+    await this.page.evaluate(() => navigator.clipboard.writeText(''));
+    await this.press('Copy as curl');
+    await waitUntil(clipboard, () => 'nothing is copied');
+    return clipboard();
   }
 
   choice(name) {
@@ -98,12 +129,20 @@ export class Tab {
     await this.click(this.button(name));
   }
 
-  // Fills in and submits the dialog that the last button opened.
-  async submit(name, fields = {}) {
-    const dialog = this.page.getByRole('dialog');
-    for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, {exact: true}).fill(value);
+  // Fills in and submits the dialog that the last button opened. With `error`, the dialog must stay open and show it.
+  async submit(name, fields = {}, error = undefined) {
+    const dialog = this.page.locator('dialog');
+    await dialog.waitFor();
+    for (const [label, value] of Object.entries(fields)) {
+      const field = dialog.getByLabel(label, {exact: true});
+      await (typeof value === 'boolean' ? field.setChecked(value) : field.fill(value));
+    }
+    const kind = await dialog.evaluate((element) => [...element.querySelectorAll('label, button:last-child')]
+        .map((each) => each.textContent.replace(/[\d,]+|s$/g, '')).join());
+    if (!checkedDialogs.has(kind)) await this.checkAccessibility('dialog');
+    checkedDialogs.add(kind);
     await this.click(this.button(name, dialog));
-    await dialog.waitFor({state: 'detached'});
+    await (error ? dialog.getByRole('alert').filter({hasText: error}).waitFor() : dialog.waitFor({state: 'detached'}));
   }
 
   async says(text) {
@@ -114,9 +153,9 @@ export class Tab {
     return this.page.locator('main').innerText();
   }
 
-  async checkAccessibility() {
-    await this.page.evaluate(this.#axe);
-    const found = await this.page.evaluate(() => axe.run(document, {resultTypes: ['violations']}));
+  async checkAccessibility(selector = 'html') {
+    if (!await this.page.evaluate(() => 'axe' in window)) await this.page.evaluate(this.#axe);
+    const found = await this.page.evaluate((context) => axe.run(context, {resultTypes: ['violations']}), selector);
     assert.deepEqual(found.violations.map((each) => `${each.id}: ${each.nodes.map((node) => node.html).slice(0, 3)}`), []);
   }
 
@@ -142,7 +181,7 @@ export class Tab {
       canvas.width = image.width;
       canvas.height = image.height;
       canvas.getContext('2d').drawImage(image, 0, 0);
-      const encoded = [0.7, 1].map((quality) => canvas.toDataURL('image/webp', quality).split(',')[1]);
+      const encoded = [0.8, 1].map((quality) => canvas.toDataURL('image/webp', quality).split(',')[1]);
       return encoded.sort((a, b) => a.length - b.length)[0];
     }, png);
     await blank.close();

@@ -9,6 +9,7 @@ import http2 from 'node:http2';
 import {waitUntil} from '../conformance/node/server.mjs';
 
 export const HOSTILE = '<img src=x onerror=alert(1)>\u202egnp.exe\u0007</td><script>alert(2)</script>';
+export const base64 = (content) => Buffer.from(content).toString('base64');
 const BATCH = 100;
 const CALLS = 8;
 
@@ -52,6 +53,22 @@ export class Data {
     await Promise.all(Array.from({length: CALLS}, work));
   }
 
+  addTopic = (id, settings = {}) => this.call('PUT', `/v1/${this.topic(id)}`, settings);
+  addSubscription = (id, topic, settings = {}) => this.call('PUT', `/v1/${this.subscription(id)}`, {topic: this.topic(topic), ...settings});
+  publish = async (topic, messages) => (await this.call('POST', `/v1/${this.topic(topic)}:publish`, {messages})).messageIds;
+
+  // Pulls messages, and acknowledges those that `accepts` and nacks the others.
+  async receive(id, maxMessages, accepts) {
+    const path = `/v1/${this.subscription(id)}`;
+    const {receivedMessages = []} = await this.call('POST', `${path}:pull`, {maxMessages, returnImmediately: true});
+    const [acks, nacks] = [true, false].map((isAck) => receivedMessages.filter((each) => accepts(each.message) === isAck).map((each) => each.ackId));
+    if (acks.length) await this.call('POST', `${path}:acknowledge`, {ackIds: acks});
+    if (nacks.length) await this.call('POST', `${path}:modifyAckDeadline`, {ackIds: nacks, ackDeadlineSeconds: 0});
+  }
+
+  // Waits until the explanation of `name` meets the condition.
+  until = (name, condition) => waitUntil(async () => condition(await this.explain(name)), () => `${name}: never ${condition}`);
+
   explain = (name) => this.call('GET', `/admin/v1/explain/${name}`);
 
   // A StreamingPull that acknowledges nothing. Returns the function that ends it. Each length must be below 128.
@@ -65,39 +82,29 @@ export class Data {
     stream.resume().write(Buffer.from([0, 0, 0, 0, request.length, ...request]));
     return () => session.destroy();
   }
-
-  // A subscription with messages that nobody acknowledges until they are in its dead letter topic.
-  async addDeadMessages(count) {
-    for (const id of ['orders', 'orders-failed']) await this.call('PUT', `/v1/${this.topic(id)}`, {});
-    await this.call('PUT', `/v1/${this.subscription('failed')}`, {topic: this.topic('orders-failed')});
-    const billing = this.subscription('billing');
-    await this.call('PUT', `/v1/${billing}`, {topic: this.topic('orders'), enableMessageOrdering: true,
-                                             deadLetterPolicy: {deadLetterTopic: this.topic('orders-failed'), maxDeliveryAttempts: 5}});
-    const messages = Array.from({length: count}, (_, i) => ({data: btoa(`order ${i}`), attributes: {customer: HOSTILE}}));
-    await this.call('POST', `/v1/${this.topic('orders')}:publish`, {messages});
-    await waitUntil(async () => {
-      const {receivedMessages = []} = await this.call('POST', `/v1/${billing}:pull`, {maxMessages: count, returnImmediately: true});
-      const ackIds = receivedMessages.map((each) => each.ackId);
-      if (ackIds.length) await this.call('POST', `/v1/${billing}:modifyAckDeadline`, {ackIds, ackDeadlineSeconds: 0});
-      return (await this.explain(this.subscription('failed'))).backlog === count;
-    }, () => 'the messages are not in the dead letter topic');
-  }
 }
 
-// An HTTP server whose response can be changed.
+// An HTTP server that records requests. `respond` returns the status, and optionally `body`, `headers` and `delayMs`.
 export class Target {
   #server;
-  status = 500;
   requests = [];
+
+  constructor(respond) {
+    this.respond = respond;
+  }
+
+  to = (path) => this.requests.filter((each) => each.path === path);
 
   async start() {
     this.#server = http.createServer((request, response) => {
       const chunks = [];
       request.on('data', (chunk) => chunks.push(chunk));
       request.on('end', () => {
-        this.requests.push({path: request.url, method: request.method, headers: request.headers, body: Buffer.concat(chunks).toString()});
-        response.statusCode = this.status;
-        response.end();
+        const bytes = Buffer.concat(chunks);
+        const received = {path: request.url, method: request.method, headers: request.headers, bytes, body: bytes.toString()};
+        this.requests.push(received);
+        const {status, body, headers = {'Content-Type': 'application/json'}, delayMs = 0} = this.respond(received);
+        setTimeout(() => response.writeHead(status, headers).end(body), delayMs);
       });
     });
     this.#server.listen(0, '127.0.0.1');

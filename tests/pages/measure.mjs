@@ -35,6 +35,7 @@ try {
   const calls = {
     'overview by name': ['POST', '/admin/v1/overview', {}],
     'overview, largest first': ['POST', '/admin/v1/overview', {order_by: 'backlog'}],
+    'overview, failing first': ['POST', '/admin/v1/overview', {order_by: 'status'}],
     'overview with a filter': ['POST', '/admin/v1/overview', {filter: '999'}],
     'tasks:list': ['POST', '/admin/v1/tasks:list', {queue: data.queue('queue-1')}],
     'history': ['GET', '/admin/v1/history'],

@@ -1,71 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
-// Calls of the server: the public API and the admin API. Asks for a token when the server requires one.
+// Calls of the server, with the viewer's token: the public APIs and the admin API.
 
-import {ask} from './dialogs.js';
+import {Problem} from './text.js';
 
 /** @typedef {Record<string, any>} Json */
 
 const TOKEN = 'sluice-token';
+const READ_TIMEOUT_MS = 30_000;
+const WRITE_TIMEOUT_MS = 600_000; // a redrive responds when all dead letters are done
 
-/** The response to a failed call, with a sentence for people. */
-export class CallError extends Error {
-  /** @param {number} status @param {string} message */
-  constructor(status, message) {
-    super(message);
-    this.status = status;
-  }
-}
+export const token = {
+  get: () => sessionStorage.getItem(TOKEN),
+  /** @param {string} value */
+  set: (value) => sessionStorage.setItem(TOKEN, value),
+  clear: () => sessionStorage.removeItem(TOKEN),
+};
 
-/** @type {Promise<boolean> | null} One prompt, however many calls fail for lack of a token. */
-let tokenPrompt = null;
-
-function askForToken() {
-  tokenPrompt ??= (async () => {
-    const values = await ask({title: 'Authentication required', action: 'Continue',
-      text: 'The token stays in this tab and is discarded when you close it.',
-      fields: [{name: 'token', label: 'Bearer token', type: 'password', required: true}]});
-    if (values) sessionStorage.setItem(TOKEN, values.token.trim());
-    tokenPrompt = null;
-    return values !== null;
-  })();
-  return tokenPrompt;
-}
-
-/** @param {string} method @param {string} path @param {Json} [body] @returns {Promise<Json>} */
-export async function call(method, path, body) {
-  const token = sessionStorage.getItem(TOKEN);
+/** @param {string} method @param {string} path @param {Json} [body] @param {number} [timeoutMs] @returns {Promise<Json>} */
+export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
   /** @type {Record<string, string>} */
   const headers = body ? {'Content-Type': 'application/json'} : {};
-  if (token) headers.Authorization = `Bearer ${token}`;
-  let response;
+  if (token.get()) headers.Authorization = `Bearer ${token.get()}`;
+  let response, text;
   try {
-    response = await fetch(path, {method, headers, body: body && JSON.stringify(body), cache: 'no-store'});
+    response = await fetch(path, {
+      method,
+      headers,
+      body: body && JSON.stringify(body),
+      cache: 'no-store',
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    text = await response.text();
+    if (response.ok) return JSON.parse(text);
   } catch {
-    throw new CallError(0, 'The server cannot be reached.');
+    throw new Problem('The server cannot be reached.');
   }
-  if (response.ok) return response.json();
-  const text = await response.text();
-  let message = text;
   try {
-    message = JSON.parse(text).error.message;
-  } catch { /* not an error of the API: shown as it is */ }
-  if (response.status === 401) {
-    // Another call may have got a new token meanwhile.
-    if (sessionStorage.getItem(TOKEN) !== token || await askForToken()) return call(method, path, body);
-    throw new CallError(401, 'The server requires a token. Reload the page to enter one.');
+    text = JSON.parse(text).error.message;
+  } catch {
+    /* not an error of the API: shown as it is */
   }
-  if (response.status === 403) throw new CallError(403, `You may not do this: ${message}`);
-  throw new CallError(response.status, message || `The server responded with status ${response.status}.`);
+  throw new Problem(text || `The server responded with status ${response.status}.`, response.status);
 }
 
 /** A resource name as a path: its ids may have characters with a meaning in URLs. @param {string} name */
-export const pathOf = (name) => name.split('/').map(encodeURIComponent).join('/');
+export function pathOf(name) {
+  const parts = name.split('/');
+  // The browser would resolve dots, and call another path.
+  if (parts.some((each) => /^\.{0,2}$/.test(each))) throw new Problem(`"${name}" is not a resource name.`, 400);
+  return parts.map(encodeURIComponent).join('/');
+}
 
-/** @param {string} path @param {Json} body */
-export const post = (path, body) => call('POST', path, body);
-/** @param {string} name of a task, queue, subscription or topic */
-export const explain = (name) => call('GET', `/admin/v1/explain/${pathOf(name)}`);
-/** A method of Cloud Tasks. @param {string} name @param {string} verb @param {Json} [body] */
-export const task = (name, verb, body = {}) => post(`/v2/${pathOf(name)}${verb}`, body);
-/** A method of Pub/Sub. @param {string} name @param {string} verb @param {Json} [body] */
-export const pubsub = (name, verb, body = {}) => post(`/v1/${pathOf(name)}${verb}`, body);
+/** The path of a queue or task. @param {string} name */
+export const tasksPath = (name) => `/v2/${pathOf(name)}`;
+/** The path of a topic or subscription. @param {string} name */
+export const pubsubPath = (name) => `/v1/${pathOf(name)}`;
+
+/** @param {string} path */
+export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
+/** @param {string} path @param {Json} [body] */
+export const post = (path, body = {}) => call('POST', path, body);
+/** A call of the admin API that reads. Empty members are left out. @param {string} method @param {Json} body */
+export const query = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body), READ_TIMEOUT_MS);
+/** One that changes something. @param {string} method @param {Json} body */
+export const command = (method, body) => post(`/admin/v1/${method}`, withoutEmpty(body));
+/** @param {string} name of a task, queue, message, subscription or topic */
+export const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
+
+/** @param {Json} body */
+const withoutEmpty = (body) => Object.fromEntries(Object.entries(body).filter(([, value]) => value !== ''));
+
+/** A list of a response, which may be absent. @param {Json[] | undefined} list */
+export const rows = (list) => list ?? [];
+
+/** For a part of a page that the viewer may lack the permission for, or that may be gone: `{refusal}` in place of the error.
+ * @param {Promise<Json>} response @returns {Promise<Json>} */
+export const optional = (response) =>
+  response.catch((error) => {
+    if (error.status !== 403 && error.status !== 404) throw error;
+    return {refusal: error.message, isMissing: error.status === 404};
+  });

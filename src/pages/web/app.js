@@ -1,127 +1,243 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the page for the address, and keeps it up to date while it is visible.
 
-import {call, CallError} from './api.js';
-import {deadLetters} from './dead_letters.js';
-import {fill, h, notice} from './dom.js';
+import {get, optional, token} from './api.js';
+import {deadLetters, findLetters} from './dead_letters.js';
+import {errorView} from './dialogs.js';
+import {h, part, render} from './dom.js';
+import {queues, subscriptions, topics} from './lists.js';
+import {address, cache, clearNotices, here, live, messageOf, remember} from './live.js';
+import {LogIn} from './login.js';
+import {message} from './message.js';
 import {overview} from './overview.js';
 import {queue} from './queue.js';
+import {chooseProject, identify, logOut, session} from './session.js';
+import {askForProject, sidebar} from './sidebar.js';
 import {subscription} from './subscription.js';
+import {task} from './task.js';
+import {capitalised, Problem} from './text.js';
 import {topic} from './topic.js';
+import {button, empty, heading} from './widgets.js';
 
-/**
- * What a page gets: the parameters of its address, the project to show (empty: all), and whether it may offer actions.
- * @typedef {{parameters: URLSearchParams, project: string, hasActions: boolean, refresh: () => Promise<void>,
- *   act: (action: () => Promise<string | void>) => Promise<void>}} Context
- * A page returns its elements, and a function that updates them.
- * @typedef {{title: string, elements: Node[], update: () => Promise<void>}} Page
- */
-
-/** @type {Record<string, (context: Context) => Page>} */
-const PAGES = {'': overview, 'queue': queue, 'dead-letters': deadLetters, 'subscription': subscription, 'topic': topic};
+/** @type {Record<string, () => import('./live.js').Page>} */
+const PAGES = {
+  '': overview,
+  queues,
+  queue,
+  task,
+  topics,
+  topic,
+  subscriptions,
+  subscription,
+  message,
+  'dead-letters': deadLetters,
+};
 /** Former addresses, for bookmarks. @type {Record<string, string>} */
 const ALIASES = {'gave-up': 'dead-letters'};
 const REFRESH_MS = 2000;
-const PROJECT = 'sluice-project';
+/** The server counts each refusal, and may alert on them. */
+const REFUSED_MS = 30_000;
+const SIDEBAR_MS = 10_000;
 
-const main = /** @type {HTMLElement} */ (document.getElementById('main'));
-const health = /** @type {HTMLElement} */ (document.getElementById('health'));
-const problem = h('p', {class: 'bad', role: 'alert'});
+const main = part('main');
+/** @type {ReturnType<typeof cache<import('./api.js').Json>>} */
+const cachedViewer = cache(SIDEBAR_MS);
+/** @type {ReturnType<typeof cache<import('./api.js').Json>>} */
+const cachedLetters = cache(SIDEBAR_MS);
+/** @type {LogIn | null} */
+let logIn = null;
+/** @type {Visit} */
+let visit;
+let visitCount = 0;
+let letters = 0;
 
-/** @type {{version: string, is_read_only: boolean}} */
-let settings;
-/** @type {Page | null} */
-let page = null;
-/** @type {Promise<void> | null} The last update that began. */
-let updating = null;
-/** @type {Promise<void> | null} The update that waits for its end. */
-let next = null;
-let timer = 0;
+/** The time from opening a page to leaving it. */
+class Visit {
+  key = ++visitCount;
+  isLoaded = false;
+  /** Of the last load. @type {{text: string, status: number} | null} */
+  error = null;
+  /** The last update that began. @type {Promise<void> | null} */
+  updating = null;
+  /** The update that waits for its end. @type {Promise<void> | null} */
+  next = null;
+  timer = 0;
 
-/** @param {unknown} error */
-function show(error) {
-  const text = error instanceof CallError ? error.message : `Internal error in this page: ${error}`;
-  if (problem.textContent !== text) fill(problem, text);
-  if (!(error instanceof CallError)) console.error(error);
-}
-
-async function update() {
-  const current = page;
-  if (!current) return;
-  try {
-    await current.update();
-    if (current !== page) return;
-    if (problem.firstChild) fill(problem);
-    health.textContent = settings.is_read_only ? `${settings.version}, read-only` : settings.version;
-  } catch (error) {
-    if (current === page) show(error);
+  /** @param {import('./live.js').Page} page */
+  constructor(page) {
+    this.page = page;
   }
-  main.dataset.updates = String(Number(main.dataset.updates ?? 0) + 1);
-}
 
-/** Requests made while an update runs share the next one. */
-function refresh() {
-  next ??= (async () => {
-    await updating;
-    next = null;
-    clearTimeout(timer);
-    updating = update();
-    await updating;
-    clearTimeout(timer);
-    timer = setTimeout(tick, REFRESH_MS);
-  })();
-  return next;
-}
-
-/** Skips the refresh while a dialog is open. */
-function tick() {
-  if (document.hidden || document.querySelector('dialog')) timer = setTimeout(tick, REFRESH_MS);
-  else refresh();
-}
-
-/** Runs a button's action and shows its result. @type {Context['act']} */
-async function act(action) {
-  try {
-    const text = await action();
-    if (text) notice(text);
-    await refresh();
-  } catch (error) {
-    show(error);
-    notice(error instanceof CallError ? error.message : String(error));
+  get isCurrent() {
+    return this === visit && !logIn;
   }
+
+  async update() {
+    try {
+      await loadSession();
+      await Promise.all([this.page.load(), countLetters()]);
+      this.isLoaded = true;
+      this.error = null;
+    } catch (error) {
+      this.error = {text: messageOf(error), status: error instanceof Problem ? error.status : -1};
+    }
+    if (!this.isCurrent) return;
+    if (this.error?.status === 401) showLogIn(token.get() !== null);
+    draw();
+    main.dataset.updates = String(Number(main.dataset.updates ?? 0) + 1);
+  }
+
+  /** Requests made while an update runs share the next one. */
+  refresh() {
+    this.next ??= (async () => {
+      await this.updating;
+      this.next = null;
+      clearTimeout(this.timer);
+      if (!this.isCurrent) return;
+      await (this.updating = this.update());
+      this.schedule();
+    })();
+    return this.next;
+  }
+
+  schedule() {
+    clearTimeout(this.timer);
+    if (!this.isCurrent) return;
+    this.timer = setTimeout(
+      () => {
+        if (document.hidden || live.isPaused || document.querySelector('dialog')) this.schedule();
+        else this.refresh();
+      },
+      this.error?.status === 403 ? REFUSED_MS : (this.page.refreshMs ?? REFRESH_MS),
+    );
+  }
+
+  /** After a transient error, the page keeps what it has shown. */
+  view() {
+    const {page, error} = this;
+    if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
+      return [error && errorView(`${error.text} This page may be out of date.`), this.isLoaded && page.view()];
+    }
+    const isRefused = error.status === 403;
+    const needsProject = isRefused && !session.project && session.viewer && !session.viewer.all_projects;
+    const title = needsProject
+      ? 'Choose a project'
+      : isRefused
+        ? 'You may not see this'
+        : error.status === 404
+          ? 'Not found'
+          : 'This page cannot be shown';
+    return h(
+      'div',
+      {key: 'error', class: 'stack'},
+      heading({title: page.title || 'Sluice'}),
+      h(
+        'div',
+        {class: 'card', role: 'alert'},
+        empty(
+          isRefused ? 'lock' : 'alert',
+          title,
+          capitalised(error.text),
+          isRefused
+            ? button('Open a project', () => askForProject(openProject))
+            : h('a', {class: 'button', href: address(page.section)}, 'Go to the list'),
+        ),
+      ),
+    );
+  }
+}
+
+async function loadSession() {
+  if (!session.version) {
+    const settings = await get('/ui/settings.json');
+    session.version = settings.version;
+    session.hasActions = !settings.is_read_only;
+  }
+  // An empty server is watched for its first project.
+  if (session.viewer?.projects.length) await cachedViewer('', async () => identify().then(() => ({})));
+  else await identify();
+}
+
+/** The number in the navigation is not worth an error on the page. */
+async function countLetters() {
+  letters =
+    (await cachedLetters(`${session.project} ${visit.key}`, () => optional(findLetters({page_size: 1})).catch(() => ({}))))
+      .total ?? 0;
+}
+
+/** A fault in one page must not stop the navigation and the refreshes. */
+function viewOrError() {
+  try {
+    return visit.view();
+  } catch (error) {
+    return errorView(messageOf(error));
+  }
+}
+
+function draw() {
+  document.title = `${logIn ? 'Log in' : visit.page.title} – Sluice`;
+  part('sidebar').hidden = logIn !== null;
+  render(
+    part('sidebar'),
+    session.viewer &&
+      sidebar({
+        section: visit.page.section,
+        letters,
+        isOffline: visit.error?.status === 0,
+        openProject,
+        logOut: () => {
+          showLogIn(false);
+          chooseProject('');
+          history.replaceState(null, '', '#/');
+        },
+      }),
+  );
+  render(main, logIn ? logIn.view() : h('div', {key: visit.key, class: 'stack'}, viewOrError()));
+}
+
+/** @param {boolean} wasRefused */
+function showLogIn(wasRefused) {
+  logOut();
+  clearNotices();
+  letters = 0;
+  logIn = new LogIn(wasRefused, () => {
+    logIn = null;
+    open();
+    main.focus();
+  });
+  draw();
+  main.querySelector('input')?.focus();
+}
+
+/** @param {string} project */
+function openProject(project) {
+  chooseProject(project);
+  history.pushState(null, '', address(visit.page.section));
+  open();
 }
 
 function open() {
-  const [address, query] = location.hash.replace(/^#\/?/, '').split('?');
-  const path = ALIASES[address] ?? address;
-  const make = PAGES[path] ?? overview;
-  const parameters = new URLSearchParams(query);
-  // People whose role is bound to one project name it once; the links of the pages do not.
-  const project = parameters.get('project') ?? sessionStorage.getItem(PROJECT) ?? '';
-  sessionStorage.setItem(PROJECT, project);
-  const context = {parameters, project, hasActions: !settings.is_read_only, refresh, act};
-  page = make(context);
-  document.title = `${page.title} – Sluice`;
-  fill(problem);
-  /** @type {HTMLElement} */ (document.getElementById('notice')).replaceChildren();
-  fill(main, problem, page.elements);
-  for (const each of document.querySelectorAll('nav a')) {
-    if (each.getAttribute('href') === `#/${path}`) each.setAttribute('aria-current', 'page');
-    else each.removeAttribute('aria-current');
+  const {page, parameters} = here();
+  // A link may name the project. The tab remembers it; the links of the pages do not.
+  if ('project' in parameters) {
+    chooseProject(parameters.project);
+    remember({project: ''});
   }
-  return refresh();
+  const path = Object.hasOwn(ALIASES, page) ? ALIASES[page] : page;
+  visit = new Visit((Object.hasOwn(PAGES, path) ? PAGES[path] : overview)());
+  delete main.dataset.updates;
+  draw();
+  visit.refresh();
 }
 
+live.draw = draw;
+live.refresh = () => visit.refresh();
 addEventListener('hashchange', () => {
+  document.querySelector('dialog')?.close();
   scrollTo(0, 0);
-  main.focus();
+  main.focus({preventScroll: true});
   open();
 });
-document.addEventListener('visibilitychange', () => document.hidden || refresh());
-try {
-  settings = /** @type {typeof settings} */ (await call('GET', '/ui/settings.json'));
-  await open();
-} catch (error) {
-  fill(main, problem);
-  show(error);
-}
+document.addEventListener('visibilitychange', () => document.hidden || live.isPaused || visit.refresh());
+part('skip').onclick = () => main.focus();
+open();

@@ -1,76 +1,175 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the lists of several pages have: choices, pages, and rows that open.
+// Controls with a state: search fields, choices, pages of a list, and tabs.
 
 import {h} from './dom.js';
+import {icon} from './icons.js';
+import {live, parameter, remember} from './live.js';
+import {count} from './text.js';
+import {button} from './widgets.js';
 
-/** A labelled list of choices. @param {string} label @param {[string, string][]} options @param {() => void} onchange */
-export function choice(label, options, onchange) {
-  const select = h('select', {onchange}, options.map(([value, text]) => h('option', {value}, text)));
-  return {select, element: h('label', {}, label, select)};
+/** @typedef {import('./dom.js').Child} Child */
+
+const TYPING_MS = 150;
+
+export class Search {
+  /** @param {string} label @param {string} hint @param {() => void} onchange */
+  constructor(label, hint, onchange) {
+    this.label = label;
+    this.hint = hint;
+    this.onchange = onchange;
+    this.typed = parameter('find');
+    this.value = this.typed.trim();
+    this.timer = 0;
+  }
+
+  /** @param {HTMLInputElement} input */
+  type(input) {
+    this.typed = input.value;
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => {
+      if (!input.isConnected) return;
+      this.value = this.typed.trim();
+      remember({find: this.value});
+      this.onchange();
+    }, TYPING_MS);
+  }
+
+  view() {
+    return h(
+      'div',
+      {class: 'search'},
+      icon('search'),
+      h('input', {
+        type: 'search',
+        'aria-label': this.label,
+        placeholder: this.hint,
+        value: this.typed,
+        spellcheck: 'false',
+        oninput: (/** @type {any} */ event) => this.type(event.target),
+      }),
+    );
+  }
 }
 
-/** Buttons that go through the pages of a list by the tokens of the API. */
-export class Pager {
-  /** @param {() => void} refresh */
-  constructor(refresh) {
-    this.tokens = [''];  // of the pages up to this one
-    this.next = '';
-    this.earlier = h('button', {onclick: () => {
-      this.tokens.pop();
-      refresh();
-    }}, 'Previous');
-    this.later = h('button', {onclick: () => {
-      this.tokens.push(this.next);
-      refresh();
-    }}, 'Next');
-    this.elements = [this.earlier, this.later];
+/** One of some options, the first by default. */
+export class Choice {
+  /** @param {string} label @param {Record<string, string>} options texts by value @param {() => void} onchange */
+  constructor(label, options, onchange) {
+    this.label = label;
+    this.options = options;
+    this.onchange = onchange;
+    const remembered = parameter(label.toLowerCase());
+    this.value = Object.hasOwn(options, remembered) ? remembered : Object.keys(options)[0];
   }
+
+  /** @param {string} value */
+  choose(value) {
+    this.value = value;
+    remember({[this.label.toLowerCase()]: value});
+    this.onchange();
+    live.draw();
+  }
+
+  list() {
+    return h(
+      'select',
+      {'aria-label': this.label, value: this.value, onchange: (/** @type {any} */ event) => this.choose(event.target.value)},
+      Object.entries(this.options).map(([value, text]) => h('option', {value}, text)),
+    );
+  }
+
+  /** @param {string} [style] @param {Record<string, number>} [counts] */
+  buttons(style = 'segments', counts = {}) {
+    return h(
+      'div',
+      {class: style, role: 'group', 'aria-label': this.label},
+      Object.entries(this.options).map(([value, text]) =>
+        h(
+          'button',
+          {type: 'button', 'aria-pressed': String(value === this.value), onclick: () => this.choose(value)},
+          text,
+          counts[value] > 0 && [' ', h('span', {class: 'count'}, count(counts[value]))],
+        ),
+      ),
+    );
+  }
+}
+
+/** Goes through the pages of a list by the tokens of the API. */
+export class Pager {
+  tokens = ['']; // of the pages up to this one
+  next = '';
 
   get token() {
     return this.tokens[this.tokens.length - 1];
   }
 
-  /** Replaces this page, which has nothing to show, by the next one. @param {string} next */
-  skip(next) {
-    this.tokens[this.tokens.length - 1] = next;
+  /** @param {string[]} tokens */
+  move(tokens) {
+    this.tokens = tokens;
+    this.next = '';
+    live.refresh();
   }
 
-  restart() {
-    this.tokens = [''];
+  restart = () => this.move(['']);
+
+  /** Takes the token that the page `token` returned, unless the user has left that page.
+   * @param {string} token @param {string | undefined} next */
+  loaded(token, next) {
+    if (token === this.token) this.next = next ?? '';
   }
 
-  /** @param {string | undefined} next the token of the next page @param {boolean} [isEmpty] nothing on this one matched */
-  update(next, isEmpty = false) {
-    this.next = next ?? '';
-    this.earlier.hidden = this.tokens.length === 1;
-    this.later.hidden = !this.next;
-    this.later.textContent = isEmpty ? 'Search further' : 'Next';
+  /** Replaces this page, which has nothing to show, by the next one. */
+  skip() {
+    if (this.next) this.move([...this.tokens.slice(0, -1), this.next]);
+  }
+
+  /** @param {Child} [text] @param {boolean} [isEmpty] nothing on this page matched */
+  view(text, isEmpty = false) {
+    const hasEarlier = this.tokens.length > 1;
+    return (
+      (text || hasEarlier || this.next) &&
+      h(
+        'div',
+        {class: 'foot'},
+        h('span', {}, text),
+        h(
+          'div',
+          {class: 'actions'},
+          hasEarlier && button('Previous', () => this.move(this.tokens.slice(0, -1))),
+          this.next && button(isEmpty ? 'Search further' : 'Next', () => this.next && this.move([...this.tokens, this.next])),
+        ),
+      )
+    );
   }
 }
 
-/** Rows whose details are shown, and the buttons that open them. */
-export class OpenRows {
-  /** @param {() => void} refresh */
-  constructor(refresh) {
-    this.refresh = refresh;
-    /** @type {Set<string>} */
-    this.keys = new Set();
+/** Parts of which one is shown. The others read nothing. */
+export class Tabs {
+  /** @param {Record<string, [string, () => import('./live.js').Part]>} tabs the title and the maker of each */
+  constructor(tabs) {
+    this.choice = new Choice('Tab', Object.fromEntries(Object.entries(tabs).map(([key, [title]]) => [key, title])), () => {
+      remember({find: '', state: '', cause: ''});
+      this.part = tabs[this.choice.value][1]();
+      live.refresh();
+    });
+    this.part = tabs[this.choice.value][1]();
+    /** @type {import('./live.js').Part | null} */
+    this.loadedPart = null;
   }
 
-  /** @param {string} key */
-  has(key) {
-    return this.keys.has(key);
+  async load() {
+    const {part} = this;
+    await part.load();
+    this.loadedPart = part;
   }
 
-  clear() {
-    this.keys.clear();
-  }
-
-  /** @param {string} key @param {string} text */
-  button(key, text) {
-    return h('button', {'aria-expanded': String(this.has(key)), 'data-key': key, onclick: () => {
-      this.has(key) ? this.keys.delete(key) : this.keys.add(key);
-      this.refresh();
-    }}, text);
+  /** @param {Record<string, number>} [counts] */
+  view(counts) {
+    const isLoaded = this.loadedPart === this.part;
+    return [
+      this.choice.buttons('tabs', counts),
+      h('div', {key: this.choice.value, class: 'tab stack', 'aria-busy': String(!isLoaded)}, isLoaded && this.part.view()),
+    ];
   }
 }

@@ -1,157 +1,125 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dead letters: tasks and messages whose retries are exhausted, by queue and by subscription; redrive them.
+// Dead letters: the causes in all queues and subscriptions that have some, or with the parameter `name` the list of one.
 
-import {post} from './api.js';
-import {choice, OpenRows, Pager} from './controls.js';
-import {confirm} from './dialogs.js';
-import {fill, h, Table} from './dom.js';
+import {optional, query, rows} from './api.js';
+import {Pager, Search} from './controls.js';
+import {h} from './dom.js';
+import {groupsView, LetterList} from './letter_list.js';
+import {NO_MATCH} from './lists.js';
+import {address, cache, parameter} from './live.js';
 import {messageLetters} from './message_letters.js';
+import {session} from './session.js';
 import {taskLetters} from './task_letters.js';
-import {count, shortName} from './text.js';
+import {counted, idOf, placeOf} from './text.js';
+import {card, empty, heading, link, refused} from './widgets.js';
 
 /**
- * A queue or subscription with dead letters. A letter has what its row shows; `details` are shown when it is opened.
- * @typedef {{id: string, name: string, reason: string, about: string, attempts: number, ended: string,
- *   details: () => Node[]}} Letter
- * `total` counts all pages; null: `countWith` has to read them.
- * @typedef {{letters: Letter[], total: number | null, next: string}} Letters
- * `status` is the last HTTP status that letters must have; empty: any.
- * @typedef {{name: string, what: string, hasStatusFilter: boolean, warning: string,
- *   list: (token: string, status: string) => Promise<Letters>, countWith?: (status: string) => Promise<number>,
- *   redrive: (ids: string[] | null, status: string) => Promise<string>,
- *   remove: (ids: string[]) => Promise<string>, edit: (id: string) => Promise<string | void>}} Source
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./live.js').Page} Page
  */
 
-const STATUSES = ['400', '401', '403', '404', '408', '409', '422', '429', '500', '502', '503', '504'];
-const COLUMNS = [{title: 'Select', hidden: true}, {title: 'Last response', class: 'wait'}, {title: 'Name', class: 'name'},
-  {title: 'Content', class: 'name'}, {title: 'Attempts', class: 'n'}, {title: 'Failed', class: 'n'},
-  {title: 'Action', class: 'act', hidden: true}];
+/** Of each kind. Grouping reads all dead letters of each. */
+const PAGE_SIZE = 5;
+const GROUPS_SHOWN = 3;
+const GROUPS_MS = 10_000;
 
-/** Queues and subscriptions that hold dead letters, those with the most first. @param {string} project empty: all */
-async function findSources(project) {
+/** @param {string} name */
+const kindOf = (name) => (name.split('/')[2] === 'subscriptions' ? 'subscription' : 'queue');
+/** @param {string} name */
+const sourceOf = (name) => (kindOf(name) === 'queue' ? taskLetters(name) : messageLetters(name));
+
+/** Queues and subscriptions that hold dead letters, those with the most first. @param {Json} request for the overview call */
+export async function findLetters(request) {
+  const common = {project: session.project, has_dead_letters: true, ...request};
   const [queues, subscriptions] = await Promise.all([
-    post('/admin/v1/overview', {kind: 'queues', project, has_dead_letters: true, order_by: 'dead_letters', page_size: 200}),
-    post('/admin/v1/overview', {kind: 'subscriptions', project, has_dead_letters: true, order_by: 'backlog', page_size: 200})]);
-  return [...queues.queues.map((/** @type {any} */ each) => ({name: each.name, letters: each.dead_letters})),
-    ...subscriptions.subscriptions.map((/** @type {any} */ each) => ({name: each.name, letters: each.backlog}))]
-    .sort((a, b) => b.letters - a.letters);
+    query('overview', {...common, order_by: 'dead_letters'}),
+    query('overview', {...common, kind: 'subscriptions', order_by: 'backlog'}),
+  ]);
+  return {
+    now: queues.now,
+    total: queues.dead_letters + subscriptions.backlog,
+    next: queues.next_page_token ?? subscriptions.next_page_token,
+    holders: [
+      ...rows(queues.queues).map(({name, dead_letters: total}) => ({name, total})),
+      ...rows(subscriptions.subscriptions).map(({name, backlog: total}) => ({name, total})),
+    ],
+  };
 }
 
-/** @param {string} name @returns {Source} */
-const sourceOf = (name) => (name.includes('/subscriptions/') ? messageLetters(name) : taskLetters(name));
-
-class DeadLetters {
-  /** @param {import('./app.js').Context} context */
-  constructor(context) {
-    this.context = context;
-    const name = context.parameters.get('name');
-    this.source = name ? sourceOf(name) : null;
-    /** @type {Set<string>} */
-    this.selected = new Set();
-    this.open = new OpenRows(context.refresh);
-    this.pager = new Pager(context.refresh);
-    this.where = choice('Source', [], () => {
-      this.source = sourceOf(this.where.select.value);
-      this.status.select.value = '';
-      this.restart();
-    });
-    this.status = choice('Last response', [['', 'any'], ['0', 'none'],
-      ...STATUSES.map((each) => /** @type {[string, string]} */ ([each, each]))], () => this.restart());
-    this.actions = h('div', {class: 'bar'});
-    this.table = new Table('Dead letters', COLUMNS, 'No dead letters.');
-    this.title = 'Dead letters';
-    this.elements = [h('h1', {}, 'Dead letters'), h('p', {class: 'soft'}, 'Tasks and messages whose retries are exhausted.'),
-      h('div', {class: 'bar'}, this.where.element, this.status.element, this.pager.elements), this.actions, this.table.element];
-  }
-
-  restart() {
-    this.pager.restart();
-    this.selected.clear();
-    this.open.clear();
-    this.context.refresh();
-  }
-
-  async update() {
-    const project = this.source?.name.split('/')[1] ?? this.context.project;
-    this.showSources(await findSources('').catch((error) => {
-      if (error.status !== 403 || !project) throw error;
-      return findSources(project);  // the role is bound to this project
-    }));
-    const source = this.source;
-    this.where.element.hidden = !source;
-    this.status.element.hidden = !source?.hasStatusFilter;
-    const page = source ? await source.list(this.pager.token, this.status.select.value) : {letters: [], total: 0, next: ''};
-    this.pager.update(page.next);
-    fill(this.actions, this.context.hasActions && page.letters.length > 0 && this.drawActions(page.total));
-    this.table.update(page.letters.map((letter) => this.drawLetter(/** @type {Source} */ (source), letter)));
-  }
-
-  /** @param {{name: string, letters: number}[]} sources */
-  showSources(sources) {
-    const wanted = this.source?.name ?? sources[0]?.name;
-    if (wanted && !sources.some((each) => each.name === wanted)) sources.push({name: wanted, letters: 0});
-    const texts = sources.map((each) => `${shortName(each.name)}: ${count(each.letters)}`);
-    if ([...this.where.select.options].map((option) => option.text).join('\n') !== texts.join('\n')) {
-      fill(this.where.select, sources.map((each, i) => h('option', {value: each.name, selected: each.name === wanted}, texts[i])));
-    }
-    if (wanted) this.source ??= sourceOf(wanted);
-  }
-
-  /** Redrives dead letters after a confirmation. @param {string[] | null} ids null: all that the list shows @param {number | null} total */
-  async redrive(ids, total) {
-    const source = /** @type {Source} */ (this.source);
-    const status = this.status.select.value;
-    total ??= await source.countWith?.(status) ?? 0;
-    const what = `${ids ? '' : 'all '}${count(total)} ${source.what}`;
-    if (!await confirm(`Redrive ${what}?`, source.warning, `Redrive ${what}`)) return;
-    const text = await source.redrive(ids, status);
-    this.selected.clear();
-    this.pager.restart();
-    return text;
-  }
-
-  /** @param {number | null} total */
-  drawActions(total) {
-    const {act} = this.context;
-    const size = this.selected.size;
-    return [h('button', {class: 'main', 'data-key': 'all', onclick: () => act(() => this.redrive(null, total))},
-      total === null ? 'Redrive all matching' : `Redrive all ${count(total)}`),
-    h('button', {'data-key': 'selected', disabled: size === 0, onclick: () => act(() => this.redrive([...this.selected], size))},
-      `Redrive ${count(size)} selected`)];
-  }
-
-  /** @param {Source} source @param {Letter} letter @returns {import('./dom.js').Row} */
-  drawLetter(source, letter) {
-    const {hasActions} = this.context;
-    return {key: letter.id, cells: [hasActions && this.drawBox(letter), h('span', {class: 'bad'}, letter.reason),
-      this.open.button(letter.id, letter.name), letter.about, count(letter.attempts), letter.ended,
-      hasActions && this.drawButtons(source, letter)],
-    more: this.open.has(letter.id) ? letter.details() : undefined};
-  }
-
-  /** @param {Letter} letter */
-  drawBox(letter) {
-    const box = h('input', {type: 'checkbox', checked: this.selected.has(letter.id), 'aria-label': `Select ${letter.name}`,
-      'data-key': `choose ${letter.id}`, onchange: () => {
-        box.checked ? this.selected.add(letter.id) : this.selected.delete(letter.id);
-        this.context.refresh();
-      }});
-    return box;
-  }
-
-  /** @param {Source} source @param {Letter} letter */
-  drawButtons(source, letter) {
-    /** @param {string} text @param {() => Promise<string | void>} action */
-    const button = (text, action) => h('button', {'aria-label': `${text} ${letter.name}`, 'data-key': `${text} ${letter.id}`,
-      onclick: () => this.context.act(action)}, text);
-    return [button('Redrive', () => this.redrive([letter.id], 1)), button('Edit', () => source.edit(letter.id)),
-      button('Delete', async () => {
-        if (!await confirm(`Delete ${letter.name}?`, `This permanently deletes 1 of the ${source.what}.`, 'Delete 1', true)) return;
-        this.selected.delete(letter.id);
-        return source.remove([letter.id]);
-      })];
-  }
+/** @param {Json} holder with its groups @param {string} now */
+function holderCard(holder, now) {
+  const {name} = holder;
+  const more = rows(holder.groups).length - GROUPS_SHOWN;
+  return h(
+    'div',
+    {key: name},
+    card(
+      [link(kindOf(name), name), h('small', {}, `${kindOf(name)} in ${placeOf(name)}`)],
+      link('dead-letters', name, `${counted(holder.total, 'dead letter')}${more > 0 ? `, ${counted(more, 'more cause')}` : ''}`),
+      holder.refusal
+        ? refused(holder)
+        : groupsView(sourceOf(name), {...holder, filter: '', now}, GROUPS_SHOWN, (group) =>
+            h('a', {class: 'button', href: address('dead-letters', {name, cause: group.key})}, 'Show'),
+          ),
+    ),
+  );
 }
 
-/** @param {import('./app.js').Context} context @returns {import('./app.js').Page} */
-export const deadLetters = (context) => new DeadLetters(context);
+/** @returns {Page} */
+function allLetters() {
+  const pager = new Pager();
+  const search = new Search('Find queues and subscriptions', 'Find a queue or subscription', pager.restart);
+  /** @type {ReturnType<typeof cache<Json[]>>} */
+  const cached = cache(GROUPS_MS);
+  /** @type {Json} */
+  let found;
+  return {
+    title: 'Dead letters',
+    section: 'dead-letters',
+    async load() {
+      const {token} = pager;
+      const {holders, now, next} = await findLetters({filter: search.value, page_size: PAGE_SIZE, page_token: token});
+      found = {
+        now,
+        holders: await cached(holders.map(({name}) => name).join(), () =>
+          Promise.all(holders.map(async (each) => ({...each, ...(await optional(sourceOf(each.name).groups('')))}))),
+        ),
+      };
+      pager.loaded(token, next);
+    },
+    view: () => [
+      heading({
+        title: 'Dead letters',
+        about: 'Tasks and messages whose retries are exhausted, by cause.',
+        actions: search.view(),
+      }),
+      found.holders.length
+        ? rows(found.holders).map((holder) => holderCard(holder, found.now))
+        : h(
+            'div',
+            {class: 'card'},
+            search.value
+              ? NO_MATCH
+              : empty('check', 'No dead letters', 'A queue keeps its own. A subscription needs a dead letter topic.'),
+          ),
+      pager.view(),
+    ],
+  };
+}
+
+/** @returns {Page} */
+export function deadLetters() {
+  const name = parameter('name');
+  if (!name) return allLetters();
+  const list = new LetterList(sourceOf(name));
+  const title = `Dead letters of ${idOf(name)}`;
+  return {
+    title,
+    section: 'dead-letters',
+    load: () => list.load(),
+    view: () => [
+      heading({title, trail: [h('a', {href: address('dead-letters')}, 'Dead letters'), placeOf(name), link(kindOf(name), name)]}),
+      list.view(),
+    ],
+  };
+}

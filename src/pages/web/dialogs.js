@@ -1,59 +1,141 @@
 // SPDX-License-Identifier: Apache-2.0
-// Prompts: confirmations and forms, as modal dialogs.
+// Confirmations and forms, as modal dialogs. A dialog stays open with its input until its action has succeeded.
 
-import {h} from './dom.js';
+import {h, render} from './dom.js';
+import {icon} from './icons.js';
+import {messageOf, notice} from './live.js';
 
 /**
- * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean,
- *   choices?: string[]}} Field
- * @typedef {{title: string, text?: string, fields?: Field[], action: string, isDangerous?: boolean}} Prompt
+ * A checkbox has the value `on` or none. `group` starts a section; `isHalf` takes half of a line.
+ * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean, hint?: string,
+ *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean}} Field
+ * @typedef {Record<string, string>} Values
+ * `submit` returns the notice of its success.
+ * @typedef {{title: string, text?: string, quote?: string, fields?: Field[], action: string, isDangerous?: boolean,
+ *   submit: (values: Values) => Promise<string>}} Prompt
  */
 
-/** @param {Field} field */
-function inputOf(field) {
-  const attributes = {name: field.name, required: field.required, autocomplete: 'off', spellcheck: 'false'};
-  const value = field.value ?? '';
-  if (field.choices) {
-    return h('select', attributes, field.choices.map((choice) => {
-      const option = h('option', {value: choice, selected: choice === value});
-      option.textContent = choice;
-      return option;
-    }));
-  }
-  // Values are set as they are: what is edited must not contain escapes for hidden characters.
-  const input = field.rows ? h('textarea', {...attributes, rows: field.rows})
-    : h('input', {...attributes, type: field.type ?? 'text', step: field.type === 'number' ? 'any' : undefined});
-  input.value = value;
-  return input;
+/** @param {Field} field @param {Record<string, unknown>} attributes */
+function inputOf({name, type = 'text', value = '', rows, choices, suggestions}, attributes) {
+  if (type === 'checkbox') return h('input', {...attributes, type, checked: Boolean(value)});
+  if (choices)
+    return h(
+      'select',
+      {...attributes, value},
+      Object.entries(choices).map(([key, text]) => h('option', {value: key}, text)),
+    );
+  if (rows) return h('textarea', {...attributes, rows, value});
+  return [
+    h('input', {...attributes, type, step: type === 'datetime-local' && 1, list: suggestions && `list-${name}`, value}),
+    suggestions &&
+      h(
+        'datalist',
+        {id: `list-${name}`},
+        suggestions.map((each) => h('option', {value: each})),
+      ),
+  ];
 }
 
-/** Returns the values of the fields, or null if the user cancels.
- * @param {Prompt} prompt @returns {Promise<Record<string, string> | null>} */
+/** @param {Field} field */
+export function fieldView(field) {
+  const {name, required, placeholder, hint} = field;
+  return [
+    field.group && h('h3', {}, field.group),
+    h(
+      'div',
+      {class: `field${field.isHalf ? ' half' : ''}${field.type === 'checkbox' ? ' check' : ''}`},
+      h('label', {for: `field-${name}`}, field.label),
+      inputOf(field, {
+        id: `field-${name}`,
+        name,
+        required,
+        placeholder,
+        autocomplete: 'off',
+        spellcheck: 'false',
+        'aria-describedby': hint && `hint-${name}`,
+      }),
+      hint && h('small', {id: `hint-${name}`}, hint),
+    ),
+  ];
+}
+
+/** Only texts of several lines keep their outer spaces. @param {HTMLFormElement} form @param {Field[]} fields @returns {Values} */
+export function valuesOf(form, fields) {
+  const data = new FormData(form);
+  return Object.fromEntries(
+    fields.map(({name, rows}) => {
+      const value = String(data.get(name) ?? '');
+      return [name, rows ? value.replaceAll('\r\n', '\n') : value.trim()];
+    }),
+  );
+}
+
+/** @param {string} text */
+export const errorView = (text) => text && h('p', {class: 'banner bad', role: 'alert'}, icon('alert'), text);
+
+/** Returns the result of `submit`, or nothing if the user cancels. @param {Prompt} prompt @returns {Promise<string | void>} */
 export function ask(prompt) {
+  if (document.querySelector('dialog')) return Promise.resolve(); // a double click
+  const {fields = [], isDangerous} = prompt;
+  const dialog = document.createElement('dialog');
+  // One description for all redraws, which therefore leave the input alone.
+  const body = h(
+    'div',
+    {class: 'fields'},
+    prompt.text && h('p', {}, prompt.text),
+    prompt.quote && h('code', {class: 'quote'}, prompt.quote),
+    fields.map(fieldView),
+  );
+  let isBusy = false;
+
   return new Promise((resolve) => {
-    /** @type {Record<string, string> | null} */
-    let values = null;
-    const cancel = h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel');
-    const action = h('button', {class: prompt.isDangerous ? 'danger' : 'main'}, prompt.action);
-    const title = h('h2', {id: 'question'}, prompt.title);
-    const form = h('form', {onsubmit: (/** @type {SubmitEvent} */ event) => {
+    /** @param {SubmitEvent} event */
+    const onsubmit = async (event) => {
       event.preventDefault();
-      values = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(form)));
-      dialog.close();
-    }}, title, prompt.text && h('p', {}, prompt.text),
-    (prompt.fields ?? []).map((field) => h('label', {}, field.label, inputOf(field))),
-    h('div', {class: 'bar'}, cancel, action));
-    const dialog = h('dialog', {'aria-labelledby': 'question', onclose: () => {
+      if (isBusy) return;
+      isBusy = true;
+      draw('');
+      try {
+        resolve(await prompt.submit(valuesOf(/** @type {HTMLFormElement} */ (event.target), fields)));
+        dialog.close();
+      } catch (error) {
+        isBusy = false;
+        if (dialog.open) return draw(messageOf(error));
+        notice(messageOf(error), true);
+        resolve();
+      }
+    };
+    /** @param {string} error */
+    const draw = (error) =>
+      render(
+        dialog,
+        h(
+          'form',
+          {onsubmit},
+          h('h2', {id: 'question'}, prompt.title),
+          body,
+          errorView(error),
+          h(
+            'div',
+            {class: 'actions'},
+            // What cannot be undone is not chosen by pressing Enter twice.
+            h(
+              'button',
+              {type: 'button', autofocus: isDangerous && !fields.length, onclick: () => dialog.close()},
+              isBusy ? 'Close' : 'Cancel',
+            ),
+            h('button', {class: isDangerous ? 'destroy' : 'primary', 'aria-disabled': isBusy && 'true'}, prompt.action),
+          ),
+        ),
+      );
+    dialog.setAttribute('aria-labelledby', 'question');
+    dialog.classList.toggle('large', fields.length > 2);
+    dialog.onclose = () => {
       dialog.remove();
-      resolve(values);
-    }}, form);
+      if (!isBusy) resolve();
+    };
+    draw('');
     document.body.append(dialog);
     dialog.showModal();
-    // What cannot be undone is not chosen by pressing Enter twice.
-    if (prompt.isDangerous) cancel.focus();
   });
 }
-
-/** @param {string} title @param {string} text @param {string} action @param {boolean} [isDangerous] */
-export const confirm = async (title, text, action, isDangerous = false) =>
-  await ask({title, text, action, isDangerous}) !== null;

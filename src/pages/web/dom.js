@@ -1,110 +1,114 @@
 // SPDX-License-Identifier: Apache-2.0
-// Builds the document. Texts become text nodes, never markup, and hidden characters are made visible.
+// Describes elements, and changes the document to match a description. Only what differs is touched, so that a refresh
+// keeps focus, typed text, selections and open sections. Texts become text nodes, never markup.
 
-import {visible} from './text.js';
-
-/** @typedef {Node | string | number | null | undefined | false} Child */
-
-/**
- * An element with attributes and children. Attributes that are functions are listeners: {onclick: f}.
- * @template {keyof HTMLElementTagNameMap} T
- * @param {T} tag @param {Record<string, any>} [attributes] @param {...(Child | Child[])} children
- * @returns {HTMLElementTagNameMap[T]}
- */
-export function h(tag, attributes = {}, ...children) {
-  const element = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (value === undefined || value === null || value === false) continue;
-    if (typeof value === 'function') element.addEventListener(name.slice(2), value);
-    else element.setAttribute(name, value === true ? '' : name === 'title' || name.startsWith('aria-') ? visible(value) : String(value));
-  }
-  append(element, children);
-  return element;
-}
-
-/** @param {Element} element @param {(Child | Child[])[]} children */
-function append(element, children) {
-  for (const child of children.flat()) {
-    if (child === undefined || child === null || child === false) continue;
-    element.append(child instanceof Node ? child : visible(child));
-  }
-}
-
-/** Replaces the content and keeps the focus on the element with the same data-key.
- * @param {Element} element @param {...(Child | Child[])} children */
-export function fill(element, ...children) {
-  const focused = element.contains(document.activeElement) ? document.activeElement : null;
-  const key = focused instanceof HTMLElement ? focused.dataset.key : undefined;
-  element.replaceChildren();
-  append(element, children);
-  if (!key) return;
-  for (const each of element.querySelectorAll('[data-key]')) {
-    if (each instanceof HTMLElement && each.dataset.key === key) each.focus({preventScroll: true});
-  }
-}
-
-/** A link to a page of these. @param {string} page @param {string} name @param {string} text */
-export function link(page, name, text) {
-  const href = `#/${page}?name=${encodeURIComponent(name)}`;
-  return h('a', {href, 'data-key': href}, text);
-}
-
-/** Figures with their names. @param {...[string, Child]} facts */
-export const facts = (...facts) => h('dl', {class: 'facts'},
-  facts.map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value))));
+import {visible, visibleLines} from './text.js';
 
 /**
- * @typedef {{title: string, class?: string, hidden?: boolean}} Column
- * @typedef {{key: string, cells: (Child | Child[])[], more?: Child | Child[]}} Row  `more`: shown below the row
+ * @typedef {{tag: string, attributes: Record<string, any>, children: Map<string, View>, text?: string}} View
+ * @typedef {View | string | number | null | undefined | false | Children} Child
+ * @typedef {{length: number, [index: number]: Child}} Children
  */
 
-/** A table whose unchanged rows stay as they are when it is updated, so that focus and selection do, too. */
-export class Table {
-  /** @param {string} caption @param {Column[]} columns @param {string} empty shown without rows */
-  constructor(caption, columns, empty) {
-    this.columns = columns;
-    this.empty = empty;
-    /** @type {Map<string, {mark: string, elements: HTMLElement[]}>} */
-    this.rows = new Map();
-    this.body = h('tbody');
-    this.element = h('div', {class: 'scroll', tabindex: 0, role: 'region', 'aria-label': caption},
-      h('table', {}, h('thead', {}, h('tr', {}, columns.map((column) =>
-        h('th', {scope: 'col', class: column.class}, column.hidden ? h('span', {class: 'away'}, column.title) : column.title)))),
-      this.body));
-  }
+const SVG = 'http://www.w3.org/2000/svg';
+/** What each node shows, and its children by key. @type {WeakMap<Node, {view?: View, nodes: Map<string, ChildNode>}>} */
+const shown = new WeakMap();
 
-  /** @param {Row[]} rows */
-  update(rows) {
-    /** @type {typeof this.rows} */
-    const next = new Map();
-    for (const row of rows) {
-      const elements = this.draw(row);
-      const mark = elements.map((element) => element.outerHTML).join('');
-      const shown = this.rows.get(row.key);
-      next.set(row.key, shown?.mark === mark ? shown : {mark, elements});
+/** @param {string} text @returns {View} */
+const textView = (text) => ({tag: '#text', attributes: {}, children: new Map(), text});
+
+/** A text with its line breaks. Other texts are shown on one line. @param {string} text */
+export const lines = (text) => textView(visibleLines(text));
+
+/** A child is identified by its attribute `key`, or else by its position, which absent children keep.
+ * @param {Child[]} children @param {string} [path] @param {Map<string, View>} [views] */
+function identify(children, path = '', views = new Map()) {
+  children.forEach((child, i) => {
+    if (child === undefined || child === null || child === false || child === '') return;
+    if (Array.isArray(child)) {
+      identify(child, `${path}${i}.`, views);
+      return;
     }
-    this.rows = next;
-    const wanted = [...next.values()].flatMap((row) => row.elements);
-    const isSame = wanted.length === this.body.children.length && wanted.every((each, i) => each === this.body.children[i]);
-    if (isSame && rows.length > 0) return;
-    fill(this.body, rows.length > 0 ? wanted
-      : h('tr', {}, h('td', {colspan: this.columns.length, class: 'soft'}, this.empty)));
-  }
+    const view = typeof child === 'object' ? /** @type {View} */ (child) : textView(visible(child));
+    views.set(`${path}${view.attributes.key === undefined ? i : `=${view.attributes.key}`} ${view.tag}`, view);
+  });
+  return views;
+}
 
-  /** @param {Row} row */
-  draw(row) {
-    const cells = row.cells.map((cell, i) =>
-      h('td', {class: this.columns[i].class, 'data-label': this.columns[i].hidden ? undefined : this.columns[i].title}, cell));
-    const elements = [h('tr', {}, cells)];
-    if (row.more) elements.push(h('tr', {class: 'more'}, h('td', {colspan: this.columns.length}, row.more)));
-    return elements;
+/** An element. Attributes such as `onclick` are listeners; `open` only sets the initial state.
+ * @param {string} tag @param {Record<string, any>} [attributes] @param {...Child} children @returns {View} */
+export const h = (tag, attributes = {}, ...children) => ({tag, attributes, children: identify(children)});
+
+/** @param {any} element @param {string} name @param {any} value @param {any} before */
+function setAttribute(element, name, value, before) {
+  if (name === 'checked' || name === 'indeterminate' || (name === 'value' && element.localName === 'select')) {
+    if (element[name] !== value) element[name] = value;
+  } else if (value === before || name === 'key' || (name === 'open' && before !== undefined)) {
+    return;
+  } else if (name.startsWith('on')) {
+    element[name] = value ?? null;
+  } else if (name === 'value') {
+    if (element.localName === 'option' || element.value !== value) element.value = value ?? '';
+  } else if (value === undefined || value === null || value === false) {
+    element.removeAttribute(name);
+  } else {
+    element.setAttribute(name, value === true ? '' : visible(value));
   }
 }
 
-/** Shows a sentence for some seconds. @param {string} text */
-export function notice(text) {
-  const element = /** @type {HTMLElement} */ (document.getElementById('notice'));
-  const line = h('p', {}, text);
-  element.replaceChildren(line);
-  setTimeout(() => line.remove(), 6000);
+/** @param {Node} node @param {View} view @param {Selection | null} selection */
+function patch(node, view, selection) {
+  if (view.text !== undefined) {
+    if (node.nodeValue !== view.text && !(node.nodeValue && selection?.containsNode(node, true))) node.nodeValue = view.text;
+    return;
+  }
+  const before = shown.get(node)?.view?.attributes ?? {};
+  const nodes = patchChildren(/** @type {Element} */ (node), view.children, selection);
+  for (const name of Object.keys({...before, ...view.attributes})) setAttribute(node, name, view.attributes[name], before[name]);
+  shown.set(node, {view, nodes});
 }
+
+/** @param {Element} parent @param {View} view */
+function create(parent, view) {
+  if (view.text !== undefined) return document.createTextNode('');
+  return view.tag === 'svg' || parent.namespaceURI === SVG
+    ? document.createElementNS(SVG, view.tag)
+    : document.createElement(view.tag);
+}
+
+/** @param {Element} parent @param {Map<string, View>} views @param {Selection | null} selection */
+function patchChildren(parent, views, selection) {
+  const before = shown.get(parent)?.nodes;
+  for (const [key, node] of before ?? []) if (!views.has(key)) node.remove();
+  /** @type {Map<string, ChildNode>} */
+  const nodes = new Map();
+  let next = parent.firstChild;
+  for (const [key, view] of views) {
+    const node = before?.get(key) ?? create(parent, view);
+    if (shown.get(node)?.view !== view) patch(node, view, selection);
+    nodes.set(key, node);
+    // A node that is moved loses focus and selection, so the others move around it.
+    const isInUse =
+      node !== next && node.isConnected && (node.contains(document.activeElement) || selection?.containsNode(node, true));
+    if (node === next || (isInUse && next && next.compareDocumentPosition(node) & Node.DOCUMENT_POSITION_FOLLOWING)) {
+      while (next && next !== node) {
+        const skipped = next;
+        next = next.nextSibling;
+        parent.append(skipped);
+      }
+      next = node.nextSibling;
+    } else {
+      parent.insertBefore(node, next);
+    }
+  }
+  return nodes;
+}
+
+/** Makes `children` the content of `parent`. @param {Element} parent @param {...Child} children */
+export function render(parent, ...children) {
+  const selection = getSelection();
+  shown.set(parent, {nodes: patchChildren(parent, identify(children), selection?.isCollapsed ? null : selection)});
+}
+
+/** An element of index.html. @param {string} id */
+export const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));

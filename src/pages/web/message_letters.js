@@ -1,129 +1,135 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dead letters of subscriptions: messages in a subscription of their dead letter topic. Redriving one publishes it
-// to its original topic and acknowledges it here.
+// Dead letters of subscriptions: the backlog of a subscription of their dead letter topic.
 
-import {call, CallError, explain, pathOf, post, pubsub} from './api.js';
+import {command, explain, get, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
-import {h} from './dom.js';
-import {count, fromBase64, relative, toBase64, visibleLines} from './text.js';
+import {address} from './live.js';
+import {preview} from './payload.js';
+import {capitalised, count, counted, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
+import {ago, link} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
-const PAGE_SIZE = 100;
+
+const PAGE_SIZE = 50;
+/** The start of the attributes that the server adds to a dead letter. */
 const SOURCE = 'CloudPubSubDeadLetterSource';
-/** Messages taken at a time, and in all while looking for chosen ones. */
-const STEP = 100;
-const TAKEN_MAX = 5000;
 
-/** What a message contains, for people. @param {Json} message */
-export function messageText(message) {
-  const text = fromBase64(message.data ?? '');
-  const attributes = Object.entries(message.attributes ?? {});
-  const pre = h('pre', {tabindex: 0});
-  pre.textContent = text === null ? `binary, ${count(atob(message.data).length)} bytes` : visibleLines(text);
-  return [attributes.length ? h('p', {}, attributes.map(([key, value]) => `${key}: ${value}`).join(', ')) : null, pre]
-    .filter((each) => each !== null);
-}
-
-/** The topic that a dead letter was first published to. @param {Json} message @param {Map<string, string>} topics */
-async function topicOf(message, topics) {
-  const attributes = message.attributes ?? {};
-  const source = `projects/${attributes[SOURCE + 'SubscriptionProject']}/subscriptions/${attributes[SOURCE + 'Subscription']}`;
-  if (!attributes[SOURCE + 'Subscription']) throw new CallError(400, `Message ${message.messageId} is not a dead letter.`);
-  const known = topics.get(source) ?? (await call('GET', `/v1/${pathOf(source)}`)).topic;
-  topics.set(source, known);
-  return known;
+/** The subscription in which a message failed; empty if it is not a dead letter. @param {Json} message */
+export function sourceOf({attributes = {}}) {
+  const id = attributes[`${SOURCE}Subscription`];
+  return id ? `projects/${attributes[`${SOURCE}SubscriptionProject`]}/subscriptions/${id}` : '';
 }
 
 /** @param {Json} message */
-const published = (message) => ({data: message.data, orderingKey: message.orderingKey,
-  attributes: Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE)))});
+export const deliveriesOf = (message) => Number(message.attributes?.[`${SOURCE}DeliveryCount`] ?? 0);
 
-/**
- * Takes messages, handles the wanted ones and acknowledges them. The others are nacked at the end.
- * @param {string} subscription @param {string[] | null} ids null: all that are here now
- * @param {(messages: Json[]) => Promise<void>} handle
- */
-async function take(subscription, ids, handle) {
-  const wanted = ids && new Set(ids);
-  const total = ids ? ids.length : (await explain(subscription)).backlog;
-  /** @type {string[]} */
-  const others = [];
-  let done = 0;
-  try {
-    while (done < total && others.length < TAKEN_MAX) {
-      const {receivedMessages = []} = await pubsub(subscription, ':pull', {maxMessages: Math.min(STEP, ids ? STEP : total - done),
-        returnImmediately: true});
-      if (!receivedMessages.length) break;
-      const chosen = receivedMessages.filter((/** @type {Json} */ each) => !wanted || wanted.has(each.message.messageId));
-      others.push(...receivedMessages.filter((/** @type {Json} */ each) => !chosen.includes(each)).map((/** @type {Json} */ each) => each.ackId));
-      if (!chosen.length) continue;
-      // Acknowledged last: a failure in between duplicates messages and loses none.
-      const ackIds = chosen.map((/** @type {Json} */ each) => each.ackId);
-      others.push(...ackIds);
-      await handle(chosen.map((/** @type {Json} */ each) => each.message));
-      others.splice(-ackIds.length);
-      await pubsub(subscription, ':acknowledge', {ackIds});
-      done += chosen.length;
-    }
-  } finally {
-    if (others.length) await pubsub(subscription, ':modifyAckDeadline', {ackIds: others, ackDeadlineSeconds: 0});
-  }
-  return done;
+/** The attributes that the publisher gave. @param {Json} message */
+export const ownAttributes = (message) =>
+  Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE)));
+
+/** @param {string} subscription @param {string} id @param {() => void} [then] */
+async function edit(subscription, id, then) {
+  const {
+    messages: [message],
+  } = await query('messages:peek', {subscription, page_size: 1, after: String(BigInt(id) - 1n)});
+  if (message?.message_id !== id) throw new Problem('This dead letter no longer exists.');
+  const text = fromBase64(message.data)?.replace(/\r\n?/g, '\n');
+  if (text === undefined || !sourceOf(message)) throw new Problem('Only dead letters whose data is text can be edited here.');
+  const {topic} = await get(pubsubPath(sourceOf(message)));
+  /** Kept, so that submitting again after a failed deletion publishes no second message. @type {Json | undefined} */
+  let published;
+  return ask({
+    title: `Edit and republish message ${id}`,
+    action: 'Republish',
+    fields: [{name: 'data', label: 'Data', rows: 8, value: text}],
+    text:
+      `This publishes a new message to ${idOf(topic)} and deletes the dead letter. ` +
+      'Unlike a redrive, it reaches every subscription of that topic.',
+    async submit({data}) {
+      published ??= await post(`${pubsubPath(topic)}:publish`, {
+        messages: [
+          {
+            data: data === text ? message.data : toBase64(data),
+            orderingKey: message.ordering_key,
+            attributes: ownAttributes(message),
+          },
+        ],
+      });
+      await command('messages:delete', {subscription, ids: [id]});
+      then?.();
+      return `Republished message ${id} as message ${published.messageIds[0]} of ${idOf(topic)}.`;
+    },
+  });
 }
 
-/** Publishes messages to their original topics, in their order. @param {Json[]} messages */
-async function republish(messages) {
-  /** @type {Map<string, string>} */
-  const topics = new Map();
-  /** @type {Map<string, Json[]>} */
-  const byTopic = new Map();
-  for (const message of messages) {
-    const topic = await topicOf(message, topics);
-    byTopic.set(topic, [...(byTopic.get(topic) ?? []), published(message)]);
-  }
-  for (const [topic, each] of byTopic) await pubsub(topic, ':publish', {messages: each});
-}
-
-/** @param {string} subscription @param {string} id */
-async function edit(subscription, id) {
-  const {messages: [message]} = await post('/admin/v1/messages:peek',
-    {subscription, page_size: 1, after: String(BigInt(id) - 1n)});
-  if (message?.message_id !== id) throw new CallError(404, 'This message no longer exists.');
-  const data = fromBase64(message.data);
-  if (data === null) throw new CallError(400, 'Only messages whose data is text can be edited here.');
-  const values = await ask({title: `Edit and redrive message ${id}`, action: 'Redrive',
-    fields: [{name: 'data', label: 'Data', rows: 8, value: data}]});
-  if (!values) return;
-  const edited = toBase64(values.data.replaceAll('\r\n', '\n'));
-  const done = await take(subscription, [id], ([taken]) => republish([{...taken, data: edited}]));
-  if (!done) throw new CallError(409, 'This message is leased to a receiver; it was not redriven.');
-  return `Message ${id} redriven.`;
-}
-
-/** @param {string} subscription @returns {import('./dead_letters.js').Source} */
-export const messageLetters = (subscription) => ({
+/** @param {string} subscription @param {() => void} [then] called after a change @returns {import('./letter_list.js').Source} */
+export const messageLetters = (subscription, then) => ({
   name: subscription,
-  what: 'messages',
-  hasStatusFilter: false,
-  warning: 'They are published to their original topics, where every subscription receives them.',
-  async list(token) {
-    const [found, {backlog, now}] = await Promise.all([post('/admin/v1/messages:peek',
-      {subscription, page_size: PAGE_SIZE, ...(token ? {after: token} : {})}), explain(subscription)]);
-    return {total: backlog, next: found.next_after ?? '', letters: found.messages.map((/** @type {Json} */ message) => {
-      const attributes = message.attributes ?? {};
-      return {id: message.message_id, name: `message ${message.message_id}`,
-        about: (fromBase64(message.data) ?? 'binary data').slice(0, 80), reason: `not acknowledged by ${attributes[SOURCE + 'Subscription'] ?? 'its receivers'}`,
-        attempts: Number(attributes[SOURCE + 'DeliveryCount'] ?? 0), ended: relative(message.publish_time, now),
-        details: () => messageText(message)};
-    })};
+  noun: 'message',
+  hint: 'Find in data, attributes or key',
+  consequence: 'Each is redelivered only to the subscription in which it failed.',
+  columns: [
+    {title: 'Message', style: 'name'},
+    {title: 'Data', style: 'wide'},
+    {title: 'Failed in'},
+    {title: 'Attempts', style: 'n'},
+    {title: 'Failed', style: 'n'},
+  ],
+  async state() {
+    const {backlog: total, now} = await explain(subscription);
+    return {total, now};
   },
-  async redrive(ids) {
-    const done = await take(subscription, ids, republish);
-    return `${count(done)} messages redriven.` +
-      (ids && done < ids.length ? ` ${count(ids.length - done)} are leased to receivers.` : '');
+  async groups(filter) {
+    const found = await query('messages:groups', {subscription, filter});
+    return {
+      ...found,
+      groups: rows(found.groups).map((group) => ({
+        ...group,
+        key: group.source,
+        time: group.last_publish_time,
+        text: group.source ? `Not acknowledged by ${idOf(group.source)} in ${placeOf(group.source)}` : capitalised(group.text),
+      })),
+    };
   },
-  async remove(ids) {
-    return `${count(await take(subscription, ids, async () => {}))} deleted.`;
+  async list(filter, source, token, now) {
+    const found = await query('messages:peek', {
+      subscription,
+      filter: filter || idOf(source),
+      page_size: PAGE_SIZE,
+      after: token,
+    });
+    return {
+      next: found.next_after,
+      letters: rows(found.messages)
+        .filter((each) => !source || sourceOf(each) === source)
+        .map((message) => ({
+          id: message.message_id,
+          name: `Message ${message.message_id}`,
+          href: address('message', {name: subscription, id: message.message_id}),
+          cells: [
+            preview(message.data),
+            sourceOf(message) ? link('subscription', sourceOf(message)) : '–',
+            count(deliveriesOf(message)),
+            ago(message.publish_time, now),
+          ],
+        })),
+    };
   },
-  edit: (id) => edit(subscription, id),
+  select(filter, _groups, source) {
+    if (source === undefined) return filter ? {filter} : {all: true};
+    return source ? {source, filter} : null;
+  },
+  async redrive(which) {
+    const done = await command('messages:redrive', {subscription, ...which});
+    const [refusal] = rows(done.refused);
+    if (refusal && !done.redriven) throw new Problem(`Message ${refusal.id} was not redriven: ${refusal.text}`);
+    then?.();
+    return `Redrove ${counted(done.redriven, 'message')}.${refusal ? ` Others stayed, such as message ${refusal.id}: ${refusal.text}` : ''}`;
+  },
+  async remove(which) {
+    const done = await command('messages:delete', {subscription, ...which});
+    then?.();
+    return `Deleted ${counted(done.deleted, 'dead letter')}.`;
+  },
+  edit: (id) => edit(subscription, id, then),
 });

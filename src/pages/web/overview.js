@@ -1,152 +1,138 @@
 // SPDX-License-Identifier: Apache-2.0
-// Overview: queues and subscriptions, what each waits for, and the activity of the last hours.
+// Overview: what needs attention and why, the activity of the server, and the queues and subscriptions that matter most.
 
-import {call, pathOf, post} from './api.js';
-import {charts} from './charts.js';
-import {choice} from './controls.js';
-import {facts, fill, h, link, Table} from './dom.js';
-import {setState} from './queue.js';
-import {between, count, idOf, rate, relative, shortName, waitOf} from './text.js';
+import {optional, query, rows} from './api.js';
+import {failureText} from './attempts.js';
+import {Charts} from './charts.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {listTopics} from './lists.js';
+import {address} from './live.js';
+import {createSubscription, createTopic} from './pubsub_actions.js';
+import {createQueue} from './queue_actions.js';
+import {session} from './session.js';
+import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
+import {count, counted, idOf, placeOf} from './text.js';
+import {welcome} from './welcome.js';
+import {headlineOf, statusBadge} from './why.js';
+import {action, badge, card, clipped, empty, heading, link} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
-const PAGE_SIZE = 50;
-const TOPIC_PROJECTS_MAX = 5;
-const HISTORY_MS = 10000;
 
-const QUEUES = {kind: 'queues', title: 'Queues', empty: 'No queue.',
-  sum: (/** @type {Json} */ found) => `${count(found.tasks)} tasks`,
-  columns: [{title: 'Waits for', class: 'wait'}, {title: 'Queue', class: 'name'}, {title: 'Tasks', class: 'n'},
-    {title: 'In flight', class: 'n'}, {title: 'Sent per second', class: 'n'}, {title: 'Next due', class: 'n'},
-    {title: 'Dead letters', class: 'n'}, {title: 'Action', class: 'act', hidden: true}],
-  orders: {name: 'name', backlog: 'most tasks', oldest: 'due first', rate: 'busiest', dead_letters: 'most dead letters'}};
-const SUBSCRIPTIONS = {kind: 'subscriptions', title: 'Subscriptions', empty: 'No subscription.',
-  sum: (/** @type {Json} */ found) => `${count(found.backlog)} messages to deliver`,
-  columns: [{title: 'Waits for', class: 'wait'}, {title: 'Subscription', class: 'name'}, {title: 'Topic', class: 'name'},
-    {title: 'Backlog', class: 'n'}, {title: 'Leased', class: 'n'}, {title: 'Receivers', class: 'n'},
-    {title: 'Delivered per second', class: 'n'}, {title: 'Oldest', class: 'n'}],
-  orders: {name: 'name', backlog: 'largest backlog', oldest: 'oldest message first'}};
+const ROWS_MAX = 8;
+const ATTENTION_MAX = 6;
+/** The server cannot order subscriptions by status. Those that fail have old messages. */
+const SUBSCRIPTIONS_READ = 50;
+const URGENCY = ['FAILING', 'THROTTLED', 'PAUSED', 'HEALTHY'];
 
-/** A list of the overview call with its filter, order and pages. */
-class ResourceList {
-  /** @param {typeof QUEUES | typeof SUBSCRIPTIONS} what @param {(row: Json, now: string) => import('./dom.js').Row} draw
-   * @param {() => void} refresh */
-  constructor(what, draw, refresh) {
-    this.what = what;
-    this.draw = draw;
-    this.offset = 0;
-    /** @param {number} offset */
-    const move = (offset) => {
-      this.offset = offset;
-      refresh();
-    };
-    this.filter = h('input', {type: 'search', oninput: () => move(0)});
-    this.order = choice('Order', Object.entries(what.orders), () => move(0));
-    this.head = h('small');
-    this.earlier = h('button', {onclick: () => move(this.offset - PAGE_SIZE)}, 'Previous');
-    this.later = h('button', {onclick: () => move(this.offset + PAGE_SIZE)}, 'Next');
-    this.table = new Table(what.title, what.columns, what.empty);
-    this.element = h('section', {}, h('h2', {}, what.title, this.head),
-      h('div', {class: 'bar'}, h('label', {}, 'Find', this.filter), this.order.element, this.earlier, this.later), this.table.element);
-  }
+/** @param {Json} row of a queue or subscription */
+const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row.dead_letters) || 0;
+/** @param {Json} a @param {Json} b */
+const byUrgency = (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status);
+/** @param {Json} row */
+const isTroubled = (row) =>
+  row.status === 'FAILING' || row.status === 'THROTTLED' || rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
 
-  /** @param {string} project */
-  async update(project) {
-    const {kind, sum} = this.what;
-    const found = await post('/admin/v1/overview', {kind, project, filter: this.filter.value, order_by: this.order.select.value,
-      page_size: PAGE_SIZE, page_token: String(this.offset)});
-    this.head.textContent = `${count(found.count)}, with ${sum(found)}`;
-    this.earlier.hidden = this.offset === 0;
-    this.later.hidden = !found.next_page_token;
-    this.table.update(found[kind].map((/** @type {Json} */ row) => this.draw(row, found.now)));
-    return found;
-  }
+/** @param {Json} row */
+function attentionItem(row) {
+  const kind = row.topic ? 'subscription' : 'queue';
+  const letters = lettersOf(row);
+  const push = rows(row.push_failures)[0];
+  const words = row.last_failure?.text ?? (push && failureText(push));
+  const sources = rows(row.dead_letters_of)
+    .map((name) => idOf(String(name)))
+    .join(', ');
+  return h(
+    'li',
+    {key: row.name},
+    h('div', {class: 'name'}, link(kind, row.name), h('small', {}, `${kind} in ${placeOf(row.name)}`)),
+    h('div', {}, isTroubled(row) ? statusBadge(row.status) : badge('Dead letters', 'bad')),
+    h(
+      'div',
+      {class: 'cause'},
+      isTroubled(row)
+        ? headlineOf(row)
+        : `Retries were exhausted${sources && ` in ${sources}`}${words ? '. The last failure:' : ''}`,
+      words && clipped(words),
+    ),
+    h('div', {}, letters > 0 && link('dead-letters', row.name, [counted(letters, 'dead letter'), icon('next')])),
+  );
 }
-
-/** The first column of both lists. @param {Json} row @param {string} now */
-function drawWait(row, now) {
-  const wait = waitOf(/** @type {any} */ (row), now);
-  return h('span', {class: wait.style, title: row.summary}, wait.text);
-}
-
-/** The server only counts deliveries: a rate is the difference between two updates. */
-class DeliveryRates {
-  /** @type {Map<string, {delivered: number, now: string}>} */
-  last = new Map();
-
-  /** @param {Json} row @param {string} now */
-  of(row, now) {
-    const {delivered} = row.since_start;
-    const last = this.last.get(row.name);
-    this.last.set(row.name, {delivered, now});
-    const seconds = last ? between(last.now, now) : 0;
-    return last && seconds > 0 && delivered >= last.delivered ? rate((delivered - last.delivered) / seconds) : '–';
-  }
-}
-
-/** @param {Json} row @param {string} now @param {DeliveryRates} rates @returns {import('./dom.js').Row} */
-const drawSubscription = (row, now, rates) => ({key: row.name, cells: [drawWait(row, now),
-  link('subscription', row.name, shortName(row.name)), link('topic', row.topic, idOf(row.topic)), count(row.backlog),
-  count(row.leased), count(row.receiver_count), rates.of(row, now), relative(row.oldest_unacked_time, now)]});
 
 class Overview {
-  /** @param {import('./app.js').Context} context */
-  constructor(context) {
-    this.context = context;
-    const {project} = context;
-    this.project = choice('Project', project ? [[project, project], ['', 'all']] : [['', 'all']], context.refresh);
-    this.sums = h('div');
-    this.topics = h('p');
-    this.topicProjects = '';
-    this.activity = h('div');
-    this.activityTime = 0;
-    this.queues = new ResourceList(QUEUES, (row, now) => this.drawQueue(row, now), context.refresh);
-    const rates = new DeliveryRates();
-    this.subscriptions = new ResourceList(SUBSCRIPTIONS, (row, now) => drawSubscription(row, now, rates), context.refresh);
-    this.title = 'Overview';
-    this.elements = [h('h1', {}, 'Overview'), this.sums, h('div', {class: 'bar'}, this.project.element), this.queues.element,
-      this.subscriptions.element, h('h2', {}, 'Topics'), this.topics, this.activity];
+  title = 'Overview';
+  section = '';
+  charts = new Charts();
+  rates = new DeliveryRates();
+  /** @type {Json} */
+  queues = {};
+  /** @type {Json} */
+  subscriptions = {};
+  /** @type {Json[]} */
+  attention = [];
+  isEmpty = false;
+
+  async load() {
+    const {project} = session;
+    const [queues, subscriptions] = await Promise.all([
+      query('overview', {project, order_by: 'status', page_size: ROWS_MAX}),
+      query('overview', {kind: 'subscriptions', project, order_by: 'oldest', page_size: SUBSCRIPTIONS_READ}),
+      session.viewer?.all_projects && this.charts.load(),
+    ]);
+    const withLetters =
+      queues.dead_letters && queues.next_page_token
+        ? await query('overview', {project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
+        : {};
+    this.isEmpty = queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
+    const candidates = new Map(
+      [queues.queues, withLetters.queues, subscriptions.subscriptions].flatMap(rows).map((row) => [row.name, row]),
+    );
+    this.attention = [...candidates.values()].filter((row) => isTroubled(row) || lettersOf(row)).sort(byUrgency);
+    this.rates.measure(subscriptions.subscriptions);
+    this.queues = queues;
+    this.subscriptions = subscriptions;
   }
 
-  async update() {
-    const project = this.project.select.value;
-    const [tasks, messages] = await Promise.all([this.queues.update(project), this.subscriptions.update(project)]);
-    fill(this.sums, facts(['tasks', count(tasks.tasks)], ['attempts in flight', count(tasks.in_flight)],
-      ['sent in the last minute', count(tasks.executed_last_minute)], ['messages to deliver', count(messages.backlog)],
-      ['dead letters', tasks.dead_letters ? h('a', {href: '#/dead-letters', 'data-key': 'dead-letters'}, count(tasks.dead_letters)) : '0']));
-    const projects = [...new Set([...tasks.projects, ...messages.projects])].sort();
-    const known = new Set([...this.project.select.options].map((option) => option.value));
-    this.project.select.append(...projects.filter((each) => !known.has(each)).map((each) => h('option', {value: each}, each)));
-    await this.showTopics(project ? [project] : projects);
-    if (Date.now() - this.activityTime < HISTORY_MS) return;
-    this.activityTime = Date.now();
-    fill(this.activity, await call('GET', '/admin/v1/history').then(charts, (error) => {
-      if (error.status !== 403) throw error;
-      return error.message;
-    }));
-  }
-
-  /** Topics change rarely: they are asked for once for each choice of projects. @param {string[]} projects */
-  async showTopics(projects) {
-    const wanted = projects.slice(0, TOPIC_PROJECTS_MAX);
-    if (wanted.join() === this.topicProjects) return;
-    const lists = await Promise.all(wanted.map((each) => call('GET', `/v1/projects/${pathOf(each)}/topics?pageSize=100`)));
-    const names = lists.flatMap((list) => (list.topics ?? []).map((/** @type {Json} */ each) => each.name));
-    fill(this.topics, names.length ? names.flatMap((name) => [link('topic', name, shortName(name)), ' ']) : 'No topic.');
-    this.topicProjects = wanted.join();
-  }
-
-  /** @param {Json} row @param {string} now @returns {import('./dom.js').Row} */
-  drawQueue(row, now) {
-    const isPaused = row.state !== 'RUNNING';
-    const verb = isPaused ? 'Resume' : 'Pause';
-    return {key: row.name, cells: [drawWait(row, now), link('queue', row.name, shortName(row.name)), count(row.tasks),
-      count(row.in_flight), `${rate(row.executed_last_minute / 60)} of ${rate(row.max_dispatches_per_second)}`,
-      row.tasks ? relative(row.next_schedule_time, now) : '–',
-      row.dead_letters ? link('dead-letters', row.name, count(row.dead_letters)) : '0',
-      this.context.hasActions && h('button', {'aria-label': `${verb} ${row.name}`, 'data-key': row.name,
-        onclick: () => this.context.act(() => setState(row.name, isPaused))}, verb)]};
+  view() {
+    if (this.isEmpty) return welcome();
+    const {queues, subscriptions, attention} = this;
+    /** @param {string} page @param {number} n */
+    const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
+    return [
+      heading({
+        title: 'Overview',
+        about:
+          `${counted(queues.tasks, 'task')} and ${counted(subscriptions.backlog, 'message')} in the backlog, ` +
+          `${count(queues.in_flight + subscriptions.leased)} in flight`,
+        actions: [
+          action('Create queue', createQueue, {icon: 'plus'}),
+          action('Create topic', createTopic, {icon: 'plus'}),
+          action('Create subscription', createSubscription, {icon: 'plus'}),
+        ],
+      }),
+      attention.length
+        ? card(
+            'Needs attention',
+            attention.length > ATTENTION_MAX && h('span', {class: 'soft'}, `The first ${ATTENTION_MAX}`),
+            h('ul', {class: 'attention'}, attention.slice(0, ATTENTION_MAX).map(attentionItem)),
+          )
+        : h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+      session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
+      card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),
+      card(
+        'Subscriptions',
+        all('subscriptions', subscriptions.count),
+        subscriptionTable(
+          rows(subscriptions.subscriptions)
+            .sort((a, b) => byUrgency(a, b) || a.name.localeCompare(b.name))
+            .slice(0, ROWS_MAX),
+          this.rates,
+          empty('subscription', 'No subscriptions yet'),
+        ),
+      ),
+    ];
   }
 }
 
-/** @param {import('./app.js').Context} context @returns {import('./app.js').Page} */
-export const overview = (context) => new Overview(context);
+/** @returns {import('./live.js').Page} */
+export const overview = () => new Overview();

@@ -1,79 +1,163 @@
 // SPDX-License-Identifier: Apache-2.0
-// Subscription: why messages wait, its receivers with their credit, and its backlog without leasing it.
+// Subscription: why its messages wait, its charts, backlog, receivers and settings.
 
-import {explain, post} from './api.js';
-import {OpenRows, Pager} from './controls.js';
-import {facts, fill, h, link, Table} from './dom.js';
-import {messageText} from './message_letters.js';
-import {reasons} from './requests.js';
-import {count, idOf, relative, sentence, shortName, waitOf} from './text.js';
+import {explain, pubsubPath, rows} from './api.js';
+import {attemptsView, failureText, requestLine} from './attempts.js';
+import {Charts} from './charts.js';
+import {Tabs} from './controls.js';
+import {h} from './dom.js';
+import {address, parameter} from './live.js';
+import {sourceOf} from './message_letters.js';
+import {Backlog, Tail} from './messages.js';
+import {deleteSubscription, editSubscription, purgeSubscription, seek, SUBSCRIPTION_SETTINGS} from './pubsub_actions.js';
+import {settingsTab} from './settings.js';
+import {oldestOf, topicLink} from './tables.js';
+import {count, idOf, placeOf, size} from './text.js';
+import {evidence, headlineOf, reasonsOf, statusBadge, toneOf, whyPanel} from './why.js';
+import {action, ago, badge, card, empty, heading, link, messageLink, table} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
-const PAGE_SIZE = 50;
 
-/** `3 of 10`, or without a limit `3`. @param {number} used @param {number} [limit] */
-const ofLimit = (used, limit) => (limit ? `${count(used)} of ${count(limit)}` : count(used));
+const TAIL_MS = 1000;
 
-/** @param {Json} each @param {number} i @returns {import('./dom.js').Row} */
-const drawReceiver = (each, i) => ({key: String(i), cells: [each.client_id || each.peer || 'pull request', each.kind,
-  each.kind === 'stream' ? ofLimit(each.outstanding_messages, each.outstanding_messages_max) : '–',
-  each.kind === 'stream' ? ofLimit(each.outstanding_bytes, each.outstanding_bytes_max) : '–',
-  each.does_not_read ? h('span', {class: 'warn'}, 'reads too slowly') : 'reads']});
+/** `3 of 10`, or without a limit `3`. @param {(n: number) => string} show @param {number} [used] @param {number} [limit] */
+const ofLimit = (show, used, limit) => (used === undefined ? '–' : limit ? `${show(used)} of ${show(limit)}` : show(used));
 
-/** The endpoint of a push subscription. @param {Json | undefined} push @param {string} now */
-function drawPush(push, now) {
-  if (!push) return null;
-  const failure = push.last_failure;
-  return [`Pushes to ${push.endpoint}: ${push.requests_open} of ${push.requests_allowed} requests are open.`,
-    failure && ` The last failure was ${relative(failure.time, now)}: ${failure.http_status ?? failure.message ?? failure.outcome}.`];
+/** @param {Json} receiver */
+export const receiverName = (receiver) => receiver.client_id || receiver.peer || 'A pull request';
+
+/** @param {Json} subscription */
+function receiversView({name, now, push, push_failures: failures, receivers}) {
+  if (push) {
+    return card(
+      'Failed pushes',
+      h('span', {class: 'soft'}, `${count(push.requests_open)} of ${count(push.requests_allowed)} requests in flight`),
+      h('div', {class: 'body'}, requestLine('POST', push.endpoint)),
+      attemptsView(
+        rows(failures).map((each) => ({
+          ...each,
+          title: `Message ${each.message_id}`,
+          more: h('p', {}, messageLink(name, each.message_id, 'Show the message and its request')),
+        })),
+        now,
+        empty('check', 'No push has failed lately'),
+      ),
+    );
+  }
+  return h(
+    'div',
+    {class: 'card'},
+    table(
+      'Receivers',
+      [
+        {title: 'Receiver', style: 'name'},
+        {title: 'Kind'},
+        {title: 'State', style: 'wide'},
+        {title: 'Outstanding messages', style: 'n'},
+        {title: 'Outstanding bytes', style: 'n'},
+      ],
+      rows(receivers).map((each, i) => ({
+        key: String(i),
+        cells: [
+          receiverName(each),
+          each.kind === 'stream' ? 'Stream' : 'Pull',
+          each.does_not_read ? badge('Reads too slowly', 'warn') : badge('Connected', 'good'),
+          ofLimit(count, each.outstanding_messages, each.outstanding_messages_max),
+          ofLimit(size, each.outstanding_bytes, each.outstanding_bytes_max),
+        ],
+      })),
+      empty('subscription', 'No receiver is connected', 'Open streams and waiting pulls appear here.'),
+    ),
+  );
 }
 
 class Subscription {
-  /** @param {import('./app.js').Context} context */
-  constructor(context) {
-    this.name = context.parameters.get('name') ?? '';
-    this.why = h('p', {class: 'why'});
-    this.warnings = h('div');
-    this.figures = h('div');
-    this.push = h('p');
-    this.open = new OpenRows(context.refresh);
-    this.pager = new Pager(context.refresh);
-    this.receivers = new Table('Receivers', [{title: 'Receiver', class: 'name'}, {title: 'Kind'},
-      {title: 'Outstanding messages', class: 'n'}, {title: 'Outstanding bytes', class: 'n'}, {title: 'State'}], 'No receiver is connected.');
-    this.messages = new Table('Messages', [{title: 'Waits for', class: 'wait'}, {title: 'Message'}, {title: 'Published', class: 'n'},
-      {title: 'Failures', class: 'n'}, {title: 'Key', class: 'name'}], 'No messages.');
-    this.title = idOf(this.name);
-    this.elements = [h('h1', {}, shortName(this.name), h('small', {}, 'subscription')), this.why, this.warnings, this.figures, this.push,
-      h('h2', {}, 'Receivers'), this.receivers.element, h('h2', {}, 'Messages', h('small', {}, 'shown without leasing them')),
-      h('div', {class: 'bar'}, this.pager.elements), this.messages.element];
+  section = 'subscriptions';
+  name = parameter('name');
+  title = idOf(this.name);
+  charts = new Charts(this.name);
+  /** @type {Json} */
+  subscription = {};
+  holdsLetters = false;
+  /** @type {Tabs} */
+  tabs = new Tabs({
+    backlog: ['Backlog', () => new Backlog(this.name, () => this.subscription)],
+    tail: ['Live tail', () => new Tail(async () => (await explain(this.name)).topic)],
+    receivers: ['Receivers', () => ({load: async () => {}, view: () => receiversView(this.subscription)})],
+    settings: ['Settings', () => settingsTab(SUBSCRIPTION_SETTINGS, () => pubsubPath(this.name))],
+  });
+
+  get refreshMs() {
+    return this.tabs.part instanceof Tail ? TAIL_MS : undefined;
   }
 
-  async update() {
-    const {token} = this.pager;
-    const [found, page] = await Promise.all([explain(this.name),
-      post('/admin/v1/messages:peek', {subscription: this.name, page_size: PAGE_SIZE, ...(token ? {after: token} : {})})]);
-    fill(this.why, sentence(`Waits: ${found.summary}`));
-    fill(this.warnings, found.warnings.map((/** @type {Json} */ each) => h('p', {class: 'warn'}, sentence(each.text))));
-    fill(this.figures, facts(['topic', link('topic', found.topic, idOf(found.topic))], ['messages to deliver', count(found.backlog)],
-      ['leased', count(found.leased)], ['waiting for redelivery', count(found.waiting)],
-      ['oldest', relative(found.oldest_unacked_time, found.now)], ['delivered since the start', count(found.since_start.delivered)]));
-    fill(this.push, drawPush(found.push, found.now));
-    this.receivers.update(found.receivers.map(drawReceiver));
-    this.pager.update(page.next_after, page.messages.length === 0);
-    this.messages.update(page.messages.map((/** @type {Json} */ each) => this.drawMessage(each, found)));
+  async load() {
+    [this.subscription] = await Promise.all([explain(this.name), this.charts.load(), this.tabs.load()]);
+    if (this.tabs.part instanceof Backlog) this.holdsLetters = rows(this.tabs.part.found.messages).some(sourceOf);
   }
 
-  /** @param {Json} message @param {Json} found the subscription @returns {import('./dom.js').Row} */
-  drawMessage(message, found) {
-    // A message that could be delivered now waits for what its subscription waits for.
-    const explained = message.waits.length ? message : {...message, waits: found.waits};
-    const wait = waitOf(/** @type {any} */ (explained), found.now);
-    const id = message.message_id;
-    return {key: id, cells: [h('span', {class: wait.style}, wait.text), this.open.button(id, id),
-      relative(message.publish_time, found.now), count(message.failures), message.ordering_key ?? ''],
-    more: this.open.has(id) ? [reasons(explained), ...messageText(message)] : undefined};
+  why() {
+    const {name, subscription} = this;
+    const {now, failing_message: failing, dead_letters: letters} = subscription;
+    const [push] = rows(subscription.push_failures);
+    const isUnread = subscription.backlog > 0 && subscription.waits[0]?.reason === 'NO_RECEIVER';
+    const tone = toneOf(subscription.status);
+    return whyPanel({
+      tone: tone !== 'good' ? tone : subscription.warnings.length ? 'warn' : isUnread ? 'info' : tone,
+      headline: headlineOf(subscription),
+      text: reasonsOf(subscription, now),
+      remedy: [
+        failing && h('a', {class: 'button', href: address('message', {name, id: failing.id})}, `Show message ${failing.id}`),
+        this.holdsLetters && h('a', {class: 'button', href: address('dead-letters', {name})}, 'Review its dead letters'),
+      ],
+      evidence: [
+        push &&
+          evidence(
+            ['Last failure, ', ago(push.time, now)],
+            failureText(push),
+            messageLink(name, push.message_id, `Message ${push.message_id}`),
+          ),
+        letters?.sent > 0 &&
+          evidence(
+            'Dead letters',
+            `${count(letters.sent)} forwarded to ${idOf(letters.topic)}`,
+            link('topic', letters.topic, 'Show the topic'),
+          ),
+      ],
+    });
+  }
+
+  view() {
+    const {name, subscription} = this;
+    return [
+      heading({
+        title: this.title,
+        badge: statusBadge(subscription.status),
+        trail: [
+          h('a', {href: address('subscriptions')}, 'Subscriptions'),
+          placeOf(name),
+          h('span', {}, 'Topic ', topicLink(subscription)),
+        ],
+        actions: [
+          action('Edit', () => editSubscription(name), {icon: 'edit'}),
+          action('Seek', () => seek(name), {icon: 'redrive'}),
+          action('Purge', () => purgeSubscription(name), {style: 'danger'}),
+          action('Delete', () => deleteSubscription(name), {style: 'danger'}),
+        ],
+      }),
+      this.why(),
+      this.charts.resource({
+        backlog: subscription.backlog,
+        rateTitle: 'Acknowledged',
+        rateNote: `${count(subscription.leased)} leased`,
+        latencyTitle: 'Oldest message',
+        latency: oldestOf(subscription),
+        latencyNote: subscription.waiting ? `${count(subscription.waiting)} held for later` : '',
+      }),
+      this.tabs.view({backlog: subscription.backlog, receivers: subscription.receiver_count}),
+    ];
   }
 }
 
-/** @param {import('./app.js').Context} context @returns {import('./app.js').Page} */
-export const subscription = (context) => new Subscription(context);
+/** @returns {import('./live.js').Page} */
+export const subscription = () => new Subscription();

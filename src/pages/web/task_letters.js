@@ -1,74 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {CallError, explain, post, task} from './api.js';
+import {command, explain, post, query, rows, tasksPath} from './api.js';
+import {responseCell, targetCell} from './attempts.js';
 import {ask} from './dialogs.js';
-import {h} from './dom.js';
-import {attemptList, requestFields, requestOf} from './requests.js';
-import {count, fromBase64, idOf, relative} from './text.js';
+import {address} from './live.js';
+import {requestFields, requestOf} from './queue_actions.js';
+import {count, counted, fromBase64, idOf, later, Problem} from './text.js';
+import {ago} from './widgets.js';
 
-const PAGE_SIZE = 100;
+const PAGE_SIZE = 50;
 
-/** @param {any} letter */
-const reasonOf = (letter) => {
-  const status = letter.attempts.at(-1)?.http_status;
-  return status ? `${status}` : letter.last_message || 'no response';
-};
-
-/** @param {string} queue @param {string} id */
-async function edit(queue, id) {
-  const letter = (await post('/admin/v1/dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters[0];
-  if (!letter) throw new CallError(404, 'This task no longer exists.');
-  const body = fromBase64(letter.body);
-  if (!/^https?:/.test(letter.url) || letter.has_token || body === null) {
-    throw new CallError(400, 'Only tasks with a URL, without a token and with a text body can be edited here.');
+/** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
+async function edit(queue, id, then) {
+  const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
+  if (!letter) throw new Problem('This dead letter no longer exists.');
+  const text = fromBase64(letter.body)?.replace(/\r\n?/g, '\n');
+  if (!/^https?:/i.test(letter.url) || letter.has_token || text === undefined) {
+    throw new Problem('Only tasks with a URL, without a token and with a text body can be edited here.');
   }
-  const headers = Object.entries(letter.headers).map(([name, value]) => `${name}: ${value}`).join('\n');
-  const values = await ask({title: `Edit and redrive ${idOf(letter.name)}`, action: 'Redrive',
+  /** Kept, so that submitting again after a failed deletion creates no second task. @type {import('./api.js').Json | undefined} */
+  let created;
+  return ask({
+    title: `Edit and redrive ${idOf(letter.name)}`,
+    action: 'Redrive',
     text: 'This creates a new task and deletes the dead letter.',
-    fields: requestFields({method: letter.method, url: letter.url, headers, body})});
-  if (!values) return;
-  // In this order, a failure in between leaves a duplicate rather than nothing.
-  const created = await task(queue, '/tasks', {task: {httpRequest: requestOf(values), dispatchDeadline: letter.dispatch_deadline}});
-  await post('/admin/v1/dead-letters:delete', {queue, ids: [id]});
-  return `Task ${idOf(created.name)} is created.`;
+    fields: requestFields({...letter, text}),
+    async submit(values) {
+      // A form changes line breaks, so a body that was not edited keeps its bytes.
+      const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
+      // In this order, a failure in between leaves a duplicate rather than nothing.
+      created ??= await post(`${tasksPath(queue)}/tasks`, {task: {httpRequest, dispatchDeadline: letter.dispatch_deadline}});
+      await command('dead-letters:delete', {queue, ids: [id]});
+      then?.(created.name);
+      return `Redrove ${idOf(letter.name)} as the task ${idOf(created.name)}.`;
+    },
+  });
 }
 
-/** @param {string} queue @returns {import('./dead_letters.js').Source} */
-export const taskLetters = (queue) => ({
+/** @param {string} queue @param {(successor?: string) => void} [then] called after a change, with the first new task
+ * @returns {import('./letter_list.js').Source} */
+export const taskLetters = (queue, then) => ({
   name: queue,
-  what: 'tasks',
-  hasStatusFilter: true,
-  warning: 'They are due immediately, with their attempt counts reset. The queue\'s rate limit applies.',
-  async list(token, status) {
-    const [found, {dead_letters: total, now}] = await Promise.all([post('/admin/v1/dead-letters:list', {queue,
-      page_size: PAGE_SIZE, page_token: token, ...(status ? {last_status: Number(status)} : {})}), explain(queue)]);
-    const isWhole = !token && !found.next_page_token;
-    return {total: isWhole ? found.dead_letters.length : status ? null : total, next: found.next_page_token ?? '', letters: found.dead_letters.map((/** @type {any} */ letter) => ({
-      id: letter.id, name: idOf(letter.name), reason: reasonOf(letter), about: `${letter.method} ${letter.url}`, attempts: letter.dispatch_count,
-      ended: relative(letter.end_time, now),
-      details: () => [h('p', {}, letter.last_message ?? ''),
-        attemptList(letter.attempts, now)]}))};
+  noun: 'task',
+  hint: 'Find in name, URL, body or response',
+  consequence: 'Each is due immediately, with its attempts reset. The limits of the queue apply.',
+  columns: [
+    {title: 'Task', style: 'name'},
+    {title: 'Last response', style: 'wide'},
+    {title: 'Target', style: 'wide'},
+    {title: 'Attempts', style: 'n'},
+    {title: 'Failed', style: 'n'},
+  ],
+  async state() {
+    const {dead_letters: total, now} = await explain(queue);
+    return {total, now};
   },
-  async countWith(status) {
-    let total = 0;
-    let token = '';
-    do {
-      const found = await post('/admin/v1/dead-letters:list', {queue, page_size: 1000, page_token: token, last_status: Number(status)});
-      total += found.dead_letters.length;
-      token = found.next_page_token ?? '';
-    } while (token);
-    return total;
+  async groups(filter) {
+    const found = await query('dead-letters:groups', {queue, filter});
+    return {...found, groups: rows(found.groups).map((group) => ({...group, key: group.cause, time: group.last_end_time}))};
   },
-  async redrive(ids, status) {
-    const which = ids ? {ids} : status ? {last_status: Number(status)} : {all: true};
-    const done = await post('/admin/v1/dead-letters:redrive', {queue, ...which});
+  async list(filter, cause, token, now) {
+    const found = await query('dead-letters:list', {queue, filter, cause, page_size: PAGE_SIZE, page_token: token});
+    return {
+      next: found.next_page_token,
+      letters: rows(found.dead_letters).map((letter) => ({
+        id: letter.id,
+        name: idOf(letter.name),
+        href: address('task', {name: letter.name, letter: letter.id}),
+        cells: [
+          responseCell({message: letter.last_message, ...letter.attempts.at(-1)}),
+          targetCell(letter),
+          count(letter.dispatch_count),
+          ago(letter.end_time, now),
+        ],
+      })),
+    };
+  },
+  // The time excludes tasks that fail after the user has seen the count.
+  select: (filter, groups, cause) => ({
+    filter,
+    cause,
+    ended_before: later(
+      groups.reduce((last, {time}) => (Date.parse(time) > Date.parse(last) ? time : last), groups[0].time),
+      0.001,
+    ),
+  }),
+  async redrive(which) {
+    const done = await command('dead-letters:redrive', {queue, ...which});
     const left = done.name_taken.length;
-    return `${count(done.redriven)} tasks redriven.` + (left ? ` ${count(left)} remain because other tasks have their names.` : '');
+    if (done.redriven) then?.(done.tasks[0].name);
+    return `Redrove ${counted(done.redriven, 'task')}.${left ? ` ${count(left)} stayed, because other tasks have their names.` : ''}`;
   },
-  async remove(ids) {
-    const done = await post('/admin/v1/dead-letters:delete', {queue, ids});
-    return `${count(done.deleted)} deleted.`;
+  async remove(which) {
+    const done = await command('dead-letters:delete', {queue, ...which});
+    then?.();
+    return `Deleted ${done.deleted === 1 ? `the dead letter ${idOf(done.deleted_tasks[0])}` : counted(done.deleted, 'dead letter')}.`;
   },
-  edit: (id) => edit(queue, id),
+  edit: (id) => edit(queue, id, then),
 });

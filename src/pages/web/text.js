@@ -1,111 +1,171 @@
 // SPDX-License-Identifier: Apache-2.0
-// How texts, numbers and times are shown. Pure functions.
+// How texts, numbers, times and bytes are shown and read. Pure functions.
 
 /** Control characters, and those that change the direction of text (base/printable.h). */
-const HIDDEN = /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+export const HIDDEN = /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 /** @type {Record<string, string>} */
 const SHORT = {'\n': '\\n', '\r': '\\r', '\t': '\\t'};
+
+/** An error whose message is written for the user. */
+export class Problem extends Error {
+  /** @param {string} message @param {number} [status] of the server's response; 0: none */
+  constructor(message, status = 0) {
+    super(message);
+    this.status = status;
+  }
+}
 
 /** @param {string} c */
 const escapeOf = (c) => {
   const code = c.charCodeAt(0);
-  return SHORT[c] ?? (code < 0x80 ? '\\x' + code.toString(16).padStart(2, '0')
-    : '\\u' + code.toString(16).padStart(4, '0'));
+  return SHORT[c] ?? (code < 0x80 ? '\\x' + code.toString(16).padStart(2, '0') : '\\u' + code.toString(16).padStart(4, '0'));
 };
 
 /** The text on one line, with escapes for what a reader would not see. @param {unknown} text */
 export const visible = (text) => String(text).replace(HIDDEN, escapeOf);
 
 /** The same, but with its line breaks and tabs. @param {string} text */
-export const visibleLines = (text) => text.replace(HIDDEN, (c) => (c === '\n' || c === '\t' ? c : escapeOf(c)));
+export const visibleLines = (text) =>
+  text.replaceAll('\r\n', '\n').replace(HIDDEN, (c) => (c === '\n' || c === '\t' ? c : escapeOf(c)));
+
+const WHOLE = new Intl.NumberFormat('en-GB');
+const ROUGH = new Intl.NumberFormat('en-GB', {maximumSignificantDigits: 2});
+const COMPACT = new Intl.NumberFormat('en-US', {notation: 'compact', maximumSignificantDigits: 3});
+const CLOCK = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'});
+const DATE = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'medium'});
 
 /** @param {number | undefined} n */
-export const count = (n) => (n ?? 0).toLocaleString('en-GB');
-
+export const count = (n) => WHOLE.format(n ?? 0);
+/** `1 task`, `2 tasks` @param {number} n @param {string} noun */
+export const counted = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
+/** `12.5K` @param {number} n */
+export const compact = (n) => COMPACT.format(n);
+/** `2.5/s` @param {number} n */
+export const rate = (n) => `${n >= 10 ? count(Math.round(n)) : ROUGH.format(n)}/s`;
 /** @param {number} n */
-export const rate = (n) => (n >= 10 || n === 0 ? count(Math.round(n)) : n.toFixed(1));
+export const size = (n) =>
+  n < 1024 ? counted(n, 'byte') : n < 2 ** 20 ? `${(n / 1024).toFixed(1)} KiB` : `${(n / 2 ** 20).toFixed(1)} MiB`;
 
 /** `3 min` @param {number} seconds */
 export function span(seconds) {
   const s = Math.abs(seconds);
-  if (s < 1) return `${Math.round(s * 1000)} ms`;
+  if (s < 0.001) return s ? '<1 ms' : '0 ms';
+  if (s < 0.9995) return `${Math.round(s * 1000)} ms`;
   if (s < 100) return `${Math.round(s)} s`;
   if (s < 6000) return `${Math.round(s / 60)} min`;
   if (s < 172800) return `${Math.round(s / 3600)} h`;
   return `${Math.round(s / 86400)} days`;
 }
 
-/** @type {Record<string, number>} */
-const UNIT_SECONDS = {ms: 0.001, s: 1, m: 60, h: 3600, d: 86400};
+/** A span with tenths of seconds. @param {number} seconds */
+export const latency = (seconds) => (seconds >= 1 && seconds < 10 ? `${seconds.toFixed(1)} s` : span(seconds));
 
-/** The seconds of `90s` or `1d12h`, or null. A plain number is seconds. @param {string} text */
+/** @type {Record<string, number>} */
+const UNIT_SECONDS = {d: 86400, h: 3600, m: 60, s: 1, ms: 0.001, us: 0.000001};
+
+/** The seconds of `90s` or `1d12h`. A plain number is seconds. @param {string} text */
 export function parseDuration(text) {
-  const term = /(\d*\.?\d+)(ms|s|m|h|d)/g;
-  const plain = text.trim().replace(/^[\d.]+$/, '$&s');
-  if (plain.replace(term, '')) return null;
+  const term = /(\d*\.?\d+)(us|ms|s|m|h|d)/g;
+  const plain = text.replace(/\s/g, '').replace(/^[\d.]+$/, '$&s');
+  if (plain.replace(term, '')) throw new Problem(`"${text}" is not a duration such as 30s, 5m or 2d.`);
   return [...plain.matchAll(term)].reduce((sum, [, number, unit]) => sum + Number(number) * UNIT_SECONDS[unit], 0);
 }
 
+/** The reverse of parseDuration. @param {number} seconds */
+export function durationText(seconds) {
+  let micros = Math.round(seconds * 1e6);
+  return (
+    Object.entries(UNIT_SECONDS)
+      .map(([unit, unitSeconds]) => {
+        const unitMicros = Math.round(unitSeconds * 1e6);
+        const n = Math.floor(micros / unitMicros);
+        micros %= unitMicros;
+        return n ? `${n}${unit}` : '';
+      })
+      .join('') || '0s'
+  );
+}
+
+/** Lines of `name: value`. @param {string} text @returns {Record<string, string>} */
+export function parsePairs(text) {
+  /** @type {Map<string, string>} */
+  const pairs = new Map();
+  for (const line of text.split('\n').filter((each) => each.trim())) {
+    const colon = line.indexOf(':');
+    const name = line.slice(0, Math.max(colon, 0)).trim();
+    if (!name) throw new Problem(`"${line}" does not have the form name: value.`);
+    if (pairs.has(name)) throw new Problem(`"${name}" is given twice.`);
+    pairs.set(name, line.slice(colon + 1).trim());
+  }
+  return Object.fromEntries(pairs);
+}
+
+/** The reverse of parsePairs. @param {Record<string, string>} [pairs] */
+export const pairsText = (pairs = {}) =>
+  Object.entries(pairs)
+    .map(([name, value]) => `${name}: ${value}`)
+    .join('\n');
+
 /** Seconds from `from` to `to`, which are times of the API. @param {string} from @param {string} to */
 export const between = (from, to) => (Date.parse(to) - Date.parse(from)) / 1000;
+/** @param {string} time @param {number} seconds */
+export const later = (time, seconds) => new Date(Date.parse(time) + Math.round(seconds * 1000)).toISOString();
+/** The local time of day. @param {string} time */
+export const clock = (time) => CLOCK.format(Date.parse(time));
+/** The local date and time. @param {string} time */
+export const date = (time) => DATE.format(Date.parse(time));
 
-/** `in 3 min` or `3 min ago`. @param {string | undefined} time @param {string} now */
+/** `in 3 min` or `3 min ago`. @param {string} time @param {string} now */
 export function relative(time, now) {
-  if (!time) return '–';
   const seconds = between(now, time);
   if (Math.abs(seconds) < 1) return 'now';
   return seconds > 0 ? `in ${span(seconds)}` : `${span(seconds)} ago`;
 }
 
-/** @param {string} name the last part of a resource name */
+/** The last part of a resource name. @param {string} name */
 export const idOf = (name) => name.slice(name.lastIndexOf('/') + 1);
-
-/** `demo / local / orders` without the words between. @param {string} name */
-export const shortName = (name) => name.split('/').filter((_, i) => i % 2 === 1).join(' / ');
-
-/** A sentence of the server, with ids in place of full names. @param {string} sentence */
-export const sentence = (sentence) => sentence.replace(/\bprojects\/\S+\/([^\s/]+)/g, '$1');
+/** @param {string} name */
+export const projectOf = (name) => name.split('/')[1] ?? '';
+/** The queue of a task, or the location of a queue. @param {string} name */
+export const parentOf = (name) => name.split('/').slice(0, -2).join('/');
+/** Where a resource is: `demo / local`. @param {string} name */
+export const placeOf = (name) =>
+  parentOf(name)
+    .split('/')
+    .filter((_, i) => i % 2 === 1)
+    .join(' / ');
 
 /** @param {string} text */
-export function toBase64(text) {
-  let bytes = '';
-  for (const byte of new TextEncoder().encode(text)) bytes += String.fromCharCode(byte);
-  return btoa(bytes);
+export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** A sentence of the server, with ids in place of full names, and local times. @param {string} text @param {string} now */
+export function sentence(text, now) {
+  const short = capitalised(text.replace(/^projects\/\S+\/queues\//, 'the queue $&'))
+    .replace(/\b[Pp]rojects\/[^\s/]+\/(?:locations\/[^\s/]+\/queues|topics|subscriptions)\/([^\s/]+)/g, '$1')
+    .replace(/(\d{4}-\d\d-\d\dT[\d:.]+Z)(?: \((?:now|in [\w.]+)\))?/g, (all, time) =>
+      Number.isNaN(Date.parse(time))
+        ? all
+        : `${Math.abs(between(now, time)) < 43200 ? clock(time) : date(time)} (${relative(time, now)})`,
+    );
+  return short.endsWith('.') ? short : `${short}.`;
 }
 
-/** Null: the bytes are not text. @param {string} base64 @returns {string | null} */
-export function fromBase64(base64) {
-  const bytes = Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
+/** @param {Uint8Array} bytes */
+export const encodeBytes = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+/** @param {string} text */
+export const toBase64 = (text) => encodeBytes(new TextEncoder().encode(text));
+/** @param {string} base64 */
+export const bytesOf = (base64) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
+/** The number of encoded bytes. @param {string} base64 */
+export const lengthOf = (base64) =>
+  Math.floor(((base64.length - (base64.endsWith('==') ? 2 : base64.endsWith('=') ? 1 : 0)) * 3) / 4);
+
+/** Null: the bytes are not text. @param {string} base64 @param {boolean} [isCut] the last character may be incomplete */
+export function fromBase64(base64, isCut = false) {
   try {
-    return new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(bytes);
+    const text = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(bytesOf(base64), {stream: isCut});
+    return text.includes('\0') ? null : text;
   } catch {
     return null;
   }
-}
-
-/** The reasons of the admin API (docs/reference/admin-api.md) in a few words. @type {Record<string, string>} */
-const REASONS = {
-  SCHEDULED: 'scheduled', BACKOFF: 'backoff after a failure', QUEUE_PAUSED: 'queue is paused',
-  QUEUE_DISABLED: 'queue is disabled', RATE: 'rate limit of the queue', THROTTLED: 'target is overloaded',
-  CONCURRENCY: 'concurrency limit of the queue', SERVER_CAPACITY: 'server has too many attempts in flight',
-  IN_FLIGHT: 'waiting for the response', BEHIND: 'behind earlier ones', LOADING: 'being read from disk',
-  NO_TASKS: 'nothing to send', NO_BACKLOG: 'nothing to deliver', DETACHED: 'detached from its topic',
-  NO_RECEIVER: 'no receiver is connected', NO_CREDIT: 'receivers are at their limits', ALL_LEASED: 'all messages are leased',
-  ALL_RETRIED: 'all are waiting for redelivery', LEASE_LIMIT: 'limit of leased messages',
-  KEYS_TAKEN: 'ordering keys are blocked', PUSH_PAUSED: 'endpoint failed', PUSH_BUSY: 'endpoint is busy',
-  READING: 'being read from disk', LEASED: 'leased to a receiver', RETRIED: 'waiting for redelivery', BEHIND_KEY: 'behind earlier ones of its key',
-  FORWARDING: 'moving to the dead letter topic', EXPIRED: 'expired', NOT_STORED: 'no longer stored',
-  ACKNOWLEDGED_EARLY: 'acknowledged before an earlier one of its key',
-};
-const CALM = new Set(['NO_TASKS', 'NO_BACKLOG', 'SCHEDULED', 'IN_FLIGHT', 'BEHIND', 'ALL_LEASED', 'LEASED']);
-
-/**
- * What a resource waits for, and whether somebody may have to act.
- * @param {{waits: {reason: string, until?: string}[]}} resource @param {string} now
- */
-export function waitOf(resource, now) {
-  const wait = resource.waits[0];
-  if (!wait) return {text: 'nothing: it is in flight', style: 'good'};
-  const until = wait.until && between(now, wait.until) >= 1 ? `, ${relative(wait.until, now)}` : '';
-  return {text: (REASONS[wait.reason] ?? wait.reason) + until, style: CALM.has(wait.reason) ? 'soft' : 'warn'};
 }

@@ -1,51 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
-// Topic: its subscriptions with what each waits for; publish a message.
+// Topic: its subscriptions with what each waits for, its live tail and its settings.
 
-import {call, explain, pathOf, pubsub} from './api.js';
-import {ask} from './dialogs.js';
-import {facts, fill, h, link, Table} from './dom.js';
-import {parseHeaders} from './requests.js';
-import {count, idOf, relative, shortName, toBase64, waitOf} from './text.js';
+import {explain, get, optional, pubsubPath, rows} from './api.js';
+import {Pager, Tabs} from './controls.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {address, cache, parameter} from './live.js';
+import {Tail} from './messages.js';
+import {createSubscription, deleteTopic, editTopic, publish, TOPIC_SETTINGS} from './pubsub_actions.js';
+import {noteProject} from './session.js';
+import {settingsTab} from './settings.js';
+import {DeliveryRates, subscriptionTable} from './tables.js';
+import {counted, idOf, placeOf, projectOf, sentence} from './text.js';
+import {reasonsOf, whyPanel} from './why.js';
+import {action, ago, card, heading, refused} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
-const SUBSCRIPTIONS_MAX = 50;
 
-/** @param {string} name */
-async function publish(name) {
-  const values = await ask({title: `Publish to ${idOf(name)}`, action: 'Publish', fields: [
-    {name: 'data', label: 'Data', rows: 6}, {name: 'attributes', label: 'Attributes, one name: value per line', rows: 3},
-    {name: 'key', label: 'Ordering key'}]});
-  if (!values) return;
-  const done = await pubsub(name, ':publish', {messages: [{data: toBase64(values.data.replaceAll('\r\n', '\n')),
-    attributes: parseHeaders(values.attributes), ...(values.key ? {orderingKey: values.key} : {})}]});
-  return `Message ${done.messageIds[0]} is published.`;
+/** Each subscription of a page costs a call. */
+const PAGE_SIZE = 10;
+const SUBSCRIPTIONS_MS = 1900;
+
+/** A page of a topic's subscriptions, each with the explanation of itself or of one of its messages.
+ * @param {string} topic @param {Pager} pager @param {string} [suffix] of the names to explain @returns {Promise<Json>} */
+export async function explainSubscriptions(topic, pager, suffix = '') {
+  const {token} = pager;
+  const list = await optional(
+    get(`${pubsubPath(topic)}/subscriptions?pageSize=${PAGE_SIZE}&pageToken=${encodeURIComponent(token)}`),
+  );
+  const found = await Promise.all(rows(list.subscriptions).map((name) => optional(explain(`${name}${suffix}`))));
+  pager.loaded(token, list.nextPageToken);
+  return {...list, subscriptions: found.filter((each) => !each.refusal)};
 }
 
-/** @param {import('./app.js').Context} context @returns {import('./app.js').Page} */
-export function topic(context) {
-  const name = context.parameters.get('name') ?? '';
-  const summary = h('p', {class: 'why'});
-  const figures = h('div');
-  const table = new Table('Subscriptions', [{title: 'Waits for', class: 'wait'}, {title: 'Subscription', class: 'name'},
-    {title: 'Backlog', class: 'n'}, {title: 'Leased', class: 'n'}, {title: 'Receivers', class: 'n'}], 'No subscription.');
-  return {
-    title: idOf(name),
-    elements: [h('h1', {}, shortName(name), h('small', {}, 'topic')), summary, figures,
-      ...(context.hasActions ? [h('div', {class: 'bar'},
-        h('button', {onclick: () => context.act(() => publish(name))}, 'Publish'))] : []),
-      h('h2', {}, 'Subscriptions'), table.element],
-    async update() {
-      const [found, list] = await Promise.all([explain(name),
-        call('GET', `/v1/${pathOf(name)}/subscriptions?pageSize=${SUBSCRIPTIONS_MAX}`)]);
-      const rows = await Promise.all((list.subscriptions ?? []).map(explain));
-      fill(summary, found.summary);
-      fill(figures, facts(['subscriptions', count(found.subscriptions)], ['messages published', count(found.messages_published)],
-        ['last one', relative(found.last_publish_time, found.now)]));
-      table.update(rows.map((row) => {
-        const wait = waitOf(/** @type {any} */ (row), row.now);
-        return {key: row.name, cells: [h('span', {class: wait.style, title: row.summary}, wait.text),
-          link('subscription', row.name, shortName(row.name)), count(row.backlog), count(row.leased), count(row.receiver_count)]};
-      }));
-    },
-  };
+class Topic {
+  section = 'topics';
+  refreshMs = 1000;
+  name = parameter('name');
+  title = idOf(this.name);
+  pager = new Pager();
+  rates = new DeliveryRates();
+  /** @type {Json} */
+  topic = {};
+  /** @type {Json} */
+  list = {};
+  /** @type {ReturnType<typeof cache<Json>>} */
+  cached = cache(SUBSCRIPTIONS_MS);
+  tabs = new Tabs({
+    tail: ['Live tail', () => new Tail(async () => this.name)],
+    settings: ['Settings', () => settingsTab(TOPIC_SETTINGS, () => pubsubPath(this.name))],
+  });
+
+  async load() {
+    [this.topic, this.list] = await Promise.all([
+      explain(this.name),
+      this.cached(this.pager.token, () => explainSubscriptions(this.name, this.pager)),
+      this.tabs.load(),
+    ]);
+    this.rates.measure(this.list.subscriptions);
+    noteProject(projectOf(this.name));
+  }
+
+  view() {
+    const {name, topic, list} = this;
+    const subscribe = action('Create subscription', () => createSubscription(name), {icon: 'plus'});
+    return [
+      heading({
+        title: this.title,
+        trail: [h('a', {href: address('topics')}, 'Topics'), placeOf(name)],
+        about: [
+          `${counted(topic.messages_published, 'message')} published`,
+          topic.last_publish_time && [', the last one ', ago(topic.last_publish_time, topic.now)],
+        ],
+        actions: [
+          action('Publish', () => publish(name), {icon: 'send', style: 'primary'}),
+          action('Edit', () => editTopic(name), {icon: 'edit'}),
+          action('Delete', () => deleteTopic(name), {style: 'danger'}),
+        ],
+      }),
+      topic.subscriptions
+        ? rows(topic.warnings).map(({text}) => h('p', {class: 'banner info'}, icon('info'), sentence(text, topic.now)))
+        : whyPanel({
+            tone: 'warn',
+            icon: 'alert',
+            headline: 'Nobody receives its messages',
+            text: reasonsOf(topic, topic.now),
+            remedy: subscribe,
+          }),
+      topic.subscriptions > 0 &&
+        card(
+          counted(topic.subscriptions, 'subscription'),
+          subscribe,
+          subscriptionTable(list.subscriptions, this.rates, list.refusal && refused(list)),
+          this.pager.view(),
+        ),
+      this.tabs.view(),
+    ];
+  }
 }
+
+/** @returns {import('./live.js').Page} */
+export const topic = () => new Topic();

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// The request of a task or push, and the responses to its attempts.
+
+import {curlCommand} from './curl.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {copy, payload} from './payload.js';
+import {latency, sentence} from './text.js';
+import {ago, badge, button, card, clipped, facts} from './widgets.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./dom.js').Child} Child
+ */
+
+/** @param {number | undefined} status */
+export const httpBadge = (status) =>
+  h('span', {class: `http ${status && status < 300 ? 'good' : 'bad'}`}, status || 'No response');
+
+/** The words of the target, or else what went wrong. @param {Json} attempt */
+export function wordsOf(attempt) {
+  const {response} = attempt;
+  if (response?.text) return response.text.replace(/\s+/g, ' ');
+  if (response?.location) return `Location: ${response.location}`;
+  return attempt.http_status ? '' : (attempt.text ?? attempt.message ?? '').replace(/^[A-Z_]+\(\d+\): /, '');
+}
+
+/** A failed attempt on one line. @param {Json} attempt */
+export const failureText = (attempt) =>
+  [attempt.http_status && `HTTP ${attempt.http_status}`, wordsOf(attempt)].filter(Boolean).join(': ');
+
+/** The same in a cell of a table. @param {Json | undefined} attempt */
+export const responseCell = (attempt) =>
+  attempt ? h('span', {class: 'inline'}, httpBadge(attempt.http_status), wordsOf(attempt) && clipped(wordsOf(attempt))) : '–';
+
+/** The method and URL of a task in a cell. @param {Json} task */
+export const targetCell = ({method, url}) => clipped(`${method} ${url.replace(/^https?:\/\//, '')}`);
+
+/** @param {Json} attempt @param {string} now */
+function responseView(attempt, now) {
+  const {response} = attempt;
+  if (response?.withheld) return h('p', {class: 'note'}, icon('lock'), sentence(response.explanation, now));
+  if (!response) {
+    return h(
+      'p',
+      {class: 'soft'},
+      !attempt.http_status
+        ? wordsOf(attempt) || 'No response arrived.'
+        : attempt.same_response
+          ? 'The same response as to the attempt before.'
+          : attempt.isSuccess
+            ? 'Successful responses are not kept.'
+            : 'Nothing of this response is kept.',
+    );
+  }
+  return [
+    facts(
+      [
+        ['Content-Type', response.content_type],
+        ['Location', response.location],
+      ],
+      'pairs',
+    ),
+    payload(response.body, response.truncated),
+  ];
+}
+
+/** Attempts, the latest first. Each has a `title` and a `time`.
+ * @param {Json[]} attempts @param {string} now @param {Child} otherwise */
+export function attemptsView(attempts, now, otherwise) {
+  if (!attempts.length) return otherwise;
+  return h(
+    'div',
+    {class: 'attempts'},
+    attempts.map((attempt, i) =>
+      h(
+        'details',
+        {key: `${attempt.title} ${attempt.time}`, open: i === 0},
+        h(
+          'summary',
+          {},
+          icon('next'),
+          h('strong', {}, attempt.title),
+          attempt.isInFlight ? badge('In flight', 'info') : httpBadge(attempt.http_status),
+          h(
+            'span',
+            {class: 'soft'},
+            attempt.latency_seconds !== undefined && `${latency(attempt.latency_seconds)} · `,
+            ago(attempt.time, now),
+          ),
+        ),
+        h(
+          'div',
+          {class: 'body'},
+          attempt.isInFlight ? h('p', {class: 'soft'}, 'The response has not arrived yet.') : responseView(attempt, now),
+          attempt.more,
+        ),
+      ),
+    ),
+  );
+}
+
+/** @param {string} method @param {string} url */
+export const requestLine = (method, url) => h('p', {class: 'request'}, h('b', {}, method), ' ', url);
+
+/** @param {import('./curl.js').Request} request @param {(string | false | undefined)[]} notes what the server adds or changes */
+export const requestCard = (request, notes) =>
+  card(
+    'Request',
+    /^https?:/i.test(request.url) && button('Copy as curl', () => copy(curlCommand(request), 'command'), {icon: 'copy'}),
+    h(
+      'div',
+      {class: 'body'},
+      requestLine(request.method, request.url),
+      h('h3', {}, 'Headers'),
+      facts(
+        Object.entries(request.headers).map(([name, value]) => [name, value || ' ']),
+        'pairs',
+      ),
+      h('h3', {}, 'Body'),
+      payload(request.body),
+      notes.map((note) => note && h('p', {class: 'note'}, icon('info'), note)),
+    ),
+  );

@@ -1,0 +1,300 @@
+// SPDX-License-Identifier: Apache-2.0
+// The dead letters of a queue or subscription: grouped by cause, searched, selected, redriven and deleted.
+
+import {optional, rows} from './api.js';
+import {Pager, Search} from './controls.js';
+import {ask} from './dialogs.js';
+import {h} from './dom.js';
+import {cache, live, parameter, remember} from './live.js';
+import {session} from './session.js';
+import {count, counted, idOf} from './text.js';
+import {action, ago, button, card, empty, refused, table} from './widgets.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./dom.js').Child} Child
+ * `which` has the members of a request that select dead letters. `names` or `cause` say the same to the user.
+ * @typedef {{which: Json, count: number, names?: string[], cause?: string}} Selection
+ * @typedef {{id: string, name: string, href: string, cells: Child[]}} Letter
+ * A queue or subscription with dead letters. `groups` returns `{count, groups: [{key, text, count, time}]}`.
+ * `select` returns the `which` of some of these groups, or null if the API cannot express it.
+ * @typedef {{name: string, noun: string, hint: string, consequence: string, columns: import('./widgets.js').Column[],
+ *   state: () => Promise<{total: number, now: string}>, groups: (filter: string) => Promise<Json>,
+ *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
+ *   select: (filter: string, groups: Json[], cause?: string) => Json | null,
+ *   redrive: (which: Json) => Promise<string>, remove: (which: Json) => Promise<string>,
+ *   edit: (id: string) => Promise<string | void>}} Source
+ */
+
+const GROUPS_MS = 10_000;
+const GROUPS_SHOWN = 5;
+const NAMES_SHOWN = 10;
+const SELECTED_MAX = 1000; // of one request
+
+/** @param {Selection} selection */
+const quoteOf = ({names, cause}) =>
+  cause ??
+  (names &&
+    names.slice(0, NAMES_SHOWN).join(', ') +
+      (names.length > NAMES_SHOWN ? ` and ${count(names.length - NAMES_SHOWN)} more` : ''));
+
+/** @param {Source} source @param {Selection} selection @param {() => void} [then] */
+export function redriveLetters(source, selection, then) {
+  const what = counted(selection.count, source.noun);
+  return ask({
+    title: `Redrive ${what} of ${idOf(source.name)}?`,
+    text: source.consequence,
+    quote: quoteOf(selection),
+    action: `Redrive ${what}`,
+    submit: () => source.redrive(selection.which).finally(then),
+  });
+}
+
+/** @param {Source} source @param {Selection} selection @param {() => void} [then] */
+export function deleteLetters(source, selection, then) {
+  const what = counted(selection.count, 'dead letter');
+  const isExact = selection.which.ids || selection.which.ended_before;
+  return ask({
+    title: `Delete ${what} of ${idOf(source.name)}?`,
+    text: `Deleted dead letters cannot be restored.${isExact ? '' : ' Any that were not counted yet are deleted too.'}`,
+    quote: quoteOf(selection),
+    action: `Delete ${what}`,
+    isDangerous: true,
+    submit: () => source.remove(selection.which).finally(then),
+  });
+}
+
+/** Groups with their share, and the buttons for each.
+ * @param {Source} source @param {Json} found of `source.groups`, with `filter` and `now` @param {number} shownMax
+ * @param {(group: Json) => Child} show @param {() => void} [then] */
+export const groupsView = (source, found, shownMax, show, then) =>
+  h(
+    'ul',
+    {class: 'groups'},
+    rows(found.groups)
+      .slice(0, shownMax)
+      .map((group) => {
+        const which = source.select(found.filter, [group], group.key);
+        const selection = which && {
+          which,
+          count: group.count,
+          cause: group.text + (found.filter && `, matching "${found.filter}"`),
+        };
+        return h(
+          'li',
+          {key: group.key},
+          h(
+            'div',
+            {class: 'share'},
+            h('strong', {}, count(group.count)),
+            h('svg', {'aria-hidden': 'true'}, h('rect', {width: `${(100 * group.count) / found.count}%`, height: 4})),
+          ),
+          h(
+            'div',
+            {class: 'cause'},
+            h('code', {}, group.text),
+            group.time && h('small', {}, 'Last seen ', ago(group.time, found.now)),
+          ),
+          h(
+            'div',
+            {class: 'actions'},
+            show(group),
+            selection && [
+              action(`Redrive ${count(group.count)}`, () => redriveLetters(source, selection, then), {
+                icon: 'redrive',
+                style: 'primary',
+              }),
+              action('', () => deleteLetters(source, selection, then), {
+                icon: 'trash',
+                style: 'quiet',
+                label: `Delete ${count(group.count)} with this cause`,
+              }),
+            ],
+          ),
+        );
+      }),
+  );
+
+export class LetterList {
+  pager = new Pager();
+  /** The key of the group that the table shows; empty: all. */
+  cause = parameter('cause');
+  /** Names by id. @type {Map<string, string>} */
+  selected = new Map();
+  groupsShown = GROUPS_SHOWN;
+  /** @type {Json} */
+  found = {};
+  /** @type {ReturnType<typeof cache<Json>>} */
+  cached = cache(GROUPS_MS);
+
+  /** @param {Source} source */
+  constructor(source) {
+    this.source = source;
+    this.search = new Search('Find dead letters', source.hint, this.restart);
+  }
+
+  restart = () => {
+    this.selected.clear();
+    this.pager.restart();
+  };
+
+  /** @param {string} cause */
+  choose(cause) {
+    this.cause = cause;
+    remember({cause});
+    this.restart();
+  }
+
+  async load() {
+    const {
+      source,
+      pager: {token},
+      search: {value: filter},
+    } = this;
+    const {total, now} = await source.state();
+    const grouped = await this.cached(`${total} ${filter}`, () => optional(source.groups(filter)));
+    if (this.cause && !rows(grouped.groups).some((group) => group.key === this.cause)) this.cause = '';
+    const {cause} = this;
+    const page = grouped.refusal ? {letters: [], next: ''} : await source.list(filter, cause, token, now);
+    this.pager.loaded(token, page.next);
+    this.found = {...grouped, ...page, filter, cause, now, total};
+  }
+
+  /** @param {Letter[]} letters @param {string} label */
+  checkbox(letters, label) {
+    const chosen = letters.filter((letter) => this.selected.has(letter.id)).length;
+    return (
+      session.hasActions &&
+      h('input', {
+        type: 'checkbox',
+        'aria-label': label,
+        checked: chosen === letters.length,
+        indeterminate: chosen > 0 && chosen < letters.length,
+        onchange: () => {
+          for (const {id, name} of letters) {
+            if (chosen === letters.length) this.selected.delete(id);
+            else if (this.selected.size < SELECTED_MAX) this.selected.set(id, name);
+          }
+          live.draw();
+        },
+      })
+    );
+  }
+
+  /** @param {Letter} letter @returns {import('./widgets.js').Row} */
+  row(letter) {
+    const {source} = this;
+    const {id, name} = letter;
+    const selection = {which: {ids: [id]}, count: 1, names: [name]};
+    const unselect = () => this.selected.delete(id);
+    return {
+      key: id,
+      cells: [
+        this.checkbox([letter], `Select ${name}`),
+        h('a', {href: letter.href}, name),
+        ...letter.cells,
+        [
+          action('', () => redriveLetters(source, selection, unselect), {
+            icon: 'redrive',
+            style: 'quiet',
+            label: `Redrive ${name}`,
+          }),
+          action('', () => source.edit(id), {icon: 'edit', style: 'quiet', label: `Edit ${name}`}),
+          action('', () => deleteLetters(source, selection, unselect), {icon: 'trash', style: 'quiet', label: `Delete ${name}`}),
+        ],
+      ],
+    };
+  }
+
+  /** @param {string} text @param {Selection} selection */
+  bulk = (text, selection) => [
+    action(`Redrive ${text}`, () => redriveLetters(this.source, selection, this.restart), {icon: 'redrive'}),
+    action(`Delete ${text}`, () => deleteLetters(this.source, selection, this.restart), {style: 'danger'}),
+  ];
+
+  causes() {
+    const {source, found} = this;
+    const groups = rows(found.groups);
+    const which = groups.length > 1 && source.select(found.filter, found.other_count ? [{time: found.now}] : groups);
+    /** @param {Json} group */
+    const show = (group) =>
+      groups.length > 1 &&
+      group.key &&
+      h(
+        'button',
+        {
+          type: 'button',
+          'aria-pressed': String(group.key === found.cause),
+          onclick: () => this.choose(group.key === found.cause ? '' : group.key),
+        },
+        'Show only these',
+      );
+    return card(
+      'By cause',
+      [
+        which &&
+          this.bulk(`all ${count(found.count)}`, {
+            which,
+            count: found.count,
+            cause: found.filter ? `All that match "${found.filter}"` : undefined,
+          }),
+        this.search.view(),
+      ],
+      groups.length
+        ? groupsView(source, found, this.groupsShown, show, this.restart)
+        : empty('search', 'No dead letter matches this search'),
+      found.other_count > 0 &&
+        h('div', {class: 'foot'}, `${count(found.other_count)} more have rarer causes. A search finds them.`),
+      found.is_complete === false &&
+        h('div', {class: 'foot'}, 'Only the first part of the backlog is counted. An action on a group applies to all of it.'),
+      groups.length > this.groupsShown &&
+        h(
+          'div',
+          {class: 'foot'},
+          counted(groups.length - this.groupsShown, 'more cause'),
+          button('Show more', () => {
+            this.groupsShown *= 4;
+            live.draw();
+          }),
+        ),
+    );
+  }
+
+  view() {
+    const {source, found, selected} = this;
+    if (found.refusal) return refused(found);
+    if (!found.total)
+      return h(
+        'div',
+        {class: 'card'},
+        empty('check', 'No dead letters', `A ${source.noun} appears here when its retries are exhausted.`),
+      );
+    /** @type {Letter[]} */
+    const letters = found.letters;
+    const total = rows(found.groups).find((group) => found.cause && group.key === found.cause)?.count ?? found.count;
+    return [
+      this.causes(),
+      (found.count > 0 || found.next) &&
+        card(
+          `${counted(total, source.noun)}${found.cause && ' with this cause'}`,
+          selected.size > 0 &&
+            this.bulk(`${count(selected.size)} selected`, {
+              which: {ids: [...selected.keys()]},
+              count: selected.size,
+              names: [...selected.values()],
+            }),
+          table(
+            'Dead letters',
+            [
+              {title: 'Select', style: 'box', head: this.checkbox(letters, 'Select this page') || ' '},
+              ...source.columns,
+              {title: 'Actions', style: 'tools'},
+            ],
+            letters.map((letter) => this.row(letter)),
+            empty('search', 'None on this page'),
+          ),
+          this.pager.view(null, !letters.length),
+        ),
+    ];
+  }
+}

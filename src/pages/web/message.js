@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+// Message: its content, and what happened to it in one subscription, or in each subscription of a topic.
+
+import {explain, get, optional, pubsubPath, query, rows} from './api.js';
+import {attemptsView, failureText, requestCard} from './attempts.js';
+import {Pager} from './controls.js';
+import {h} from './dom.js';
+import {deleteLetters, redriveLetters} from './letter_list.js';
+import {address, go, parameter} from './live.js';
+import {deliveriesOf, messageLetters, sourceOf} from './message_letters.js';
+import {explained} from './messages.js';
+import {payload} from './payload.js';
+import {receiverName} from './subscription.js';
+import {topicLink} from './tables.js';
+import {count, counted, date, idOf, Problem, relative, toBase64} from './text.js';
+import {explainSubscriptions} from './topic.js';
+import {evidence, reasonsOf, waitOf, whyPanel} from './why.js';
+import {action, badge, card, empty, facts, heading, link, messageLink, table} from './widgets.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./live.js').Page} Page
+ * @typedef {[string, import('./widgets.js').Tone]} State
+ */
+
+/** By the first reason of a message. @type {Record<string, State>} */
+const STATES = {
+  DONE: ['Done', 'good'],
+  ACKNOWLEDGED_EARLY: ['Done', 'good'],
+  LEASED: ['Leased', 'info'],
+  RETRIED: ['Retrying', 'warn'],
+  FORWARDING: ['Dead letter', 'bad'],
+  DEAD_LETTERED: ['Dead letter', 'bad'],
+  FILTERED: ['Filtered', 'calm'],
+  EXPIRED: ['Expired', 'calm'],
+  NOT_STORED: ['Not stored', 'calm'],
+  BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
+};
+
+/** @param {Json} message @returns {State} */
+const stateOf = (message) => STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
+
+/** @param {Json} message @param {string} now @param {[string, import('./dom.js').Child][]} more */
+const detailsCard = (message, now, more) =>
+  card(
+    'Details',
+    null,
+    facts([
+      ['Published', message.publish_time && `${date(message.publish_time)} (${relative(message.publish_time, now)})`],
+      ['Ordering key', message.ordering_key && h('code', {}, message.ordering_key)],
+      ...more,
+    ]),
+  );
+
+/** @param {Json} message */
+const contentCard = (message) =>
+  card(
+    'Content',
+    null,
+    message.data === undefined
+      ? empty('lock', 'The content is not available', 'It is no longer stored, or you may not see it.')
+      : h(
+          'div',
+          {class: 'body'},
+          message.attributes && [
+            h('h3', {}, 'Attributes'),
+            facts(
+              Object.entries(message.attributes).map(([name, value]) => [name, value || ' ']),
+              'pairs',
+            ),
+          ],
+          h('h3', {}, 'Data'),
+          payload(message.data),
+        ),
+  );
+
+/** The request of a push, without its token. @param {Json} message @param {Json} settings of the subscription
+ * @returns {import('./curl.js').Request} */
+function pushRequest({message_id: id, publish_time: time, ordering_key: key, attributes, data, failures}, settings) {
+  const {pushEndpoint: url, noWrapper} = settings.pushConfig;
+  if (noWrapper) {
+    return {
+      method: 'POST',
+      url,
+      body: data,
+      headers: !noWrapper.writeMetadata
+        ? {}
+        : {
+            ...attributes,
+            'x-goog-pubsub-subscription-name': settings.name,
+            'x-goog-pubsub-message-id': id,
+            'x-goog-pubsub-publish-time': time,
+            ...(key && {'x-goog-pubsub-ordering-key': key}),
+          },
+    };
+  }
+  return {
+    method: 'POST',
+    url,
+    headers: {'Content-Type': 'application/json'},
+    body: toBase64(
+      JSON.stringify({
+        deliveryAttempt: settings.deadLetterPolicy && failures + 1,
+        subscription: settings.name,
+        message: {attributes, data, messageId: id, message_id: id, orderingKey: key, publishTime: time, publish_time: time},
+      }),
+    ),
+  };
+}
+
+/** @param {string} name of the subscription @param {string} id @returns {Page} */
+function inSubscription(name, id) {
+  const title = `Message ${id}`;
+  /** @type {Json} */
+  let subscription;
+  /** @type {Json} */
+  let settings;
+  const letterActions = () => {
+    const source = messageLetters(name, () => go('dead-letters', {name}));
+    const selection = {which: {ids: [id]}, count: 1, names: [title]};
+    return [
+      action('Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
+      action('Edit and republish', () => source.edit(id), {icon: 'edit'}),
+      action('Delete', () => deleteLetters(source, selection), {style: 'danger'}),
+    ];
+  };
+  return {
+    title,
+    section: 'subscriptions',
+    async load() {
+      const found = await explain(`${name}/messages/${id}`);
+      settings = found.push ? await optional(get(pubsubPath(name))) : {};
+      subscription = found;
+    },
+    view() {
+      const {now} = subscription;
+      const message = explained(subscription.message, subscription);
+      const [state, tone] = stateOf(subscription.message);
+      const source = sourceOf(message);
+      const isLetter = source && ['info', 'warn'].includes(tone);
+      const pushes = rows(message.push_failures).map((each, i, all) => ({
+        ...each,
+        title: `Attempt ${Math.max(message.failures, all.length) - i}`,
+      }));
+      return [
+        heading({
+          title,
+          badge: isLetter ? badge('Dead letter', 'bad') : badge(state, tone),
+          actions: isLetter && letterActions(),
+          trail: [
+            h('a', {href: address('subscriptions')}, 'Subscriptions'),
+            link('subscription', name),
+            isLetter ? link('dead-letters', name, 'Dead letters') : 'Message',
+          ],
+        }),
+        isLetter
+          ? whyPanel({
+              tone: 'bad',
+              headline: `Retries were exhausted after ${counted(deliveriesOf(message), 'attempt')}`,
+              text: h(
+                'p',
+                {},
+                'It failed in ',
+                link('subscription', source),
+                '. A redrive delivers it to that subscription only.',
+              ),
+            })
+          : whyPanel({
+              tone,
+              icon: tone === 'calm' ? 'info' : undefined,
+              headline: waitOf(message, now),
+              text: reasonsOf(message, now),
+              evidence: pushes.length > 0 && evidence('Last failure', failureText(pushes[0])),
+            }),
+        h(
+          'div',
+          {class: 'columns'},
+          h(
+            'div',
+            {class: 'stack'},
+            contentCard(message),
+            settings.pushConfig?.pushEndpoint &&
+              message.data !== undefined &&
+              requestCard(pushRequest(message, settings), [
+                settings.pushConfig.oidcToken && 'Each push also has an Authorization header with a new token.',
+              ]),
+          ),
+          h(
+            'div',
+            {class: 'stack'},
+            subscription.push && card('Responses', null, attemptsView(pushes, now, empty('check', 'No recent failure'))),
+            detailsCard(message, now, [
+              ['Failed deliveries', count(message.failures)],
+              ['Leased to', message.receiver && receiverName(message.receiver)],
+              ['Topic', topicLink(subscription)],
+              [
+                'Other subscriptions',
+                subscription.topic.includes('/') && messageLink(subscription.topic, id, 'What happened to it in each'),
+              ],
+            ]),
+          ),
+        ),
+      ];
+    },
+  };
+}
+
+/** @param {string} name of the topic @param {string} id @returns {Page} */
+function inTopic(name, id) {
+  const title = `Message ${id}`;
+  const pager = new Pager();
+  /** @type {Json} */
+  let message = {};
+  /** @type {Json} */
+  let list;
+  let now = '';
+  return {
+    title,
+    section: 'topics',
+    async load() {
+      const topic = await explain(name);
+      if (!/^[1-9]\d*$/.test(id) || Number(id) > topic.messages_published)
+        throw new Problem(`${idOf(name)} has no message ${id}.`, 404);
+      list = await explainSubscriptions(name, pager, `/messages/${id}`);
+      if (message.data === undefined) {
+        const known = rows(list.subscriptions)
+          .map((each) => each.message)
+          .find((each) => each.data !== undefined);
+        message =
+          known ??
+          rows(
+            (await optional(query('messages:tail', {topic: name, after: String(Number(id) - 1), page_size: 1}))).messages,
+          ).find((each) => each.message_id === id) ??
+          {};
+      }
+      now = topic.now;
+    },
+    view: () => [
+      heading({title, trail: [h('a', {href: address('topics')}, 'Topics'), link('topic', name), 'Message']}),
+      card(
+        'In each subscription',
+        null,
+        table(
+          'Subscriptions',
+          [
+            {title: 'Subscription', style: 'name'},
+            {title: 'State'},
+            {title: 'Why', style: 'wide'},
+            {title: 'Failures', style: 'n'},
+          ],
+          rows(list.subscriptions).map((each) => ({
+            key: each.name,
+            cells: [
+              messageLink(each.name, id, idOf(each.name)),
+              badge(...stateOf(each.message)),
+              waitOf(explained(each.message, each), now),
+              count(each.message.failures),
+            ],
+          })),
+          empty('subscription', 'No subscriptions to show', list.refusal),
+        ),
+        pager.view(),
+      ),
+      h('div', {class: 'columns'}, contentCard(message), detailsCard(message, now, [['Topic', link('topic', name)]])),
+    ],
+  };
+}
+
+/** @returns {Page} */
+export const message = () =>
+  (parameter('name').split('/')[2] === 'topics' ? inTopic : inSubscription)(parameter('name'), parameter('id'));

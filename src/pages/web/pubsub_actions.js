@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+// What can be done with topics and subscriptions. Each action returns the notice of its result.
+
+import {call, explain, get, optional, post, pubsubPath, rows} from './api.js';
+import {ask} from './dialogs.js';
+import {go} from './live.js';
+import {defaultProject} from './session.js';
+import {applyChanges, DURATION, fieldsOf, FLAG, idField, NOT_ZERO, PAIRS, projectField, TEXT} from './settings.js';
+import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./settings.js').Setting} Setting
+ */
+
+/** @type {Setting} */
+const LABELS = {name: 'labels', label: 'Labels', kind: PAIRS, hint: 'One name: value per line.'};
+/** @type {import('./settings.js').Kind} */
+const EXPIRATION = {
+  show: (policy) => (policy.ttl ? DURATION.show(policy.ttl) : 'never'),
+  parse: (text) => (text.toLowerCase() === 'never' ? {} : {ttl: DURATION.parse(text)}),
+};
+
+/** @type {Setting[]} */
+export const TOPIC_SETTINGS = [
+  {
+    name: 'messageRetentionDuration',
+    label: 'Retention',
+    kind: DURATION,
+    placeholder: 'None',
+    hint: 'Keeps acknowledged messages for seeks: 10m to 31d.',
+  },
+  LABELS,
+];
+
+/** @type {Setting[]} */
+export const SUBSCRIPTION_SETTINGS = [
+  {
+    name: 'pushConfig.pushEndpoint',
+    label: 'Push endpoint',
+    kind: TEXT,
+    type: 'url',
+    placeholder: 'None: receivers pull',
+    group: 'Delivery',
+  },
+  {
+    name: 'ackDeadlineSeconds',
+    label: 'Acknowledgement deadline',
+    kind: {show: durationText, parse: parseDuration},
+    placeholder: '10s',
+  },
+  {
+    name: 'filter',
+    label: 'Filter',
+    kind: TEXT,
+    isFixed: true,
+    isHalf: false,
+    hint: 'Such as attributes.kind = "order". It cannot be changed later.',
+  },
+  {name: 'enableMessageOrdering', label: 'Order by key', kind: FLAG, isFixed: true},
+  {name: 'enableExactlyOnceDelivery', label: 'Exactly-once delivery', kind: FLAG},
+  {name: 'retryPolicy.minimumBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: 'None', group: 'Retries'},
+  {name: 'retryPolicy.maximumBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: 'None'},
+  {name: 'deadLetterPolicy.deadLetterTopic', label: 'Dead letter topic', kind: TEXT, placeholder: 'None'},
+  {
+    name: 'deadLetterPolicy.maxDeliveryAttempts',
+    label: 'Maximum attempts',
+    kind: NOT_ZERO,
+    placeholder: '5 with a dead letter topic',
+  },
+  {name: 'messageRetentionDuration', label: 'Retention', kind: DURATION, placeholder: '7d', group: 'Lifetime'},
+  {
+    name: 'expirationPolicy',
+    label: 'Expiration when unused',
+    kind: EXPIRATION,
+    placeholder: '31d',
+    hint: 'A duration, or never.',
+  },
+  {name: 'retainAckedMessages', label: 'Retain acknowledged messages', kind: FLAG},
+  LABELS,
+];
+const CREATE_TOPICS = {
+  name: 'createsTopics',
+  label: 'Create missing topics',
+  type: 'checkbox',
+  hint: 'A new dead letter topic gets a subscription of the same name, which keeps its messages.',
+};
+
+/** @param {string} project @param {string} collection @param {string} id or a full name */
+const fullName = (project, collection, id) => (id.startsWith('projects/') ? id : `projects/${project}/${collection}/${id}`);
+
+/** The ids of a project's first topics or snapshots. @param {string} project @param {string} collection */
+const idsIn = async (project, collection) =>
+  rows((await optional(get(`${pubsubPath(`projects/${project}`)}/${collection}?pageSize=1000`)))[collection]).map((each) =>
+    idOf(each.name),
+  );
+
+/** @param {'topic' | 'subscription'} kind @param {Json} resource @param {string[]} paths */
+async function update(kind, resource, paths) {
+  if (!paths.length) return 'Nothing was changed.';
+  const members = [...new Set(paths.map((path) => path.split('.')[0]))];
+  await call('PATCH', pubsubPath(resource.name), {
+    [kind]: Object.fromEntries(members.map((member) => [member, resource[member]])),
+    updateMask: members.join(),
+  });
+  return `Saved the settings of ${idOf(resource.name)}.`;
+}
+
+/** @param {'topic' | 'subscription'} kind @param {string} name @param {string} consequence */
+const remove = (kind, name, consequence) =>
+  ask({
+    title: `Delete ${idOf(name)}?`,
+    action: `Delete ${kind}`,
+    isDangerous: true,
+    text: `This permanently deletes the ${kind} ${idOf(name)} in ${projectOf(name)}${consequence}`,
+    async submit() {
+      await call('DELETE', pubsubPath(name));
+      go(`${kind}s`);
+      return `Deleted the ${kind} ${idOf(name)}.`;
+    },
+  });
+
+export const createTopic = () =>
+  ask({
+    title: 'Create a topic',
+    action: 'Create topic',
+    fields: [idField('orders'), projectField(defaultProject()), ...fieldsOf(TOPIC_SETTINGS)],
+    async submit(values) {
+      const {name} = await call(
+        'PUT',
+        pubsubPath(fullName(values.project, 'topics', values.id)),
+        applyChanges(TOPIC_SETTINGS, values).resource,
+      );
+      go('topic', {name});
+      return `Created the topic ${idOf(name)}.`;
+    },
+  });
+
+/** @param {string} name */
+export async function editTopic(name) {
+  const before = await get(pubsubPath(name));
+  return ask({
+    title: `Edit ${idOf(name)}`,
+    action: 'Save',
+    fields: fieldsOf(TOPIC_SETTINGS, before),
+    async submit(values) {
+      const {resource, paths} = applyChanges(TOPIC_SETTINGS, values, before);
+      return update('topic', resource, paths);
+    },
+  });
+}
+
+/** @param {string} name */
+export async function deleteTopic(name) {
+  const {subscriptions} = await explain(name);
+  return remove(
+    'topic',
+    name,
+    subscriptions ? `. Its ${counted(subscriptions, 'subscription')} will receive no more messages.` : '.',
+  );
+}
+
+/** @param {string} topic */
+export const publish = (topic) =>
+  ask({
+    title: `Publish to ${idOf(topic)}`,
+    action: 'Publish',
+    fields: [
+      {name: 'data', label: 'Data', rows: 6},
+      {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.'},
+      {name: 'key', label: 'Ordering key'},
+    ],
+    async submit(values) {
+      const done = await post(`${pubsubPath(topic)}:publish`, {
+        messages: [{data: toBase64(values.data), attributes: parsePairs(values.attributes), orderingKey: values.key}],
+      });
+      return `Published message ${done.messageIds[0]}.`;
+    },
+  });
+
+/** Returns whether the topic is new. @param {string} name */
+async function ensureTopic(name) {
+  if (!(await optional(get(pubsubPath(name)))).isMissing) return false;
+  await call('PUT', pubsubPath(name), {});
+  return true;
+}
+
+/** The subscription that a form describes. Creates its dead letter topic if the form asks for that.
+ * @param {string} project @param {import('./dialogs.js').Values} values @param {Json} [before] */
+async function subscriptionOf(project, values, before) {
+  const {resource, paths} = applyChanges(SUBSCRIPTION_SETTINGS, values, before);
+  if (!resource.pushConfig?.pushEndpoint) delete resource.pushConfig;
+  if (!Object.keys(resource.retryPolicy ?? {}).length) delete resource.retryPolicy;
+  const policy = resource.deadLetterPolicy;
+  if (policy?.deadLetterTopic) {
+    const topic = (policy.deadLetterTopic = fullName(project, 'topics', policy.deadLetterTopic));
+    if (values.createsTopics && (await ensureTopic(topic))) {
+      await call('PUT', pubsubPath(fullName(projectOf(topic), 'subscriptions', idOf(topic))), {topic, expirationPolicy: {}});
+    }
+  } else if (policy?.maxDeliveryAttempts && paths.includes('deadLetterPolicy.maxDeliveryAttempts')) {
+    throw new Problem('Maximum attempts: this needs a dead letter topic.');
+  } else {
+    delete resource.deadLetterPolicy;
+  }
+  return {resource, paths};
+}
+
+/** @param {string} [topic] */
+export async function createSubscription(topic) {
+  const project = topic ? projectOf(topic) : defaultProject();
+  const topics = await idsIn(project, 'topics');
+  return ask({
+    title: 'Create a subscription',
+    action: 'Create subscription',
+    fields: [
+      idField('billing'),
+      {name: 'topic', label: 'Topic', required: true, value: topic && idOf(topic), suggestions: topics, isHalf: true},
+      projectField(project),
+      {...CREATE_TOPICS, value: topics.length ? '' : 'on'},
+      ...fieldsOf(SUBSCRIPTION_SETTINGS),
+    ],
+    async submit(values) {
+      const {resource} = await subscriptionOf(values.project, values);
+      resource.topic = fullName(values.project, 'topics', values.topic);
+      if (values.createsTopics) await ensureTopic(resource.topic);
+      const {name} = await call('PUT', pubsubPath(fullName(values.project, 'subscriptions', values.id)), resource);
+      go('subscription', {name});
+      return `Created the subscription ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {string} name */
+export async function editSubscription(name) {
+  const before = await get(pubsubPath(name));
+  return ask({
+    title: `Edit ${idOf(name)}`,
+    action: 'Save',
+    fields: [...fieldsOf(SUBSCRIPTION_SETTINGS, before), CREATE_TOPICS],
+    async submit(values) {
+      const {resource, paths} = await subscriptionOf(projectOf(name), values, before);
+      return update('subscription', resource, paths);
+    },
+  });
+}
+
+/** @param {string} name */
+export const deleteSubscription = async (name) =>
+  remove('subscription', name, `, with its backlog of ${counted((await explain(name)).backlog, 'message')}.`);
+
+/** @param {string} name */
+export async function purgeSubscription(name) {
+  const {backlog} = await explain(name);
+  return ask({
+    title: `Purge ${idOf(name)}?`,
+    action: 'Purge subscription',
+    isDangerous: true,
+    text:
+      `This acknowledges the whole backlog of ${idOf(name)} in ${projectOf(name)} without delivering it, now ` +
+      `${counted(backlog, 'message')}. Other subscriptions are not affected.`,
+    async submit() {
+      await post(`${pubsubPath(name)}:seek`, {time: later((await explain(name)).now, 1)});
+      return `Purged ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {string} name */
+export async function seek(name) {
+  const [{backlog}, snapshots] = await Promise.all([explain(name), idsIn(projectOf(name), 'snapshots')]);
+  return ask({
+    title: `Seek ${idOf(name)}`,
+    action: 'Seek',
+    isDangerous: true,
+    text:
+      `Earlier messages are acknowledged without a delivery; ${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. ` +
+      'Later ones are redelivered, if the subscription or its topic has retained them.',
+    fields: [
+      {name: 'ago', label: 'Go back by', placeholder: '10m', isHalf: true},
+      {name: 'time', label: 'Or to a local time', type: 'datetime-local', isHalf: true},
+      {name: 'snapshot', label: 'Or to a snapshot', suggestions: snapshots},
+    ],
+    async submit({ago, time, snapshot}) {
+      if ([ago, time, snapshot].filter(Boolean).length !== 1) throw new Problem('Fill in exactly one of the three fields.');
+      await post(
+        `${pubsubPath(name)}:seek`,
+        snapshot
+          ? {snapshot: fullName(projectOf(name), 'snapshots', snapshot)}
+          : {time: time ? new Date(time).toISOString() : later((await explain(name)).now, -parseDuration(ago))},
+      );
+      return `After the seek, ${idOf(name)} has a backlog of ${counted((await explain(name)).backlog, 'message')}.`;
+    },
+  });
+}

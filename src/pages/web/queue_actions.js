@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+// What can be done with queues and their tasks. Each action returns the notice of its result.
+
+import {call, explain, get, post, tasksPath} from './api.js';
+import {ask} from './dialogs.js';
+import {go} from './live.js';
+import {defaultProject} from './session.js';
+import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
+import {counted, idOf, later, pairsText, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
+
+/** @type {import('./settings.js').Setting[]} */
+export const QUEUE_SETTINGS = [
+  {name: 'rateLimits.maxDispatchesPerSecond', label: 'Attempts per second', kind: NOT_ZERO, placeholder: '500', group: 'Limits'},
+  {name: 'rateLimits.maxConcurrentDispatches', label: 'Concurrent attempts', kind: NOT_ZERO, placeholder: '1000'},
+  {
+    name: 'retryConfig.maxAttempts',
+    label: 'Maximum attempts',
+    kind: NOT_ZERO,
+    placeholder: '100',
+    group: 'Retries',
+    hint: 'Then the task becomes a dead letter. -1: no limit.',
+  },
+  {
+    name: 'retryConfig.maxRetryDuration',
+    label: 'Retry duration',
+    kind: DURATION,
+    placeholder: 'None',
+    hint: 'If set, retries end only when this has passed too.',
+  },
+  {name: 'retryConfig.minBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: '100ms'},
+  {name: 'retryConfig.maxBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
+  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: NOT_ZERO, placeholder: '16'},
+];
+const METHODS = ['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
+
+export const createQueue = () =>
+  ask({
+    title: 'Create a queue',
+    action: 'Create queue',
+    fields: [
+      idField('webhooks'),
+      projectField(defaultProject()),
+      {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true},
+      ...fieldsOf(QUEUE_SETTINGS),
+    ],
+    async submit(values) {
+      const parent = `projects/${values.project}/locations/${values.location}`;
+      const queue = await post(`${tasksPath(parent)}/queues`, {
+        ...applyChanges(QUEUE_SETTINGS, values).resource,
+        name: `${parent}/queues/${values.id}`,
+      });
+      go('queue', {name: queue.name});
+      return `Created the queue ${values.id}.`;
+    },
+  });
+
+/** @param {string} name */
+export async function editQueue(name) {
+  const before = await get(tasksPath(name));
+  return ask({
+    title: `Edit ${idOf(name)}`,
+    action: 'Save',
+    fields: fieldsOf(QUEUE_SETTINGS, before),
+    async submit(values) {
+      const {
+        resource: {rateLimits, retryConfig},
+        paths,
+      } = applyChanges(QUEUE_SETTINGS, values, before);
+      if (!paths.length) return 'Nothing was changed.';
+      await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
+      await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig});
+      return `Saved the settings of ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {string} name @param {boolean} isRunning */
+export async function setRunning(name, isRunning) {
+  await post(`${tasksPath(name)}:${isRunning ? 'resume' : 'pause'}`);
+  return `${isRunning ? 'Resumed' : 'Paused'} ${idOf(name)}.`;
+}
+
+/** @param {string} name */
+export async function purgeQueue(name) {
+  const {tasks} = await explain(name);
+  return ask({
+    title: `Purge ${idOf(name)}?`,
+    action: 'Purge queue',
+    isDangerous: true,
+    text: `This permanently deletes all tasks of ${idOf(name)} in ${placeOf(name)}, now ${counted(tasks, 'task')}. Dead letters are kept.`,
+    async submit() {
+      await post(`${tasksPath(name)}:purge`);
+      return `Purged ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {string} name */
+export async function deleteQueue(name) {
+  const queue = await explain(name);
+  return ask({
+    title: `Delete ${idOf(name)}?`,
+    action: 'Delete queue',
+    isDangerous: true,
+    text:
+      `This permanently deletes the queue ${idOf(name)} in ${placeOf(name)}, with ${counted(queue.tasks, 'task')} and ` +
+      `${counted(queue.dead_letters, 'dead letter')}.`,
+    async submit() {
+      await call('DELETE', tasksPath(name));
+      go('queues');
+      return `Deleted the queue ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {{method?: string, url?: string, headers?: Record<string, string>, text?: string}} request
+ * @returns {import('./dialogs.js').Field[]} */
+export const requestFields = (request) => [
+  {name: 'url', label: 'URL', type: 'url', value: request.url, required: true, placeholder: 'https://example.com/hooks'},
+  {
+    name: 'method',
+    label: 'Method',
+    value: request.method ?? 'POST',
+    choices: Object.fromEntries(METHODS.map((each) => [each, each])),
+  },
+  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'One name: value per line.'},
+  {name: 'body', label: 'Body', rows: 6, value: request.text},
+];
+
+/** @param {import('./dialogs.js').Values} values of requestFields */
+export function requestOf({method, url, headers, body}) {
+  if (body && !['POST', 'PUT', 'PATCH'].includes(method)) throw new Problem(`A ${method} request cannot have a body.`);
+  return {httpMethod: method, url, headers: parsePairs(headers), body: toBase64(body)};
+}
+
+/** @param {string} queue */
+export const createTask = (queue) =>
+  ask({
+    title: `Create a task in ${idOf(queue)}`,
+    action: 'Create task',
+    fields: [
+      ...requestFields({headers: {'Content-Type': 'application/json'}}),
+      {name: 'id', label: 'Name', placeholder: 'Generated', isHalf: true},
+      {name: 'delay', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true},
+    ],
+    async submit(values) {
+      const delay = parseDuration(values.delay);
+      const task = await post(`${tasksPath(queue)}/tasks`, {
+        task: {
+          httpRequest: requestOf(values),
+          name: values.id ? `${queue}/tasks/${values.id}` : undefined,
+          scheduleTime: delay ? later((await explain(queue)).now, delay) : undefined,
+        },
+      });
+      return `Created the task ${idOf(task.name)}.`;
+    },
+  });
+
+/** @param {string} name */
+export async function runTask(name) {
+  await post(`${tasksPath(name)}:run`);
+  return `Started an attempt of ${idOf(name)}.`;
+}
+
+/** @param {string} name @param {() => void} [then] */
+export const deleteTask = (name, then) =>
+  ask({
+    title: `Delete ${idOf(name)}?`,
+    action: 'Delete task',
+    isDangerous: true,
+    text: `This permanently deletes the task ${idOf(name)}.`,
+    async submit() {
+      await call('DELETE', tasksPath(name));
+      then?.();
+      return `Deleted the task ${idOf(name)}.`;
+    },
+  });

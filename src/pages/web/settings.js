@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+// One list of settings for each kind of resource gives its forms, its requests and its tab "Settings".
+
+import {get, optional} from './api.js';
+import {h, lines} from './dom.js';
+import {jsonView} from './payload.js';
+import {durationText, pairsText, parseDuration, parsePairs, Problem} from './text.js';
+import {card, facts, refused} from './widgets.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./dialogs.js').Values} Values
+ * Converts between a value of the API and the text of a field.
+ * @typedef {{show: (value: any) => string, parse: (text: string) => any, type?: string, rows?: number}} Kind
+ * `name` is the path in the resource. `placeholder` says what applies without a value.
+ * @typedef {import('./dialogs.js').Field & {kind: Kind, isFixed?: boolean}} Setting
+ */
+
+/** @type {Kind} */
+export const TEXT = {show: String, parse: String};
+/** @type {Kind} */
+export const FLAG = {show: (value) => (value ? 'on' : ''), parse: Boolean, type: 'checkbox'};
+/** @type {Kind} */
+export const PAIRS = {show: pairsText, parse: parsePairs, rows: 2};
+/** @type {Kind} */
+export const DURATION = {show: (value) => durationText(parseFloat(value)), parse: (text) => `${parseDuration(text).toFixed(6)}s`};
+/** @type {Kind} */
+export const NUMBER = {
+  show: String,
+  parse(text) {
+    if (!/^-?\d*\.?\d+(e-?\d+)?$/.test(text)) throw new Problem(`"${text}" is not a number.`);
+    return Number(text);
+  },
+};
+/** The APIs would take 0 for their default. @type {Kind} */
+export const NOT_ZERO = {
+  show: String,
+  parse(text) {
+    if (NUMBER.parse(text) === 0) throw new Problem('0 is not allowed. Leave the field empty for the default.');
+    return Number(text);
+  },
+};
+
+/** @param {Setting} setting @param {Json} resource */
+function textOf(setting, resource) {
+  const value = setting.name.split('.').reduce((parent, key) => parent?.[key], resource);
+  return value === undefined ? '' : setting.kind.show(value);
+}
+
+/** The fields of a form that creates a resource, or edits `resource`. @param {Setting[]} settings @param {Json} [resource] */
+export const fieldsOf = (settings, resource) =>
+  settings
+    .filter((each) => !(resource && each.isFixed))
+    .map((each) => ({
+      isHalf: !each.kind.rows,
+      type: each.kind.type,
+      rows: each.kind.rows,
+      ...each,
+      value: textOf(each, resource ?? {}),
+    }));
+
+/** Applies the fields that the user has changed, so that other settings stay exactly as they are.
+ * @param {Setting[]} settings @param {Values} values @param {Json} [before] */
+export function applyChanges(settings, values, before = {}) {
+  const resource = structuredClone(before);
+  const changed = settings.filter((each) => each.name in values && values[each.name] !== textOf(each, before));
+  for (const {name, label, kind} of changed) {
+    const path = name.split('.');
+    const last = /** @type {string} */ (path.pop());
+    const parent = path.reduce((outer, key) => (outer[key] ??= {}), resource);
+    try {
+      if (values[name]) parent[last] = kind.parse(values[name]);
+      else delete parent[last];
+    } catch (error) {
+      throw error instanceof Problem ? new Problem(`${label}: ${error.message}`) : error;
+    }
+  }
+  return {resource, paths: changed.map((each) => each.name)};
+}
+
+/** @param {Setting[]} settings @param {Json} resource */
+function settingsView(settings, resource) {
+  /** @type {{title: string, list: [string, import('./dom.js').Child][]}[]} */
+  const groups = [];
+  for (const each of settings) {
+    if (each.group || !groups.length) groups.push({title: each.group ?? 'General', list: []});
+    const text = textOf(each, resource);
+    groups[groups.length - 1].list.push([
+      each.label,
+      each.kind === FLAG ? (text ? 'Yes' : 'No') : text ? lines(text) : (each.placeholder ?? 'None'),
+    ]);
+  }
+  return h(
+    'div',
+    {class: 'columns'},
+    h(
+      'div',
+      {class: 'stack'},
+      groups.map(({title, list}) => card(title, null, facts(list))),
+    ),
+    card('As the API returns it', null, h('div', {class: 'body'}, jsonView(resource))),
+  );
+}
+
+/** @param {Setting[]} settings @param {() => string} path of the resource @returns {import('./live.js').Part} */
+export function settingsTab(settings, path) {
+  /** @type {Json} */
+  let resource;
+  return {
+    async load() {
+      resource = await optional(get(path()));
+    },
+    view: () => (resource.refusal ? refused(resource) : settingsView(settings, resource)),
+  };
+}
+
+/** The field for the id of a new resource. @param {string} example @returns {import('./dialogs.js').Field} */
+export const idField = (example) => ({name: 'id', label: 'Name', required: true, placeholder: example});
+/** @param {string} value @returns {import('./dialogs.js').Field} */
+export const projectField = (value) => ({name: 'project', label: 'Project', required: true, value, isHalf: true});

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// The navigation, with the project, the viewer, and the switches for refreshing and the colour scheme.
+
+import {token} from './api.js';
+import {ask} from './dialogs.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {address, live} from './live.js';
+import {knownProjects, session} from './session.js';
+import {compact} from './text.js';
+import {button} from './widgets.js';
+
+/** @type {[string, string, import('./icons.js').Icon][]} */
+const SECTIONS = [
+  ['', 'Overview', 'overview'],
+  ['queues', 'Queues', 'queue'],
+  ['topics', 'Topics', 'topic'],
+  ['subscriptions', 'Subscriptions', 'subscription'],
+  ['dead-letters', 'Dead letters', 'letter'],
+];
+const THEME = 'sluice-theme';
+/** Not the id of a project. */
+const OTHER = '/';
+
+const root = document.documentElement;
+root.dataset.theme = localStorage.getItem(THEME) ?? '';
+
+/** Choosing the scheme of the system follows the system again. */
+function switchTheme() {
+  const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+  const next = (root.dataset.theme || system) === 'dark' ? 'light' : 'dark';
+  localStorage.setItem(THEME, (root.dataset.theme = next === system ? '' : next));
+}
+
+/** @param {(project: string) => void} open */
+export const askForProject = (open) =>
+  ask({
+    title: 'Open a project',
+    action: 'Open',
+    fields: [{name: 'project', label: 'Project', required: true}],
+    async submit({project}) {
+      open(project);
+      return '';
+    },
+  });
+
+/** @param {(project: string) => void} open */
+function projectList(open) {
+  const seesAll = session.viewer?.all_projects;
+  const projects = [...new Set([...knownProjects(), session.project])].filter(Boolean).sort();
+  /** @param {any} event */
+  const onchange = ({target: {value}}) => {
+    if (value === OTHER) askForProject(open);
+    else open(value);
+    live.draw();
+  };
+  return h(
+    'div',
+    {class: 'project'},
+    h('label', {for: 'project'}, 'Project'),
+    h(
+      'select',
+      {id: 'project', value: session.project, onchange},
+      (seesAll || !session.project) && h('option', {value: ''}, seesAll ? 'All projects' : 'None'),
+      projects.map((each) => h('option', {key: each, value: each}, each)),
+      h('option', {value: OTHER}, 'Other…'),
+    ),
+  );
+}
+
+/** @param {{section: string, letters: number, isOffline: boolean, openProject: (project: string) => void, logOut: () => void}} state */
+export function sidebar({section, letters, isOffline, openProject, logOut}) {
+  const viewer = session.viewer ?? {};
+  const toggle = () => {
+    live.isPaused = !live.isPaused;
+    live.draw();
+  };
+  return [
+    h('a', {class: 'brand', href: '#/'}, h('img', {src: 'icon.svg', alt: '', width: 26, height: 26}), 'Sluice'),
+    projectList(openProject),
+    h(
+      'nav',
+      {'aria-label': 'Pages'},
+      SECTIONS.map(([page, title, symbol]) =>
+        h(
+          'a',
+          {href: address(page), 'aria-current': page === section && 'page'},
+          icon(symbol),
+          title,
+          page === 'dead-letters' && letters > 0 && [' ', h('span', {class: 'count'}, compact(letters))],
+        ),
+      ),
+    ),
+    h(
+      'div',
+      {class: 'end'},
+      viewer.access_control &&
+        h(
+          'div',
+          {class: 'line'},
+          h(
+            'span',
+            {class: 'viewer', title: viewer.identity},
+            viewer.identity?.replace(/^(user|serviceAccount):/, '') ?? 'Not logged in',
+          ),
+          token.get()
+            ? button('', logOut, {icon: 'exit', style: 'quiet', label: 'Log out'})
+            : button('Log in', logOut, {style: 'quiet'}),
+        ),
+      h(
+        'div',
+        {class: 'line'},
+        h(
+          'span',
+          {class: `pulse ${isOffline ? 'bad' : live.isPaused ? 'calm' : 'good'}`, role: 'status'},
+          isOffline ? 'Offline' : live.isPaused ? 'Not refreshing' : 'Live',
+        ),
+        button('', toggle, {
+          icon: live.isPaused ? 'play' : 'pause',
+          style: 'quiet',
+          label: live.isPaused ? 'Start refreshing' : 'Stop refreshing',
+        }),
+        button('', switchTheme, {icon: 'theme', style: 'quiet', label: 'Switch between light and dark'}),
+      ),
+      h('small', {}, `Version ${session.version}${session.hasActions ? '' : ', read-only'}`),
+    ),
+  ];
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tables of queues and subscriptions, from rows of the overview call.
+
+import {h} from './dom.js';
+import {setRunning} from './queue_actions.js';
+import {between, count, idOf, rate, span} from './text.js';
+import {headlineOf, statusBadge} from './why.js';
+import {action, link, nameCell, table} from './widgets.js';
+
+/**
+ * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./dom.js').Child} Child
+ */
+
+/** @param {number} n */
+const figure = (n) => h('span', {class: !n && 'soft'}, count(n));
+
+/** @param {Json} queue */
+export const queueRate = (queue) => rate(queue.executed_last_minute / 60);
+
+/** @param {Json[]} queues @param {Child} otherwise */
+export const queueTable = (queues, otherwise) =>
+  table(
+    'Queues',
+    [
+      {title: 'Queue', style: 'name'},
+      {title: 'Status'},
+      {title: 'Why', style: 'wide'},
+      {title: 'Backlog', style: 'n'},
+      {title: 'In flight', style: 'n'},
+      {title: 'Rate', style: 'n'},
+      {title: 'Dead letters', style: 'n'},
+      {title: 'Actions', style: 'tools'},
+    ],
+    queues.map((row) => {
+      const isPaused = row.state !== 'RUNNING';
+      return {
+        key: row.name,
+        cells: [
+          nameCell('queue', row.name),
+          statusBadge(row.status),
+          headlineOf(row),
+          figure(row.tasks),
+          figure(row.in_flight),
+          [queueRate(row), h('small', {}, `of ${rate(row.max_dispatches_per_second)}`)],
+          row.dead_letters ? link('dead-letters', row.name, h('span', {class: 'count'}, count(row.dead_letters))) : figure(0),
+          action('', () => setRunning(row.name, isPaused), {
+            icon: isPaused ? 'play' : 'pause',
+            style: 'quiet',
+            label: `${isPaused ? 'Resume' : 'Pause'} ${idOf(row.name)}`,
+          }),
+        ],
+      };
+    }),
+    otherwise,
+  );
+
+/** The server only counts deliveries: a rate is the difference between two refreshes. */
+export class DeliveryRates {
+  /** @type {Map<string, {delivered: number, now: string, text: string}>} */
+  last = new Map();
+
+  /** @param {Json[]} subscriptions */
+  measure(subscriptions) {
+    this.last = new Map(
+      subscriptions.map(({name, now, since_start: {delivered}}) => {
+        const last = this.last.get(name);
+        if (!last || delivered < last.delivered) return [name, {delivered, now, text: '–'}];
+        const seconds = between(last.now, now);
+        return [name, seconds < 1 ? last : {delivered, now, text: rate((delivered - last.delivered) / seconds)}];
+      }),
+    );
+  }
+}
+
+/** The age of the oldest message. @param {Json} subscription */
+export const oldestOf = ({oldest_unacked_time: time, now}) => (time ? span(between(time, now)) : '–');
+
+/** @param {Json} subscription */
+export const topicLink = ({topic}) => (topic.includes('/') ? link('topic', topic) : 'Deleted');
+
+/** @param {Json[]} subscriptions @param {DeliveryRates} rates @param {Child} otherwise */
+export const subscriptionTable = (subscriptions, rates, otherwise) =>
+  table(
+    'Subscriptions',
+    [
+      {title: 'Subscription', style: 'name'},
+      {title: 'Status'},
+      {title: 'Why', style: 'wide'},
+      {title: 'Topic'},
+      {title: 'Backlog', style: 'n'},
+      {title: 'Leased', style: 'n'},
+      {title: 'Oldest', style: 'n'},
+      {title: 'Rate', style: 'n'},
+      {title: 'Receivers', style: 'n'},
+    ],
+    subscriptions.map((row) => ({
+      key: row.name,
+      cells: [
+        nameCell('subscription', row.name),
+        statusBadge(row.status),
+        row.dead_letters_of && row.backlog ? link('dead-letters', row.name, 'Holds dead letters') : headlineOf(row),
+        topicLink(row),
+        figure(row.backlog),
+        figure(row.leased),
+        oldestOf(row),
+        rates.last.get(row.name)?.text ?? '–',
+        row.push ? 'Push' : figure(row.receiver_count),
+      ],
+    })),
+    otherwise,
+  );

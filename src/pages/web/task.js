@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+// Task: why it waits or how it ended, its request, and the response to each attempt. The parameter `letter` selects one of
+// several dead letters with the same name.
+
+import {explain, get, optional, query, rows, tasksPath} from './api.js';
+import {attemptsView, failureText, requestCard, requestLine} from './attempts.js';
+import {h} from './dom.js';
+import {deleteLetters, redriveLetters} from './letter_list.js';
+import {address, cache, go, parameter} from './live.js';
+import {deleteTask, runTask} from './queue_actions.js';
+import {taskLetters} from './task_letters.js';
+import {count, counted, date, idOf, latency, parentOf, relative} from './text.js';
+import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
+import {action, card, empty, facts, heading, link, refused} from './widgets.js';
+
+/** @typedef {import('./api.js').Json} Json */
+
+const REQUEST_MS = 60_000;
+
+/** The attempts that the server knows of, the latest first. @param {Json} task */
+function attemptsOf(task) {
+  /** @type {Json[]} */
+  const attempts = rows(task.attempts).map((each) => ({...each, time: each.dispatch_time}));
+  const last = attempts.at(-1);
+  if (last && !last.http_status) last.message ??= task.last_message ?? task.last_attempt?.response_status?.message;
+  if (task.state === 'IN_FLIGHT') attempts.push({isInFlight: true, time: task.last_attempt.dispatch_time});
+  if (task.state === 'COMPLETED') {
+    attempts.push({isSuccess: true, time: task.end_time, http_status: task.http_status, latency_seconds: task.latency_seconds});
+  }
+  const total = Math.max(task.dispatch_count, attempts.length);
+  return attempts.reverse().map((each, i) => /** @type {Json} */ ({...each, title: `Attempt ${total - i}`}));
+}
+
+class Task {
+  section = 'queues';
+  name = parameter('name');
+  title = idOf(this.name);
+  queue = parentOf(this.name);
+  /** The explanation; of a dead letter, with the members of its row. @type {Json} */
+  task = {};
+  /** @type {Json} */
+  request = {};
+  /** @type {ReturnType<typeof cache<Json>>} */
+  cached = cache(REQUEST_MS);
+
+  async find() {
+    const id = parameter('letter');
+    if (id) {
+      const [
+        {
+          dead_letters: [letter],
+        },
+        {now},
+      ] = await Promise.all([query('dead-letters:list', {queue: this.queue, ids: [id]}), explain(this.queue)]);
+      if (letter?.name === this.name) return {...letter, now, state: 'DEAD_LETTER'};
+    }
+    const task = await explain(this.name);
+    return {...task, ...task.dead_letter};
+  }
+
+  /** @param {Json} task @returns {Promise<Json>} */
+  async readRequest(task) {
+    const queue = await optional(get(tasksPath(this.queue)));
+    const isOverridden = Object.keys(queue.httpTarget ?? {}).length > 0;
+    if (task.state === 'DEAD_LETTER') {
+      const {
+        dead_letters: [letter],
+      } = await query('dead-letters:list', {queue: this.queue, ids: [task.id], view: 'FULL'});
+      return {headers: {}, ...letter, isOverridden};
+    }
+    const full = await get(`${tasksPath(this.name)}?responseView=FULL`);
+    const {headers = {}, body = '', oidcToken, oauthToken} = full.httpRequest ?? full.appEngineHttpRequest;
+    return {headers, body, has_token: Boolean(oidcToken ?? oauthToken), isOverridden};
+  }
+
+  async load() {
+    const task = await this.find();
+    if (task.state !== 'COMPLETED')
+      this.request = await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
+    this.task = task;
+  }
+
+  actions() {
+    const {name, queue, task} = this;
+    if (task.state === 'COMPLETED') return null;
+    if (task.state !== 'DEAD_LETTER') {
+      return [
+        action('Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
+        action('Delete', () => deleteTask(name, () => go('queue', {name: queue})), {style: 'danger'}),
+      ];
+    }
+    const source = taskLetters(queue, (successor) =>
+      successor ? go('task', {name: successor}) : go('dead-letters', {name: queue}),
+    );
+    const selection = {which: {ids: [task.id]}, count: 1, names: [this.title]};
+    return [
+      action('Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
+      action('Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
+      action('Delete', () => deleteLetters(source, selection), {style: 'danger'}),
+    ];
+  }
+
+  /** @param {Json[]} attempts */
+  why(attempts) {
+    const {task} = this;
+    const tone = toneOf(task.state);
+    const tries = counted(task.dispatch_count, 'attempt');
+    if (task.state === 'COMPLETED') {
+      return whyPanel({
+        tone,
+        headline: `Completed after ${tries}`,
+        text: h('p', {}, `The target responded with ${task.http_status} after ${latency(task.latency_seconds)}.`),
+      });
+    }
+    const failure = attempts.find((each) => !each.isInFlight);
+    const words =
+      failure &&
+      evidence(
+        'Last failure',
+        failureText(failure) || 'No response',
+        task.cause && h('a', {href: address('dead-letters', {name: this.queue, cause: task.cause})}, 'All with this cause'),
+      );
+    if (task.state !== 'DEAD_LETTER')
+      return whyPanel({tone, icon: 'clock', headline: waitOf(task, task.now), text: reasonsOf(task, task.now), evidence: words});
+    return whyPanel({
+      tone,
+      headline: `Retries were exhausted after ${tries}`,
+      evidence: words,
+      text: h('p', {}, 'The queue keeps this task as a dead letter. A redrive starts its attempts again.'),
+    });
+  }
+
+  requestView() {
+    const {task, request} = this;
+    if (request.headers) {
+      return requestCard({method: task.method, url: task.url, headers: request.headers, body: request.body}, [
+        `Each attempt also has the X-CloudTasks headers${request.has_token ? ' and an Authorization header with a new token' : ''}.`,
+        request.isOverridden && "The queue's HTTP target overrides parts of this request.",
+      ]);
+    }
+    return card(
+      'Request',
+      null,
+      h(
+        'div',
+        {class: 'body'},
+        requestLine(task.method, task.url),
+        task.state === 'COMPLETED'
+          ? h('p', {class: 'soft'}, 'The headers and body of a completed task are not kept.')
+          : refused(request),
+      ),
+    );
+  }
+
+  view() {
+    const {task} = this;
+    const attempts = attemptsOf(task);
+    const deadline = task.dispatch_deadline ?? this.request.dispatch_deadline;
+    /** @param {string | undefined} time */
+    const when = (time) => time && `${date(time)} (${relative(time, task.now)})`;
+    return [
+      heading({
+        title: this.title,
+        badge: statusBadge(task.state),
+        actions: this.actions(),
+        trail: [
+          h('a', {href: address('queues')}, 'Queues'),
+          link('queue', this.queue),
+          task.state === 'DEAD_LETTER' ? link('dead-letters', this.queue, 'Dead letters') : 'Task',
+        ],
+      }),
+      this.why(attempts),
+      h(
+        'div',
+        {class: 'columns'},
+        h('div', {class: 'stack'}, this.requestView()),
+        h(
+          'div',
+          {class: 'stack'},
+          card('Responses', null, attemptsView(attempts, task.now, empty('clock', 'No attempt yet'))),
+          card(
+            'Details',
+            null,
+            facts([
+              ['Created', when(task.create_time)],
+              ['Due', !task.end_time && when(task.schedule_time)],
+              ['Ended', when(task.end_time)],
+              ['Attempts', count(task.dispatch_count)],
+              ['Dispatch deadline', deadline !== '0s' && deadline],
+              ['Dead letter id', task.id],
+              ['Full name', h('code', {}, this.name)],
+            ]),
+          ),
+        ),
+      ),
+    ];
+  }
+}
+
+/** @returns {import('./live.js').Page} */
+export const task = () => new Task();

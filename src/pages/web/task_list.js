@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// The tasks of a queue by state and text, and why each waits.
+
+import {optional, query, rows} from './api.js';
+import {httpBadge, responseCell, targetCell} from './attempts.js';
+import {Choice, Pager, Search} from './controls.js';
+import {h} from './dom.js';
+import {commandView} from './payload.js';
+import {deleteTask, runTask} from './queue_actions.js';
+import {count, idOf, latency} from './text.js';
+import {taskCommand} from './welcome.js';
+import {statusBadge, waitOf} from './why.js';
+import {action, ago, button, empty, link, refused, table} from './widgets.js';
+
+/** @typedef {import('./api.js').Json} Json */
+
+const STATES = {
+  '': 'Backlog',
+  'SCHEDULED': 'Scheduled',
+  'DUE': 'Due',
+  'RETRYING': 'Retrying',
+  'IN_FLIGHT': 'In flight',
+  'COMPLETED': 'Completed',
+};
+
+/** @param {Json[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
+function backlogTable(tasks, now, otherwise) {
+  const hasFailures = tasks.some((row) => row.attempts.length);
+  return table(
+    'Tasks',
+    [
+      {title: 'Task', style: 'name'},
+      {title: 'State'},
+      {title: 'Why'},
+      {title: 'Attempts', style: 'n'},
+      {title: 'Last response', style: hasFailures ? 'wide' : ''},
+      {title: 'Target', style: 'wide'},
+      {title: 'Actions', style: 'tools'},
+    ],
+    tasks.map((row) => ({
+      key: row.name,
+      cells: [
+        link('task', row.name),
+        statusBadge(row.state),
+        waitOf(row, now),
+        count(row.dispatch_count),
+        responseCell(row.attempts.at(-1)),
+        targetCell(row),
+        [
+          action('', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${idOf(row.name)}`}),
+          action('', () => deleteTask(row.name), {icon: 'trash', style: 'quiet', label: `Delete ${idOf(row.name)}`}),
+        ],
+      ],
+    })),
+    otherwise,
+  );
+}
+
+/** @param {Json[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
+const completedTable = (tasks, now, otherwise) =>
+  table(
+    'Completed tasks',
+    [
+      {title: 'Task', style: 'name'},
+      {title: 'Response'},
+      {title: 'Target', style: 'wide'},
+      {title: 'Attempts', style: 'n'},
+      {title: 'Latency', style: 'n'},
+      {title: 'Completed', style: 'n'},
+    ],
+    tasks.map((row) => ({
+      key: `${row.name} ${row.end_time}`,
+      cells: [
+        link('task', row.name),
+        httpBadge(row.http_status),
+        targetCell(row),
+        count(row.dispatch_count),
+        latency(row.latency_seconds),
+        ago(row.end_time, now),
+      ],
+    })),
+    otherwise,
+  );
+
+export class TaskList {
+  pager = new Pager();
+  search = new Search('Find tasks', 'Find by name or URL', this.pager.restart);
+  state = new Choice('State', STATES, this.pager.restart);
+  /** @type {Json} */
+  found = {};
+
+  /** @param {string} queue @param {() => boolean} hasRun whether the queue has sent anything lately */
+  constructor(queue, hasRun) {
+    this.queue = queue;
+    this.hasRun = hasRun;
+  }
+
+  async load() {
+    const request = {queue: this.queue, filter: this.search.value, state: this.state.value, page_token: this.pager.token};
+    const list = await optional(query('tasks:list', request));
+    if (request.filter !== this.search.value || request.state !== this.state.value) return; // the next refresh has the new request
+    this.pager.loaded(request.page_token, list.next_page_token);
+    // One call reads a part of the queue. A part without the text is never read again; states change, so it would have to be.
+    const isSearching = list.next_page_token && !list.tasks.length && request.filter && !request.state;
+    if (isSearching) this.pager.skip();
+    this.found = {...list, ...request, isSearching};
+  }
+
+  nothing() {
+    const {found} = this;
+    if (found.refusal) return refused(found);
+    if (found.isSearching) return empty('search', 'Searching…');
+    if (found.state === 'COMPLETED' && !found.filter) return empty('check', 'No task has completed since the server started');
+    if (found.filter || found.state || found.page_token || found.next_page_token) return empty('search', 'No task matches here');
+    return this.hasRun()
+      ? empty(
+          'check',
+          'The backlog is empty',
+          null,
+          button('Show completed tasks', () => this.state.choose('COMPLETED')),
+        )
+      : empty(
+          'queue',
+          'No tasks',
+          'Create one on this page, with a client library, or in a terminal:',
+          commandView(taskCommand(this.queue)),
+        );
+  }
+
+  view() {
+    const {now, state} = this.found;
+    const tasks = rows(this.found.tasks);
+    return h(
+      'div',
+      {class: 'card'},
+      h('div', {class: 'head'}, this.state.buttons(), this.search.view()),
+      (state === 'COMPLETED' ? completedTable : backlogTable)(tasks, now, this.nothing()),
+      this.pager.view(
+        state === 'COMPLETED' && tasks.length > 0 && 'A queue remembers its last 100 completed tasks.',
+        !tasks.length,
+      ),
+    );
+  }
+}

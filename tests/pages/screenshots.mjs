@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Takes the pictures of the manual, or with --all those of every page in both colour schemes. The charts need some minutes.
+//
+// Run: node screenshots.mjs --server BINARY --modules FOLDER --out docs/images [--all] [--seconds 190]
+import path from 'node:path';
+import {parseArgs} from 'node:util';
+
+import {pause, Server} from '../conformance/node/server.mjs';
+import {Browser} from './browser.mjs';
+import {Demo} from './demo.mjs';
+
+const MANUAL = ['overview', 'queue', 'dead-letters', 'subscription'];
+const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, out: {type: 'string'},
+                                               all: {type: 'boolean'}, seconds: {type: 'string', default: '190'}}});
+process.env.SLUICE_BINARY = options.server;
+
+const server = await new Server().start();
+const demo = await new Demo(server).start();
+const browser = await new Browser().start(options.modules);
+let isDone = false;
+const traffic = (async () => {
+  while (!isDone) await Promise.all([demo.tick(), pause(1000)]);
+})();
+try {
+  await pause(1000 * Number(options.seconds));
+  for (const colorScheme of options.all ? ['light', 'dark'] : ['light']) {
+    const tab = await browser.newTab(server.address, {colorScheme, viewport: {width: 1360, height: 850}});
+    for (const name of options.all ? Object.keys(demo.pages) : MANUAL) {
+      await tab.go(demo.pages[name]);
+      await tab.save(path.join(options.out, `${name}${colorScheme === 'dark' ? '-dark' : ''}.webp`));
+    }
+    await tab.close();
+  }
+} finally {
+  isDone = true;
+  await traffic;
+  await browser.close();
+  await server.end();
+  demo.target.end();
+}
