@@ -65,7 +65,7 @@ sluice_binary_test(pubsub_node BOTH_MODES
     "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
   LABELS conformance TIMEOUT 300)
 
-# The web pages in a browser. `--screenshots docs/images` also makes the pictures of the manual.
+# The web pages in a browser. pages/screenshots.mjs takes the pictures of the manual.
 sluice_binary_test(pages_browser
   COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/pages_test.mjs"
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
