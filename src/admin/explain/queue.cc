@@ -25,10 +25,13 @@ namespace {
 using Json = nlohmann::json;
 using Reason = core::Wait::Reason;
 
-/// When a queue with less than one token has one again; nothing while its target stops it.
+// Tokens that accrued within this time are about to be used: they do not end the rate limit.
+constexpr double kDispatchLagSeconds = 0.05;
+
+/// When the queue has a token; nothing while its target stops it.
 std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {
   if (stats.effective_rate <= 0) return std::nullopt;
-  return now + absl::Seconds((1 - stats.tokens) / stats.effective_rate);
+  return now + absl::Seconds(std::max(0.0, 1 - stats.tokens) / stats.effective_rate);
 }
 
 /// The reasons why due tasks wait.
@@ -36,7 +39,9 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
                                         const core::QueueStats& stats, Time now) {
   std::vector<core::Wait> waits;
   const bool is_throttled = stats.effective_rate < config.rate.max_dispatches_per_second;
-  if (stats.effective_rate <= 0 || stats.tokens < 1) {
+  const double tokens_at_limit = std::clamp<double>(config.rate.max_burst_size, 1,
+                                                    1 + stats.effective_rate * kDispatchLagSeconds);
+  if (stats.effective_rate <= 0 || stats.tokens < (is_throttled ? 1 : tokens_at_limit)) {
     waits.push_back({is_throttled ? Reason::kThrottled : Reason::kRate, NextToken(stats, now)});
   }
   if (stats.in_flight >= config.rate.max_concurrent_dispatches) {

@@ -23,7 +23,7 @@ class QueueStatusTest : public ::testing::Test {
   QueueStatusTest() {
     queue_.config.rate.max_dispatches_per_second = 10;
     stats_.configured_rate = stats_.effective_rate = 10;
-    stats_.tokens = 1;
+    stats_.tokens = 2;
   }
 
   /// `failures` of the last 20 attempts have failed, the last one just now.
@@ -55,6 +55,14 @@ TEST_F(QueueStatusTest, IsFailingIfMostRecentAttemptsFailedUnlessItIsPaused) {
   EXPECT_EQ(Member("summary"), "11 of its last 20 attempts failed (HTTP 500)");
   queue_.state = core::QueueState::kDisabled;
   EXPECT_EQ(Member("status"), "PAUSED");
+}
+
+TEST_F(QueueStatusTest, AQueueIsAtItsRateLimitAlsoJustBeforeAnAttempt) {
+  stats_.task_count = 5;
+  stats_.tokens = 1.2;
+  EXPECT_THAT(Member("summary"), AllOf(HasSubstr("rate limit"), HasSubstr("(now)")));
+  stats_.tokens = 2;
+  EXPECT_THAT(Member("summary"), HasSubstr("nothing blocks it"));
 }
 
 TEST_F(QueueStatusTest, AFewDeadLettersAmongManySuccessesAreHealthy) {

@@ -49,10 +49,7 @@ class Queue {
         )
       : {};
     this.group = rows(groups.groups)[0];
-    // A queue at its rate limit has no reason to wait in the moment before each attempt.
-    const {waits = [], isCarried} = this.queue;
-    const carries = !queue.waits.length && waits[0]?.reason === 'RATE' && !isCarried;
-    this.queue = carries ? {...queue, waits, isCarried: true} : queue;
+    this.queue = queue;
   }
 
   why() {
