@@ -131,7 +131,8 @@ def make_tasks(api, expected):
     # Ended in each way; their names stay taken.
     api.tasks.update_queue(queue={"name": queue_name("names"), "tombstone_ttl": datetime.timedelta(days=9)},
                            update_mask={"paths": ["tombstone_ttl"]})
-    target = Target(lambda request: 500 if request.path.startswith(("/dead", "/retried")) else 200)
+    failure = (500, {"Content-Type": "text/plain", "Location": "/help"}, b"out of stock")
+    target = Target(lambda request: failure if request.path.startswith(("/dead", "/retried")) else 200)
     for name in ("executed", "deleted"):
         expected["taken"].append(add("names", name, http_request={"url": f"{target.url}/{name}"},
                                      schedule_time=moment(api, seconds=5 if name == "executed" else 500)))
