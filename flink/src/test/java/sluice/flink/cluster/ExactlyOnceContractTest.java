@@ -247,7 +247,7 @@ class ExactlyOnceContractTest extends DeliveryContract {
     commit(List.of());
     assertEquals(4, server.faultHits());
     server.addFault("GetQueue", queue.toQueuePath(), failure("NOT_FOUND", 3));
-    assertFails(() -> commit(List.of()), "failed with NOT_FOUND", "sink.recovery.queue-wake-time");
+    assertFails(() -> commit(List.of()), "not found (NOT_FOUND)", "sink.recovery.queue-wake-time");
   }
 
   @Test

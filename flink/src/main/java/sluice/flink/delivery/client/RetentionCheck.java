@@ -76,7 +76,9 @@ final class RetentionCheck implements CallWindow.Call {
       if (millis != CallWindow.NO_RETRY) {
         return millis;
       }
-      hint = RetryBudgets.NOT_FOUND_HINT;
+      throw new IOException(
+          "queue " + settings.queue + " was not found (NOT_FOUND)" + RetryBudgets.NOT_FOUND_HINT,
+          status.getCause());
     } else if (status.getCode() == Status.Code.PERMISSION_DENIED) {
       hint = "; it needs the permission cloudtasks.queues.get";
     }
