@@ -241,7 +241,7 @@ Status DeadMessageCommands::Groups(const DeadMessageStore& store) const {
 
 CommandResult DeadMessageCommands::Change(const DeadMessageStore& store) const {
   DeadMessageChange change(&store, redrive_->parsed(), is_json_);
-  const Status status = ids_.empty() ? change.BySources() : change.ByIds(ids_);
+  Status status = ids_.empty() ? change.BySources() : change.ByIds(ids_);
   if (!status.ok() && change.count() == 0) return status;
   const ExitCode code = change.Finish();
   SLUICE_RETURN_IF_ERROR(status);

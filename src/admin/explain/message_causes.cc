@@ -75,9 +75,8 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Js
 }
 
 std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
-  const std::string text =
-      fmt::format("its filter, {}, matches no message: {} checked", e.resource.config.filter,
-                  MessageCountText(e.filter.dropped));
+  std::string text = fmt::format("its filter, {}, matches no message: {} checked",
+                                 e.resource.config.filter, MessageCountText(e.filter.dropped));
   if (!may_peek) return text;
   const auto& names = e.filter.dropped_attributes;
   if (names.empty()) return text + "; the first has no attributes, and filters do not read data";

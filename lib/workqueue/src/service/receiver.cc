@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "context.h"
+#include "../context.h"
 #include "env/thread_pool.h"
 #include "service/key_coalescer.h"
 #include "service/outcome_wire.h"
