@@ -33,10 +33,10 @@ constexpr PermissionSet kSubscriber{"pubsub.snapshots.seek", "pubsub.subscriptio
 
 // --- Sluice ---
 constexpr PermissionSet kReader =
-    kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get", "sluice.cluster.get",
-                                                 "sluice.deadLetters.list",   "sluice.faults.get",
-                                                 "sluice.messages.peek",      "sluice.metrics.get",
-                                                 "sluice.resources.*", "sluice.responses.get", "sluice.time.get"};
+    kTasksViewer | kPubsubViewer |
+    PermissionSet{"cloudtasks.cmekConfig.get", "sluice.cluster.get",   "sluice.deadLetters.list",
+                  "sluice.faults.get",         "sluice.messages.peek", "sluice.metrics.get",
+                  "sluice.resources.*",        "sluice.responses.get", "sluice.time.get"};
 
 constexpr PermissionSet kProjectViewer =
     kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get"};

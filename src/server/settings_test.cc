@@ -100,6 +100,7 @@ TEST_F(SettingsTest, ProxyVariablesApplyOnlyOnRequest) {
 TEST_F(SettingsTest, ResponsesOfPrivateTargetsAreKeptOnLoopbackOrUnderAccessControl) {
   const auto are_kept = [this](FlagValues flags) {
     flags_ = std::move(flags);
+    flags_["allow_plaintext_remote"] = "true";
     return Load().value().delivery.transfer.keeps_private_responses;
   };
   EXPECT_TRUE(are_kept({}));

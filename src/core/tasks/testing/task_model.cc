@@ -354,6 +354,7 @@ void TaskModel::Restarted(Time now) {
     queue.tokens = 0;
     queue.tokens_time = now;
     queue.share = 1;
+    queue.overloads = {};
     queue.halved_at = queue.raised_at = queue.stopped_until = absl::InfinitePast();
     for (auto& [sequence, task] : queue.live) task.open_attempts = 0;
   }
