@@ -38,6 +38,7 @@ access:
   bindings:
     - {role: admin, members: [serviceAccount:root]}
     - {role: reader, members: [serviceAccount:console]}
+    - {role: roles/cloudtasks.viewer, members: [serviceAccount:viewer]}
 """
 
 
@@ -240,7 +241,7 @@ class Access(ClusterTest):
         cls.authority = Authority(folder, "authority")
         certificate, key = cls.authority.sign("node")
         cls.tokens = {name: subprocess.check_output([cls.BINARY, "token", "create", name, "--file", folder / "tokens"],
-                                                    text=True).strip() for name in ("root", "console")}
+                                                    text=True).strip() for name in ("root", "console", "viewer")}
         cls.cluster = cls.new_cluster(
             "--tls-cert", certificate, "--tls-key", key, "--cluster-ca", cls.authority.certificate,
             "--access-tokens", folder / "tokens", "--access-client-ca", cls.authority.certificate,
@@ -267,6 +268,20 @@ class Access(ClusterTest):
         console = {"Authorization": bearer}
         self.assertEqual(self.standby.http("GET", "/admin/v1/cluster", headers=console)[0], 200)
         self.assertEqual(self.standby.http("POST", "/admin/v1/cluster:hand-over", {}, console)[0], 403)
+
+    def test_the_owner_decides_who_reads_a_response(self):
+        target = Target(answer=lambda _: (422, {}, b"why"))
+        self.addCleanup(target.close)
+        self.standby.http("POST", f"/v2/{QUEUE}/tasks", {"task": {"httpRequest": {"url": target.url}}})
+
+        def response(name):
+            _, text = self.standby.http("POST", "/admin/v1/tasks:list", {"queue": QUEUE},
+                                        {"Authorization": f"Bearer {self.tokens[name]}"})
+            return next((each["response"] for each in json.loads(text)["tasks"][0]["attempts"]), None)
+
+        wait_until(lambda: response("console"), SOON, self.cluster.output)
+        self.assertEqual(response("console")["text"], "why")
+        self.assertEqual(response("viewer")["withheld"], "PERMISSION")
 
     def test_the_name_in_a_certificate_reaches_the_owner(self):
         certificate, key = self.authority.sign("console", "DNS:console")
