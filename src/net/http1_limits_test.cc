@@ -183,7 +183,10 @@ TEST_F(Http1LimitsTest, RequestsBeginWhileTheBudgetIsNotExceeded) {
   for (const auto& client : clients) {
     ASSERT_TRUE(client->Send("GET / HTTP/1.1\r\nHost: h\r\n\r\n"));
   }
-  EXPECT_TRUE(WaitUntil([&] { return handled == kClients; }));
+  // A deadline for each response: with the thread sanitizer, one takes most of a second.
+  for (int count = 1; count <= kClients; ++count) {
+    ASSERT_TRUE(WaitUntil([&] { return handled >= count; }));
+  }
   EXPECT_LE(most, kMemoryBytes);
 }
 
