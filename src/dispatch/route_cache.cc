@@ -16,9 +16,8 @@ namespace {
 /// Empty if the URL lacks the part.
 std::string UrlPart(CURLU* url, CURLUPart which, unsigned flags) {
   char* text = nullptr;
-  if (curl_url_get(url, which, &text, flags) != CURLUE_OK) return {};
-  std::string part(text);
-  curl_free(text);
+  std::string part(curl_url_get(url, which, &text, flags) == CURLUE_OK ? text : "");
+  curl_free(text);  // libcurl also sets it when the conversion to Punycode fails
   return part;
 }
 
