@@ -69,7 +69,8 @@ void GrpcCall::HoldRequest(std::size_t bytes) {
 }
 
 void GrpcCall::AccountForRequest() {
-  SetHeldBytes(request_bytes_ + reader_.held_bytes() + unread_.size());
+  SetHeldBytes(request_bytes_ + reader_.held_bytes() + unread_.size() +
+               (delegated_ == nullptr ? 0 : delegated_->size()));
 }
 
 void GrpcCall::AddHeader(std::string_view name, std::string value) {
@@ -125,6 +126,16 @@ void GrpcCall::OnHeaders(const HeaderBlock& headers) {
   if (!is_finished_) handler_ = handler;
 }
 
+void GrpcCall::Delegate(GrpcMethod& method, const HeaderBlock& headers, std::string_view message) {
+  request_headers_ = &headers;
+  GrpcHandler* const handler = method.Begin(this);
+  request_headers_ = nullptr;
+  if (is_finished_) return;
+  handler_ = handler;
+  if (!is_paused_) return handler_->OnMessage(message);
+  delegated_ = std::make_unique<std::string>(message);
+}
+
 void GrpcCall::OnData(std::string_view bytes) {
   if (is_finished_) return;  // the window stays closed, and a reset follows the response
   if (!is_paused_) ReadMessages(&bytes);
@@ -170,6 +181,13 @@ void GrpcCall::OnReadTimeout() { FinishAndCancel(NoMemory()); }
 void GrpcCall::ResumeReading() {
   is_paused_ = false;
   if (is_reading_ || is_finished_) return;  // ReadMessages is on the stack and continues
+  if (const std::unique_ptr<std::string> message = std::move(delegated_)) {
+    is_reading_ = true;
+    handler_->OnMessage(*message);
+    is_reading_ = false;
+    if (is_finished_) return;
+    AccountForRequest();
+  }
   if (!unread_.empty()) {
     std::string_view rest = std::string_view(unread_).substr(unread_begin_);
     ReadMessages(&rest);

@@ -84,6 +84,11 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
     peer_ = proxied_peer_.get();
   }
 
+  /// Replaces the handler by one of `method`, which gets `message` as its first. The former handler
+  /// gets no more callbacks. Requires: called within OnMessage of the first message; `headers` are
+  /// a copy of the request's.
+  void Delegate(GrpcMethod& method, const HeaderBlock& headers, std::string_view message);
+
   /// The request's headers. Requires: called within GrpcGuard::Admit or GrpcMethod::Begin.
   [[nodiscard]] const HeaderBlock& request_headers() const { return *request_headers_; }
 
@@ -145,6 +150,7 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   std::size_t withheld_window_bytes_ = 0;
   std::string unread_;            // received while reading was paused
   std::size_t unread_begin_ = 0;  // the bytes before it are consumed
+  std::unique_ptr<std::string> delegated_;  // the message of Delegate, while reading is paused
   Token token_;
   bool is_gzip_ = false;  // the encoding of compressed messages
   bool is_post_ = false;
