@@ -254,6 +254,8 @@ struct ExplainSubscription {
 struct ExplainTopic {
   TopicName name;
 };
+/// As core::MessageMachine::ResourceNames.
+struct ListResourceNames {};
 
 using AnyMessageCommand = std::variant<
     CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic, ListTopicSubscriptions,
@@ -263,7 +265,7 @@ using AnyMessageCommand = std::variant<
     Seek, CreateSnapshot, UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
     GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision, DeleteSchema,
     GetMessagePolicy, SetMessagePolicy, CollectMessageStats, PeekMessages, ExplainSubscription,
-    ExplainTopic, TailMessages, RedriveMessages, DeleteMessages>;
+    ExplainTopic, TailMessages, RedriveMessages, DeleteMessages, ListResourceNames>;
 struct MessageCommand : AnyMessageCommand {
   using AnyMessageCommand::AnyMessageCommand;
   MessageCommand(const MessageCommand&);

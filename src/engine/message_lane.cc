@@ -217,6 +217,9 @@ class MessageLane::CommandRunner {
   OptionalReply operator()(const ExplainTopic& c) {
     return ToMessageReply(m_.ExplainTopic(c.name));
   }
+  OptionalReply operator()(const ListResourceNames& /*command*/) {
+    return Reply(Result(MessageResult(m_.ResourceNames())));
+  }
 
  private:
   MessageLane& lane_;

@@ -2,7 +2,7 @@
 #pragma once
 
 // The journal of a cluster: one sequence of records that all nodes append to and read, kept by
-// somebody else. The real one is a partition of a Kafka topic (kafka_journal.h).
+// somebody else: a partition of a Kafka topic (kafka_journal.h), or a table in PostgreSQL.
 //
 // Little is asked of it. An append may be delayed for any time, overtake another, be stored twice,
 // or be stored although it is reported as failed. But all readers see the same record at an offset,

@@ -302,6 +302,23 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
   return e;
 }
 
+std::vector<std::string> MessageMachine::ResourceNames() const {
+  const MessageState& s = *state_;
+  std::vector<std::string> names;
+  const auto add_keys = [&names](const auto& resources) {
+    for (const auto& entry : resources) names.push_back(entry.first.ToString());
+  };
+  add_keys(s.topics);
+  add_keys(s.subscriptions);
+  add_keys(s.snapshots);
+  add_keys(s.schemas);
+  for (const auto& entry : s.subscriptions) {
+    const auto& policy = entry.second->resource.config.dead_letters;
+    if (policy && !s.topics.contains(policy->topic)) names.push_back(policy->topic.ToString());
+  }
+  return names;
+}
+
 StatusOr<TopicExplanation> MessageMachine::ExplainTopic(const TopicName& name) const {
   SLUICE_ASSIGN_OR_RETURN(const TopicState* topic, FindTopic(*state_, name));
   TopicExplanation e;

@@ -211,6 +211,9 @@ class MessageMachine {
   StatusOr<SubscriptionExplanation> Explain(const SubscriptionName& name,
                                             std::optional<MessageSequence> message, Time now);
   StatusOr<TopicExplanation> ExplainTopic(const TopicName& name) const;
+  /// The names of all topics, subscriptions, snapshots and schemas, in all projects, and of the
+  /// deleted topics to which subscriptions still send their dead letters.
+  [[nodiscard]] std::vector<std::string> ResourceNames() const;
 
  private:
   std::unique_ptr<MessageState> state_;

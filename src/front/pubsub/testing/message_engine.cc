@@ -158,6 +158,9 @@ struct MessageEngine::Runner {
     return ToReply(m.Explain(c.name, c.message, now));
   }
   Answer operator()(const engine::ExplainTopic& c) { return ToReply(m.ExplainTopic(c.name)); }
+  Answer operator()(const engine::ListResourceNames& /*command*/) {
+    return Reply(engine::Result(engine::MessageResult(m.ResourceNames())));
+  }
 
  private:
   static Answer NoStreams() { return Reply(Unimplemented("this engine has no streams")); }
