@@ -7,15 +7,14 @@ namespace {
 constexpr std::string_view kEverything = "*";
 constexpr std::string_view kProjects = "projects/";
 
-/// Removes the first segment from `name` and returns it.
+}  // namespace
+
 std::string_view TakeSegment(std::string_view* name) {
   const std::size_t slash = name->find('/');
   const std::string_view segment = name->substr(0, slash);
   name->remove_prefix(slash == std::string_view::npos ? name->size() : slash + 1);
   return segment;
 }
-
-}  // namespace
 
 // Greedy: after a mismatch, the last wildcard takes one character more. Takes at most the product
 // of both lengths.

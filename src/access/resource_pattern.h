@@ -26,6 +26,7 @@ class ResourcePattern {
   /// `resource`: a name, or empty for the server itself.
   [[nodiscard]] bool Covers(std::string_view resource) const;
   [[nodiscard]] const std::string& text() const { return text_; }
+  friend bool operator==(const ResourcePattern&, const ResourcePattern&) = default;
 
  private:
   ResourcePattern(std::string text, bool has_wildcard)
@@ -34,6 +35,9 @@ class ResourcePattern {
   std::string text_;
   bool has_wildcard_;
 };
+
+/// Removes the first segment from `name` and returns it.
+std::string_view TakeSegment(std::string_view* name);
 
 /// Whether `text` fits `pattern`, in which each `*` stands for any number of characters.
 [[nodiscard]] bool FitsWildcards(std::string_view text, std::string_view pattern);
