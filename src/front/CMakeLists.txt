@@ -42,6 +42,13 @@ sluice_library(sluice_front_pubsub
     pubsub/stream_requests.cc pubsub/streaming_pull.cc pubsub/subscriber.cc pubsub/unless_missing.cc
   DEPS sluice_front sluice_api_pubsub sluice_proto_pubsub_messages sluice_engine)
 
+# Calls between shards.
+sluice_library(sluice_front_sharding
+  SOURCES
+    sharding/page_merge.cc sharding/request_resource.cc sharding/shard_links.cc sharding/shard_router.cc
+    sharding/shard_secrets.cc sharding/spanning_calls.cc
+  DEPS sluice_front_cluster sluice_front_pubsub sluice_shards)
+
 # Fake engines, and messages with random or all fields.
 sluice_test_library(sluice_front_testing
   SOURCES
@@ -69,4 +76,5 @@ sluice_test(front_pubsub_test
     pubsub/publisher_test.cc pubsub/pull_stream_test.cc pubsub/schema_service_test.cc
     pubsub/stream_outbox_test.cc pubsub/stream_requests_test.cc pubsub/streaming_pull_test.cc
     pubsub/subscriber_test.cc  pubsub/unless_missing_test.cc
-  DEPS sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)
+    sharding/page_merge_test.cc sharding/request_resource_test.cc
+  DEPS sluice_front_sharding sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)

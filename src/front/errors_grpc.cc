@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "api/errors.h"
 
 namespace sluice::front {
@@ -14,6 +15,16 @@ net::GrpcStatus ToGrpcStatus(const Status& status) {
   std::string details;
   if (!shown.details().empty()) details = shown.SerializeAsString();
   return {status.code(), std::move(*shown.mutable_message()), std::move(details)};
+}
+
+Status FromGrpcStatus(const net::GrpcStatus& status) {
+  Status result(status.code, status.message);
+  google::rpc::Status shown;
+  if (!shown.ParseFromString(status.details)) return result;
+  for (const google::protobuf::Any& detail : shown.details()) {
+    result.SetPayload(detail.type_url(), absl::Cord(detail.value()));
+  }
+  return result;
 }
 
 }  // namespace sluice::front

@@ -13,5 +13,7 @@ namespace sluice::front {
 
 /// The trailer with google.rpc.Status is only sent if there are error details.
 [[nodiscard]] net::GrpcStatus ToGrpcStatus(const Status& status);
+/// The reverse, for the error of another node. Keeps one detail of each type.
+[[nodiscard]] Status FromGrpcStatus(const net::GrpcStatus& status);
 
 }  // namespace sluice::front

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -24,8 +25,8 @@ constexpr std::size_t kForwardedCallBytes = 4096;
 
 /// False for the fields of one hop. Host and origin are checked by the node that the client calls.
 bool IsForOwner(std::string_view name) {
-  constexpr std::array<std::string_view, 6> kOfHop = {
-      "content-length", "content-type", "host", "origin", "te", "user-agent"};
+  constexpr std::array<std::string_view, 7> kOfHop = {
+      "content-length", "content-type", "host", "origin", "te", "user-agent", kProofHeader};
   return !name.starts_with(':') && !name.starts_with("grpc-") &&
          std::ranges::find(kOfHop, name) == kOfHop.end();
 }
@@ -40,11 +41,22 @@ class ForwardedCall final : public net::GrpcHandler {
       if (!IsForOwner(headers.name(i))) continue;
       metadata_.push_back({std::string(headers.name(i)), std::string(headers.value(i))});
     }
-  }
-
-  void Begin(OwnerLink* link) {
     context_.BeginWork();
     call_->HoldRequest(kForwardedCallBytes);
+  }
+
+  void Open(Route& route) {
+    const Duration timeout = call_->deadline() == env::MonotonicTime::max()
+                                 ? absl::InfiniteDuration()
+                                 : absl::FromChrono(call_->deadline() - context_.loop->now());
+    on_unavailable_ = route.counterpart.on_unavailable;
+    const env::MutexLock lock(opening_);
+    upstream_ =
+        route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
+                           std::make_unique<Responses>(this));
+  }
+
+  void Open(OwnerLink* link) {
     if (const RouteOr route = link->Find(); route.ok()) return Open(**route);
     call_->PauseReading();
     link->Await([this](const RouteOr& route) {
@@ -115,16 +127,6 @@ class ForwardedCall final : public net::GrpcHandler {
     if (upstream_ != nullptr) upstream_->Cancel();
   }
 
-  void Open(Route& route) {
-    const Duration timeout = call_->deadline() == env::MonotonicTime::max()
-                                 ? absl::InfiniteDuration()
-                                 : absl::FromChrono(call_->deadline() - context_.loop->now());
-    const env::MutexLock lock(opening_);
-    upstream_ =
-        route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
-                           std::make_unique<Responses>(this));
-  }
-
   void ReadOn() {
     burst_bytes_ = 0;
     call_->HoldRequest(kForwardedCallBytes);
@@ -132,6 +134,7 @@ class ForwardedCall final : public net::GrpcHandler {
   }
 
   void End(const net::GrpcStatus& status) {
+    if (status.code == absl::StatusCode::kUnavailable && on_unavailable_) on_unavailable_();
     if (call_ != nullptr) {
       if (status.code == absl::StatusCode::kUnauthenticated) {
         call_->AddTrailer(kAuthenticateHeader, std::string(kAuthenticateBearer));
@@ -148,6 +151,7 @@ class ForwardedCall final : public net::GrpcHandler {
   std::vector<net::HttpHeader> metadata_;
   env::Mutex opening_;  // the owner may respond before `upstream_` is set
   std::shared_ptr<net::GrpcClientCall> upstream_;
+  std::function<void()> on_unavailable_;
   std::size_t burst_bytes_ = 0;
 };
 
@@ -155,7 +159,13 @@ class ForwardedCall final : public net::GrpcHandler {
 
 net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link) {
   auto* const forwarded = new ForwardedCall(call);
-  forwarded->Begin(link);
+  forwarded->Open(link);
+  return forwarded;
+}
+
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route) {
+  auto* const forwarded = new ForwardedCall(call);
+  forwarded->Open(route);
   return forwarded;
 }
 

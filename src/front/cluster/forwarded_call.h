@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Passes a gRPC call of any kind on to the owner, without decoding its messages: metadata,
+// Passes a gRPC call of any kind on to another node, without decoding its messages: metadata,
 // deadline and cancellation one way, the status with its details the other. A side that does not
 // read slows the other one down. Nothing is repeated.
 //
@@ -13,7 +13,8 @@
 
 namespace sluice::front::cluster {
 
-/// As GrpcMethod::Begin.
+/// As GrpcMethod::Begin. The first waits for an owner.
 net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link);
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route);
 
 }  // namespace sluice::front::cluster

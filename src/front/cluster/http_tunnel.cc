@@ -28,11 +28,13 @@ void UnpackContent(Wire* from, Http* to) {
   to->body = std::move(*from->mutable_body());
 }
 
-StatusOr<net::HttpResponse> UnpackResponse(net::GrpcStatus status, std::string_view bytes) {
+StatusOr<net::HttpResponse> UnpackResponse(const Counterpart& counterpart, net::GrpcStatus status,
+                                           std::string_view bytes) {
   wire::ForwardResponse packed;
   if (status.code == absl::StatusCode::kOk) status = net::ParseGrpcMessage(bytes, &packed);
   if (status.code != absl::StatusCode::kOk) {
-    return Unavailable("the owner of the cluster has not responded: {}", status.message);
+    if (status.code == absl::StatusCode::kUnavailable) counterpart.on_unavailable();
+    return Unavailable("{} has not responded: {}", counterpart.name, status.message);
   }
   net::HttpResponse response;
   response.status = packed.status();
@@ -115,11 +117,13 @@ std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
   packed.set_query(request.query);
   PackContent(&request, &packed);
   const net::PeerInfo client{.address = request.peer, .certificate_name = request.certificate_name};
-  return route.channel.Call(
-      route.Request(kForwardPath, client, timeout), net::ToGrpcPayload(packed),
-      [done = std::move(done)](const net::GrpcStatus& status, std::string_view bytes) mutable {
-        done(UnpackResponse(status, bytes));
-      });
+  return route.channel.Call(route.Request(route.counterpart.tunnel_path, client, timeout),
+                            net::ToGrpcPayload(packed),
+                            // The channel ends its calls before the rest of the route is destroyed.
+                            [&counterpart = route.counterpart, done = std::move(done)](
+                                const net::GrpcStatus& status, std::string_view bytes) mutable {
+                              done(UnpackResponse(counterpart, status, bytes));
+                            });
 }
 
 std::unique_ptr<net::GrpcMethod> MakeTunnelEnd(HandleRequest handle) {

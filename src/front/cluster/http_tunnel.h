@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Carries an HTTP request to the owner in a gRPC call, so that it shares channel, proof and fate
+// Carries an HTTP request to another node in a gRPC call, so that it shares channel, proof and fate
 // with the other forwarded calls.
 //
 // Threading: any thread. Callbacks run on the threads of loops and must not block.
@@ -10,20 +10,21 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
-#include "front/cluster/owner_link.h"
+#include "front/cluster/route.h"
 #include "net/grpc_handler.h"
 #include "net/http.h"
 
 namespace sluice::front::cluster {
 
-/// The standby's end. `done` gets the owner's response, or UNAVAILABLE.
+/// The sender's end. `done` gets the other node's response, or UNAVAILABLE.
 std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
     Route& route, net::HttpRequest request, Duration timeout,
     absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done);
 
 using HandleRequest = std::function<void(net::HttpRequest, net::HttpResponder)>;
 
-/// The owner's end, the method for kForwardPath. The peer of its calls is the client.
+/// The receiver's end, the method for Counterpart::tunnel_path. The peer of its calls is the
+/// client.
 [[nodiscard]] std::unique_ptr<net::GrpcMethod> MakeTunnelEnd(HandleRequest handle);
 
 }  // namespace sluice::front::cluster

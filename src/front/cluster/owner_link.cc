@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include "env/thread_name.h"
 #include "net/grpc_message.h"
@@ -33,12 +36,6 @@ net::GrpcChannelOptions ChannelTo(const std::string& owner, const LinkOptions& l
 }
 
 }  // namespace
-
-net::GrpcRequest Route::Request(std::string_view path, const net::PeerInfo& client,
-                                Duration timeout, std::vector<net::HttpHeader> metadata) const {
-  metadata.push_back({std::string(kProofHeader), MakeProof(key, path, client)});
-  return {std::string(path), timeout, std::move(metadata)};
-}
 
 OwnerLink::OwnerLink(LinkOptions options, const engine::ClusterNode* node,
                      std::shared_ptr<net::LoopThread> loop)

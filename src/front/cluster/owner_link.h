@@ -14,38 +14,18 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <string_view>
 #include <thread>
-#include <utility>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "engine/cluster_node.h"
-#include "front/cluster/proof.h"
 #include "front/cluster/roster.h"
-#include "net/client/grpc_channel.h"
+#include "front/cluster/route.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
 
 /// Further calls fail at once.
 inline constexpr std::size_t kWaitingCallsMax = 10'000;
-
-/// The channel to the owner of one epoch. Hold it only to start a call: the calls end with it.
-struct Route {
-  Route(ProofKey proof_key, std::shared_ptr<net::LoopThread> thread,
-        net::GrpcChannelOptions options)
-      : key(std::move(proof_key)), channel(std::move(thread), std::move(options)) {}
-
-  /// A request with the proof that it is made for `client`.
-  [[nodiscard]] net::GrpcRequest Request(std::string_view path, const net::PeerInfo& client,
-                                         Duration timeout,
-                                         std::vector<net::HttpHeader> metadata = {}) const;
-
-  const ProofKey key;
-  net::GrpcChannel channel;
-};
-using RouteOr = StatusOr<std::shared_ptr<Route>>;
 
 struct LinkOptions {
   NodeInfo self;

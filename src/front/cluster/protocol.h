@@ -14,9 +14,12 @@ namespace wire = sluice::cluster::v1;
 
 inline constexpr std::string_view kReportPath = "/sluice.cluster.v1.Node/Report";
 inline constexpr std::string_view kForwardPath = "/sluice.cluster.v1.Node/Forward";
+inline constexpr std::string_view kDescribePath = "/sluice.cluster.v1.Shard/Describe";
+inline constexpr std::string_view kShardForwardPath = "/sluice.cluster.v1.Shard/Forward";
 
-/// In each call from another node (proof.h).
+/// In each call from another node of the cluster, and from another shard (proof.h).
 inline constexpr std::string_view kProofHeader = "sluice-forwarded";
+inline constexpr std::string_view kShardProofHeader = "sluice-shard";
 /// In the responses to health checks of gRPC, whose messages have no field for it.
 inline constexpr std::string_view kOwnerHeader = "sluice-owner";
 

@@ -251,6 +251,10 @@ void RestApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
                : FillRequest(request, route.body, *bindings, *parameters, &call->mutable_request());
     RestCall* const open = call.release();  // deletes itself after the response
     if (!status.ok()) return open->Finish(status);
+    if (interceptor_ != nullptr &&
+        interceptor_->Intercept(request, open->mutable_request(), open->response(), *open)) {
+      return;
+    }
     return method.run(open->mutable_request(), open->response(), *open);
   }
   refuse(

@@ -30,6 +30,17 @@
 
 namespace sluice::front {
 
+/// Sees each decoded call before its method does.
+class RestInterceptor {
+ public:
+  /// Returns whether it serves the call instead of the method.
+  virtual bool Intercept(const net::HttpRequest& http, google::protobuf::Message& request,
+                         google::protobuf::Message& response, Call& call) = 0;
+
+ protected:
+  ~RestInterceptor() = default;
+};
+
 class RestApi final : public net::HttpHandler {
  public:
   using Message = google::protobuf::Message;
@@ -78,6 +89,9 @@ class RestApi final : public net::HttpHandler {
     route.wrap = std::move(wrap);
   }
 
+  /// `interceptor` outlives this object.
+  void SetInterceptor(RestInterceptor* interceptor) { interceptor_ = interceptor; }
+
   /// Whether `path` begins like the paths of an API that is served here.
   [[nodiscard]] bool Owns(std::string_view path) const;
   void Handle(net::HttpRequest request, net::HttpResponder responder) override;
@@ -114,6 +128,7 @@ class RestApi final : public net::HttpHandler {
 
   env::Executor* const worker_;
   const std::size_t body_bytes_max_;
+  RestInterceptor* interceptor_ = nullptr;
   std::vector<Method> methods_;
   std::vector<Route> routes_;
   std::size_t first_without_verb_ = 0;  // in routes_

@@ -24,6 +24,10 @@ StatusOr<std::size_t> PageSize(std::int32_t asked, std::int32_t limit);
 
 inline constexpr Duration kPageTokenTtl = absl::Hours(2);
 
+/// As in Google's task service, the last page with items has a token, and an empty page follows.
+/// Its cursor is neither an id nor a sequence, so that a listing ends even while items are added.
+inline constexpr std::string_view kEndCursor("\0", 1);
+
 /// The request that a token belongs to.
 struct Listing {
   std::string_view method;

@@ -26,10 +26,6 @@ namespace internal {
 // block the lane. The next page continues after them.
 inline constexpr std::size_t kFilteredScanMax = 2000;
 
-// As in Google's service, the last page with items has a token, and an empty page follows. Its
-// cursor is neither an id nor a sequence, so that a listing ends even while items are being added.
-inline constexpr std::string_view kEndCursor("\0", 1);
-
 template <typename Api>
 Listing ListingOf(const typename Api::ListQueuesRequest& request) {
   static const std::string kMethod = fmt::format("tasks.{}.ListQueues", Api::kVersion);
@@ -152,7 +148,7 @@ void TasksService<Api>::ListQueues(typename Api::ListQueuesRequest& request,
     const Time now = clock_->Now();
     StatusOr<internal::QueueListing> decoded =
         internal::DecodeListQueues<Api>(request, compatibility_, now);
-    if (!decoded.ok() || decoded->command.after_id == internal::kEndCursor)
+    if (!decoded.ok() || decoded->command.after_id == kEndCursor)
       return flow_.End(context, decoded.status());
     engine::ListQueues command = decoded->command;
     auto encode = [this, now, &request, &response, listing = *std::move(decoded)](
