@@ -15,9 +15,10 @@ sluice_library(sluice_admin
     explain/response.cc
     explain/message_causes.cc explain/message_json.cc message_call.cc message_groups.cc message_handlers.cc
     message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
+    shard_api.cc shard_calls.cc shard_keys.cc shard_merge.cc shard_wait.cc
   DEPS
     sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
-    sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
+    sluice_front_sharding sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 
 sluice_test(admin_test
   SOURCES
@@ -25,7 +26,7 @@ sluice_test(admin_test
     explain/messages_test.cc faults/injector_test.cc faults/queue_faults_test.cc http_api_test.cc idle_waits_test.cc
     issuer_api_test.cc overview_test.cc resource_history_test.cc routes_test.cc task_list_test.cc
     explain/response_test.cc
-    message_calls_test.cc
+    message_calls_test.cc shard_merge_test.cc
     ${config_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -18,6 +18,7 @@
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
 #include "admin/resource_history.h"
+#include "admin/shard_api.h"
 #include "admin/submit_all.h"
 #include "admin/task_list.h"
 #include "admin/task_search.h"
@@ -25,6 +26,7 @@
 #include "admin/whoami.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
+#include "front/sharding/shard_router.h"
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
 
@@ -56,6 +58,11 @@ Response FaultsAreOff() {
 Response NotInCluster() {
   return ErrorResponse(
       FailedPrecondition("this server is not part of a cluster: it has no --journal"));
+}
+
+/// Whether the request comes from a client, and so needs the responses of all shards.
+bool IsForAllShards(const Context& api, const Request& request) {
+  return api.parts.shards != nullptr && !front::sharding::IsFromShard(request);
 }
 
 StatusOr<std::string> BackupDirectory(const Request& request) {
@@ -125,6 +132,7 @@ void GetCaller(Context& api, const Request& request, const Respond& respond) {
   if (caller == nullptr && !api.parts.is_open_to_all) {
     return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
   }
+  if (IsForAllShards(api, request)) return api.parts.shards->ShowCaller(request, respond);
   ShowCaller(caller, api.overview, respond);
 }
 
@@ -143,6 +151,10 @@ Status CheckPhase(const Context& api) {
 Response GetHealth(Context& api, const Request& /*request*/) {
   if (const Status status = CheckPhase(api); !status.ok()) return ErrorResponse(status);
   if (const Status status = CheckNodeReady(api); !status.ok()) return ErrorResponse(status);
+  if (api.parts.shards != nullptr) {
+    if (const Status status = api.parts.shards->CheckReady(); !status.ok())
+      return ErrorResponse(status);
+  }
   if (!api.is_space_low) return JsonResponse(200, {{"status", "ready"}});
   return ErrorResponse(
       Unavailable("the disk of the data directory is nearly full: new work is refused until "
@@ -176,9 +188,10 @@ void GetResourceHistory(Context& api, const Request& request, const Respond& res
   api.parts.resource_history->Show(request.body, respond);
 }
 
-Response GetHistory(Context& api, const Request& request) {
-  if (api.parts.history == nullptr) return NoSuchPath(request);
-  return JsonResponse(200, api.parts.history->ToJson());
+void GetHistory(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.history == nullptr) return respond(NoSuchPath(request));
+  if (IsForAllShards(api, request)) return api.parts.shards->ShowHistory(request, respond);
+  respond(JsonResponse(200, api.parts.history->ToJson()));
 }
 
 // --- Queues, tasks and messages ---
@@ -203,7 +216,9 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
 }
 
 void GetOverview(Context& api, const Request& request, const Respond& respond) {
-  api.overview.Show(request.body, respond, ResponseAccessByBody(api, request, "project"));
+  if (IsForAllShards(api, request)) return api.parts.shards->ShowOverview(request, respond);
+  api.overview.Show(request.body, respond, ResponseAccessByBody(api, request, "project"),
+                    /*has_ranks=*/api.parts.shards != nullptr);
 }
 
 void GetTasks(Context& api, const Request& request, const Respond& respond) {
@@ -228,8 +243,9 @@ Response GetTime(Context& api, const Request& /*request*/) {
   return ShowTime(*api.parts.clock, api.parts.virtual_clock != nullptr);
 }
 
-Response AdvanceClock(Context& api, const Request& request) {
-  return AdvanceTime(api.parts.virtual_clock, request.body);
+void AdvanceClock(Context& api, const Request& request, const Respond& respond) {
+  if (IsForAllShards(api, request)) return api.parts.shards->Broadcast(request, respond);
+  respond(AdvanceTime(api.parts.virtual_clock, request.body));
 }
 
 Response ListFaults(Context& api, const Request& /*request*/) {
@@ -286,6 +302,9 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
 // --- Waiting, reset and shutdown ---
 
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder) {
+  if (IsForAllShards(api, request)) {
+    return api.parts.shards->WaitUntilIdle(request, std::move(responder));
+  }
   api.waits.Begin(request.body, std::move(responder),
                   ResponseAccessByBody(api, request, "project"));
 }
@@ -310,7 +329,7 @@ void ShutDown(Context& api, const Request& request, const Respond& respond) {
   api.parts.request_stop();
 }
 
-// --- Backup and cluster ---
+// --- Backup, cluster and shards ---
 
 void WriteBackup(Context& api, const Request& request, const Respond& respond) {
   const StatusOr<std::string> requested = BackupDirectory(request);
@@ -335,6 +354,11 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond) {
 void GetCluster(Context& api, const Request& request, const Respond& respond) {
   if (api.parts.cluster == nullptr) return respond(NotInCluster());
   api.parts.cluster->Show(request, respond);
+}
+
+Response GetShards(Context& api, const Request& /*request*/) {
+  if (api.parts.shards != nullptr) return api.parts.shards->Show();
+  return ErrorResponse(FailedPrecondition("this server is not a shard: it has no --shard"));
 }
 
 void HandOver(Context& api, const Request& request, const Respond& respond) {

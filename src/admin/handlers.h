@@ -39,6 +39,7 @@ namespace sluice::admin {
 class ClusterApi;
 class FaultInjector;
 class ResourceHistory;
+class ShardApi;
 }  // namespace sluice::admin
 
 namespace sluice::admin::handlers {
@@ -58,6 +59,7 @@ struct Dependencies {
   env::Executor* backup_worker = nullptr;       // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
   const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
+  const ShardApi* shards = nullptr;     // null: the server is not a shard
   dispatch::OutboundPolicy outbound_policy;
   /// These two are null if the server has a data directory. `reset` blocks, and returns the errors
   /// of declared resources.
@@ -93,9 +95,8 @@ using Response = net::HttpResponse;
 
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);
-Response GetHistory(Context& api, const Request& request);
+Response GetShards(Context& api, const Request& request);
 Response GetTime(Context& api, const Request& request);
-Response AdvanceClock(Context& api, const Request& request);
 Response ListFaults(Context& api, const Request& request);
 Response AddFault(Context& api, const Request& request);
 Response RemoveFault(Context& api, const Request& request);
@@ -106,11 +107,13 @@ using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 void GetCaller(Context& api, const Request& request, const Respond& respond);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
+void GetHistory(Context& api, const Request& request, const Respond& respond);
 void GetResourceHistory(Context& api, const Request& request, const Respond& respond);
 void GetOverview(Context& api, const Request& request, const Respond& respond);
 void GetTasks(Context& api, const Request& request, const Respond& respond);
 void PeekMessages(Context& api, const Request& request, const Respond& respond);
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
+void AdvanceClock(Context& api, const Request& request, const Respond& respond);
 void AddQueueFault(Context& api, const Request& request, const Respond& respond);
 void WriteBackup(Context& api, const Request& request, const Respond& respond);
 void GetCluster(Context& api, const Request& request, const Respond& respond);

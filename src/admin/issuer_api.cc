@@ -12,27 +12,27 @@ namespace {
 
 using net::HttpResponse;
 
-HttpResponse Document(std::string body) {
-  HttpResponse response;
-  response.body = std::move(body);
-  // Must be shorter than kPublishAhead, so that verifiers know a key before it signs.
-  response.headers.push_back({"Cache-Control", "public, max-age=3600"});
-  return response;
-}
-
 HttpResponse Keys(dispatch::TokenIssuer& issuer, bool is_pem) {
   StatusOr<std::string> keys = is_pem ? issuer.Certificates() : issuer.KeySet();
-  return keys.ok() ? Document(*std::move(keys)) : ErrorResponse(keys.status());
+  return keys.ok() ? IssuerDocument(*std::move(keys)) : ErrorResponse(keys.status());
 }
 
 }  // namespace
+
+HttpResponse IssuerDocument(std::string body, bool is_cacheable) {
+  HttpResponse response;
+  response.body = std::move(body);
+  // Must be shorter than kPublishAhead, so that verifiers know a key before it signs.
+  response.headers.push_back({"Cache-Control", is_cacheable ? "public, max-age=3600" : "no-store"});
+  return response;
+}
 
 void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   if (request.method != "GET" && request.method != "HEAD") {
     return responder.Send(MethodNotAllowed(request, "GET"));
   }
   if (request.path == dispatch::kDiscoveryPath) {
-    return responder.Send(Document(issuer_->DiscoveryDocument()));
+    return responder.Send(IssuerDocument(issuer_->DiscoveryDocument()));
   }
   auto waiting = std::make_shared<net::HttpResponder>(std::move(responder));
   const bool is_pem = request.path == dispatch::kCertificatesPath;

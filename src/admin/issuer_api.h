@@ -7,6 +7,7 @@
 // Threading: Handle does not block; the first request for keys generates one on the worker.
 // Ownership: issuer and worker outlive it.
 
+#include <string>
 #include <string_view>
 
 #include "dispatch/tokens/token_issuer.h"
@@ -14,6 +15,8 @@
 #include "net/http.h"
 
 namespace sluice::admin {
+
+[[nodiscard]] net::HttpResponse IssuerDocument(std::string body, bool is_cacheable = true);
 
 class IssuerApi final : public net::HttpHandler {
  public:

@@ -72,6 +72,7 @@ Rank RankOf(Order order, const SubscriptionStats& row, Time /*now*/) {
 template <typename Row>
 struct Selection {
   std::vector<const Row*> page;
+  std::vector<Json> additions;  // members to add to each row of the page
   std::size_t count = 0;
   Json projects = Json::array();
 };
@@ -100,7 +101,11 @@ Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& ro
   const std::size_t end = std::min(begin + request.page_size, wanted.size());
   std::partial_sort(wanted.begin(), wanted.begin() + static_cast<std::ptrdiff_t>(end),
                     wanted.end());
-  for (std::size_t i = begin; i < end; ++i) selection.page.push_back(wanted[i].second);
+  for (std::size_t i = begin; i < end; ++i) {
+    selection.page.push_back(wanted[i].second);
+    selection.additions.push_back(
+        request.has_ranks ? Json{{"rank", wanted[i].first}, {"position", i}} : Json::object());
+  }
   return selection;
 }
 
@@ -140,9 +145,10 @@ Status ReadChoice(const Json& json, const char* key, std::string_view choices, C
 }  // namespace
 
 StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json,
-                          ParseObject(body, {"kind", "order_by", "project", "filter",
-                                             "has_dead_letters", "page_size", "page_token"}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const Json json,
+      ParseObject(body, {"kind", "order_by", "project", "filter", "has_dead_letters", "page_size",
+                         "page_token", "allow_partial"}));
   OverviewRequest request;
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "kind", kKinds, &request.kind));
   SLUICE_RETURN_IF_ERROR(ReadChoice(json, "order_by", kOrders, &request.order));
@@ -155,6 +161,7 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
   request.filter = TextFilter(filter.substr(filter.rfind('/') + 1));
   SLUICE_ASSIGN_OR_RETURN(request.has_dead_letters, OptionalFlag(json, "has_dead_letters"));
+  SLUICE_ASSIGN_OR_RETURN(request.allows_partial, OptionalFlag(json, "allow_partial"));
   SLUICE_ASSIGN_OR_RETURN(request.page_size,
                           PageSize(json, kOverviewPageDefault, kOverviewPageMax));
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
@@ -168,10 +175,12 @@ StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
   return request;
 }
 
-void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses) {
+void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses,
+                    bool has_ranks) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
   if (!request.ok()) return respond(ErrorResponse(request.status()));
   request->responses = responses;
+  request->has_ranks = has_ranks;
   if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
                  respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
@@ -226,13 +235,15 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
     stats.push_back(row->stats);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), stats = std::move(stats), responses = request.responses,
+            [this, json = std::move(json), stats = std::move(stats),
+             additions = std::move(selection.additions), responses = request.responses,
              respond](const std::vector<engine::Reply>& replies) mutable {
               json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
                 json["queues"].push_back(QueueToJson(std::get<core::Queue>(*replies[i]), stats[i],
                                                      engine_.now(), responses));
+                json["queues"].back().update(additions[i]);
               }
               respond(JsonResponse(200, json));
             });
@@ -258,27 +269,28 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
   json["leased"] = leased;
 
   std::vector<engine::Command> commands;
-  std::vector<Json> holds;  // whose dead letters each row has
-  for (const SubscriptionStats* row : selection.page) {
-    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
-    const auto source = sources.find(row->topic);
-    holds.push_back(source == sources.end() ? Json() : source->second);
+  for (std::size_t i = 0; i < selection.page.size(); ++i) {
+    const SubscriptionStats& row = *selection.page[i];
+    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row.name, {}}));
+    const auto source = sources.find(row.topic);
+    if (source != sources.end()) selection.additions[i]["dead_letters_of"] = source->second;
   }
-  SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), holds = std::move(holds), responses = request.responses,
-             respond](const std::vector<engine::Reply>& replies) mutable {
-              json["subscriptions"] = Json::array();
-              for (std::size_t i = 0; i < replies.size(); ++i) {
-                if (!replies[i].ok()) continue;  // deleted meanwhile
-                Json row = SubscriptionToJson(std::get<core::SubscriptionExplanation>(
-                                                  std::get<engine::MessageResult>(*replies[i])),
-                                              engine_.now(), responses);
-                row.erase("receivers");
-                if (!holds[i].is_null()) row["dead_letters_of"] = std::move(holds[i]);
-                json["subscriptions"].push_back(std::move(row));
-              }
-              respond(JsonResponse(200, json));
-            });
+  SubmitAll(
+      engine_, worker_, std::move(commands),
+      [this, json = std::move(json), additions = std::move(selection.additions),
+       responses = request.responses, respond](const std::vector<engine::Reply>& replies) mutable {
+        json["subscriptions"] = Json::array();
+        for (std::size_t i = 0; i < replies.size(); ++i) {
+          if (!replies[i].ok()) continue;  // deleted meanwhile
+          Json row = SubscriptionToJson(
+              std::get<core::SubscriptionExplanation>(std::get<engine::MessageResult>(*replies[i])),
+              engine_.now(), responses);
+          row.erase("receivers");
+          row.update(additions[i]);
+          json["subscriptions"].push_back(std::move(row));
+        }
+        respond(JsonResponse(200, json));
+      });
 }
 
 }  // namespace sluice::admin

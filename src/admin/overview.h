@@ -39,7 +39,9 @@ struct OverviewRequest {
   TextFilter filter;              // of the id
   bool has_dead_letters = false;  // only those that hold some
   std::size_t page_size = kOverviewPageDefault;
-  std::size_t offset = 0;  // rows on earlier pages
+  std::size_t offset = 0;       // rows on earlier pages
+  bool allows_partial = false;  // the response may lack shards that are down
+  bool has_ranks = false;       // each row has its `rank` and `position`, for merging
   ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Errors: INVALID_ARGUMENT.
@@ -52,7 +54,7 @@ class Overview {
       : engine_(engine), worker_(worker), queues_(engine, worker), subscriptions_(engine, worker) {}
 
   void Show(std::string_view body, const Respond& respond,
-            ResponseAccess responses = ResponseAccess::kDenied);
+            ResponseAccess responses = ResponseAccess::kDenied, bool has_ranks = false);
   /// The ids of the projects that have queues or subscriptions. `done` runs on the worker.
   void ListProjects(const std::function<void(const StatusOr<std::set<std::string>>&)>& done);
 

@@ -49,6 +49,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/cluster",              P("sluice.cluster.get")},                             &GetCluster},
       {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver},
       {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat},
+      {{"GET",    "/admin/v1/shards",               P("sluice.cluster.get")},                             &GetShards, kNodeLocal},
 
       // The paths of Google's emulator.
       {{"POST",   "/reset",                         P("sluice.server.reset")},                            &ResetData, kNodeLocal | kChecksBody},

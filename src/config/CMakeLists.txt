@@ -12,10 +12,10 @@ sluice_library(sluice_config
     dispatch_option_table.cc engine_call.cc key_text.cc limit_options.cc messaging_declarations.cc messaging_rules.cc
     notes.cc option_table.cc
     other_files.cc queue_apply.cc queue_list.cc queue_settings.cc resource_yaml.cc server_options.cc short_declarations.cc
-    yaml_reader.cc
+    shard_list_reader.cc shard_rules.cc yaml_reader.cc
   DEPS
     sluice_access sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_pubsub
-    sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
+    sluice_shards sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
 
 # Linked into admin_test, to save a test program.
 set(tests

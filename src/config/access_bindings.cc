@@ -58,21 +58,11 @@ class BindingReader {
     }
   }
 
-  /// Passes the text of `value`, or of each item if it is a list, to `take`.
-  template <typename Take>
-  void ForEach(const YAML::Node& value, const std::string& path, std::string_view form, Take take) {
-    const auto take_one = [&](const YAML::Node& node) {
-      const std::optional<std::string> text = reader_.ReadScalar(node, path, form);
-      if (!text.has_value()) return;
-      if (const Status status = take(*text); !status.ok()) {
-        reader_.AddError(reader_.PositionOf(node.Mark()),
-                         fmt::format("{}: {}", path, Message(status)));
-      }
-    };
-    if (!value.IsSequence()) return take_one(value);
-    for (const auto& item : value) take_one(item);
+  void ForEach(const YAML::Node& value, const std::string& path, std::string_view form,
+               const YamlReader::OnText& take) {
+    reader_.ReadEach(value, path, form, take);
     // An empty list of resources must not mean all of them.
-    if (value.size() == 0) {
+    if (value.IsSequence() && value.size() == 0) {
       reader_.AddError(reader_.PositionOf(value.Mark()), path + ": the list is empty");
     }
   }

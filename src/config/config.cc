@@ -16,6 +16,7 @@
 #include "config/other_files.h"
 #include "config/queue_list.h"
 #include "config/queue_settings.h"
+#include "config/shard_list_reader.h"
 #include "config/yaml_reader.h"
 #include "core/tasks/queue_config.h"
 #include "google/pubsub/v1/pubsub.pb.h"
@@ -131,6 +132,18 @@ class ConfigReader {
       config_.bindings = ReadAccessBindings(node, &reader_);
       return;
     }
+    if (key == kShardListKey) {
+      config_.shards.shards = ReadShardList(node, &reader_);
+      return;
+    }
+    if (key == kShardVersionKey) {
+      config_.shards.version = ReadShardVersion(node, &reader_);
+      return;
+    }
+    if (key == "shards" && node.IsSequence()) {
+      return reader_.AddError(position,
+                              "shards: the list belongs under shards.list, beside shards.version");
+    }
     const Option* option = FindOption(key);
     if (option == nullptr && HasGroup(Options(), key)) {
       return reader_.ReadMap(
@@ -161,7 +174,8 @@ class ConfigReader {
                                           key));
     }
     std::vector<std::string_view> known(kListKeys.begin(), kListKeys.end());
-    known.insert(known.end(), {kAccessBindingsKey, kStorageLimitKey, kResumeKey});
+    known.insert(known.end(), {kAccessBindingsKey, kShardListKey, kShardVersionKey,
+                               kStorageLimitKey, kResumeKey});
     for (const Option& option : Options()) {
       if (option.is_in_file) known.push_back(option.key);
     }

@@ -22,6 +22,7 @@
 #include "config/queue_declaration.h"
 #include "config/server_options.h"
 #include "core/tasks/types.h"
+#include "shards/shard_list.h"
 #include "sluice/status.h"
 
 namespace sluice::config {
@@ -38,6 +39,7 @@ struct FileSetting {
 struct Config {
   std::vector<FileSetting> settings;
   std::vector<access::Binding> bindings;
+  shards::ShardList shards;
   std::vector<QueueDeclaration> queues;
   MessagingDeclarations messaging;
   std::vector<Note> notes;

@@ -15,6 +15,7 @@
 #include "config/dispatch_option_table.h"
 #include "config/limit_options.h"
 #include "config/short_declarations.h"
+#include "shards/shard_list.h"
 
 namespace sluice::config {
 namespace {
@@ -161,6 +162,21 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    "Format of log lines: key=value pairs, or JSON objects.", &O::log_format));
 }
 
+StatusOr<std::string> ParseShardName(std::string_view text) {
+  if (!text.empty()) SLUICE_RETURN_IF_ERROR(shards::CheckShardName(text));
+  return std::string(text);
+}
+
+void AddShardOptions(std::vector<Option>* table) {
+  using O = ServerOptions;
+  table->push_back(ParsedTextOption("shard", "NAME",
+                                    "Run as this shard of the list in the configuration file.",
+                                    ParseShardName, &O::shard, &ShardOptions::name));
+  table->push_back(TextOption("shards.secret_file", "FILE",
+                              "The secret with which shards authenticate each other.", &O::shard,
+                              &ShardOptions::secret_file));
+}
+
 std::vector<Option> BuildTable() {
   std::vector<Option> table;
   AddListener(&table);
@@ -168,6 +184,7 @@ std::vector<Option> BuildTable() {
   AddResources(&table);
   AddStorageAndProcess(&table);
   AddClusterOptions(&table);
+  AddShardOptions(&table);
   AddDispatchOptions(&table);
   AddTaskLimits(&table);
   AddMessaging(&table);

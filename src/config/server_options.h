@@ -14,6 +14,7 @@
 #include "config/access_options.h"
 #include "config/cluster_options.h"
 #include "config/delivery_options.h"
+#include "config/shard_options.h"
 #include "core/messages/machine.h"
 #include "core/tasks/types.h"
 #include "listener/web_access.h"
@@ -64,6 +65,7 @@ struct ServerOptions {
   log::Durability durability = log::Durability::kSync;
   std::vector<log::Position> accept_log_loss;  // from the error message about the damage
   ClusterOptions cluster;
+  ShardOptions shard;
   Duration shutdown_grace = absl::Seconds(10);
   bool strict = false;
   bool allow_remote_reset = false;  // /reset and /shutdown on an address that other machines reach

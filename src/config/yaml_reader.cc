@@ -145,6 +145,21 @@ void YamlReader::ReadMap(const YAML::Node& node, const std::string& prefix, cons
   }
 }
 
+void YamlReader::ReadOne(const YAML::Node& node, const std::string& path, std::string_view form,
+                         const OnText& on_text) {
+  const std::optional<std::string> text = ReadScalar(node, path, form);
+  if (!text.has_value()) return;
+  if (const Status status = on_text(*text); !status.ok()) {
+    AddError(PositionOf(node.Mark()), fmt::format("{}: {}", path, Message(status)));
+  }
+}
+
+void YamlReader::ReadEach(const YAML::Node& node, const std::string& path, std::string_view form,
+                          const OnText& on_text) {
+  if (!node.IsSequence()) return ReadOne(node, path, form, on_text);
+  for (const auto& item : node) ReadOne(item, path, form, on_text);
+}
+
 std::optional<std::string> YamlReader::ReadScalar(const YAML::Node& node, const std::string& path,
                                                   std::string_view form) {
   if (node.IsScalar()) return node.Scalar();

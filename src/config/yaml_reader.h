@@ -31,6 +31,8 @@ class YamlReader {
   /// Gets the path of a key from the root, such as `limits.queues_max`, and the key's position.
   using OnKey =
       std::function<void(const std::string& path, const YAML::Node&, const FilePosition&)>;
+  /// Takes the text of a scalar. Its error is added at the scalar's position.
+  using OnText = std::function<Status(const std::string&)>;
 
   explicit YamlReader(std::string_view file_name) : file_name_(file_name) {}
 
@@ -54,6 +56,11 @@ class YamlReader {
   /// The text of a scalar. Adds an error for anything else; `form` is what to write instead.
   std::optional<std::string> ReadScalar(const YAML::Node& node, const std::string& path,
                                         std::string_view form);
+  void ReadOne(const YAML::Node& node, const std::string& path, std::string_view form,
+               const OnText& on_text);
+  /// ReadOne for a scalar, or for each item of a list.
+  void ReadEach(const YAML::Node& node, const std::string& path, std::string_view form,
+                const OnText& on_text);
   /// A resource of the API as the JSON that front::ParseJson reads; nothing after an error.
   std::optional<std::string> ReadResource(const YAML::Node& node,
                                           const google::protobuf::Descriptor& type,

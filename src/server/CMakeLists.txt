@@ -23,6 +23,10 @@ sluice_library(sluice_server
     restart.cc
     server.cc
     settings.cc
+    shard_engine.cc
+    shard_member.cc
+    shard_parts.cc
+    shard_store.cc
     shared_issuer.cc
     start_check.cc
   DEPS

@@ -11,6 +11,7 @@ namespace sluice::server {
 namespace {
 
 constexpr std::string_view kLockName = "LOCK";
+constexpr std::string_view kShardStateName = "shards.json";
 constexpr std::string_view kSigningKeysName = "signing-keys.json";
 
 /// Creates the directory and its parents, and syncs each parent.
@@ -96,6 +97,9 @@ Status DataDirectory::RestrictToOwner() const {
 std::string DataDirectory::log_dir() const { return env::JoinPath(path_, engine::kLogDirName); }
 std::string DataDirectory::signing_keys_path() const {
   return env::JoinPath(path_, kSigningKeysName);
+}
+std::string DataDirectory::shard_state_path() const {
+  return env::JoinPath(path_, kShardStateName);
 }
 std::string DataDirectory::store_dir() const { return env::JoinPath(path_, engine::kStoreDirName); }
 

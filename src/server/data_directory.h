@@ -6,6 +6,7 @@
 //   LOCK     the lock file; remains after the server has stopped
 //   log/     the log (src/log)
 //   store/   RocksDB (src/store)
+//   shards.json        the state of a shard that is a single server (src/shards)
 //   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
 // Only the server's user can read its content. The directory itself keeps the mode with which it
 // was created.
@@ -39,6 +40,7 @@ class DataDirectory {
   [[nodiscard]] std::string log_dir() const;
   [[nodiscard]] std::string store_dir() const;
   [[nodiscard]] std::string signing_keys_path() const;
+  [[nodiscard]] std::string shard_state_path() const;
 
  private:
   DataDirectory(std::string path, std::unique_ptr<env::FileLock> lock)

@@ -64,6 +64,7 @@ telemetry::MetricsInput CollectStats(const Context& context) {
   input.rpcs_open = context.rpc_recorder->open_count();
   if (context.faults != nullptr) input.fault_calls_held = context.faults->held_count();
   if (context.cluster_api != nullptr) input.cluster = context.cluster_api->stats();
+  if (context.shard != nullptr) input.shards = context.shard->api().stats();
   input.process = ReadProcessStats(context.start_time);
   input.version = context.host.version;
   return input;
@@ -113,8 +114,9 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
 }
 
 std::unique_ptr<front::RestApi> MakeRestApi(const ApiServices& services, env::Executor* worker,
-                                            std::size_t request_bytes_max) {
+                                            std::size_t request_bytes_max, ShardMember* shard) {
   auto rest = std::make_unique<front::RestApi>(worker, request_bytes_max);
+  if (shard != nullptr) rest->SetInterceptor(&shard->router());
   front::AddPubsub(services.pubsub, rest.get());
   front::AddTasks(services.tasks, rest.get());
   front::AddTasks(services.tasks_beta, rest.get());
@@ -133,9 +135,10 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
   front::AddOperations(services.operations, &methods);
   front::AddPubsub(services.pubsub, &methods);
   if (context.access != nullptr) methods.SetGuard(context.access->guard());
-  if (context.router == nullptr) return methods;
-  return context.router->Wrap(std::move(methods),
-                              std::bind_front(&HttpRoutes::HandleForwarded, context.routes));
+  const auto handle = std::bind_front(&HttpRoutes::HandleForwarded, context.routes);
+  if (context.router != nullptr) methods = context.router->Wrap(std::move(methods), handle);
+  if (context.shard != nullptr) methods = context.shard->router().Wrap(std::move(methods), handle);
+  return methods;
 }
 
 }  // namespace
@@ -158,6 +161,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.log = context.host.log;
   api.outbound_policy = context.settings.delivery.policy;
   api.cluster = context.cluster_api;
+  if (context.shard != nullptr) api.shards = &context.shard->api();
   if (context.memory_engine != nullptr) {
     api.reset = [&context] { return ResetServer(context); };
     api.request_stop = context.host.request_stop;
@@ -188,9 +192,9 @@ std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
   context.routes = objects.Make<HttpRoutes>(
       options.web,
       std::bind_front(MakeRestApi, services, context.worker,
-                      PortOptionsOf(context).http.body_bytes_max),
+                      PortOptionsOf(context).http.body_bytes_max, context.shard),
       issuer_api, context.admin_api, context.access == nullptr ? nullptr : context.access->guard(),
-      ui, context.router);
+      ui, context.router, context.shard);
   context.methods = objects.Make<net::GrpcMethods>(MakeGrpcMethods(services, context));
   return std::nullopt;
 }

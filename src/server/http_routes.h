@@ -3,7 +3,8 @@
 
 // Routes HTTP requests to the REST APIs, the token issuer, the admin API and the web pages, after
 // the check of host name and origin (listener/web_access.h) and, with access control, of the
-// client. A standby then forwards requests that are not about itself.
+// client. A shard then forwards requests about the resources of other shards, and a standby those
+// that are not about itself.
 //
 // The REST APIs are built on first use: their routes come from the descriptors of the
 // APIs, which take some milliseconds to build.
@@ -15,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -24,11 +26,13 @@
 #include "admin/issuer_api.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"
+#include "base/text.h"
 #include "front/access/entry_guard.h"
 #include "front/cluster/router.h"
 #include "front/rest/rest_api.h"
 #include "listener/web_access.h"
 #include "pages/pages.h"
+#include "server/shard_member.h"
 
 namespace sluice::server {
 
@@ -37,17 +41,18 @@ class HttpRoutes final : public net::HttpHandler {
   using MakeRest = std::function<std::unique_ptr<front::RestApi>()>;
 
   /// `make_rest` is called at most once, on the thread of a request. `guard` is null without access
-  /// control, `pages` when they are disabled, `router` without a cluster.
+  /// control, `pages` when they are disabled, `router` without a cluster, `shard` without shards.
   HttpRoutes(listener::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
              admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
-             front::cluster::Router* router)
+             front::cluster::Router* router, ShardMember* shard)
       : access_(std::move(access)),
         guard_(guard),
         make_rest_(std::move(make_rest)),
         issuer_(issuer),
         admin_(admin),
         pages_(pages),
-        router_(router) {}
+        router_(router),
+        shard_(shard) {}
 
   void Handle(net::HttpRequest request, net::HttpResponder responder) override {
     net::HttpResponder shared = access_.WithCorsHeaders(request, std::move(responder));
@@ -60,10 +65,14 @@ class HttpRoutes final : public net::HttpHandler {
     if (router_ != nullptr && request.FindHeader(front::cluster::kProofHeader) != nullptr) {
       return shared.Send(admin::ErrorResponse(front::cluster::Unproven()));
     }
+    if (shard_ != nullptr && front::sharding::IsFromShard(request)) {
+      return shared.Send(admin::ErrorResponse(absl::PermissionDeniedError(
+          fmt::format("only shards may send the header {}", front::cluster::kShardProofHeader))));
+    }
     Admit(std::move(request), std::move(shared));
   }
 
-  /// For a request from a standby, which has checked host name and origin.
+  /// For a request from a standby or another shard, which has checked host name and origin.
   void HandleForwarded(net::HttpRequest request, net::HttpResponder responder) {
     if (admin::HttpApi::IsAboutNode(request.path)) {
       return responder.Send(admin::ErrorResponse(
@@ -107,7 +116,26 @@ class HttpRoutes final : public net::HttpHandler {
         return responder.Send(*std::move(refusal));
       }
     }
+    if (shard_ != nullptr && shard_->router().Take(NameIn(request), request, responder)) return;
     Route(std::move(request), std::move(responder));
+  }
+
+  /// The resource name by which a request goes to a shard; may be empty.
+  std::string NameIn(const net::HttpRequest& request) {
+    if (IsForApi(request.path)) {
+      const std::string path = DecodePercent(request.path).value_or("");
+      const std::size_t before = path.find("/projects/");
+      return before == std::string::npos ? "" : path.substr(before + 1);
+    }
+    const access::RouteRule* const rule = admin::FindRouteRule(request.method, request.path);
+    const bool is_about_one =
+        rule != nullptr && rule->resource != access::RouteRule::Resource::kProject;
+    return is_about_one ? front::ResourceOfRoute(request, *rule) : "";
+  }
+
+  [[nodiscard]] bool IsForKeysOfAllShards(const net::HttpRequest& request) const {
+    return shard_ != nullptr && IsPublic(request) && !front::sharding::IsFromShard(request) &&
+           (request.path == dispatch::kKeysPath || request.path == dispatch::kCertificatesPath);
   }
 
   void Route(net::HttpRequest request, net::HttpResponder responder) {
@@ -122,6 +150,10 @@ class HttpRoutes final : public net::HttpHandler {
       }
       // Clients of the Pub/Sub emulator use this to detect it.
       responder.Send({.status = 200, .content_type = "text/plain", .headers = {}, .body = "Ok"});
+    } else if (IsForKeysOfAllShards(request)) {
+      const auto client = std::make_shared<net::HttpResponder>(std::move(responder));
+      shard_->keys().Serve(request.path,
+                           [client](net::HttpResponse keys) { client->Send(std::move(keys)); });
     } else if (admin::IssuerApi::Owns(request.path)) {
       issuer_->Handle(std::move(request), std::move(responder));
     } else if (IsForApi(request.path)) {
@@ -145,6 +177,7 @@ class HttpRoutes final : public net::HttpHandler {
   admin::HttpApi* const admin_;
   const pages::Pages* const pages_;
   front::cluster::Router* const router_;
+  ShardMember* const shard_;
 };
 
 }  // namespace sluice::server

@@ -35,6 +35,7 @@
 #include "server/part_list.h"
 #include "server/readiness.h"
 #include "server/settings.h"
+#include "server/shard_member.h"
 #include "sluice/env/mutex.h"
 #include "telemetry/history.h"
 #include "telemetry/rpc_recorder.h"
@@ -95,6 +96,7 @@ struct Context {
   Membership* membership = nullptr;  // these three are null without a cluster
   front::cluster::Router* router = nullptr;
   const admin::ClusterApi* cluster_api = nullptr;
+  ShardMember* shard = nullptr;  // null without shards
 
   telemetry::History* history = nullptr;
   admin::ResourceHistory* resource_history = nullptr;
@@ -119,6 +121,13 @@ std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects);
 std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects);
 std::optional<Failure> OpenEngine(Context& context, PartObjects& objects);
 std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
+
+// --- shard_parts.cc ---
+std::optional<Failure> JoinShards(Context& context, PartObjects& objects);
+/// Once the engine is open. Without shards, refuses the data of a shard.
+std::optional<Failure> OpenShardState(Context& context);
+/// The configuration with the declared resources that this server has.
+[[nodiscard]] config::Config OwnDeclarations(const Context& context);
 
 // --- front_parts.cc ---
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects);

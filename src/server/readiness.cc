@@ -21,6 +21,12 @@ void Readiness::SetActive(bool is_active) {
   Update();
 }
 
+void Readiness::SetShardWaiting(bool is_waiting) {
+  const env::MutexLock lock(mutex_);
+  is_shard_waiting_ = is_waiting;
+  Update();
+}
+
 void Readiness::End() {
   const env::MutexLock lock(mutex_);
   if (http_ == nullptr) return;
@@ -33,7 +39,7 @@ void Readiness::End() {
 void Readiness::Update() {
   if (http_ == nullptr) return;
   http_->SetSpaceLow(is_space_low_);
-  net_->SetServing(is_active_ && !is_space_low_);
+  net_->SetServing(is_active_ && !is_shard_waiting_ && !is_space_low_);
 }
 
 void Readiness::OnSpaceLow(bool is_low) {

@@ -30,6 +30,8 @@ class Readiness final : public engine::EngineListener {
   void Begin(admin::HttpApi* http, listener::PortServer* net);
   /// False on a node of a cluster that does not serve or has no lease.
   void SetActive(bool is_active);
+  /// True on a shard whose first list is not confirmed.
+  void SetShardWaiting(bool is_waiting);
   /// The server is stopping. Does not use `http` and `net` any more.
   void End();
   /// Logs the remaining counts of warnings. To be called after the engine has stopped and before
@@ -55,6 +57,7 @@ class Readiness final : public engine::EngineListener {
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_active_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_shard_waiting_ ABSL_GUARDED_BY(mutex_) = false;
   admin::HttpApi* http_ ABSL_GUARDED_BY(mutex_) = nullptr;
   listener::PortServer* net_ ABSL_GUARDED_BY(mutex_) = nullptr;
 };

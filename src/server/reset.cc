@@ -17,7 +17,7 @@ StatusOr<std::vector<std::string>> ResetServer(Context& context) {
   if (context.faults != nullptr) context.faults->Reset();
   std::vector<std::string> failures;
   SLUICE_RETURN_IF_ERROR(context.memory_engine->Reset([&](engine::Engine& empty) {
-    const config::Config& declared = context.settings.config;
+    const config::Config declared = OwnDeclarations(context);
     failures = config::ApplyQueues(declared, empty).failures;
     config::MessagingReport messaging = config::ApplyMessaging(declared.messaging, empty);
     for (std::string& failure : messaging.failures) failures.push_back(std::move(failure));

@@ -33,13 +33,14 @@ void ReportDeclaredMessaging(const config::Config& config, const Context& contex
 std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /*objects*/) {
   const config::Config& config = context.settings.config;
   if (!context.is_standby) {
-    context.applied = ApplyDeclaredQueues(config, *context.engine, *context.host.log);
+    const config::Config own = OwnDeclarations(context);
+    context.applied = ApplyDeclaredQueues(own, *context.engine, *context.host.log);
     if (const auto& failures = context.applied.failures; !failures.empty()) {
       return Failure{Failure::Kind::kOther, fmt::format("{}", fmt::join(failures, "\n"))};
     }
     // These errors do not stop the start: API calls may have changed a resource so that its
     // declaration no longer fits, and only a running server can be repaired.
-    ApplyDeclaredMessaging(config, *context.engine, *context.host.log);
+    ApplyDeclaredMessaging(own, *context.engine, *context.host.log);
   }
   ReportDeclaredMessaging(config, context);
   LogNotes(config, context.compatibility, *context.host.log);
@@ -57,6 +58,11 @@ void BeginWork(Context& context) {
 std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
   if (!context.is_standby) BeginWork(context);
   context.readiness->Begin(context.admin_api, context.port);
+  return std::nullopt;
+}
+
+std::optional<Failure> StartShardPolls(Context& context, PartObjects& /*objects*/) {
+  context.shard->Start();
   return std::nullopt;
 }
 
@@ -127,6 +133,8 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       // Waits for attempts in flight, and makes everything durable. An owner leaves the cluster.
       {.is_enabled = !is_node, .start = OpenEngine, .stop = StopEngine},
       {.is_enabled = is_node, .start = JoinCluster, .stop = StopEngine},
+      // Puts a guard in front of the engine, which all later parts use.
+      {.start = JoinShards},
       // Before the port opens, so that the first request finds the declared resources.
       {.start = ApplyInitialDeclarations},
       {.start = MakeAdminApi},
@@ -139,6 +147,10 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       {.start = OpenPort, .stop = DrainPort},
       // Nothing is dispatched until the port is bound. Health checks fail before the drain begins.
       {.start = BecomeReady, .stop = BecomeUnready},
+      // A shard polls itself, too. It changes its state only while the engine runs.
+      {.is_enabled = settings.options.shard.is_on(),
+       .start = StartShardPolls,
+       .stop = [](Context& context) { context.shard->Stop(); }},
       // An owner waits for its attempts first, while it is still ready and serves calls.
       {.is_enabled = is_node, .stop = [](Context& context) { context.membership->PrepareStop(); }},
   };
@@ -164,9 +176,11 @@ std::optional<Failure> Server::TakeOver() {
   StatusOr<std::string> issuer_url = SharedIssuerUrl(node, context_.options);
   if (!issuer_url.ok()) return SettingsFailure(issuer_url.status());
   context_.issuer->SetIssuer(*std::move(issuer_url));
+  if (auto failure = OpenShardState(context_)) return failure;
   // A declaration that does not fit is only logged: it would make one node after another exit.
-  ApplyDeclaredQueues(context_.settings.config, *context_.engine, *context_.host.log);
-  ApplyDeclaredMessaging(context_.settings.config, *context_.engine, *context_.host.log);
+  const config::Config own = OwnDeclarations(context_);
+  ApplyDeclaredQueues(own, *context_.engine, *context_.host.log);
+  ApplyDeclaredMessaging(own, *context_.engine, *context_.host.log);
   context_.is_standby = false;
   BeginWork(context_);
   context_.membership->BeginServing();
@@ -191,14 +205,20 @@ void Server::Reload(const Settings& settings) {
   ReportDeclaredMessaging(settings.config, context_);
   LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
-  const env::MutexLock lock(context_.declarations_mutex);
-  context_.settings.config = settings.config;  // for a takeover or a reset
+  env::MutexLock lock(context_.declarations_mutex);
+  context_.settings.config = settings.config;  // for a takeover, a reset or a confirmed shard list
+  if (context_.shard != nullptr && settings.options.shard.name == context_.options.shard.name) {
+    lock.Unlock();  // the shard's thread takes it while it changes the state
+    context_.shard->Load(settings.config.shards);
+    lock.Lock();
+  }
   if (context_.is_standby) {
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
-    const config::ApplyReport report = ApplyDeclaredQueues(settings.config, *context_.engine, log);
+    const config::Config own = OwnDeclarations(context_);
+    const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
-    ApplyDeclaredMessaging(settings.config, *context_.engine, log);
+    ApplyDeclaredMessaging(own, *context_.engine, log);
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {
     log.Warn("option_needs_restart", {{"key", "access.bindings"}});

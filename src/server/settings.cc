@@ -3,9 +3,11 @@
 
 #include "config/messaging_rules.h"
 #include "config/option_table.h"
+#include "config/shard_rules.h"
 #include "config/short_declarations.h"
 #include "env/file_system.h"
 #include "server/delivery_settings.h"
+#include "server/node_tls.h"
 
 namespace sluice::server {
 namespace {
@@ -40,6 +42,25 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
   return Overridden(config::StrictDefaults(), file, read_variable, flags);
 }
 
+Status LoadShardSettings(env::FileSystem& files, Settings* settings) {
+  config::ServerOptions& options = settings->options;
+  SLUICE_RETURN_IF_ERROR(config::CheckShards(settings->config, options));
+  if (!options.shard.is_on()) return {};
+  // A handler verifies the tokens of all shards against one issuer.
+  if (options.tokens_issuer.empty()) {
+    options.tokens_issuer = fmt::format("{}://{}", options.tls_cert.empty() ? "http" : "https",
+                                        settings->config.shards.shards.back().addresses.front());
+  }
+  const std::string& path = options.shard.secret_file;
+  const auto text = env::ReadFile(files, path, front::sharding::kSecretFileBytesMax);
+  const auto secrets = text.ok() ? front::sharding::ShardSecrets::Parse(*text) : text.status();
+  if (!secrets.ok()) {
+    return InvalidArgument("shards.secret_file {}: {}", path, Message(secrets.status()));
+  }
+  settings->shard_secrets = *secrets;
+  return TlsBetweenNodes(options).status();
+}
+
 }  // namespace
 
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
@@ -70,6 +91,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_RETURN_IF_ERROR(
       config::AddShortDeclarations(settings.options, &config.queues, &config.messaging));
   SLUICE_RETURN_IF_ERROR(config::AddEmulatorDeclarations(read_variable, &config.messaging));
+  SLUICE_RETURN_IF_ERROR(LoadShardSettings(files, &settings));
   SLUICE_RETURN_IF_ERROR(config::CheckOptions(settings.options));
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
   if (settings.is_access_controlled()) settings.delivery.transfer.keeps_private_responses = true;

@@ -16,6 +16,7 @@
 #include "config/config.h"
 #include "config/server_options.h"
 #include "dispatch/http_client.h"
+#include "front/sharding/shard_secrets.h"
 #include "sluice/status.h"
 #include "telemetry/logging.h"
 
@@ -32,7 +33,8 @@ using ReadVariable = std::function<const char*(const char*)>;
 struct Settings {
   config::ServerOptions options;
   config::Config config;  // of the file, and what flags and the environment declare
-  dispatch::HttpClient::Options delivery;  // from the options and the environment
+  dispatch::HttpClient::Options delivery;       // from the options and the environment
+  front::sharding::ShardSecrets shard_secrets;  // of the file that the options name
 
   /// Otherwise all requests are allowed.
   [[nodiscard]] bool is_access_controlled() const {

@@ -148,6 +148,14 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_cluster_forwarded_calls_total", kCounter, "calls", "",
        "Calls and HTTP requests that this node received for forwarding to the owner."},
 
+      // Shards.
+      {"sluice_shards_list_version", kGauge, "number", "", "Version of the shard list in use."},
+      {"sluice_shards_list_confirmed", kGauge, "0 or 1", "", "1 once all shards have adopted it."},
+      {"sluice_shards_up", kGauge, "0 or 1", "shard",
+       "1 if the shard responds with the same list."},
+      {"sluice_shards_forwarded_calls_total", kCounter, "calls", "",
+       "Calls and HTTP requests that this node received for other shards."},
+
       // The process.
       {"process_resident_memory_bytes", kGauge, "bytes", "", "Resident memory of the process."},
       {"process_cpu_seconds_total", kCounter, "seconds", "", "User and system CPU time."},

@@ -189,6 +189,15 @@ void AddCluster(const ClusterStats& cluster, Page* page) {
   }
 }
 
+void AddShards(const ShardStats& shards, Page* page) {
+  page->Set("sluice_shards_list_version", shards.list_version);
+  page->Set("sluice_shards_list_confirmed", shards.is_confirmed ? 1 : 0);
+  page->Set("sluice_shards_forwarded_calls_total", shards.forwarded_calls);
+  for (const auto& [shard, agrees] : shards.agreeing) {
+    page->Set("sluice_shards_up", agrees ? 1 : 0, {{"shard", shard}});
+  }
+}
+
 void AddProcess(const MetricsInput& input, Page* page) {
   page->Set("process_resident_memory_bytes", input.process.resident_bytes);
   page->Set("process_cpu_seconds_total", input.process.cpu_seconds);
@@ -209,6 +218,7 @@ std::string RenderMetrics(MetricsInput input) {
     AddSubscriptions(input.subscriptions, &page);
   }
   if (input.cluster.has_value()) AddCluster(*input.cluster, &page);
+  if (input.shards.has_value()) AddShards(*input.shards, &page);
   AddDispatch(input.dispatch, &page);
   AddConnections(input.connections, &page);
   AddRpcs(input, &page);

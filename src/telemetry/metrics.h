@@ -43,6 +43,13 @@ struct ClusterStats {
   std::vector<std::pair<std::string, std::int64_t>> lag_records = {};  // by address
 };
 
+struct ShardStats {
+  std::int64_t list_version = 0;
+  bool is_confirmed = false;
+  std::uint64_t forwarded_calls = 0;
+  std::vector<std::pair<std::string, bool>> agreeing = {};  // by shard
+};
+
 struct MetricsInput {
   bool has_engine = true;  // false: the next three are not known
   engine::EngineMetrics engine;
@@ -55,6 +62,7 @@ struct MetricsInput {
   std::int64_t rpcs_open = 0;
   std::uint64_t fault_calls_held = 0;
   std::optional<ClusterStats> cluster;
+  std::optional<ShardStats> shards;
   ProcessStats process;
   std::string version;
 };

@@ -45,6 +45,7 @@ MetricsInput FullInput() {
   input.dispatch.latency[0].buckets.back() = 1;
   input.dispatch.latency[0].sum_us = 1'500'000;
   input.cluster = ClusterStats{.is_owner = true, .lag_records = {{"b:1", 3}}};
+  input.shards = ShardStats{.list_version = 2, .agreeing = {{"main", true}}};
   input.version = "1.2.3";
   return input;
 }

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/shard_api.h"
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "admin/overview.h"
+#include "admin/shard_merge.h"
+#include "admin/shard_wait.h"
+#include "front/sharding/shard_router.h"
+
+namespace sluice::admin {
+namespace {
+
+using Json = nlohmann::json;
+using shards::NodeReport;
+
+Json NodeReportToJson(const NodeReport& report) {
+  Json node = {{"address", report.address}, {"state", "STANDBY"}};
+  if (!report.status.ok()) {
+    node["state"] = "UNREACHABLE";
+    node["problem"] = Message(report.status);
+  } else if (report.state != nullptr) {
+    node["state"] = report.state->has_resources() ? "SERVING" : "WAITING";
+    node["version"] = report.state->list.version;
+    node["confirmed"] = report.state->is_confirmed;
+    if (!report.refusal.empty()) node["problem"] = report.refusal;
+  }
+  return node;
+}
+
+/// `merged()` with the shards that it lacks, or the reason why there is nothing to merge.
+net::HttpResponse PartialResponse(const ShardResponses& responses,
+                                  const std::function<Json()>& merged) {
+  if (responses.refusal || responses.bodies.empty()) return responses.FirstFailure().value();
+  Json body = merged();
+  if (!responses.unavailable.empty()) body["unavailable_shards"] = responses.unavailable;
+  return JsonResponse(200, body);
+}
+
+}  // namespace
+
+Status ShardApi::CheckReady() const {
+  const shards::StatePtr state = ownership_.state();
+  if (state->has_resources()) return {};
+  const std::vector<NodeReport> reports = calls_.links->Reports();
+  Status problem;
+  for (const shards::Shard& shard : state->list.shards) {
+    problem.Update(shards::CheckAgreement(*state, shard.name, reports));
+  }
+  return Unavailable("shard {} waits for all shards to confirm version {} of the list{}{}",
+                     state->shard, state->list.version, problem.ok() ? "" : ": ", Message(problem));
+}
+
+telemetry::ShardStats ShardApi::stats() const {
+  const shards::StatePtr state = ownership_.state();
+  const std::vector<NodeReport> reports = calls_.links->Reports();
+  telemetry::ShardStats stats{.list_version = state->list.version,
+                              .is_confirmed = state->is_confirmed,
+                              .forwarded_calls = router_.forwarded_count()};
+  for (const shards::Shard& shard : state->list.shards) {
+    stats.agreeing.emplace_back(shard.name,
+                                shards::CheckAgreement(*state, shard.name, reports).ok());
+  }
+  return stats;
+}
+
+net::HttpResponse ShardApi::Show() const {
+  const shards::StatePtr state = ownership_.state();
+  const std::vector<NodeReport> reports = calls_.links->Reports();
+  Json list = Json::array();
+  for (const shards::Shard& shard : state->list.shards) {
+    Json entry = {{"name", shard.name}, {"resources", Json::array()}, {"nodes", Json::array()}};
+    for (const auto& pattern : shard.resources) entry["resources"].push_back(pattern.text());
+    if (&shard == &state->list.shards.back()) entry["resources"].push_back("*");
+    for (const NodeReport& report : reports) {
+      if (report.shard == shard.name) entry["nodes"].push_back(NodeReportToJson(report));
+    }
+    const Status agreement = shards::CheckAgreement(*state, shard.name, reports);
+    if (!agreement.ok()) entry["problem"] = Message(agreement);
+    list.push_back(std::move(entry));
+  }
+  return JsonResponse(200, {{"view_of", state->shard},
+                            {"version", state->list.version},
+                            {"confirmed", state->is_confirmed},
+                            {"shards", std::move(list)}});
+}
+
+void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& respond) const {
+  Json body = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
+  StatusOr<ShardOffsets> offsets = ShardOffsets();
+  const bool has_token = body.is_object() && body.value("page_token", Json()).is_string();
+  if (has_token) {
+    offsets = ParseShardOffsets(body["page_token"].get<std::string>());
+    body.erase("page_token");
+  }
+  const StatusOr<OverviewRequest> parsed =
+      offsets.ok() ? OverviewRequest::Parse(has_token ? body.dump() : request.body)
+                   : offsets.status();
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+
+  const bool is_queues = parsed->kind == OverviewRequest::Kind::kQueues;
+  const std::string parent = parsed->project.empty()
+                                 ? ""
+                                 : fmt::format("projects/{}/{}", parsed->project,
+                                               is_queues ? "locations" : "subscriptions");
+  ShardRequests requests =
+      SameRequestTo(front::sharding::ShardsBelow(*ownership_.state(), parent), request);
+  for (auto& [shard, each] : requests) {
+    body["page_token"] = std::to_string((*offsets)[shard]);
+    each.body = body.dump();
+  }
+  calls_.Send(std::move(requests), kShardRequestTimeout,
+              [respond, is_queues, query = *parsed, offsets = *offsets](const ShardResponses& all) {
+                const std::optional<net::HttpResponse> failure = all.FirstFailure();
+                if (failure && !query.allows_partial) return respond(*failure);
+                respond(PartialResponse(all, [&] {
+                  return MergeOverviews(all, is_queues ? "queues" : "subscriptions",
+                                        query.page_size, offsets);
+                }));
+              });
+}
+
+void ShardApi::MergeAvailable(const net::HttpRequest& request, const Respond& respond,
+                              Json (*merge)(const ShardResponses&)) const {
+  calls_.Send(SameRequestTo(ownership_.state()->list.Names(), request), kShardRequestTimeout,
+              [respond, merge](const ShardResponses& all) {
+                respond(PartialResponse(all, [&] { return merge(all); }));
+              });
+}
+
+void ShardApi::ShowCaller(const net::HttpRequest& request, const Respond& respond) const {
+  MergeAvailable(request, respond, MergeCallers);
+}
+
+void ShardApi::ShowHistory(const net::HttpRequest& request, const Respond& respond) const {
+  MergeAvailable(request, respond, MergeHistories);
+}
+
+void ShardApi::Broadcast(const net::HttpRequest& request, const Respond& respond) const {
+  const shards::StatePtr state = ownership_.state();
+  calls_.Send(SameRequestTo(state->list.Names(), request), kShardRequestTimeout,
+              [respond, state](const ShardResponses& all) {
+                const std::optional<net::HttpResponse> failure = all.FirstFailure();
+                respond(failure ? *failure : JsonResponse(200, all.bodies.at(state->shard)));
+              });
+}
+
+void ShardApi::WaitUntilIdle(const net::HttpRequest& request, net::HttpResponder responder) const {
+  WaitForShards(*ownership_.state(), calls_, request, std::move(responder));
+}
+
+}  // namespace sluice::admin

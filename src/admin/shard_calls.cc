@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/shard_calls.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "admin/json_response.h"
+#include "front/cluster/http_tunnel.h"
+#include "front/sharding/gather.h"
+
+namespace sluice::admin {
+namespace {
+
+using HttpGather = front::sharding::Gather<net::HttpResponse>;
+
+ShardResponses SortResponses(const std::vector<std::string>& shards, HttpGather::Results results) {
+  ShardResponses sorted;
+  for (std::size_t i = 0; i < shards.size(); ++i) {
+    const auto add_unavailable = [&](std::string_view reason) {
+      sorted.unavailable.push_back({{"name", shards[i]}, {"reason", reason}});
+    };
+    if (!results[i].ok()) {
+      add_unavailable(Message(results[i].status()));
+      continue;
+    }
+    nlohmann::json body = nlohmann::json::parse(results[i]->body, nullptr, false);
+    if (results[i]->status == 200 && body.is_object()) {
+      sorted.bodies[shards[i]] = std::move(body);
+    } else if (results[i]->status == 503 && body.is_object()) {
+      const nlohmann::json::json_pointer message("/error/message");
+      add_unavailable(fmt::format("shard {}: {}", shards[i], body.value(message, "")));
+    } else {
+      sorted.refusal = *std::move(results[i]);
+    }
+  }
+  return sorted;
+}
+
+}  // namespace
+
+std::optional<net::HttpResponse> ShardResponses::FirstFailure() const {
+  if (refusal || unavailable.empty()) return refusal;
+  return ErrorResponse(Unavailable("{}", unavailable.front().value("reason", "")));
+}
+
+std::vector<std::shared_ptr<net::GrpcClientCall>> ShardCalls::Send(
+    ShardRequests requests, Duration timeout, std::function<void(ShardResponses)> done,
+    front::sharding::CallLength length) const {
+  std::vector<std::string> shards;
+  for (const auto& [shard, request] : requests) shards.push_back(shard);
+  const HttpGather gather(shards.size(), worker,
+                          [shards, done = std::move(done)](HttpGather::Results results) {
+                            done(SortResponses(shards, std::move(results)));
+                          });
+  std::vector<std::shared_ptr<net::GrpcClientCall>> calls;
+  for (std::size_t i = 0; i < shards.size(); ++i) {
+    const front::cluster::RouteOr route = links->Find(shards[i], length);
+    if (route.ok()) {
+      calls.push_back(front::cluster::SendThroughTunnel(**route, std::move(requests[shards[i]]),
+                                                        timeout, gather.At(i)));
+    } else {
+      gather.At(i)(route.status());
+    }
+  }
+  return calls;
+}
+
+ShardRequests SameRequestTo(const std::vector<std::string>& shards,
+                            const net::HttpRequest& request) {
+  ShardRequests requests;
+  for (const std::string& shard : shards) requests[shard] = request;
+  return requests;
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/shard_rules.h"
+
+#include <fmt/ranges.h>
+
+#include <string>
+#include <vector>
+
+namespace sluice::config {
+namespace {
+
+Status CheckShardAddresses(const shards::ShardList& list, const ServerOptions& options) {
+  if (!options.tls_cert.empty()) return {};
+  if (!options.cluster.ca.empty()) {
+    return InvalidArgument("cluster.ca: TLS between shards needs tls.cert and tls.key");
+  }
+  for (const shards::Shard& shard : list.shards) {
+    for (const std::string& address : shard.addresses) {
+      if (options.allow_plaintext_remote || ListenAddress::Parse(address)->is_loopback()) continue;
+      return InvalidArgument(
+          "shards.list: calls would be forwarded to {} without encryption; set tls.cert and "
+          "tls.key, or allow_plaintext_remote if the network is trusted",
+          address);
+    }
+  }
+  return {};
+}
+
+Status CheckDeclaredReferences(const shards::ShardList& list,
+                               const MessagingDeclarations& declared) {
+  Status status;
+  for (const TopicDeclaration& topic : declared.topics) {
+    status.Update(CheckReferences(list, topic.name, topic.config));
+  }
+  for (const SubscriptionDeclaration& each : declared.subscriptions) {
+    status.Update(list.CheckReference(each.name.ToString(), "topic", each.topic.ToString()));
+    status.Update(CheckReferences(list, each.name, each.config));
+  }
+  return status.ok() ? status : InvalidArgument("{}", Message(status));
+}
+
+}  // namespace
+
+Status CheckShards(const Config& config, const ServerOptions& options) {
+  const shards::ShardList& list = config.shards;
+  const ShardOptions& shard = options.shard;
+  if (list.shards.empty()) {
+    if (!shard.is_on() && shard.secret_file.empty() && list.version == 0) return {};
+    return InvalidArgument(
+        "shard, shards.version and shards.secret_file need shards.list in the configuration file");
+  }
+  if (list.Find(shard.name) == nullptr) {
+    return InvalidArgument("{}; start this node with --shard and one of {}",
+                           shard.is_on() ? fmt::format("shards.list has no shard {}", shard.name)
+                                         : "the configuration file lists shards",
+                           fmt::join(list.Names(), ", "));
+  }
+  if (const auto& own = list.Find(shard.name)->addresses;
+      own.size() > 1 && !options.cluster.is_on()) {
+    return InvalidArgument(
+        "shard {} has {} addresses, but this server has no journal; servers share a shard only as "
+        "the nodes of a cluster",
+        shard.name, own.size());
+  }
+  if (list.version == 0) {
+    return InvalidArgument(
+        "shards.version is missing; begin with 1, and raise it with each change");
+  }
+  if (shard.secret_file.empty()) {
+    return InvalidArgument(
+        "shards.secret_file is missing; create the file with `openssl rand -hex 32`, and copy it "
+        "to all nodes");
+  }
+  SLUICE_RETURN_IF_ERROR(CheckShardAddresses(list, options));
+  return CheckDeclaredReferences(list, config.messaging);
+}
+
+Config DeclaredFor(const shards::ShardState& state, Config config) {
+  const auto is_foreign = [&state](const auto& each) {
+    return !state.Serves(each.name.ToString());
+  };
+  std::erase_if(config.queues, is_foreign);
+  std::erase_if(config.messaging.schemas, is_foreign);
+  std::erase_if(config.messaging.topics, is_foreign);
+  std::erase_if(config.messaging.subscriptions, is_foreign);
+  return config;
+}
+
+Status CheckReferences(const shards::ShardList& list, const TopicName& name,
+                       const core::TopicConfig& config) {
+  if (!config.schema || config.schema->is_schema_deleted) return {};
+  return list.CheckReference(name.ToString(), "schema", config.schema->schema.ToString());
+}
+
+Status CheckReferences(const shards::ShardList& list, const SubscriptionName& name,
+                       const core::SubscriptionConfig& config) {
+  if (!config.dead_letters) return {};
+  return list.CheckReference(name.ToString(), "dead letter topic",
+                             config.dead_letters->topic.ToString());
+}
+
+}  // namespace sluice::config

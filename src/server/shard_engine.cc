@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/shard_engine.h"
+
+#include <utility>
+#include <variant>
+
+#include "config/shard_rules.h"
+
+namespace sluice::server {
+namespace {
+
+/// Checks the references of a command. Returns the name that it may create, or an empty one.
+class CommandInspector {
+ public:
+  explicit CommandInspector(const shards::Ownership& ownership) : ownership_(ownership) {}
+
+  using Created = StatusOr<std::string>;
+
+  Created operator()(engine::MessageCommand& command) const {
+    return std::visit(*this, static_cast<engine::AnyMessageCommand&>(command));
+  }
+  Created operator()(engine::CreateQueue& c) const { return c.name.ToString(); }
+  Created operator()(engine::UpdateQueue& c) const { return c.name.ToString(); }
+  Created operator()(engine::CreateSchema& c) const { return c.name.ToString(); }
+  Created operator()(engine::CreateTopic& c) const {
+    SLUICE_RETURN_IF_ERROR(config::CheckReferences(ownership_.state()->list, c.name, c.config));
+    return c.name.ToString();
+  }
+  Created operator()(engine::CreateSubscription& c) const {
+    SLUICE_RETURN_IF_ERROR(CheckReference(c.name, "topic", c.topic));
+    SLUICE_RETURN_IF_ERROR(config::CheckReferences(ownership_.state()->list, c.name, c.config));
+    return c.name.ToString();
+  }
+  Created operator()(engine::CreateSnapshot& c) const {
+    SLUICE_RETURN_IF_ERROR(CheckReference(c.name, "subscription", c.subscription));
+    return c.name.ToString();
+  }
+  Created operator()(engine::Seek& c) const {
+    if (const auto* snapshot = std::get_if<SnapshotName>(&c.target)) {
+      SLUICE_RETURN_IF_ERROR(CheckReference(c.name, "snapshot", *snapshot));
+    }
+    return "";
+  }
+  Created operator()(engine::UpdateTopic& c) const { return CheckLater(c); }
+  Created operator()(engine::UpdateSubscription& c) const { return CheckLater(c); }
+  Created operator()(auto& /*other*/) const { return ""; }
+
+ private:
+  Status CheckReference(const auto& name, std::string_view role, const auto& target) const {
+    return ownership_.state()->list.CheckReference(name.ToString(), role, target.ToString());
+  }
+
+  /// The new settings of an update are known only on the lane.
+  Created CheckLater(auto& update) const {
+    update.change = [state = ownership_.state(), name = update.name,
+                     change = std::move(update.change)](const auto& present) {
+      auto changed = change(present);
+      if (!changed.ok()) return changed;
+      const Status status = config::CheckReferences(state->list, name, *changed);
+      return status.ok() ? changed : status;
+    };
+    return "";
+  }
+
+  const shards::Ownership& ownership_;
+};
+
+}  // namespace
+
+void ShardEngine::Submit(engine::Command command, engine::Done done) {
+  const StatusOr<std::string> created =
+      std::visit(CommandInspector(ownership_), static_cast<engine::AnyCommand&>(command));
+  if (!created.ok()) return done(created.status());
+  if (created->empty()) return engine_.Submit(std::move(command), std::move(done));
+  if (const Status status = ownership_.BeginCreation(*created); !status.ok()) return done(status);
+  engine_.Submit(std::move(command),
+                 [this, name = *created, done = std::move(done)](engine::Reply reply) mutable {
+                   ownership_.EndCreation(name);
+                   done(std::move(reply));
+                 });
+}
+
+}  // namespace sluice::server

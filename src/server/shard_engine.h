@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The engine of a shard. However a command got here, it creates only resources that the shard
+// serves, and none that refers to another shard.
+//
+// Threading: as Engine. Ownership: the engine and the ownership outlive its commands.
+
+#include <cstdint>
+#include <string>
+
+#include "engine/engine.h"
+#include "shards/ownership.h"
+
+namespace sluice::server {
+
+class ShardEngine final : public engine::Engine {
+ public:
+  ShardEngine(engine::Engine* engine, shards::Ownership* ownership)
+      : engine_(*engine), ownership_(*ownership) {}
+
+  /// Errors: also UNAVAILABLE, and FAILED_PRECONDITION for a reference, at once.
+  void Submit(engine::Command command, engine::Done done) override;
+
+  void StartDispatch() override { engine_.StartDispatch(); }
+  void ClockMoved() override { engine_.ClockMoved(); }
+  void Stop(Duration grace) override { engine_.Stop(grace); }
+  Status Backup(const std::string& dir) override { return engine_.Backup(dir); }
+  [[nodiscard]] engine::EngineMetrics Metrics() const override { return engine_.Metrics(); }
+  [[nodiscard]] std::uint64_t identity_key() const override { return engine_.identity_key(); }
+  [[nodiscard]] Time now() const override { return engine_.now(); }
+
+ private:
+  engine::Engine& engine_;
+  shards::Ownership& ownership_;
+};
+
+}  // namespace sluice::server
