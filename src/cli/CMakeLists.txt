@@ -22,6 +22,7 @@ sluice_library(sluice_cli
     backup.cc
     client_token.cc
     cluster.cc
+    shards.cc
     command_line.cc
     consume.cc
     consume_watch.cc

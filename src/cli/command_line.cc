@@ -28,6 +28,7 @@
 #include "cli/queues.h"
 #include "cli/resources.h"
 #include "cli/serve.h"
+#include "cli/shards.h"
 #include "cli/short_names.h"
 #include "cli/sink.h"
 #include "cli/subscriptions.h"
@@ -156,6 +157,7 @@ class Commands {
     work_.AddTo(app);
     token_.AddTo(app);
     cluster_.AddTo(app);
+    shards_.AddTo(app);
   }
 
   [[nodiscard]] bool is_serve() const { return serve_->parsed(); }
@@ -178,6 +180,7 @@ class Commands {
     if (work_.is_chosen()) return work_.Run();
     if (token_.is_chosen()) return token_.Run();
     if (cluster_.is_chosen()) return cluster_.Run();
+    if (shards_.is_chosen()) return shards_.Run();
     if (*version_) fmt::print("{}\n", VersionLine());
     return ExitCode::kOk;
   }
@@ -207,6 +210,7 @@ class Commands {
   WorkCommands work_;
   TokenCommands token_;
   ClusterCommands cluster_;
+  ShardsCommand shards_;
 };
 
 }  // namespace

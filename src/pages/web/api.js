@@ -62,6 +62,14 @@ export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
 export const post = (path, body = {}) => call('POST', path, body);
 /** A call of the admin API that reads. Empty members are left out. @param {string} method @param {Json} body */
 export const query = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body), READ_TIMEOUT_MS);
+/** The shards that the last overview lacked, each with `name` and `reason`. @type {Json[]} */
+export let unavailableShards = [];
+/** Queues or subscriptions, of the shards that respond. @param {Json} body */
+export async function queryOverview(body) {
+  const found = await query('overview', {...body, allow_partial: true});
+  unavailableShards = rows(found.unavailable_shards);
+  return found;
+}
 /** One that changes something. @param {string} method @param {Json} body */
 export const command = (method, body) => post(`/admin/v1/${method}`, withoutEmpty(body));
 /** @param {string} name of a task, queue, message, subscription or topic */

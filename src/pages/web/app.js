@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the page for the address, and keeps it up to date while it is visible.
 
-import {get, optional, token} from './api.js';
+import {get, optional, token, unavailableShards} from './api.js';
 import {deadLetters, findLetters} from './dead_letters.js';
 import {errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
@@ -116,7 +116,11 @@ class Visit {
   view() {
     const {page, error} = this;
     if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
-      return [error && errorView(`${error.text} This page may be out of date.`), this.isLoaded && page.view()];
+      return [
+        error && errorView(`${error.text} This page may be out of date.`),
+        unavailableShards.map(({name, reason}) => errorView(`Lists and totals do not include shard ${name}: ${reason}.`)),
+        this.isLoaded && page.view(),
+      ];
     }
     const isRefused = error.status === 403;
     const needsProject = isRefused && !session.project && session.viewer && !session.viewer.all_projects;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters: the causes in all queues and subscriptions that have some, or with the parameter `name` the list of one.
 
-import {optional, query, rows} from './api.js';
+import {optional, queryOverview, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {groupsView, LetterList} from './letter_list.js';
@@ -32,8 +32,8 @@ const sourceOf = (name) => (kindOf(name) === 'queue' ? taskLetters(name) : messa
 export async function findLetters(request) {
   const common = {project: session.project, has_dead_letters: true, ...request};
   const [queues, subscriptions] = await Promise.all([
-    query('overview', {...common, order_by: 'dead_letters'}),
-    query('overview', {...common, kind: 'subscriptions', order_by: 'backlog'}),
+    queryOverview({...common, order_by: 'dead_letters'}),
+    queryOverview({...common, kind: 'subscriptions', order_by: 'backlog'}),
   ]);
   return {
     now: queues.now,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages "Queues", "Subscriptions" and "Topics".
 
-import {explain, get, optional, pubsubPath, query, rows} from './api.js';
+import {explain, get, optional, pubsubPath, queryOverview, rows} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {cache} from './live.js';
@@ -44,7 +44,7 @@ function overviewList(noun, orders) {
     section: kind,
     async load() {
       const {token} = pager;
-      found = await query('overview', {
+      found = await queryOverview({
         kind,
         project: session.project,
         filter: search.value,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Overview: what needs attention and why, the activity of the server, and the queues and subscriptions that matter most.
 
-import {optional, query, rows} from './api.js';
+import {optional, queryOverview, rows} from './api.js';
 import {failureText} from './attempts.js';
 import {Charts} from './charts.js';
 import {h} from './dom.js';
@@ -71,19 +71,21 @@ class Overview {
   /** @type {Json[]} */
   attention = [];
   isEmpty = false;
+  isPartial = false;
 
   async load() {
     const {project} = session;
     const [queues, subscriptions] = await Promise.all([
-      query('overview', {project, order_by: 'status', page_size: ROWS_MAX}),
-      query('overview', {kind: 'subscriptions', project, order_by: 'oldest', page_size: SUBSCRIPTIONS_READ}),
+      queryOverview({project, order_by: 'status', page_size: ROWS_MAX}),
+      queryOverview({kind: 'subscriptions', project, order_by: 'oldest', page_size: SUBSCRIPTIONS_READ}),
       session.viewer?.all_projects && this.charts.load(),
     ]);
     const withLetters =
       queues.dead_letters && queues.next_page_token
-        ? await query('overview', {project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
+        ? await queryOverview({project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
         : {};
-    this.isEmpty = queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
+    this.isPartial = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
+    this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
     const candidates = new Map(
       [queues.queues, withLetters.queues, subscriptions.subscriptions].flatMap(rows).map((row) => [row.name, row]),
     );
@@ -116,7 +118,7 @@ class Overview {
             attention.length > ATTENTION_MAX && h('span', {class: 'soft'}, `The first ${ATTENTION_MAX}`),
             h('ul', {class: 'attention'}, attention.slice(0, ATTENTION_MAX).map(attentionItem)),
           )
-        : h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+        : !this.isPartial && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
       session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
       card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),
       card(

@@ -37,7 +37,7 @@ export const queueTable = (queues, otherwise) =>
       return {
         key: row.name,
         cells: [
-          nameCell('queue', row.name),
+          nameCell('queue', row.name, row.shard),
           statusBadge(row.status),
           headlineOf(row),
           figure(row.tasks),
@@ -97,7 +97,7 @@ export const subscriptionTable = (subscriptions, rates, otherwise) =>
     subscriptions.map((row) => ({
       key: row.name,
       cells: [
-        nameCell('subscription', row.name),
+        nameCell('subscription', row.name, row.shard),
         statusBadge(row.status),
         row.dead_letters_of && row.backlog ? link('dead-letters', row.name, 'Holds dead letters') : headlineOf(row),
         topicLink(row),

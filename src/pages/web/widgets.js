@@ -34,8 +34,8 @@ export const link = (page, name, text = idOf(name)) => h('a', {href: address(pag
 /** @param {string} name of a subscription or topic @param {string} id @param {string} [text] */
 export const messageLink = (name, id, text = id) => h('a', {href: address('message', {name, id})}, text);
 
-/** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name */
-export const nameCell = (page, name) => [link(page, name), h('small', {}, placeOf(name))];
+/** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name @param {string} [shard] */
+export const nameCell = (page, name, shard) => [link(page, name), h('small', {}, placeOf(name), shard && ` · shard ${shard}`)];
 
 /** @param {string} text @param {Tone} tone */
 export const badge = (text, tone) => h('span', {class: `badge ${tone}`}, text);
