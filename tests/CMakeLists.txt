@@ -381,6 +381,16 @@ sluice_binary_test(cluster
   LABELS crash TIMEOUT 3600)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
+# SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
+foreach(run "routing;admin" "lists;admin" "identity;admin" "failover;crash")
+  list(POP_FRONT run name label)
+  sluice_binary_test(shards_${name}
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/shards/${name}_test.py" -v
+    ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support"
+    LABELS ${label} TIMEOUT 1800)
+endforeach()
+set_tests_properties(shards_failover PROPERTIES RUN_SERIAL ON)  # like `cluster`
+
 # One has brokers of its own and a time limit; the other may compile the previous release.
 foreach(name partition upgrade)
   sluice_binary_test(cluster_${name}

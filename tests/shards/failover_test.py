@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Shards that are clusters on PostgreSQL. SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it."""
+
+import collections
+import itertools
+import os
+import queue as channels
+import threading
+import unittest
+
+from google.api_core import exceptions
+from google.pubsub_v1.types import StreamingPullRequest
+from postgres import shared_postgres
+from pubsub import SOON
+from server import READY_SECONDS, wait_until
+from shard_case import BY_SUFFIX, NOWHERE, ShardCase, queue, subscription, topic
+
+ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "3"))
+TABLES = itertools.count()
+
+
+class Caller(threading.Thread):
+    """Creates tasks in one queue through one node, without retries."""
+
+    def __init__(self, clients, name):
+        super().__init__(daemon=True)
+        self.clients, self.queue = clients, name
+        self.created, self.errors = [], []
+        self.is_over = threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.is_over.wait(0.01):
+            try:
+                self.created.append(self.clients.tasks.create_task(parent=self.queue, task=NOWHERE, timeout=SOON).name)
+            except exceptions.GoogleAPICallError as error:
+                self.errors.append(error)
+
+    def await_progress(self):
+        count = len(self.created)
+        wait_until(lambda: len(self.created) > count + 3, READY_SECONDS, lambda: f"{self.queue}: {self.errors[-1:]}")
+
+    def stop(self):
+        self.is_over.set()
+        self.join()
+
+
+class Failover(ShardCase):
+    def clusters(self, layout):
+        return self.shards(layout, journals={
+            shard: shared_postgres().journal_url(f"shard_{next(TABLES)}") for shard in layout}).start()
+
+    def roles(self, shards, shard):
+        """The owner and the standby."""
+        nodes = shards.nodes_of(shard)
+        wait_until(lambda: any(node.is_ready() for node in nodes), READY_SECONDS, shards.output)
+        return sorted(nodes, key=lambda node: not node.is_ready())
+
+    def test_the_death_of_one_owner_interrupts_no_call_to_the_other_shards(self):
+        shards = self.clusters(BY_SUFFIX)
+        for shard in BY_SUFFIX:
+            self.clients(shards["a"]).create_queue(queue(f"q-{shard}"))
+            self.clients(shards["a"]).create_pair(f"orders-{shard}")
+        acknowledged = collections.defaultdict(set)
+        for victim in itertools.islice(itertools.cycle(BY_SUFFIX), ROUNDS):
+            owner, standby = self.roles(shards, victim)
+            others = [shard for shard in BY_SUFFIX if shard != victim]
+            # Through the victim's own standby, and through the owner of another shard.
+            entries = [self.clients(node) for node in (standby, self.roles(shards, others[0])[0])]
+            callers = [Caller(clients, queue(f"q-{shard}")) for clients in entries for shard in BY_SUFFIX]
+            requests = channels.Queue()
+            requests.put(StreamingPullRequest(subscription=subscription(f"orders-{others[1]}"), stream_ack_deadline_seconds=600))
+            stream = entries[0].subscriber.transport.streaming_pull(iter(requests.get, None), timeout=2 * READY_SECONDS)
+            for caller in callers:
+                self.addCleanup(caller.stop)
+                caller.await_progress()
+            owner.kill()
+            for caller in callers:
+                caller.await_progress()
+            sent = entries[1].publisher.publish(topic=topic(f"orders-{others[1]}"), messages=[{"data": b"after"}]).message_ids
+            received = next(each for response in stream for each in response.received_messages
+                            if each.message.message_id in sent)
+            entries[1].subscriber.acknowledge(subscription=subscription(f"orders-{others[1]}"), ack_ids=[received.ack_id])
+            stream.cancel()
+            requests.put(None)
+            for caller in callers:
+                caller.stop()
+                acknowledged[caller.queue].update(caller.created)
+                if caller.queue != queue(f"q-{victim}"):
+                    self.assertEqual(caller.errors, [], shards.output())
+                self.assertLessEqual({type(error) for error in caller.errors}, {exceptions.ServiceUnavailable})
+            shards.start()
+        for name, tasks in acknowledged.items():
+            stored = self.clients(shards["b"]).tasks.list_tasks(request={"parent": name, "page_size": 1000})
+            self.assertLessEqual(tasks, {task.name for task in stored})
+
+    def test_the_next_owner_keeps_the_adopted_list_although_its_file_is_older(self):
+        shards = self.clusters({"a": [], "main": None})
+        owner, standby = self.roles(shards, "main")
+        config = shards.config({"a": BY_SUFFIX["a"], "main": None}, 2)
+        for node in owner, *shards.nodes_of("a"):
+            node.load(config)
+        self.await_log(self.roles(shards, "a")[0], "shard_list_confirmed version=2")
+        owner.kill()
+        self.await_log(standby, "shard main has adopted version 2")
+        wait_until(standby.is_ready, READY_SECONDS, standby.output)
+        self.clients(standby).create_queue(queue("q-a"))
+        self.assertEqual((self.held_by(standby), self.held_by(self.roles(shards, "a")[0])), ([], [queue("q-a")]))
+        self.assertIn("use the current list", standby.run("shards").stderr)
+        follower = self.roles(shards, "a")[1]
+        self.assertEqual(len(self.call(follower, "GET", "/v2/projects/p/locations/l/queues")["queues"]), 1)
+        self.assertEqual(self.call(follower, "POST", "/admin/v1/overview", {})["count"], 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,228 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Changes of the shard list, and mistakes in it: no resource gets two homes."""
+
+import pathlib
+import shutil
+import threading
+import unittest
+
+from google.api_core import exceptions
+from pubsub import SOON
+from server import wait_until
+from shard_case import BY_SUFFIX, NOWHERE, ShardCase, queue, subscription, topic
+
+TWO = {"a": BY_SUFFIX["a"], "main": None}
+ONE_EMPTY = {"a": BY_SUFFIX["a"], "b": [], "main": None}
+
+
+class Changes(ShardCase):
+    def await_version(self, node, version):
+        wait_until(lambda: self.call(node, "GET", "/admin/v1/shards")["version"] == version, SOON, node.output)
+
+    def test_a_shard_is_added_under_load_and_serves_only_after_the_others_have_the_list(self):
+        shards = self.shards(TWO, settings={"project": "p", "location": "l"}).start()
+        clients = self.clients(shards["a"])
+        clients.create_queue(queue("busy-m"))
+        is_over, outcomes = threading.Event(), []
+
+        def create_tasks():
+            while not is_over.is_set():
+                try:
+                    outcomes.append(clients.tasks.create_task(parent=queue("busy-m"), task=NOWHERE).name)
+                except exceptions.GoogleAPICallError as error:
+                    outcomes.append(error)
+
+        load = threading.Thread(target=create_tasks)
+        load.start()
+        self.addCleanup(is_over.set)
+        new = shards.add("b")
+        config = {**shards.config(BY_SUFFIX, 2), "queues": [{"name": "declared-b"}]}
+        new.load(config)
+        new.start()
+        self.await_error(new, "/healthz", "has version 1 of the list, not 2")
+        self.call(new, "GET", f"/v2/{queue('new-b')}", status=404)  # main still has the name
+        shards["a"].load(config)
+        self.await_version(shards["a"], 2)
+        self.assertEqual(new.http("GET", "/healthz")[0], 503)
+        self.assertEqual(self.held_by(new), [])
+        shards["main"].load(config)
+        shards.settle()
+        clients.create_queue(queue("new-b"))
+        is_over.set()
+        load.join()
+        self.assertEqual(self.held_by(new), [queue("declared-b"), queue("new-b")])
+        self.assertEqual(sorted(each.name for each in clients.tasks.list_tasks(parent=queue("busy-m"))),
+                         sorted(outcomes, key=str))
+
+    def test_a_shard_keeps_a_pattern_while_it_has_a_matching_resource(self):
+        shards = self.shards(ONE_EMPTY).start()
+        main, clients = shards["main"], self.clients(shards["a"])
+        clients.create_pair("orders-b")
+        clients.publisher.publish(topic=topic("orders-b"), messages=[{"data": b"one"}])
+        shards.load(shards.config(BY_SUFFIX, 2))
+        reason = f"gives {topic('orders-b')} to shard b, but shard main has it, and 1 more"
+        for node in shards.nodes:
+            self.await_error(node, "/admin/v1/shards", reason)
+            self.assertIn(reason, node.run("shards").stderr)
+            self.call(node, "GET", f"/v1/{topic('orders-b')}")
+            self.assertEqual(len(self.call(node, "GET", "/v1/projects/p/topics")["topics"]), 1)
+
+        main.kill()
+        refused = main.refusal()
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn(reason, refused.stderr)
+        self.assertEqual(shards["b"].http("PUT", f"/v1/{topic('orders-b')}", {})[0], 503)
+        main.load(shards.config(ONE_EMPTY))
+        main.start()
+        wait_until(lambda: shards["a"].http("GET", f"/v1/{topic('orders-b')}")[0] == 200, SOON, shards.output)
+        self.assertEqual(len(clients.subscriber.pull(subscription=subscription("orders-b"), max_messages=9).received_messages), 1)
+        clients.subscriber.delete_subscription(subscription=subscription("orders-b"))
+        clients.publisher.delete_topic(topic=topic("orders-b"))
+        main.load(shards.config(BY_SUFFIX, 2))
+        shards.settle()
+        clients.create_pair("orders-b")
+        self.assertEqual((self.held_by(main), self.held_by(shards["b"])), ([], [subscription("orders-b")]))
+
+    def test_what_a_shard_has_given_up_stays_given_up_after_a_kill(self):
+        shards = self.shards(ONE_EMPTY).start()
+        main = shards["main"]
+        shards.load(shards.config(BY_SUFFIX, 2))
+        self.await_log(shards["b"], "shard_list_confirmed version=2")
+        main.kill()
+        main.load(shards.config(ONE_EMPTY))
+        self.assertIn("shard main has adopted version 2", main.refusal().stderr)
+        main.arguments = []
+        self.assertIn("the data belongs to shard main, one of 3", main.refusal().stderr)
+        main.arguments = ["--config", str(shards["a"].config), "--shard", "a"]
+        self.assertIn("the data belongs to shard main, not a", main.refusal().stderr)
+
+    def test_an_old_copy_of_the_data_stops_serving_what_has_moved(self):
+        shards = self.shards(ONE_EMPTY).start()
+        main = shards["main"]
+        state = pathlib.Path(main.data_dir, "shards.json")
+        shutil.copy(state, shards.folder / "old")
+        shards.load(shards.config(BY_SUFFIX, 2))
+        self.await_version(main, 2)
+        shards.settle()
+        main.kill()
+        shutil.copy(shards.folder / "old", state)
+        main.load(shards.config(ONE_EMPTY))
+        main.start()
+        self.await_log(main, "shard_data_outdated")
+        self.assertEqual(main.http("PUT", f"/v1/{topic('orders-b')}", {})[0], 503)
+        main.load(shards.config(BY_SUFFIX, 2))
+        shards.settle()
+
+    def test_a_call_under_a_list_that_disagrees_is_refused(self):
+        shards = self.shards(ONE_EMPTY).start()
+        shards["main"].load(shards.config(BY_SUFFIX, 2))
+        self.await_version(shards["main"], 2)
+        with self.assertRaisesRegex(exceptions.ServiceUnavailable, "gives .*q-b to shard b; load the same list on all nodes"):
+            self.clients(shards["a"]).create_queue(queue("q-b"))
+        for node in shards.nodes:
+            self.assertEqual(node.http("PATCH", f"/v2/{queue('q-b')}", {})[0], 503)
+            self.call(node, "PATCH", f"/v2/{queue('q-m')}", {})
+        self.assertEqual([self.held_by(node) for node in shards.nodes], [[], [], [queue("q-m")]])
+
+    def test_shards_restart_on_their_own_and_the_last_one_can_run_alone(self):
+        shards = self.shards(TWO).start()
+        main = shards["main"]
+        self.call(main, "PATCH", f"/v2/{queue('q-m')}", {})
+        shards["a"].kill()
+        for _ in range(5):
+            main.kill()
+            self.call(main.start(), "GET", f"/v2/{queue('q-m')}")
+        shards.start()
+        main.load(shards.config({"main": None}, 2))
+        self.await_log(main, "removes shard a, which may still serve resources")
+        shards.load(shards.config({"a": [], "main": None}, 2))
+        self.await_version(main, 2)
+        shards.settle()
+        main.load(shards.config({"main": None}, 3))
+        self.await_log(main, "shard_list_confirmed version=3")
+        main.stop()
+        main.arguments = []
+        self.call(main.start(), "PATCH", f"/v2/{queue('q-a')}", {})
+
+
+class Mistakes(ShardCase):
+    def assert_not_served(self, shards, reason):
+        for node in shards.nodes:
+            node.start()
+        self.await_error(shards["main"], "/healthz", reason)
+        self.assertIn(reason, shards["main"].run("shards").stderr)
+        for node in shards.nodes:
+            for name in queue("q-a"), queue("q-m"):
+                self.assertEqual(node.http("PATCH", f"/v2/{name}", {})[0], 503)
+
+    def test_lists_that_differ_in_one_version(self):
+        shards = self.shards(TWO)
+        shards["a"].load(shards.config({"a": ["projects/p"], "main": None}))
+        self.assert_not_served(shards, "shard a has a different list with the same version")
+
+    def test_another_secret(self):
+        shards = self.shards(TWO)
+        (shards.folder / "other").write_text("another-secret-0123456789")
+        shards["a"].arguments += ["--shards-secret-file", str(shards.folder / "other")]
+        self.assert_not_served(shards, "the shard secrets differ")
+
+    def test_swapped_addresses(self):
+        shards = self.shards(TWO)
+        config = shards.config(TWO)
+        first, second = config["shards"]["list"]
+        first["addresses"], second["addresses"] = second["addresses"], first["addresses"]
+        shards.load(config)
+        self.assert_not_served(shards, "the server there belongs to shard main")
+
+    def test_a_second_server_under_the_name_of_a_shard(self):
+        shards = self.shards(TWO).start()
+        twin = shards.add("a")
+        twin.load(shards.config(TWO))
+        self.assertIn("shard a has 2 addresses, but this server has no journal", twin.refusal().stderr)
+        twin.config.write_text(shards["a"].config.read_text())
+        self.await_error(twin.start(), "/healthz", f"another server runs as shard a, at {shards['a'].address}")
+        self.assertEqual(twin.http("PATCH", f"/v2/{queue('q-a')}", {})[0], 503)
+
+    def test_an_address_of_a_server_that_is_no_shard(self):
+        shards = self.shards(TWO)
+        shards["a"].arguments = []
+        for node in shards.nodes:
+            node.start()
+        self.await_error(shards["main"], "/healthz", "the server there is not a shard")
+        self.assertIn("not a shard", shards["a"].run("shards").stderr)
+
+    def test_a_file_with_a_mistake_is_refused_with_its_cause(self):
+        shards = self.shards(TWO)
+        main = shards["main"]
+
+        def entry(**changes):
+            return lambda config: config["shards"]["list"][0].update(changes)
+
+        for change, reason in [
+                (entry(resources=["projects/p/queues/q"]), "list[0].resources: projects/p/queues/q can never match"),
+                (lambda config: config["shards"]["list"].insert(1, {"name": "b", "addresses": "localhost:1", "resources": "projects/only-a"}),
+                 "shard a comes first"),
+                (entry(addresses=["localhost"]), "is not the HOST:PORT"),
+                (entry(addresses=[main.address]), "is already an address"),
+                (entry(addresses=["node.invalid:8085"]), "without encryption"),
+                (entry(name="main"), "main is listed twice"),
+                (entry(resource=[]), "resources"),
+                (lambda config: config["shards"]["list"][0].pop("resources"), "only the last shard takes the rest"),
+                (lambda config: config["shards"]["list"][1].update(resources=["projects/x"]), "the last shard takes the rest"),
+                (lambda config: config["shards"]["list"][1].update(name="rest"), "shards.list has no shard main"),
+                (lambda config: config["shards"].pop("version"), "shards.version is missing"),
+                (lambda config: config["shards"].pop("secret_file"), "shards.secret_file is missing"),
+                (lambda config: config["shards"].update(secret_file="/dev/null"), "shards.secret_file /dev/null"),
+                (lambda config: config.update(shards=config["shards"]["list"]), "belongs under shards.list"),
+                (lambda config: config.update(subscriptions=[{"name": subscription("bills"), "topic": topic("orders-a")}]),
+                 f"add {subscription('bills')} to the resources of shard a")]:
+            config = shards.config(TWO)
+            change(config)
+            main.load(config)
+            refused = main.refusal()
+            self.assertEqual(refused.returncode, 2, reason)
+            self.assertIn(reason, refused.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
