@@ -1,0 +1,51 @@
+{{- /* Mistakes that values.schema.json cannot find or explain. This file renders nothing. */}}
+{{- if not (and .Values.image.repository .Values.image.tag) }}
+  {{- fail "set image.repository and image.tag: no image is published, so push the one that `make packages` builds" }}
+{{- end }}
+{{- if and .Values.shards.list (not .Values.shards.secretName) }}
+  {{- fail "set shards.secretName: shards authenticate each other with a secret, such as the output of `openssl rand -hex 32`" }}
+{{- end }}
+
+{{- $config := .Values.config | default dict }}
+{{- range $key, $instead := dict
+      "listen" "service.port" "advertise" "clusterDomain" "allow_plaintext_remote" "tls.secretName" "tls" "tls.secretName"
+      "data_dir" "persistence" "in_memory" "persistence" "shutdown_grace" "shutdownGraceSeconds"
+      "journal" "journal.url" "journal_properties" "journal.secretName" "journal_password_file" "journal.secretName"
+      "shard" "shards.list" "shards" "shards.list" }}
+  {{- if hasKey $config $key }}
+    {{- fail (printf "config.%s is managed by the chart; use the value %s" $key $instead) }}
+  {{- end }}
+{{- end }}
+{{- if dig "cluster" "name" "" $config }}
+  {{- fail "config.cluster.name is managed by the chart; use the value journal.clusterName" }}
+{{- end }}
+
+{{- $names := list "headless" }}
+{{- $journals := dict }}
+{{- range include "sluice.shards" . | fromJsonArray }}
+  {{- if has .name $names }}
+    {{- fail (printf "shards.list: the name %s is taken; names are unique, and main and headless are reserved" .name) }}
+  {{- end }}
+  {{- $names = append $names .name }}
+  {{- /* Kubernetes appends 11 characters for a label of at most 63. The headless Service's name must fit, too. */}}
+  {{- if gt (len .fullname) 52 }}
+    {{- fail (printf "the StatefulSet name %s has more than 52 characters; shorten the shard's name, or set fullnameOverride" .fullname) }}
+  {{- end }}
+  {{- if and (has "--cluster-adopt" .extraArgs) (gt (int .replicas) 1) }}
+    {{- fail (printf "%s: --cluster-adopt needs replicas: 1, or a pod without data could create the cluster first" .name) }}
+  {{- end }}
+  {{- if not .journal.url }}
+    {{- if or (gt (int .replicas) 1) .journal.secretName .journal.clusterName }}
+      {{- fail (printf "%s: set journal.url; several replicas and the other journal values need it" .name) }}
+    {{- end }}
+  {{- else if regexMatch "^[^/]*//[^/@]*:[^/@]*@|[?&]password=" .journal.url }}
+    {{- fail (printf "%s: journal.url is stored in a ConfigMap; move its password to the Secret journal.secretName" .name) }}
+  {{- else if hasKey $journals .journal.url }}
+    {{- fail (printf "%s and %s have the same journal.url; each shard needs its own journal" (get $journals .journal.url) .name) }}
+  {{- else }}
+    {{- $_ := set $journals .journal.url .name }}
+  {{- end }}
+{{- end }}
+{{- if and $config.cluster (not $journals) }}
+  {{- fail "config.cluster needs journal.url" }}
+{{- end }}

@@ -1,0 +1,129 @@
+{{- range $shard := include "sluice.shards" . | fromJsonArray }}
+{{- with $ }}
+{{- $secrets := dict "tls" .Values.tls.secretName "access" .Values.accessTokens.secretName "journal" $shard.journal.secretName }}
+{{- if .Values.shards.list }}{{ $_ := set $secrets "shards" .Values.shards.secretName }}{{ end }}
+{{- $probe := printf "{path: /, port: api, scheme: %s}" (ternary "HTTP" "HTTPS" (empty .Values.tls.secretName)) }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $shard.fullname }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "sluice.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ include "sluice.fullname" . }}-headless
+  replicas: {{ $shard.replicas }}
+  podManagementPolicy: Parallel # a pod that is down must not keep the others from being replaced
+  selector:
+    matchLabels: {{- toYaml $shard.selector | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- merge dict $shard.selector (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      {{- $checksum := dict "checksum/config" (include "sluice.config" (list . $shard) | sha256sum) }}
+      annotations: {{- merge $checksum (.Values.podAnnotations | default dict) | toYaml | nindent 8 }}
+    spec:
+      # An owner may spend shutdown_grace twice, on attempts and then on calls. The rest is for preStop and the last writes.
+      terminationGracePeriodSeconds: {{ add (mul 2 .Values.shutdownGraceSeconds) 30 }}
+      automountServiceAccountToken: false
+      enableServiceLinks: false # their variables would begin with SLUICE_, like settings
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      {{- range $key := list "imagePullSecrets" "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" "topologySpreadConstraints" "initContainers" }}
+      {{- with get $.Values $key }}
+      {{- dict $key . | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      affinity:
+        {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
+        podAntiAffinity:
+          {{- if eq .Values.podAntiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {{ toJson $shard.selector }}}
+          {{- end }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector: {matchLabels: {{ toJson $shard.selector }}}
+            {{- end }}
+        {{- end }}
+      containers:
+        - name: sluice
+          image: {{ print .Values.image.repository ":" .Values.image.tag | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          args:
+            - serve
+            - --config=/etc/sluice/config/sluice.yaml
+            # The image sets these three by variables, which would override the file.
+            - --listen=:8085
+            - --data-dir=/data/sluice
+            - --allow-plaintext-remote={{ empty .Values.tls.secretName }}
+            {{- if $shard.journal.url }}
+            - --advertise=$(POD_NAME).{{ include "sluice.podDomain" . }}:8085
+            {{- end }}
+            {{- if .Values.shards.list }}
+            - --shard={{ $shard.name }}
+            {{- end }}
+            {{- with $shard.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: api, containerPort: 8085}
+          # The port opens after recovery. /healthz would also fail on standbys, on a shard that waits for the others,
+          # and on a full disk, which only clients can drain.
+          startupProbe:
+            httpGet: {{ $probe }}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: {{ div .Values.startupSeconds 2 }}
+          readinessProbe:
+            httpGet: {{ $probe }}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            {{- if gt (int $shard.replicas) 1 }}
+            successThreshold: 3 # time for a standby to catch up before an update or a drain stops the next pod
+            {{- end }}
+          livenessProbe:
+            httpGet: {{ $probe }}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          {{- if or (gt (int $shard.replicas) 1) .Values.shards.list }}
+          lifecycle:
+            preStop: {exec: {command: [sleep, "5"]}} # until the Service sends new connections to the other pods
+          {{- end }}
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
+          resources: {{- toYaml $shard.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: config, mountPath: /etc/sluice/config, readOnly: true}
+            {{- range $name, $secret := $secrets }}{{ if $secret }}
+            - {name: {{ $name }}, mountPath: /etc/sluice/{{ $name }}, readOnly: true}
+            {{- end }}{{ end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: config
+          configMap: {name: {{ $shard.fullname }}}
+        {{- range $name, $secret := $secrets }}{{ if $secret }}
+        - name: {{ $name }}
+          secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440, readable through fsGroup
+        {{- end }}{{ end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $shard.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ $shard.persistence.size }}}
+{{- end }}
+{{- end }}
