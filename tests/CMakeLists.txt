@@ -427,6 +427,11 @@ sluice_binary_test(packaging_npm
     --server "$<TARGET_FILE:sluice>" --deps "${SLUICE_DEPS_DIR}"
   LABELS package TIMEOUT 600)
 
+sluice_binary_test(packaging_helm
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/packaging/helm_test.py"
+    --server "$<TARGET_FILE:sluice>" --helm "${SLUICE_DEPS_DIR}/helm/bin/helm"
+  LABELS package TIMEOUT 300 SKIP 77)
+
 # It compiles the server once more: only in `make soak`.
 sluice_binary_test(wheel_from_git
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/git_wheel_test" "${SLUICE_PYTHON}"
@@ -462,3 +467,5 @@ sluice_binary_test(release_packages
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/packaging/release_test.py" --build "${PROJECT_BINARY_DIR}"
   LABELS soak-only TIMEOUT 10800)
 set_tests_properties(make_test_on_trixie release_packages PROPERTIES RUN_SERIAL ON)
+
+add_subdirectory(manual)

@@ -13,7 +13,7 @@ add_test(NAME tidy_python
   WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 add_test(NAME tidy_types COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tools/check-types")
 # gofmt needs no modules. It succeeds even if it prints differences.
-add_test(NAME tidy_go_format COMMAND gofmt -d bench tests WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+add_test(NAME tidy_go_format COMMAND gofmt -d bench docs tests WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 set_tests_properties(tidy_go_format PROPERTIES LABELS tidy TIMEOUT 300 FAIL_REGULAR_EXPRESSION "@@")
 add_test(NAME tidy_pages
   COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/src/pages/tsconfig.json")

@@ -58,13 +58,13 @@ groups:
         annotations:
           summary: "The dead letter topic of {{ $labels.subscription }} has no subscription, so its messages are lost"
 
-      # With several clusters, give each a job name of its own.
+      # With several clusters, give each its own job name. The Helm chart labels them with namespace and statefulset.
       - alert: SluiceClusterHasNoOwner
-        expr: max by (job) (sluice_cluster_has_lease) == 0
+        expr: max by (job, namespace, statefulset) (sluice_cluster_has_lease) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ $labels.job }} is serving; check the brokers of its journal"
+          summary: "No node of {{ or $labels.statefulset $labels.job }} is serving; check the brokers of its journal"
 
       - alert: SluiceClusterHasNoStandby
         expr: sluice_cluster_standbys == 0

@@ -10,8 +10,8 @@
 // this. So on loopback addresses the server accepts `localhost`, IP addresses and configured names
 // only, and a request with an Origin header must come from an allowed page.
 //
-// gRPC needs no such check: browsers use HTTP/2 only over TLS and always offer http/1.1 as well, so
-// that their connections never reach the gRPC server (connection_peek.h).
+// The checks apply to HTTP/1.1 and HTTP/2. Browsers can reach gRPC over TLS, so gRPC calls with an
+// Origin header are checked, too (net/worker.cc).
 //
 // Threading: immutable.
 // Ownership: a responder returned by WithCorsHeaders may outlive this object.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The store of the simulator and of tests: an ordered map in memory with simulated durability.
+// The store of --in-memory, the simulator and tests: an ordered map with simulated durability.
 // Batches are flushed only by `Flush` and `FlushSome`, which may cover only the oldest of them, and
 // `Crash` loses the others, as a crash of the real store may. A seed chooses keys whose reads are
 // cold.

@@ -5,7 +5,7 @@ tasks are waiting, and restarted.
 Checks that each task that the examples have created arrives at the receiver at least once, and that scheduled
 tasks do not arrive early. The arrivals are read from the output of the receiver.
 
-Also runs the other example of the README, a file of orders.
+Also checks that a file of orders arrives exactly, at the rate of the example queue.
 
 Run: quickstart_test.py --server BINARY --node NODE --node-modules FOLDER
 """
@@ -13,7 +13,6 @@ Run: quickstart_test.py --server BINARY --node NODE --node-modules FOLDER
 import argparse
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import threading
@@ -84,18 +83,16 @@ def waiting_tasks(server):
     return due
 
 
-def run_the_readmes_orders(binary):
-    """Runs the commands of the README that create tasks from a file, with other addresses."""
-    block = re.search(r"### From a file of orders.*?```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[1]
+def send_a_file_of_orders(binary):
+    orders = sorted(f'{{"id": "o{n}"}}' for n in range(1, 26))
     receiver = Receiver()
     with scratch() as data:
         server = Server(binary, data, "--config", str(EXAMPLES / "quickstart.yaml")).start()
-        for there, here in (("seq 1 100", "seq 1 25"), ("build/sluice", binary), ("127.0.0.1:8085", server.address),
-                            ("http://127.0.0.1:9000", receiver.url)):
-            assert there in block, f"the README's commands have no {there}"
-            block = block.replace(there, here)
-        subprocess.run(["sh", "-e", "-c", block], cwd=data, check=True, stderr=subprocess.DEVNULL)
-        orders = sorted(f'{{"id": "o{n}"}}' for n in range(1, 26))
+        pathlib.Path(data, "orders.ndjson").write_text("".join(f"{order}\n" for order in orders))
+        subprocess.run([binary, "sink", "--from", "orders.ndjson", "--server", server.address, "--project", "demo",
+                        "--queue", "orders", "--http.url", receiver.url + "/orders/${id}",
+                        "--checkpoint-dir", "orders.checkpoint", "--checkpoint-interval", "1s",
+                        "--sink.delivery-guarantee", "exactly-once"], cwd=data, check=True, stderr=subprocess.DEVNULL)
         wait_until(lambda: len(receiver.arrivals) >= len(orders), ARRIVAL_SECONDS,
                    lambda: f"{len(receiver.arrivals)} of {len(orders)} orders arrived")
         server.stop()
@@ -142,7 +139,7 @@ def main():
     for at, task_id, _ in receiver.arrivals:
         early = due.get(f"{QUEUE}/tasks/{task_id}", 0) - at
         assert early <= CLOCK_SLACK, f"task {task_id} arrived {early:.6f} s before its time"
-    run_the_readmes_orders(os.path.abspath(options.server))
+    send_a_file_of_orders(os.path.abspath(options.server))
     print(f"quickstart: {len(expected)} tasks created, {len(before)} received before the kill, "
           f"{len(receiver.arrivals)} in all, {len(due)} checked against their time")
 

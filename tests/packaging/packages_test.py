@@ -121,8 +121,8 @@ def test_virtual_time(sluice_server):
                      env={**os.environ, "PYTHONPATH": clients})
         self.assertIn("6 passed", output)
 
-    def test_the_first_commands_of_the_readme(self):
-        install, use = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text(), re.S)[:2]
+    def test_the_first_commands_of_the_wheels_readme(self):
+        install, use = re.findall(r"```sh\n(.*?)```", (ROOT / "packaging/python/README.md").read_text(), re.S)
         home = pathlib.Path(self.folder.name, "home")
         home.mkdir()
         port = home / "port"

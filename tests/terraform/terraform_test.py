@@ -7,14 +7,12 @@ Run: terraform_test.py --server BINARY --tofu PREFIX --mode default|strict
 """
 
 import argparse
-import fcntl
 import json
 import os
 import pathlib
 import re
 import shutil
 import socket
-import struct
 import subprocess
 import sys
 import unittest
@@ -22,13 +20,13 @@ import urllib.request
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "support"))
+from loopback import restart_with_only_loopback  # noqa: E402
 from server import Server, scratch  # noqa: E402
 
 OPTIONS = None
 SKIPPED = 77
 COMMAND_SECONDS = 240
 PAGE = HERE.parents[1] / "docs/operations/terraform.md"
-UNSHARE = ["unshare", "--map-root-user", "--net"]
 COLLECTIONS = {"queues": "v2/projects/shop/locations/europe-west1", "topics": "v1/projects/shop",
                "subscriptions": "v1/projects/shop", "schemas": "v1/projects/shop"}
 
@@ -128,27 +126,16 @@ def skip(reason):
     sys.exit(SKIPPED)
 
 
-def start_loopback():
-    """As `ip link set lo up`, without that package."""
-    set_interface_flags, up = 0x8914, 1  # SIOCSIFFLAGS, IFF_UP
-    with socket.socket() as any_socket:
-        fcntl.ioctl(any_socket, set_interface_flags, struct.pack("16sH22x", b"lo", up))
-
-
 if __name__ == "__main__":
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
     parser.add_argument("--tofu", required=True, type=lambda text: pathlib.Path(text).resolve())
     parser.add_argument("--mode", required=True, choices=["default", "strict"])
-    parser.add_argument("--unshared", action="store_true", help=argparse.SUPPRESS)
     OPTIONS, rest = parser.parse_known_args()
     if not (OPTIONS.tofu / "bin/tofu").exists():
         skip("OpenTofu is not installed; run tools/bootstrap terraform")
-    if not OPTIONS.unshared:
-        if subprocess.run([*UNSHARE, "true"]).returncode != 0:
-            skip("this user cannot create a network namespace")
-        os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, "--unshared"])
+    if not restart_with_only_loopback():
+        skip("this user cannot create a network namespace")
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
         skip("the network namespace has other interfaces than loopback")
-    start_loopback()
     unittest.main(argv=[sys.argv[0], *rest])
