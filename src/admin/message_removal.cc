@@ -13,6 +13,7 @@
 
 #include "admin/explain/message_causes.h"
 #include "admin/message_selection.h"
+#include "base/counted.h"
 
 namespace sluice::admin {
 namespace {
@@ -76,7 +77,7 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
     if (tally_.removed == 0) return respond_(ErrorResponse(status));
     respond_(ErrorResponse(
         Status(status.code(), fmt::format("{} ({} {} before this error)", Message(status),
-                                          MessageCountText(tally_.removed), participle()))));
+                                          Counted(tally_.removed, "message"), participle()))));
   }
 
   void Finish() {

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/counted.h"
 #include "cli/admin_client.h"
 #include "cli/client_token.h"
 #include "cli/consume_watch.h"

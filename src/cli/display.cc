@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
+#include "base/counted.h"
 #include "base/text.h"
 
 namespace sluice::cli {
@@ -25,9 +26,7 @@ std::string FromBase64(const std::string& base64) {
   return absl::Base64Unescape(base64, &bytes) ? bytes : std::string();
 }
 
-std::string BinarySizeText(std::size_t bytes) {
-  return fmt::format("binary data, {} byte{}", bytes, bytes == 1 ? "" : "s");
-}
+std::string BinarySizeText(std::size_t bytes) { return "binary data, " + Counted(bytes, "byte"); }
 
 /// Bell to carriage return, and escape, are the control characters that texts have.
 bool OccursInText(char c) {
@@ -121,8 +120,7 @@ std::string RateText(double effective, double configured) {
 }
 
 std::string AttemptsText(const Json& task) {
-  const int count = task.value("dispatch_count", 0);
-  return fmt::format("{} attempt{}", count, count == 1 ? "" : "s");
+  return Counted(task.value("dispatch_count", 0), "attempt");
 }
 
 std::string LastStatusText(const Json& task) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/counted.h"
 #include "base/message_names.h"
 #include "base/names.h"
 #include "base/text.h"
@@ -131,9 +132,10 @@ void PrintQueue(const Json& response) {
   PrintExplainedName(response, "status");
   PrintWaits(response);
   PrintReasons(response, "warnings");
-  PrintLine("  {} tasks, {} in flight; {} attempts in the last minute; {} dead letters",
-            response.value("tasks", 0), response.value("in_flight", 0),
-            response.value("executed_last_minute", 0), response.value("dead_letters", 0));
+  PrintLine("  {}, {} in flight; {} in the last minute; {}",
+            Counted(response.value("tasks", 0), "task"), response.value("in_flight", 0),
+            Counted(response.value("executed_last_minute", 0), "attempt"),
+            Counted(response.value("dead_letters", 0), "dead letter"));
   PrintLine("  rate {} per second", RateText(response.value("effective_rate", 0.0),
                                              response.value("max_dispatches_per_second", 0.0)));
   if (!response.contains("last_failure")) return;

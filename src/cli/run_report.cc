@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/counted.h"
 #include "cli/terminal.h"
 
 namespace sluice::cli {
@@ -11,10 +12,6 @@ namespace {
 constexpr std::chrono::seconds kRateWindow{10};
 
 }  // namespace
-
-std::string Counted(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 void PrintShutdown(Duration grace) {
   PrintError("shutting down: running commands have {} to finish; a second signal kills them",

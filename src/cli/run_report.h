@@ -21,9 +21,6 @@
 
 namespace sluice::cli {
 
-/// "1 worker", "2 workers".
-[[nodiscard]] std::string Counted(std::uint64_t count, std::string_view noun);
-
 /// Announces that running commands have `grace` to finish.
 void PrintShutdown(Duration grace);
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/counted.h"
 #include "cli/terminal.h"
 #include "sluice/workqueue/key_metadata.h"
 

@@ -240,7 +240,7 @@ class Commands(unittest.TestCase):
         self.create("t")
         said = self.sluice("explain", self.queue)[0]
         self.assertIn("QUEUE_PAUSED", said)
-        self.assertIn("1 tasks, 0 in flight", said)
+        self.assertIn("1 task, 0 in flight", said)
         self.assertIn("none", self.sluice("explain", f"{self.parent}/queues/none", code=FAILED)[1])
         self.assertIn("the subscription id has 1 char",
                       self.sluice("explain", "projects/p/subscriptions/s", "1", code=USAGE)[1])

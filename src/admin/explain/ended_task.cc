@@ -10,16 +10,13 @@
 #include "absl/strings/escaping.h"
 #include "admin/explain/failure.h"
 #include "admin/explain/task.h"
+#include "base/counted.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {
 
 using Json = nlohmann::json;
-
-std::string AttemptCountText(std::int32_t count) {
-  return fmt::format("{} attempt{}", count, count == 1 ? "" : "s");
-}
 
 }  // namespace
 
@@ -62,25 +59,26 @@ Json ExplainDeadLetter(const QueueName& queue, const core::DeadLetter& letter, T
   json["end_time"] = TimeText(letter.end_time);
   json["dead_letter"] = LetterToJson(queue, letter, /*is_full=*/false, responses);
   json["summary"] = fmt::format("it is a dead letter after {}; last failure: {}",
-                                AttemptCountText(letter.task.progress.dispatch_count),
+                                Counted(letter.task.progress.dispatch_count, "attempt"),
                                 FailureOf(letter).Describe(responses));
   return json;
 }
 
 Json CompletedTaskToJson(const QueueName& queue, const core::CompletedTask& task) {
-  return {{"name", TaskName{queue, task.task_id}.ToString()},
-          {"state", "COMPLETED"},
-          {"method", core::MethodName(task.method)},
-          {"url", task.url},
-          {"create_time", TimeText(task.create_time)},
-          {"end_time", TimeText(task.end_time)},
-          {"latency_seconds", absl::ToDoubleSeconds(task.latency)},
-          {"http_status", task.http_status},
-          {"dispatch_count", task.dispatch_count},
-          {"attempts", Json::array()},
-          {"waits", Json::array()},
-          {"summary", fmt::format("it completed with HTTP {} at {}, after {}", task.http_status,
-                                  TimeText(task.end_time), AttemptCountText(task.dispatch_count))}};
+  return {
+      {"name", TaskName{queue, task.task_id}.ToString()},
+      {"state", "COMPLETED"},
+      {"method", core::MethodName(task.method)},
+      {"url", task.url},
+      {"create_time", TimeText(task.create_time)},
+      {"end_time", TimeText(task.end_time)},
+      {"latency_seconds", absl::ToDoubleSeconds(task.latency)},
+      {"http_status", task.http_status},
+      {"dispatch_count", task.dispatch_count},
+      {"attempts", Json::array()},
+      {"waits", Json::array()},
+      {"summary", fmt::format("it completed with HTTP {} at {}, after {}", task.http_status,
+                              TimeText(task.end_time), Counted(task.dispatch_count, "attempt"))}};
 }
 
 }  // namespace sluice::admin

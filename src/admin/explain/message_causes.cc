@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/counted.h"
 #include "base/printable.h"
 #include "base/value_text.h"
 
@@ -68,7 +69,7 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Js
   if (failing.blocked == 0) return;
   AddCauseWarning("KEY_BLOCKED",
                   fmt::format("message {} blocks at least {} of {}", failing.sequence,
-                              MessageCountText(failing.blocked),
+                              Counted(failing.blocked, "message"),
                               shows_key ? fmt::format("ordering key \"{}\"", failing.ordering_key)
                                         : "its ordering key"),
                   explanation);
@@ -76,7 +77,7 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Js
 
 std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
   std::string text = fmt::format("its filter, {}, matches no message: {} checked",
-                                 e.resource.config.filter, MessageCountText(e.filter.dropped));
+                                 e.resource.config.filter, Counted(e.filter.dropped, "message"));
   if (!may_peek) return text;
   const auto& names = e.filter.dropped_attributes;
   if (names.empty()) return text + "; the first has no attributes, and filters do not read data";
@@ -84,10 +85,6 @@ std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool 
 }
 
 }  // namespace
-
-std::string MessageCountText(std::uint64_t count) {
-  return fmt::format("{} message{}", count, count == 1 ? "" : "s");
-}
 
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
                            Json* explanation) {
@@ -108,7 +105,7 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
     AddCauseWarning("BEFORE_SUBSCRIPTION",
                     fmt::format("its topic had {} before the subscription was created, and none "
                                 "since; a subscription receives only later messages",
-                                MessageCountText(e.earlier_messages)),
+                                Counted(e.earlier_messages, "message")),
                     explanation);
   }
 }
@@ -118,7 +115,7 @@ void AddUnsubscribed(const core::UnsubscribedMessages& messages, Json* explanati
   AddCauseWarning("NO_SUBSCRIPTION",
                   fmt::format("it received {} while it had no subscription, most recently message "
                               "{} at {}",
-                              MessageCountText(messages.count), messages.latest.last,
+                              Counted(messages.count, "message"), messages.latest.last,
                               TimeText(messages.last_time)),
                   explanation);
 }

@@ -21,7 +21,4 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
 /// Sets `published_without_subscription`, and appends to `warnings`.
 void AddUnsubscribed(const core::UnsubscribedMessages& messages, nlohmann::json* explanation);
 
-/// `1 message`, `2 messages`
-[[nodiscard]] std::string MessageCountText(std::uint64_t count);
-
 }  // namespace sluice::admin
