@@ -8,6 +8,7 @@ import pathlib
 import queue
 import sys
 import threading
+import types
 import unittest
 
 import grpc
@@ -256,6 +257,14 @@ def metric(server, name, label=None):
     begin, quoted = (name + " ", "") if label is None else (name + "{", f'"{label}"')
     found = [line for line in page.splitlines() if line.startswith(begin) and quoted in line]
     return sum(float(line.rsplit(" ", 1)[1]) for line in found)
+
+
+def metric_of_all_shards(server, name, label=None):
+    """The sum over the nodes of all shards, since each exports only its own resources. Without shards, `metric`."""
+    status, view = http_call(server, "GET", "/admin/v1/shards")
+    ports = [int(node["address"].rpartition(":")[2]) for shard in view["shards"] for node in shard["nodes"]
+             ] if status == 200 else [server.port]
+    return sum(metric(types.SimpleNamespace(port=port), name, label) for port in ports)
 
 
 def backlog(server, subscription):

@@ -96,7 +96,8 @@ test('a stale id is told as failed', async () => {
     await subscription.seek(new Date(1000));  // invalidates all acknowledgement ids
     await message.ackWithResponse().then(
         () => failures.push('acknowledged'), (error) => failures.push(error.errorCode));
-  }, () => failures.length > 0, () => 'no answer to the acknowledgement');
+    // A redelivery during close() would leave a timer of the client, which delays the exit by up to a minute.
+  }, () => failures.length > 0 && calls > 1, () => `${failures.length} answers to the acknowledgement, ${calls} deliveries`);
   assert.deepEqual(failures, ['INVALID']);
 });
 

@@ -56,6 +56,11 @@ export class Server {
     assert.equal(code, 0);
   }
 
+  async kill() {
+    this.#process.kill('SIGKILL');
+    await once(this.#process, 'exit');
+  }
+
   // The sum of the series of a metric whose labels contain all these words.
   async metric(name, ...words) {
     const page = await (await fetch(`http://${this.address}/metrics`)).text();
@@ -65,7 +70,7 @@ export class Server {
   }
 
   async end() {
-    await this.stop();
+    if (this.#process.signalCode !== 'SIGKILL' || !this.#process.killed) await this.stop();
     fs.rmSync(this.#folder, {recursive: true});
   }
 }

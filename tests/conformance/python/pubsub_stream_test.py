@@ -13,7 +13,7 @@ from google.cloud.pubsub_v1.subscriber import exceptions as subscriber_exception
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from pubsub import (  # noqa: E402
-    SOON, Clients, HandWritten, PubsubTest, Stream, ids, main, metric, texts)
+    SOON, Clients, HandWritten, PubsubTest, Stream, ids, main, metric_of_all_shards, texts)
 from relay import Relay  # noqa: E402
 from server import wait_until  # noqa: E402
 
@@ -180,9 +180,12 @@ class Leases(PubsubTest):
         first = {"subscription": self.subscription, "stream_ack_deadline_seconds": 10}
         vanished = Stream(Clients(relay.address).subscriber, first)
         vanished.wait_messages(10)
+
+        def streams():
+            return metric_of_all_shards(self.server, "sluice_subscription_streams", self.subscription)
+        self.assertEqual(streams(), 1)
         relay.cut()
-        wait_until(lambda: metric(self.server, "sluice_subscription_streams", self.subscription) == 0,
-                   SOON, lambda: "the server keeps the stream")
+        wait_until(lambda: streams() == 0, SOON, lambda: "the server keeps the stream")
         self.advance(9.9)
         stream = self.stream()
         stream.wait_idle()
