@@ -2,6 +2,11 @@
 
 // What the suites of pages_test.mjs share: the options, one browser, and a server with a target.
 import {execFile} from 'node:child_process';
+import {once} from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
 import {after, afterEach, before} from 'node:test';
 import {parseArgs, promisify} from 'node:util';
 
@@ -42,6 +47,31 @@ export const open = async (hash, ...rest) => (await newTab(...rest)).go(hash);
 export async function startServer(...flags) {
   servers.push(await new Server(...flags).start());
   return servers.at(-1);
+}
+
+async function freePorts(count) {
+  const listeners = Array.from({length: count}, () => net.createServer().listen(0, '127.0.0.1'));
+  await Promise.all(listeners.map((each) => once(each, 'listening')));
+  const ports = listeners.map((each) => each.address().port);
+  await Promise.all(listeners.map((each) => once(each.close(), 'close')));
+  return ports;
+}
+
+// Shards of one server each, for one test. `layout` has the resources of each, and none for the last. Returns the
+// servers by shard.
+export async function startShards(layout) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-shards-'));
+  process.once('exit', () => fs.rmSync(folder, {recursive: true}));
+  const [config, secret] = ['config.json', 'secret'].map((name) => path.join(folder, name));
+  const ports = await freePorts(Object.keys(layout).length);
+  const list = Object.entries(layout).map(([name, resources], i) => ({name, addresses: [`127.0.0.1:${ports[i]}`], resources}));
+  fs.writeFileSync(secret, 'only-for-tests-0123456789abcdef\n');
+  fs.writeFileSync(config, JSON.stringify({shards: {secret_file: secret, version: 1, list}}));
+  const nodes = list.map(({name}, i) => Object.assign(new Server('--config', config, '--shard', name), {port: ports[i]}));
+  servers.push(...nodes);
+  await Promise.all(nodes.map((node) => node.start()));
+  await Promise.all(nodes.map((node) => promisify(execFile)(options.server, ['shards', '--wait', '20s', '--server', node.address])));
+  return Object.fromEntries(list.map(({name}, i) => [name, nodes[i]]));
 }
 
 export const shell = (command) => promisify(execFile)('sh', ['-c', command], {env: {...process.env, no_proxy: '*'}});

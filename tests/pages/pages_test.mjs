@@ -9,4 +9,5 @@
 import './story_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';
+import './shards_suite.mjs';
 import './frame_suite.mjs';

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The pages of one node show all shards, and never look complete without one.
+import assert from 'node:assert/strict';
+import {test} from 'node:test';
+
+import {Data} from './data.mjs';
+import {open, startShards} from './fixture.mjs';
+
+const BANNER = 'Lists and totals do not include shard';
+const HEALTHY = 'Nothing needs attention';
+const KINDS_BY_PAGE = {'#/': ['queue', 'subscription'], '#/queues': ['queue'], '#/subscriptions': ['subscription']};
+
+// Opens each page, whose rows must be those of exactly these shards.
+async function checkPages(tab, shards, checkMore) {
+  for (const [hash, kinds] of Object.entries(KINDS_BY_PAGE)) {
+    await tab.go(hash);
+    const rows = await tab.page.locator('main tbody tr').allInnerTexts();
+    assert.deepEqual(rows.map((row) => row.match(/^\s*(\S+)[^]* · shard (\S+)/)?.slice(1)),
+                     kinds.flatMap((kind) => shards.map((shard) => [`${kind}-of-${shard}`, shard])), hash);
+    await checkMore(hash, await tab.text());
+  }
+}
+
+test('queues and subscriptions are listed with their shard, and a banner names a shard that is down', async () => {
+  const shards = await startShards({billing: ['projects/billing'], mail: ['projects/mail'], main: undefined});
+  for (const shard of Object.keys(shards)) {
+    const data = new Data(shards.main, shard);
+    await data.addQueue(`queue-of-${shard}`);
+    await data.addTopic('events');
+    await data.addSubscription(`subscription-of-${shard}`, 'events');
+  }
+  const tab = await open('#/', shards.main.address);
+  await tab.says(HEALTHY);
+  await checkPages(tab, ['billing', 'mail', 'main'], (hash, text) => assert.ok(!text.includes(BANNER), hash));
+
+  await shards.mail.kill();
+  await checkPages(tab, ['billing', 'main'], async (hash, text) => {
+    assert.deepEqual(text.match(new RegExp(`${BANNER} \\w+`, 'g')), [`${BANNER} mail`], hash);
+    assert.ok(!text.includes(HEALTHY), hash);
+  });
+  await tab.checkAccessibility();
+});
