@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/gzip.h"
+#include "net/long_details.h"
 
 namespace sluice::net {
 namespace {
@@ -49,6 +50,10 @@ void GrpcCall::Send(Payload message) {
 }
 
 void GrpcCall::Finish(const GrpcStatus& status) {
+  if (proxied_peer_ != nullptr && status.details.size() > kProxiedDetailsBytesMax) {
+    Send(ToGrpcPayload(std::array<std::string_view, 2>{kLongDetailsMarker, status.details}));
+    return Finish({status.code, status.message});
+  }
   MarkFinished();
   if (!has_headers_sent_) {
     if (status.code != StatusCode::kOk) return SendStatus(status, true);

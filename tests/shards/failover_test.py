@@ -94,6 +94,23 @@ class Failover(ShardCase):
             stored = self.clients(shards["b"]).tasks.list_tasks(request={"parent": name, "page_size": 1000})
             self.assertLessEqual(tasks, {task.name for task in stored})
 
+    def test_long_error_details_pass_through_a_standby_and_another_shard(self):
+        shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
+        name = subscription("orders-a")
+        clients = self.clients(self.roles(shards, "a")[0])
+        clients.publisher.create_topic(name=topic("orders-a"))
+        clients.subscriber.create_subscription(request={"name": name, "topic": topic("orders-a"),
+                                                        "enable_exactly_once_delivery": True})
+        clients.publisher.publish(topic=topic("orders-a"), messages=[{"data": b"m"}] * 1000)
+        stale = []
+        while len(stale) < 1000:
+            stale += [each.ack_id for each in clients.subscriber.pull(subscription=name, max_messages=1000).received_messages]
+        clients.subscriber.modify_ack_deadline(subscription=name, ack_ids=stale, ack_deadline_seconds=0)
+        for node in shards.nodes:
+            with self.assertRaises(exceptions.GoogleAPICallError) as raised:
+                self.clients(node).subscriber.acknowledge(subscription=name, ack_ids=stale, retry=None)
+            self.assertEqual(set(raised.exception.metadata or ()), set(stale), raised.exception.message)
+
     def test_the_next_owner_keeps_the_adopted_list_although_its_file_is_older(self):
         shards = self.clusters({"a": [], "main": None})
         owner, standby = self.roles(shards, "main")

@@ -13,6 +13,7 @@
 #include "front/access/refusals.h"
 #include "front/errors_grpc.h"
 #include "net/grpc_call.h"
+#include "net/long_details.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
@@ -78,6 +79,10 @@ class ForwardedCall final : public net::GrpcHandler {
       Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
     }
     void OnMessage(std::string_view message) override {
+      if (message.starts_with(net::kLongDetailsMarker)) {
+        long_details_ = message.substr(net::kLongDetailsMarker.size());
+        return;
+      }
       net::Payload payload = net::ToGrpcPayload(message);
       burst_bytes_ += payload.size;
       Post([payload = std::move(payload)](ForwardedCall& to) { to.call_->Send(payload); });
@@ -93,7 +98,10 @@ class ForwardedCall final : public net::GrpcHandler {
       Post([](ForwardedCall& to) { to.ReadOn(); });
     }
     void OnEnd(const net::GrpcStatus& status) override {
-      forwarded_->context_.loop->Post([to = forwarded_, status] { to->End(status); });
+      net::GrpcStatus whole = status;
+      if (!long_details_.empty()) whole.details = std::move(long_details_);
+      forwarded_->context_.loop->Post(
+          [to = forwarded_, whole = std::move(whole)] { to->End(whole); });
     }
 
    private:
@@ -106,6 +114,7 @@ class ForwardedCall final : public net::GrpcHandler {
     }
 
     ForwardedCall* const forwarded_;
+    std::string long_details_;
     std::size_t burst_bytes_ = 0;
   };
 
