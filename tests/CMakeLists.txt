@@ -391,6 +391,49 @@ foreach(run "routing;admin" "lists;admin" "identity;admin" "failover;crash")
 endforeach()
 set_tests_properties(shards_failover PROPERTIES RUN_SERIAL ON)  # like `cluster`
 
+# The suites of the official clients against one address of three shards. SERVED lists the shards that must have served
+# a method. Only QUICK ones are in `make test`.
+function(sluice_suite_on_shards name)
+  cmake_parse_arguments(ARG QUICK "" "COMMAND;ENVIRONMENT;SERVED" ${ARGN})
+  list(TRANSFORM ARG_SERVED PREPEND "--served=")
+  set(label soak-only)
+  if(ARG_QUICK)
+    set(label conformance)
+  endif()
+  sluice_binary_test(${name}_shards
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/shards/run_suite.py"
+      --server "$<TARGET_FILE:sluice>" ${ARG_SERVED} -- ${ARG_COMMAND}
+    ENVIRONMENT METADATA_SERVER_DETECTION=none ${ARG_ENVIRONMENT}
+    LABELS ${label} shards TIMEOUT 600 SKIP 77)
+endfunction()
+
+set(suites "${CMAKE_CURRENT_SOURCE_DIR}/conformance")
+foreach(transport grpc rest)
+  foreach(suite conformance v2beta3)
+    sluice_suite_on_shards(${suite}_python_${transport} SERVED CreateQueue=a,b,main
+      COMMAND "${SLUICE_PYTHON}" "${suites}/python/${suite}_test.py" --server {server} --transport ${transport})
+  endforeach()
+  sluice_suite_on_shards(conformance_node_${transport} SERVED CreateQueue=a,b,main
+    COMMAND "${SLUICE_NODE}" --test "${suites}/node/conformance_test.mjs"
+    ENVIRONMENT "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/npm/node_modules" "SLUICE_TRANSPORT=${transport}")
+endforeach()
+foreach(run "dispatch;a,b,main" "errors;a,b")
+  list(POP_FRONT run suite shards)
+  sluice_suite_on_shards(${suite}_python SERVED CreateQueue=${shards}
+    COMMAND "${SLUICE_PYTHON}" "${suites}/python/${suite}_test.py" --server {server})
+endforeach()
+foreach(suite resources publish delivery stream replay push rest examples)
+  sluice_suite_on_shards(pubsub_python_${suite} SERVED CreateSubscription=a
+    COMMAND "${SLUICE_PYTHON}" "${suites}/python/pubsub_${suite}_test.py" --server {server})
+endforeach()
+sluice_suite_on_shards(pubsub_node QUICK SERVED Publish=a StreamingPull=a
+  COMMAND "${SLUICE_NODE}" --test "${suites}/node/pubsub_test.mjs"
+  ENVIRONMENT "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules")
+sluice_suite_on_shards(conformance_go QUICK SERVED CreateQueue=a,b,main StreamingPull=b
+  COMMAND "${suites}/go/run" "${SLUICE_DEPS_DIR}/go" {server})
+sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPull=b
+  COMMAND "${suites}/java/run" "${SLUICE_DEPS_DIR}/java/lib" {server} ConformanceTest PubsubTest)
+
 # One has brokers of its own and a time limit; the other may compile the previous release.
 foreach(name partition upgrade)
   sluice_binary_test(cluster_${name}

@@ -25,9 +25,13 @@ using Json = nlohmann::json;
 
 constexpr Duration kShardsPollInterval = absl::Milliseconds(50);
 
-/// Why the shards do not all serve by one confirmed list. A standby that is down is no reason.
-std::set<std::string> ShardProblems(const Json& view) {
+/// Why the shards do not all serve by one confirmed list. A standby that is down does not count.
+std::set<std::string> ShardProblems(const Json& view, std::optional<std::int64_t> version) {
   std::set<std::string> problems;
+  if (const auto loaded = view.value("version", std::int64_t{0}); version && loaded != *version) {
+    problems.insert(fmt::format("shard {} has version {} of the list, not {}",
+                                view.value("view_of", ""), loaded, *version));
+  }
   std::set<std::string> unconfirmed;
   for (const Json& shard : view.value("shards", Json::array())) {
     const std::string name = shard.value("name", "");
@@ -66,6 +70,8 @@ void ShardsCommand::AddTo(CLI::App* app) {
       "shards", "Show the shards; exit with 1 unless all serve by one confirmed list.");
   command_->add_option("--wait", wait_, "Wait up to this long for that, and for the server")
       ->type_name("DURATION");
+  command_->add_option("--list-version", version_, "Require this version of the list")
+      ->type_name("N");
   command_->add_flag("--json", is_json_, "Print JSON");
   AddServerOption(command_, &server_);
 }
@@ -76,14 +82,15 @@ CommandResult ShardsCommand::Run() const {
   const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), *wait);
   const AdminRequest request{server_, std::string(admin::kShardsPath), std::nullopt};
   StatusOr<Json> view = CallAdmin(request);
-  while ((view.ok() ? !ShardProblems(*view).empty() : absl::IsUnavailable(view.status())) &&
-         std::chrono::steady_clock::now() < end) {
+  while (
+      (view.ok() ? !ShardProblems(*view, version_).empty() : absl::IsUnavailable(view.status())) &&
+      std::chrono::steady_clock::now() < end) {
     env::SleepFor(kShardsPollInterval);
     view = CallAdmin(request);
   }
   SLUICE_RETURN_IF_ERROR(view.status());
   is_json_ ? PrintJson(*view) : PrintShards(*view);
-  const std::set<std::string> problems = ShardProblems(*view);
+  const std::set<std::string> problems = ShardProblems(*view, version_);
   for (const std::string& problem : problems) PrintError("{}", problem);
   return problems.empty() ? ExitCode::kOk : ExitCode::kFailure;
 }

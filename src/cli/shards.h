@@ -6,6 +6,8 @@
 // Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "cli/exit_code.h"
@@ -23,6 +25,7 @@ class ShardsCommand {
   CLI::App* command_ = nullptr;
   std::string server_;
   std::string wait_ = "0s";
+  std::optional<std::int64_t> version_;
   bool is_json_ = false;
 };
 

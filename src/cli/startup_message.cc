@@ -111,13 +111,19 @@ std::string StartupMessage(const StartupInfo& input) {
                         input.addresses->front());
   }
   text += fmt::format("  data       {}\n", DataSentence(options));
+  if (options.shard.is_on()) {
+    text += fmt::format("  shard      {}; `sluice shards` shows whether it serves\n",
+                        options.shard.name);
+  }
   if (!options.in_memory) {
     text += fmt::format("  recovery   {}\n", RecoverySentence(*input.recovery));
     for (const std::string& warning : input.recovery->warnings) {
       text += fmt::format("  recovery   warning: {}\n", warning);
     }
   }
-  if (!options.cluster.is_on() && (!options.config.empty() || !options.queues.empty())) {
+  // A node of a cluster or a new shard applies its declarations later, and logs that.
+  if (!options.cluster.is_on() && !options.shard.is_on() &&
+      (!options.config.empty() || !options.queues.empty())) {
     text += fmt::format("  queues     {}{}\n", config::Summary(*input.applied),
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }

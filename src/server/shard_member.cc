@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/shard_member.h"
 
+#include <chrono>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -15,6 +16,8 @@ using shards::ShardState;
 
 /// The start waits this long for the first responses, so that calls can be forwarded at once.
 constexpr Duration kFirstReportsWait = absl::Seconds(1);
+/// Shards start and reload at slightly different times, which is not worth a warning.
+constexpr Duration kProblemGrace = absl::Seconds(2);
 constexpr Duration kSaveRetryInterval = absl::Seconds(1);
 
 /// Adds the names of all resources in the engine. The reply is durable, so are their deletions.
@@ -110,7 +113,7 @@ Status ShardMember::AdoptConfigured(const ShardState& current) {
     ownership_.Set(before);
     return status;
   }
-  // After an error the list may be stored all the same, so the release must not end.
+  // After an error the list may still have been stored, so the release must not end.
   SLUICE_RETURN_IF_ERROR(parts_.store.Save(next));
   Use(next);
   parts_.log->Info("shard_list_adopted", {{"version", next.list.version}});
@@ -169,12 +172,19 @@ void ShardMember::Review() {
 
 void ShardMember::LogProblems(const std::vector<shards::NodeReport>& reports) {
   const shards::StatePtr own = state();
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
   for (const shards::Shard& shard : own->list.shards) {
     const Status problem = shards::CheckAgreement(*own, shard.name, reports);
-    if (std::exchange(problems_[shard.name], problem) == problem) continue;
     if (problem.ok()) {
-      parts_.log->Info("shard_agrees", {{"shard", shard.name}});
-    } else {
+      const auto ended = problems_.extract(shard.name);
+      if (ended && !ended.mapped().logged.ok())
+        parts_.log->Info("shard_agrees", {{"shard", shard.name}});
+      continue;
+    }
+    const auto [known, is_new] =
+        problems_.try_emplace(shard.name, Problem{env::After(now, kProblemGrace)});
+    if (is_new) thread_.PostAt(known->second.log_at, [this] { ScheduleReview(); });
+    if (now >= known->second.log_at && std::exchange(known->second.logged, problem) != problem) {
       parts_.log->Warn("shard_problem", {{"shard", shard.name}, {"reason", Message(problem)}});
     }
   }

@@ -71,6 +71,11 @@ class ShardMember {
   [[nodiscard]] admin::ShardKeys& keys() { return keys_; }
 
  private:
+  struct Problem {
+    env::MonotonicTime log_at;
+    Status logged = {};
+  };
+
   /// Adopts the configured list. The shard keeps its state after an error.
   Status AdoptConfigured(const shards::ShardState& current) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReportRefusal(const Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -88,7 +93,7 @@ class ShardMember {
   env::Mutex mutex_;  // held while the state changes
   shards::ShardList configured_ ABSL_GUARDED_BY(mutex_);
   bool is_started_ ABSL_GUARDED_BY(mutex_) = false;
-  std::map<std::string, Status> problems_ ABSL_GUARDED_BY(mutex_);  // last logged, by shard
+  std::map<std::string, Problem> problems_ ABSL_GUARDED_BY(mutex_);  // by shard
 
   shards::Ownership ownership_;
   ShardEngine engine_;

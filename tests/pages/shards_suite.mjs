@@ -7,7 +7,7 @@ import {test} from 'node:test';
 import {Data} from './data.mjs';
 import {open, startShards} from './fixture.mjs';
 
-const BANNER = 'Lists and totals do not include shard';
+const BANNER = 'Lists and totals are incomplete: shard';
 const HEALTHY = 'Nothing needs attention';
 const KINDS_BY_PAGE = {'#/': ['queue', 'subscription'], '#/queues': ['queue'], '#/subscriptions': ['subscription']};
 
@@ -39,5 +39,10 @@ test('queues and subscriptions are listed with their shard, and a banner names a
     assert.deepEqual(text.match(new RegExp(`${BANNER} \\w+`, 'g')), [`${BANNER} mail`], hash);
     assert.ok(!text.includes(HEALTHY), hash);
   });
+  for (const [hash, text] of [['#/topics', '2 topics'], ['#/dead-letters', 'No dead letters']]) {
+    await tab.go(hash);
+    await tab.says(`${BANNER} mail`);
+    await tab.says(text);
+  }
   await tab.checkAccessibility();
 });

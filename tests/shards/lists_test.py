@@ -46,7 +46,7 @@ class Changes(ShardCase):
         self.assertEqual(new.http("GET", "/healthz")[0], 503)
         self.assertEqual(self.held_by(new), [])
         shards["main"].load(config)
-        shards.settle()
+        shards.settle(2)
         clients.create_queue(queue("new-b"))
         is_over.set()
         load.join()
@@ -79,7 +79,7 @@ class Changes(ShardCase):
         clients.subscriber.delete_subscription(subscription=subscription("orders-b"))
         clients.publisher.delete_topic(topic=topic("orders-b"))
         main.load(shards.config(BY_SUFFIX, 2))
-        shards.settle()
+        shards.settle(2)
         clients.create_pair("orders-b")
         self.assertEqual((self.held_by(main), self.held_by(shards["b"])), ([], [subscription("orders-b")]))
 
@@ -102,8 +102,7 @@ class Changes(ShardCase):
         state = pathlib.Path(main.data_dir, "shards.json")
         shutil.copy(state, shards.folder / "old")
         shards.load(shards.config(BY_SUFFIX, 2))
-        self.await_version(main, 2)
-        shards.settle()
+        shards.settle(2)
         main.kill()
         shutil.copy(shards.folder / "old", state)
         main.load(shards.config(ONE_EMPTY))
@@ -111,7 +110,7 @@ class Changes(ShardCase):
         self.await_log(main, "shard_data_outdated")
         self.assertEqual(main.http("PUT", f"/v1/{topic('orders-b')}", {})[0], 503)
         main.load(shards.config(BY_SUFFIX, 2))
-        shards.settle()
+        shards.settle(2)
 
     def test_a_call_under_a_list_that_disagrees_is_refused(self):
         shards = self.shards(ONE_EMPTY).start()
@@ -136,8 +135,7 @@ class Changes(ShardCase):
         main.load(shards.config({"main": None}, 2))
         self.await_log(main, "removes shard a, which may still serve resources")
         shards.load(shards.config({"a": [], "main": None}, 2))
-        self.await_version(main, 2)
-        shards.settle()
+        shards.settle(2)
         main.load(shards.config({"main": None}, 3))
         self.await_log(main, "shard_list_confirmed version=3")
         main.stop()
@@ -151,6 +149,7 @@ class Mistakes(ShardCase):
             node.start()
         self.await_error(shards["main"], "/healthz", reason)
         self.assertIn(reason, shards["main"].run("shards").stderr)
+        self.await_log(shards["main"], reason)
         for node in shards.nodes:
             for name in queue("q-a"), queue("q-m"):
                 self.assertEqual(node.http("PATCH", f"/v2/{name}", {})[0], 503)

@@ -94,10 +94,11 @@ class Shards:
         self.settle()
         return self
 
-    def settle(self) -> None:
+    def settle(self, version: int | None = None) -> None:
         """Waits until each running node sees all shards with a confirmed list."""
+        wanted = ["--wait", f"{READY_SECONDS}s", *([f"--list-version={version}"] if version else [])]
         for node in self.nodes:
-            if node.is_running and (done := node.run("shards", "--wait", f"{READY_SECONDS}s")).returncode != 0:
+            if node.is_running and (done := node.run("shards", *wanted)).returncode != 0:
                 raise AssertionError(done.stdout + done.stderr + self.output())
 
     def close(self) -> None:

@@ -2,7 +2,7 @@
 #include "front/sharding/shard_router.h"
 
 #include <algorithm>
-#include <chrono>
+#include <cstddef>
 #include <memory>
 
 #include "front/cluster/forwarded_call.h"
@@ -70,7 +70,13 @@ class ShardRouter::RoutedMethod final : public net::GrpcMethod {
   class FirstMessage final : public net::GrpcHandler {
    public:
     FirstMessage(RoutedMethod* method, net::GrpcCall* call)
-        : method_(*method), call_(*call), headers_(call->request_headers()) {}
+        : method_(*method), call_(*call), headers_(call->request_headers()) {
+      std::size_t bytes = sizeof(*this);
+      for (std::size_t i = 0; i < headers_.size(); ++i) {
+        bytes += headers_.name(i).size() + headers_.value(i).size();
+      }
+      call_.HoldRequest(bytes);
+    }
 
     void OnMessage(std::string_view message) override {
       const std::unique_ptr<FirstMessage> self(this);

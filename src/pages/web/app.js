@@ -118,7 +118,7 @@ class Visit {
     if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
       return [
         error && errorView(`${error.text} This page may be out of date.`),
-        unavailableShards.map(({name, reason}) => errorView(`Lists and totals do not include shard ${name}: ${reason}.`)),
+        unavailableShards.map(({reason}) => errorView(`Lists and totals are incomplete: ${reason}.`)),
         this.isLoaded && page.view(),
       ];
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages "Queues", "Subscriptions" and "Topics".
 
-import {explain, get, optional, pubsubPath, queryOverview, rows} from './api.js';
+import {explain, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {cache} from './live.js';
@@ -9,7 +9,7 @@ import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session, shownProjects} from './session.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
-import {count, counted, idOf} from './text.js';
+import {count, counted, idOf, Problem} from './text.js';
 import {action, ago, empty, heading, nameCell, table} from './widgets.js';
 
 /**
@@ -100,11 +100,19 @@ export async function listTopics() {
   /** @type {string[]} */
   const names = [];
   let calls = 0;
+  /** @param {unknown} error */
+  const skipIfShardIsDown = (error) => {
+    // The banner of the page names the shard.
+    if (error instanceof Problem && error.status === 503 && unavailableShards.length) return {};
+    throw error;
+  };
   for (const project of new Set([...shownProjects(), ...(session.viewer?.all_projects ? [session.project || 'local'] : [])])) {
     let token = '';
     do {
       if (++calls > TOPIC_CALLS_MAX) return {names, isComplete: false};
-      const page = await get(`${pubsubPath(`projects/${project}`)}/topics?pageSize=1000&pageToken=${encodeURIComponent(token)}`);
+      const path = `${pubsubPath(`projects/${project}`)}/topics?pageSize=1000&pageToken=${encodeURIComponent(token)}`;
+      /** @type {Json} */
+      const page = await get(path).catch(skipIfShardIsDown);
       names.push(...rows(page.topics).map((each) => each.name));
       token = page.nextPageToken;
     } while (token);
