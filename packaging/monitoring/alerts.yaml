@@ -64,7 +64,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No node of {{ or $labels.statefulset $labels.job }} is serving; check the brokers of its journal"
+          summary: "No node of {{ or $labels.statefulset $labels.job }} is serving; check its journal"
 
       - alert: SluiceClusterHasNoStandby
         expr: sluice_cluster_standbys == 0
@@ -77,4 +77,11 @@ groups:
         expr: increase(sluice_cluster_foreign_records_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Another program writes to the topic that is the journal of {{ $labels.instance }}"
+          summary: "Another program writes to the journal of {{ $labels.instance }}"
+
+      - alert: SluiceShardUnavailable
+        expr: sluice_shards_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} is down or has another list than {{ $labels.instance }}; `sluice shards` shows why"

@@ -26,3 +26,5 @@ foreach(guide IN LISTS guides)
   sluice_manual_test(manual_${guide} docs/guides/${guide}.md SLOW ${slow_${guide}})
 endforeach()
 set_tests_properties(manual_sink_soak PROPERTIES RESOURCE_LOCK flink_2)
+
+sluice_manual_test(manual_shards docs/operations/shards.md)
