@@ -1,12 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/cluster_option_table.h"
 
+#include <optional>
 #include <utility>
 
 #include "config/cluster_options.h"
+#include "postgres/url.h"
 
 namespace sluice::config {
 namespace {
+
+/// The URL is printed later, and may contain a password now, so no error quotes it.
+StatusOr<std::string> ParseJournal(std::string_view text) {
+  if (postgres::IsUrl(text)) {
+    SLUICE_RETURN_IF_ERROR(postgres::ParseUrl(text).status());
+  } else if (!text.empty() && !text.starts_with("kafka://")) {
+    return InvalidArgument(
+        "the URL is neither postgres://USER@HOST:PORT/DATABASE nor kafka://HOST:PORT,.../TOPIC");
+  }
+  return std::string(text);
+}
+
+/// Empty by default, so that any value can be refused with Kafka.
+Option RetentionOption() {
+  Option option = MakeOption(
+      "cluster.retention", OptionKind::kValue, "DURATION",
+      "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
+      DurationIn(absl::Seconds(2), absl::Hours(365 * 24)),
+      [](std::optional<Duration> value) { return value ? DurationText(*value) : ""; },
+      &ServerOptions::cluster, &ClusterOptions::retention);
+  option.set = [set = option.set](ServerOptions& options, std::string_view text) {
+    if (!text.empty()) return set(options, text);
+    options.cluster.retention.reset();
+    return Status();
+  };
+  return option;
+}
 
 StatusOr<std::string> ParseAdvertised(std::string_view text) {
   if (!text.empty()) SLUICE_RETURN_IF_ERROR(ListenAddress::Parse(text).status());
@@ -25,9 +54,13 @@ void AddClusterOptions(std::vector<Option>* table) {
   using O = ServerOptions;
   using C = ClusterOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(TextOption("journal", "URL",
-                 "Run as a node of the cluster on this topic: kafka://HOST:PORT,.../TOPIC.",
-                 &O::cluster, &C::journal));
+  add(ParsedTextOption("journal", "URL",
+                       "Run as a node of the cluster on this journal: "
+                       "postgres://USER@HOST:PORT/DATABASE or kafka://HOST:PORT,.../TOPIC.",
+                       ParseJournal, &O::cluster, &C::journal));
+  add(TextOption("journal_password_file", "FILE",
+                 "File with the password for PostgreSQL. It is read for each connection.",
+                 &O::cluster, &C::journal_password_file));
   add(TextOption("journal_properties", "FILE",
                  "Properties of librdkafka for the brokers, such as those of TLS and SASL.",
                  &O::cluster, &C::journal_properties));
@@ -46,6 +79,7 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
                      "Under heavy load, how long calls may wait to share a write to the journal.",
                      &O::cluster, &C::linger));
+  add(RetentionOption());
   add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
                     "The newest journal format that this node accepts, and the format of a cluster "
                     "that it creates.",
@@ -57,6 +91,10 @@ void AddClusterOptions(std::vector<Option>* table) {
                    "Do not check the settings and the replication factor of the topic, for brokers "
                    "that do not report them.",
                    &O::cluster, &C::skip_topic_check));
+  add(SwitchOption("cluster.skip_storage_check",
+                   "Accept PostgreSQL without fsync or full_page_writes, for storage that is safe "
+                   "without them.",
+                   &O::cluster, &C::skip_storage_check));
   add(NotInFile(SwitchOption("cluster.adopt",
                              "Create a cluster on an empty journal from this server's data.",
                              &O::cluster, &C::adopt)));

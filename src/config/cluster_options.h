@@ -4,6 +4,7 @@
 // The options of a node of a cluster. Plain values; option_table.h has their keys.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "journal/member_options.h"
@@ -14,13 +15,16 @@ namespace sluice::config {
 struct ClusterOptions {
   std::string journal;  // empty: the server runs alone
   std::string journal_properties;
+  std::string journal_password_file;
   std::string advertise;  // empty: see AdvertisedAddress
   std::string name = journal::MemberOptions().cluster;
   Duration lease = journal::MemberOptions().lease;
   Duration linger = journal::MemberOptions().linger;
+  std::optional<Duration> retention;  // nothing: journal::kDefaultRetention
   std::uint32_t format = journal::kFormatNewest;
   std::string ca;
   bool skip_topic_check = false;
+  bool skip_storage_check = false;
   bool adopt = false;
   bool detach = false;
 

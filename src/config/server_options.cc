@@ -7,6 +7,7 @@
 
 #include "base/value_text.h"
 #include "net/socket_address.h"
+#include "postgres/url.h"
 
 namespace sluice::config {
 namespace {
@@ -25,6 +26,9 @@ Status CheckAlone(const ServerOptions& options) {
   constexpr std::uint32_t kFirstDefaultFormat = 2;  // a file may list the defaults of any release
   const std::pair<bool, std::string_view> of_nodes[] = {
       {!cluster.journal_properties.empty(), "journal_properties"},
+      {!cluster.journal_password_file.empty(), "journal_password_file"},
+      {cluster.retention.has_value(), "cluster.retention"},
+      {cluster.skip_storage_check, "cluster.skip_storage_check"},
       {!cluster.advertise.empty(), "advertise"},
       {cluster.name != defaults.name, "cluster.name"},
       {cluster.lease != defaults.lease, "cluster.lease"},
@@ -42,11 +46,39 @@ Status CheckAlone(const ServerOptions& options) {
   return {};
 }
 
+Status CheckKafkaOptions(const ClusterOptions& cluster) {
+  const std::pair<bool, std::string_view> of_postgres[] = {
+      {!cluster.journal_password_file.empty(), "journal_password_file; use journal_properties"},
+      {cluster.retention.has_value(), "cluster.retention; set retention.ms on the topic"},
+      {cluster.skip_storage_check, "cluster.skip_storage_check"}};
+  for (const auto& [is_set, what] : of_postgres) {
+    if (is_set) return InvalidArgument("a journal in Kafka does not take {}", what);
+  }
+  return {};
+}
+
+Status CheckPostgresOptions(const ClusterOptions& cluster) {
+  const std::pair<bool, std::string_view> of_kafka[] = {
+      {!cluster.journal_properties.empty(), "journal_properties; use parameters of the URL"},
+      {cluster.skip_topic_check, "cluster.skip_topic_check"}};
+  for (const auto& [is_set, what] : of_kafka) {
+    if (is_set) return InvalidArgument("a journal in PostgreSQL does not take {}", what);
+  }
+  // An idle node stores its position every five leases, and needs that record to start.
+  const Duration retention_min = 10 * cluster.lease;
+  if (cluster.retention.value_or(retention_min) >= retention_min) return {};
+  return InvalidArgument("cluster.retention must be at least ten times cluster.lease: {}",
+                         DurationText(retention_min));
+}
+
 Status CheckNode(const ServerOptions& options) {
+  SLUICE_RETURN_IF_ERROR(postgres::IsUrl(options.cluster.journal)
+                             ? CheckPostgresOptions(options.cluster)
+                             : CheckKafkaOptions(options.cluster));
   const std::pair<bool, std::string_view> conflicts[] = {
       {options.in_memory, "in_memory: each node keeps all data on its disk"},
       {options.virtual_time, "virtual_time: nodes share the real time"},
-      {options.durability != log::Durability::kSync, "durability: the brokers make data durable"},
+      {options.durability != log::Durability::kSync, "durability: the journal makes data durable"},
       {!options.accept_log_loss.empty(),
        "accept_log_loss: replace damaged data with a backup of another node"},
       {options.cluster.detach, "cluster.detach, which runs a node's data without its cluster"}};

@@ -12,15 +12,19 @@ if(SLUICE_CORE_ONLY)
   return()
 endif()
 
-# The journal in a Kafka topic. tests/cluster/journal_test.py tests it with real brokers, through the driver.
 sluice_library(sluice_journal_kafka
   SOURCES kafka_inspection.cc kafka_journal.cc kafka_topic_rules.cc
   DEPS sluice_kafka)
 
-sluice_test(journal_kafka_test
-  SOURCES kafka_topic_rules_test.cc
-  DEPS sluice_journal_kafka)
+sluice_library(sluice_journal_postgres
+  SOURCES postgres_journal.cc postgres_layout.cc postgres_rules.cc postgres_session.cc
+  DEPS sluice_journal sluice_postgres)
 
+sluice_test(journal_rules_test
+  SOURCES kafka_topic_rules_test.cc postgres_rules_test.cc
+  DEPS sluice_journal_kafka sluice_journal_postgres)
+
+# Through the driver, tests/cluster/journal_test.py tests both journals with real servers.
 if(SLUICE_TESTS)
-  sluice_executable(kafka_journal_driver SOURCES kafka_journal_driver.cc DEPS sluice_journal_kafka)
+  sluice_executable(journal_driver SOURCES journal_driver.cc DEPS sluice_journal_kafka sluice_journal_postgres)
 endif()

@@ -25,7 +25,7 @@ Status Chain::CheckSameHistory(Offset offset, const Header& header) const {
   if (header.predecessor.offset < end_.link.offset) return absl::OkStatus();
   if (end_.is_beginning()) return refusal::OldRecords();
   if (header.cluster_id == end_.cluster_id) return refusal::TailLost(header.predecessor.offset);
-  // From a node that was on a deleted topic of this name. It ends when it learns the offset.
+  // From a node that was on a deleted journal of this name. It ends when it learns the offset.
   if (header.predecessor.offset >= offset) return absl::OkStatus();
   return refusal::OtherCluster(offset);
 }

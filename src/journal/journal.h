@@ -2,7 +2,8 @@
 #pragma once
 
 // The journal of a cluster: one sequence of records that all nodes append to and read, kept by
-// somebody else: a partition of a Kafka topic (kafka_journal.h), or a table in PostgreSQL.
+// somebody else: a partition of a Kafka topic (kafka_journal.h), or a table in PostgreSQL
+// (postgres_journal.h).
 //
 // Little is asked of it. An append may be delayed for any time, overtake another, be stored twice,
 // or be stored although it is reported as failed. But all readers see the same record at an offset,

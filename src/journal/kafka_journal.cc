@@ -120,7 +120,7 @@ class KafkaJournal final : public PolledJournal {
   /// With warnings of its own, since the first client that ends closes them.
   [[nodiscard]] kafka::ClientOptions NewConnection() const {
     kafka::ClientOptions connection = connection_;
-    connection.warnings = std::make_shared<kafka::Warnings>(options_.warn);
+    connection.warnings = std::make_shared<env::Warnings>(options_.warn);
     return connection;
   }
 

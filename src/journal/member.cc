@@ -205,8 +205,8 @@ Status Member::Read(Offset offset, std::string_view bytes) {
   }
   const StatusOr<Record> record = DecodeRecord(bytes);
   if (!record.ok()) {
-    return {record.status().code(), fmt::format("the record at offset {} of the topic: {}", offset,
-                                                Message(record.status()))};
+    return {record.status().code(), fmt::format("the record at offset {} of the journal: {}",
+                                                offset, Message(record.status()))};
   }
   if (is_end) return CheckEnd(record->header);
 

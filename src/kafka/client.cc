@@ -42,12 +42,12 @@ void TrustSystem(Properties* properties) {
     properties->try_emplace("ssl.ca.location", location.file);
 }
 
-void AddWarning(Warnings& warnings, std::string_view text) {
+void AddWarning(env::Warnings& warnings, std::string_view text) {
   warnings.Add(fmt::format("Kafka: {}", text), env::SteadyClock().Now());
 }
 
 void OnLog(const rd_kafka_t* handle, int /*level*/, const char* /*facility*/, const char* text) {
-  if (handle != nullptr) AddWarning(*static_cast<Warnings*>(rd_kafka_opaque(handle)), text);
+  if (handle != nullptr) AddWarning(*static_cast<env::Warnings*>(rd_kafka_opaque(handle)), text);
 }
 
 void OnEvent(rd_kafka_t* /*handle*/, void* options) {

@@ -12,10 +12,10 @@
 #include <string>
 #include <string_view>
 
+#include "env/warnings.h"
 #include "kafka/library.h"
 #include "kafka/names.h"
 #include "kafka/properties.h"
-#include "kafka/warnings.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -25,7 +25,7 @@ struct ClientOptions {
   TopicAddress address;
   Properties properties;  // override the defaults of the client
   /// Required. Clients may share it; the first that ends closes it.
-  std::shared_ptr<Warnings> warnings;
+  std::shared_ptr<env::Warnings> warnings;
   /// Called when the queue is no longer empty, on any thread. Must not call the client. Optional.
   std::function<void()> on_event;
 };

@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kReconnectIntervalMin{10};
 /// Uses a new client, since one that knows other brokers may ask any of them.
 StatusOr<Leadership> AskBroker(ClientOptions options, const std::string& address) {
   options.properties["bootstrap.servers"] = address;
-  options.warnings = std::make_shared<Warnings>(nullptr);
+  options.warnings = std::make_shared<env::Warnings>(nullptr);
   options.on_event = nullptr;
   SLUICE_ASSIGN_OR_RETURN(const auto client,
                           Client::Make(RD_KAFKA_CONSUMER, std::move(options), {}));

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/membership.h"
 
+#include <functional>
 #include <string_view>
 #include <utility>
 
 #include "journal/kafka_journal.h"
+#include "journal/postgres_journal.h"
+#include "kafka/names.h"
+#include "kafka/properties.h"
 #include "net/tls_client_context.h"
+#include "postgres/url.h"
 
 namespace sluice::server {
 namespace {
@@ -17,6 +22,27 @@ journal::MemberOptions MemberOptionsOf(const config::ServerOptions& options) {
           .linger = options.cluster.linger,
           .format_max = options.cluster.format,
           .may_adopt = options.cluster.adopt};
+}
+
+journal::PostgresJournalOptions PostgresOptionsOf(const config::ClusterOptions& cluster) {
+  return {.url = cluster.journal,
+          .password_file = cluster.journal_password_file,
+          .cluster = cluster.name,
+          .retention = cluster.retention.value_or(journal::kDefaultRetention),
+          .skips_storage_check = cluster.skip_storage_check};
+}
+
+StatusOr<std::unique_ptr<journal::PolledJournal>> OpenJournal(
+    const config::ClusterOptions& cluster, std::function<void(std::string_view)> warn) {
+  if (postgres::IsUrl(cluster.journal)) {
+    journal::PostgresJournalOptions options = PostgresOptionsOf(cluster);
+    options.warn = std::move(warn);
+    return journal::OpenPostgresJournal(options);
+  }
+  return journal::OpenKafkaJournal({.url = cluster.journal,
+                                    .properties_file = cluster.journal_properties,
+                                    .skips_topic_check = cluster.skip_topic_check,
+                                    .warn = std::move(warn)});
 }
 
 StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const config::ServerOptions& options,
@@ -47,6 +73,14 @@ void LogChange(const engine::ClusterView& from, const engine::ClusterView& to,
 
 }  // namespace
 
+Status CheckJournalSettings(const config::ClusterOptions& cluster) {
+  if (postgres::IsUrl(cluster.journal)) {
+    return journal::CheckPostgresJournal(PostgresOptionsOf(cluster));
+  }
+  SLUICE_RETURN_IF_ERROR(kafka::ParseUrl(cluster.journal).status());
+  return kafka::ReadProperties(cluster.journal_properties, kafka::Access::kReadAndWrite).status();
+}
+
 front::cluster::Router* Membership::router() {
   const env::MutexLock lock(mutex_);
   return router_.get();
@@ -64,15 +98,11 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   if (!link.ok()) return SettingsFailure(link.status());
   auto loop = net::LoopThread::Start();
   if (!loop.ok()) return SettingsFailure(loop.status());
-  auto journal = journal::OpenKafkaJournal({.url = options_.cluster.journal,
-                                            .properties_file = options_.cluster.journal_properties,
-                                            .skips_topic_check = options_.cluster.skip_topic_check,
-                                            .warn = [parts = parts_](std::string_view text) {
-                                              parts.log_writer->Post(
-                                                  [log = parts.log, warning = std::string(text)] {
-                                                    log->Warn("journal", {{"warning", warning}});
-                                                  });
-                                            }});
+  auto journal = OpenJournal(options_.cluster, [parts = parts_](std::string_view text) {
+    parts.log_writer->Post([log = parts.log, warning = std::string(text)] {
+      log->Warn("journal", {{"warning", warning}});
+    });
+  });
   if (!journal.ok()) return SettingsFailure(journal.status());
   parts_.readiness->SetActive(false);
   auto node = engine::ClusterNode::Open(

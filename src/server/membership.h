@@ -26,6 +26,9 @@
 
 namespace sluice::server {
 
+/// Checks the URL of the journal and the files that go with it, without connecting.
+Status CheckJournalSettings(const config::ClusterOptions& cluster);
+
 /// What a node needs of its process. Called on any thread.
 class NodeProcess {
  public:
@@ -56,8 +59,8 @@ class Membership final : private engine::ClusterListener {
   Membership& operator=(const Membership&) = delete;
   ~Membership() override { DestroyRouter(); }
 
-  /// Follows the journal as a standby. Failures: kSettings for settings and topics that do not fit,
-  /// kDataDamaged for data that the journal does not continue, otherwise kOther.
+  /// Follows the journal as a standby. Failures: kSettings for settings and servers that do not
+  /// fit, kDataDamaged for data that the journal does not continue, otherwise kOther.
   std::optional<Failure> Join(const engine::Options& engine,
                               engine::Engine::Dependencies dependencies,
                               log::RecoveryReport* report);

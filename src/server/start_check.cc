@@ -13,8 +13,6 @@
 #include "config/queue_apply.h"
 #include "engine/backup.h"
 #include "env/executor.h"
-#include "kafka/names.h"
-#include "kafka/properties.h"
 #include "listener/bound_sockets.h"
 #include "listener/tls.h"
 #include "net/tls_client_context.h"
@@ -22,6 +20,7 @@
 #include "server/access_control.h"
 #include "server/data_directory.h"
 #include "server/declarations.h"
+#include "server/membership.h"
 #include "server/memory_engine.h"
 #include "telemetry/compatibility_log.h"
 
@@ -56,9 +55,7 @@ Status CheckTlsFiles(const config::ServerOptions& options) {
 Status CheckClusterFiles(const config::ServerOptions& options) {
   const config::ClusterOptions& cluster = options.cluster;
   if (!cluster.is_on()) return {};
-  SLUICE_RETURN_IF_ERROR(kafka::ParseUrl(cluster.journal).status());
-  SLUICE_RETURN_IF_ERROR(
-      kafka::ReadProperties(cluster.journal_properties, kafka::Access::kReadAndWrite).status());
+  SLUICE_RETURN_IF_ERROR(CheckJournalSettings(cluster));
   if (options.tls_cert.empty()) return {};
   const Status status = net::TlsClientContext::Make(cluster.ca).status();
   return status.ok() ? status : InvalidArgument("cluster.ca: {}", Message(status));

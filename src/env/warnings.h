@@ -17,7 +17,7 @@
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 
-namespace sluice::kafka {
+namespace sluice::env {
 
 class Warnings {
  public:
@@ -41,4 +41,4 @@ class Warnings {
       ABSL_GUARDED_BY(mutex_);  // by the text without digits
 };
 
-}  // namespace sluice::kafka
+}  // namespace sluice::env

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lets a test use a journal in Kafka: kafka_journal_driver URL [PROPERTIES]
+// Lets a test use a journal in Kafka or PostgreSQL: journal_driver URL
 //
 // It prints the bounds, and then answers each line of its input with one line: the offset after the
 // last record of the command, or the first error.
@@ -18,6 +18,8 @@
 #include <utility>
 
 #include "journal/kafka_journal.h"
+#include "journal/postgres_journal.h"
+#include "postgres/url.h"
 
 namespace sluice::journal {
 namespace {
@@ -70,11 +72,11 @@ class Driver final : public JournalListener {
   Status error_;
 };
 
-int Drive(const char* url, const char* properties) {
-  const auto journal = OpenKafkaJournal(
-      {.url = url, .properties_file = properties, .warn = [](std::string_view text) {
-         std::cerr << text << '\n';
-       }});
+int Drive(const char* url) {
+  const auto warn = [](std::string_view text) { std::cerr << text << '\n'; };
+  const auto journal = postgres::IsUrl(url)
+                           ? OpenPostgresJournal({.url = url, .cluster = "sluice", .warn = warn})
+                           : OpenKafkaJournal({.url = url, .warn = warn});
   if (!journal.ok()) {
     std::cout << journal.status() << '\n';
     return 1;
@@ -91,6 +93,4 @@ int Drive(const char* url, const char* properties) {
 }  // namespace
 }  // namespace sluice::journal
 
-int main(int argc, char** argv) {
-  return sluice::journal::Drive(argc > 1 ? argv[1] : "", argc > 2 ? argv[2] : "");
-}
+int main(int argc, char** argv) { return sluice::journal::Drive(argc > 1 ? argv[1] : ""); }

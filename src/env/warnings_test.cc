@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "kafka/warnings.h"
+#include "env/warnings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <vector>
 
-namespace sluice::kafka {
+namespace sluice::env {
 namespace {
 
 class WarningsTest : public testing::Test {
@@ -32,4 +32,4 @@ TEST_F(WarningsTest, DifferentOnesAreLimitedToo) {
 }
 
 }  // namespace
-}  // namespace sluice::kafka
+}  // namespace sluice::env

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "kafka/warnings.h"
+#include "env/warnings.h"
 
-namespace sluice::kafka {
+namespace sluice::env {
 
 void Warnings::Add(std::string_view text, env::MonotonicTime now) {
   std::string kind(text);
@@ -17,4 +17,4 @@ void Warnings::Close() {
   receiver_ = nullptr;
 }
 
-}  // namespace sluice::kafka
+}  // namespace sluice::env
