@@ -148,7 +148,7 @@ StatusOr<Row> PostgresSession::Call(std::string_view procedure, std::string_view
     return refusal::TailLost(std::max<Offset>(tail_offset_, 0));
   }
   if (absl::IsResourceExhausted(row.status())) {
-    return Unavailable("{}. The database is full: add space, or lower cluster.retention",
+    return Unavailable("{}. The database is full: add space. A lower cluster.retention needs less",
                        Message(row.status()));
   }
   return Unavailable("{}", Message(row.status()));

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A test with a topic of its own on the shared brokers."""
+"""Tests with a journal of their own: a topic on the shared brokers, or a table in the shared PostgreSQL."""
 
 import itertools
 import os
@@ -10,11 +10,12 @@ from cluster import Cluster
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 from kafka import shared_brokers
+from postgres import JOURNAL_USER, shared_postgres
 from pubsub import SOON, Clients
-from server import wait_until
+from server import READY_SECONDS, wait_until
 
 QUEUE = "projects/p/locations/l/queues/held"
-TOPIC_NUMBERS = itertools.count()
+JOURNAL_NUMBERS = itertools.count()
 
 
 class NodeClients(Clients):
@@ -44,29 +45,61 @@ class NodeClients(Clients):
         return got
 
 
-class ClusterCase(unittest.TestCase):
+class NodeCase(unittest.TestCase):
     def setUp(self):
         self.binary = os.environ["SLUICE_BINARY"]
-        self.brokers = shared_brokers()
-        self.topic = self.new_topic()
 
-    def new_topic(self):
-        topic = f"journal-{next(TOPIC_NUMBERS)}"
-        self.brokers.create_topic(topic)
-        return topic
-
-    def start_cluster(self, size=3, topic=None):
-        cluster = Cluster(self.binary, self.brokers.url(topic or self.topic), size=size)
+    def new_cluster(self, url, *arguments, size=3):
+        cluster = Cluster(self.binary, url, *arguments, size=size)
         self.addCleanup(cluster.close)
-        return cluster.start()
+        return cluster
 
     def back_up(self, node, folder):
         subprocess.run([self.binary, "backup", "--server", node.address, folder], check=True, capture_output=True)
 
-    def assert_refused(self, node, *words):
-        """The node ends by itself, with the exit code for data that cannot be used."""
+    def assert_refused(self, node, *words, code=4):
+        """The node ends by itself, by default with the exit code for data that cannot be used. Returns its output."""
         done = subprocess.run([self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
                                node.data_dir, *node.arguments], capture_output=True, text=True, timeout=60)
-        self.assertEqual(done.returncode, 4, done.stderr)
+        self.assertEqual(done.returncode, code, done.stderr)
         for each in words:
             self.assertIn(each, done.stderr)
+        return done.stdout + done.stderr
+
+
+class ClusterCase(NodeCase):
+    """On Kafka."""
+
+    def setUp(self):
+        super().setUp()
+        self.brokers = shared_brokers()
+        self.topic = self.new_topic()
+
+    def new_topic(self):
+        topic = f"journal-{next(JOURNAL_NUMBERS)}"
+        self.brokers.create_topic(topic)
+        return topic
+
+    def start_cluster(self, size=3, topic=None):
+        return self.new_cluster(self.brokers.url(topic or self.topic), size=size).start()
+
+
+class PostgresCase(NodeCase):
+    def setUp(self):
+        super().setUp()
+        self.database = shared_postgres()
+        self.table = f"journal_{next(JOURNAL_NUMBERS)}"
+        self.url = self.database.journal_url(self.table)
+
+    def start_cluster(self, size=3):
+        return self.new_cluster(self.url, size=size).start()
+
+    def sql(self, statement):
+        """As the user of the nodes. `{t}` stands for the table."""
+        return self.database.query(statement.format(t=self.table), JOURNAL_USER)
+
+    def await_sql(self, statement, result):
+        self.database.await_result(statement.format(t=self.table), result, JOURNAL_USER)
+
+    def await_output(self, node, text):
+        wait_until(lambda: text in node.output(), READY_SECONDS, node.output)

@@ -1,68 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The journal over librdkafka with real brokers, without a server (src/journal/kafka_journal_driver.cc)."""
+"""The contract of src/journal/journal.h, for both journals with real servers."""
 
+import concurrent.futures
 import contextlib
 import os
-import select
 import signal
-import subprocess
 import time
-import unittest
 
-from kafka import shared_brokers
-
-RECORD_BYTES_MAX = 900_000
+from cluster_case import ClusterCase, PostgresCase
+from journal_driver import RECORD_BYTES_MAX, Driver
 
 
-class Driver:
-    def __init__(self, *arguments):
-        program = os.environ["SLUICE_JOURNAL_DRIVER"]
-        self.process = subprocess.Popen([program, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.bounds = self.read_response()
-
-    def send(self, command):
-        print(command, file=self.process.stdin, flush=True)
-
-    def read_response(self):
-        assert select.select([self.process.stdout], [], [], 90)[0], "the journal does not respond"
-        return self.process.stdout.readline().strip()
-
-    def ask(self, *commands):
-        """Returns the last response."""
-        for command in commands:
-            self.send(command)
-            response = self.read_response()
-        return response
-
-    def close(self):
-        with self.process:
-            self.process.stdin.close()
-            try:
-                assert self.process.wait(5) == 0
-            finally:
-                self.process.kill()
-
-
-class JournalTest(unittest.TestCase):
-    def setUp(self):
-        self.brokers = shared_brokers()
-        self.topic = self.id()
-        self.brokers.create_topic(self.topic)
+class Contract:
+    """Needs `url`, `records()`, `delete_records(before)`, and `frozen_server()`, which yields a function that lets the
+    journal work again."""
 
     def open(self):
-        driver = Driver(self.brokers.url(self.topic))
+        driver = Driver(self.url)
         self.addCleanup(driver.close)
         return driver
 
-    @contextlib.contextmanager
-    def frozen_leader(self):
-        pid = self.brokers.pids()[self.brokers.leader(self.topic)]
-        os.kill(pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            os.kill(pid, signal.SIGCONT)
-            self.brokers.wait_in_sync(self.topic)
+    def append_with_retries(self, journal):
+        deadline = time.monotonic() + 60
+        while (end := journal.ask("append 1 10")).startswith("UNAVAILABLE"):
+            self.assertLess(time.monotonic(), deadline, end)
+        return end
 
     def test_reading_starts_and_stops_at_any_offset(self):
         journal = self.open()
@@ -70,8 +32,8 @@ class JournalTest(unittest.TestCase):
         self.assertEqual(journal.ask("from 0", "append 200 3", "until 200"), "200")
         self.assertEqual(journal.ask("stop", "append 1 1"), "201")
         self.assertEqual(journal.ask("from 7", "until 8", "from 3", "until 201"), "201")
-        self.brokers.delete_records(self.topic, 199)
-        self.assertEqual(self.brokers.records(self.topic), [b"hbb", b"h"])
+        self.delete_records(199)
+        self.assertEqual(self.records(), [b"hbb", b"h"])
         self.assertEqual(self.open().bounds, "199 201")
 
     def test_more_than_is_sent_or_read_ahead_at_once(self):
@@ -80,33 +42,103 @@ class JournalTest(unittest.TestCase):
         self.assertGreaterEqual(end, 60)
         self.assertEqual(journal.ask("from 0", f"until {end}"), str(end))
 
-    def test_frozen_leader_is_left_and_does_not_hold_up_an_end(self):
+    def test_writers_that_start_together_leave_no_gap(self):
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            reader, *writers = pool.map(lambda _: self.open(), range(4))
+        reader.ask("from 0")
+        for size, writer in enumerate(writers, 1):
+            writer.send(f"append 200 {size}")
+        self.assertEqual(reader.ask("until 600"), "600")
+        self.assertEqual(max(int(writer.read_response()) for writer in writers), 600)
+        self.assertEqual(sorted(self.records()), 200 * [b"h"] + 200 * [b"hb"] + 200 * [b"hbb"])
+
+    def test_missing_offsets_end_reading(self):
+        early, late = self.open(), self.open()
+        early.ask("append 5 10")
+        self.delete_records(3)
+        for journal, offset in (early, 2), (late, 6):  # together, since each may take seconds
+            journal.ask(f"from {offset}")
+            journal.send("until 100")
+        self.assertRegex(early.read_response(), "OUT_OF_RANGE.* offset 2")
+        self.assertRegex(late.read_response(), "OUT_OF_RANGE.* offset 6")
+
+    def test_frozen_server_does_not_hold_up_an_end_and_is_outlived(self):
         writer, reader, leaver = self.open(), self.open(), self.open()
         for journal in reader, leaver:
             journal.ask("from 0")
         writer.ask("append 5 10")
-        with self.frozen_leader():
+        with self.frozen_server() as recover:
             leaver.close()
-            deadline = time.monotonic() + 60
-            while (end := writer.ask("append 1 10")).startswith("UNAVAILABLE"):
-                self.assertLess(time.monotonic(), deadline, end)
-            self.assertEqual(self.open().bounds, f"0 {end}")
+            recover(writer)
+            end = self.append_with_retries(writer)
             self.assertEqual(reader.ask(f"until {end}"), end)
+            self.assertEqual(self.open().bounds, f"0 {end}")
 
-    def test_missing_offsets_and_a_deleted_topic_end_reading_and_writing(self):
-        early, late = self.open(), self.open()
-        early.ask("append 5 10")
-        self.brokers.delete_records(self.topic, 3)
-        self.topic += "-deleted"
-        self.brokers.create_topic(self.topic)
+
+class KafkaJournalTest(Contract, ClusterCase):
+    @property
+    def url(self):
+        return self.brokers.url(self.topic)
+
+    def records(self):
+        return self.brokers.records(self.topic)
+
+    def delete_records(self, before):
+        self.brokers.delete_records(self.topic, before)
+
+    @contextlib.contextmanager
+    def frozen_server(self):
+        pid = self.brokers.pids()[self.brokers.leader(self.topic)]
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            yield lambda _: None  # another broker becomes the leader
+        finally:
+            os.kill(pid, signal.SIGCONT)
+            self.brokers.wait_in_sync(self.topic)
+
+    def test_deleted_topic_ends_reading_and_writing(self):
         reader, writer = self.open(), self.open()
-        for journal, offset in (early, 2), (late, 6), (reader, 0):  # together, since each takes seconds
-            journal.ask(f"from {offset}")
-            journal.send("until 100")
+        reader.ask("from 0")
+        reader.send("until 100")
         self.brokers.delete_topic(self.topic)
         deadline = time.monotonic() + 60
         while "was deleted" not in (response := writer.ask("append 1 10")):
             self.assertLess(time.monotonic(), deadline, response)
-        self.assertRegex(early.read_response(), "OUT_OF_RANGE.* offset 2")
-        self.assertRegex(late.read_response(), "OUT_OF_RANGE.* offset 6")
         self.assertRegex(reader.read_response(), "FAILED_PRECONDITION.* was deleted")
+
+
+class PostgresJournalTest(Contract, PostgresCase):
+    def setUp(self):
+        super().setUp()
+        self.url += "&options=-c%20default_transaction_isolation%3Dserializable"  # which must make no difference
+
+    def records(self):
+        return self.sql("SELECT encode(record, 'escape') FROM {t} ORDER BY record_offset").encode().split()
+
+    def delete_records(self, before):
+        self.sql(f"DELETE FROM {{t}} WHERE record_offset < {before}")
+
+    @contextlib.contextmanager
+    def frozen_server(self):
+        with contextlib.ExitStack() as freeze:
+            freeze.enter_context(self.database.frozen())
+
+            def recover(writer):
+                self.assertRegex(writer.ask("append 1 10"), "UNAVAILABLE.* has not responded")
+                freeze.close()
+                self.await_sql("SELECT count(*) FROM {t}", "6")  # stored, although it was reported as failed
+            yield recover
+
+    def test_reused_offsets_and_a_dropped_table_are_a_lost_tail(self):
+        writer, reader = self.open(), self.open()
+        writer.ask("append 5 10")
+        reader.ask("from 0", "until 5", "stop")
+        self.sql("DELETE FROM {t} WHERE record_offset >= 3")
+        other = self.open()
+        self.assertEqual(other.ask("append 2 10"), "5")
+        self.assertRegex(writer.ask("append 1 10"), "DATA_LOSS.* offset 4.* lost its tail")
+        self.assertRegex(reader.ask("from 5", "until 6"), "DATA_LOSS.* offset 4.* lost its tail")
+        self.assertEqual(len(self.records()), 5)
+        self.sql("DROP TABLE {t}, {t}_state")
+        self.assertRegex(other.ask("append 1 10"), "DATA_LOSS.* lost its tail")
+        self.assertEqual(self.open().bounds, "0 0")

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes and three brokers are killed under load of Google's clients. Each call goes to a random node.
+"""Three nodes and the servers of their journal are killed under load of Google's clients. Each call goes to a random node.
 
 No acknowledged task or message is lost, keys keep their order, and nothing comes again after a confirmed
 exactly-once acknowledgement. SLUICE_SOAK_CLUSTER_ROUNDS sets the number of faults; without it each happens once.
 """
 
+import contextlib
 import os
 import random
 import shutil
 
 import pubsub_load
-from cluster_case import QUEUE, ClusterCase, NodeClients
+from cluster_case import QUEUE, ClusterCase, NodeClients, PostgresCase
 from google.api_core import exceptions
 from pubsub import backlog
 from server import Target, wait_until
@@ -47,7 +48,9 @@ class TaskWriter:
             self.acknowledged[queue].add(body)
 
 
-class KillTest(ClusterCase):
+class Kills:
+    """Needs `kill_journal_server()`, after which the journal must recover, and its share of the faults, `JOURNAL_WEIGHT`."""
+
     def kill_owner(self):
         self.cluster.owner().kill()
 
@@ -66,19 +69,15 @@ class KillTest(ClusterCase):
         self.kill_owner()
         node.start()
 
-    def kill_leading_broker(self):
-        self.dead_broker = self.brokers.leader(self.topic)
-        self.brokers.kill(self.dead_broker)
-
-    def kill_owner_and_leading_broker(self):
+    def kill_owner_and_journal_server(self):
         self.kill_owner()
-        self.kill_leading_broker()
+        self.kill_journal_server()
 
     def faults(self):
-        yield from (self.kill_owner, self.kill_standby, self.lose_disk_of_next_owner, self.kill_leading_broker)
+        yield from (self.kill_owner, self.kill_standby, self.lose_disk_of_next_owner, self.kill_journal_server)
         rounds = int(os.environ.get("SLUICE_SOAK_CLUSTER_ROUNDS", "4"))
         weights = {self.kill_owner: 11, self.kill_standby: 4, self.kill_all_nodes: 2, self.lose_disk_of_next_owner: 1,
-                   self.kill_leading_broker: 1, self.kill_owner_and_leading_broker: 1}
+                   self.kill_journal_server: self.JOURNAL_WEIGHT, self.kill_owner_and_journal_server: self.JOURNAL_WEIGHT}
         yield from random.Random(1).choices(list(weights), list(weights.values()), k=rounds - 4)
 
     def run_rounds(self, counts):
@@ -92,13 +91,10 @@ class KillTest(ClusterCase):
         for number, fault in enumerate(self.faults(), 1):
             await_progress()
             print(f"round {number}: {fault.__name__}", flush=True)
-            self.dead_broker = None
-            fault()
-            alive = [node for node in self.cluster.nodes if node.is_running]
-            await_progress()
-            if self.dead_broker is not None:
-                self.brokers.start(self.dead_broker)
-                self.brokers.wait_in_sync(self.topic)
+            with contextlib.ExitStack() as self.repairs:
+                fault()
+                alive = [node for node in self.cluster.nodes if node.is_running]
+                await_progress()
             self.assertTrue(all(node.is_running for node in alive), self.cluster.output())
             self.cluster.start()
 
@@ -123,6 +119,24 @@ class KillTest(ClusterCase):
                    lambda: f"never sent: {writer.acknowledged[SENT_QUEUE] - set(target.bodies())}")
         print(f"{sum(map(len, writer.acknowledged.values()))} tasks and {len(publisher.acknowledged)} messages "
               f"acknowledged, {len(subscribers[-1].confirmed)} exactly-once acknowledgements confirmed")
+
+
+class PostgresKillTest(Kills, PostgresCase):
+    JOURNAL_WEIGHT = 3
+
+    def kill_journal_server(self):
+        self.database.kill()
+        self.database.start()
+
+
+class KafkaKillTest(Kills, ClusterCase):
+    JOURNAL_WEIGHT = 1  # a broker takes long to start
+
+    def kill_journal_server(self):
+        leader = self.brokers.leader(self.topic)
+        self.brokers.kill(leader)
+        self.repairs.callback(self.brokers.wait_in_sync, self.topic)
+        self.repairs.callback(self.brokers.start, leader)
 
     def test_exactly_once_id_of_one_owner_is_confirmed_by_the_next_and_holds_on_the_third(self):
         cluster = self.start_cluster()

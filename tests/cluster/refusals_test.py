@@ -22,7 +22,7 @@ class RefusalsTest(ClusterCase):
 
     def test_topic_with_foreign_records_stays_as_it_is(self):
         self.brokers.produce(self.topic, [b'{"order": 1}'])
-        self.assert_refused(self.start_cluster(0).add(), "records of another program", "new topic")
+        self.assert_refused(self.start_cluster(0).add(), "records of another program", "new journal")
         self.assertEqual(len(self.brokers.records(self.topic)), 1)
 
     def test_other_clusters_and_older_nodes(self):
@@ -33,7 +33,7 @@ class RefusalsTest(ClusterCase):
         for _ in self.brokers.records(other_topic):  # so that it has the other's offset
             clients.create_task(b"")
         self.assert_refused(self.add_copy(cluster, other), "belongs to another cluster", "--data-dir")
-        self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a topic")
+        self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a journal")
         self.assert_refused(cluster.add("--cluster-format", "1"), "writes format 4", "upgrade")
         self.brokers.produce(self.topic, [b"a slip of the hand"])
         clients.create_task(b"still works")
@@ -51,7 +51,7 @@ class RefusalsTest(ClusterCase):
         rebuilt = self.start_cluster(0, self.new_topic())
         self.add_copy(rebuilt, node, "--cluster-adopt").start()
         founder, second = rebuilt.owner(), rebuilt.add()
-        self.assert_refused(second, "data that are not in the topic", "backup")
+        self.assert_refused(second, "data that are not in the journal", "backup")
         shutil.rmtree(second.data_dir)
         NodeClients(founder).create_task(b"second")
         self.back_up(founder, second.data_dir)
@@ -66,4 +66,4 @@ class RefusalsTest(ClusterCase):
             alone = Server(self.binary, node.data_dir, *arguments).start()
             self.assertEqual(NodeClients(alone).task_bodies(), [b"first"])
             alone.stop()
-        self.assert_refused(node, "not from the cluster of this topic")
+        self.assert_refused(node, "not from the cluster of this journal")

@@ -102,10 +102,10 @@ def _wait_for_brokers(condition: Callable[[], bool], failure: str) -> None:
 class _Node:
     """The process and the files of one broker."""
 
-    def __init__(self, index: int, folder: pathlib.Path, ports: Sequence[int]):
+    def __init__(self, index: int, folder: pathlib.Path, host: str, ports: Sequence[int]):
         self.index = index
         self.folder = folder
-        self.plain, self.secure, self.controller = (f"127.0.0.1:{port}" for port in ports)
+        self.plain, self.secure, self.controller = (f"{host}:{port}" for port in ports)
         self.process: subprocess.Popen[bytes] | None = None
 
     def format(self, cluster: str, settings: str) -> None:
@@ -140,12 +140,12 @@ class Brokers:
     `address` takes anybody; `secure_address` needs TLS and SASL, as in the file `secure_properties`.
     """
 
-    def __init__(self, count: int = 3, for_speed: bool = False):
+    def __init__(self, count: int = 3, for_speed: bool = False, host: str = "127.0.0.1"):
         assert LIBRARIES.is_dir(), "Apache Kafka is missing: run tools/bootstrap kafka"
         self._jvm = (*JVM, *(JVM_FOR_SPEED if for_speed else JVM_FOR_TESTS))
         self._folder = pathlib.Path(tempfile.mkdtemp(prefix="sluice-kafka-"))
         ports = free_ports(3 * count)
-        self._nodes = [_Node(index, self._folder / str(index), ports[index::count]) for index in range(count)]
+        self._nodes = [_Node(index, self._folder / str(index), host, ports[index::count]) for index in range(count)]
         self.address = ",".join(node.plain for node in self._nodes)
         self.secure_address = ",".join(node.secure for node in self._nodes)
         self.secure_properties = self._folder / "client.properties"
