@@ -1,21 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The benchmark of bench/run that compares a server on a journal with one on its local log.
+"""The benchmarks of bench/run that compare a server on a journal with one on its local log.
 
-Three brokers of Apache Kafka run on the same machine, and their CPU time counts for the journal. The journal is
-compressed, so bodies matter: the goals are judged with JSON, and random bytes show the worst case. Standbys run only
-for the take-over: in use they have machines of their own.
+PostgreSQL, or three brokers of Apache Kafka, run on the same machine, and their CPU time counts for the journal. The
+journal is compressed, so bodies matter: the goals are judged with JSON, and random bytes show the worst case. Standbys
+run only for the take-over: in use they have machines of their own.
 """
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from cluster import Cluster
 from messages import clear, run_driver
+from postgres import Postgres
 from server import wait_until
 from versions import CONFIG, QUEUE, serve, subscribe
 
@@ -63,15 +65,31 @@ def publish_ratio(b: Any, sides: dict[str, Side], content: str) -> float:
     return statistics.median(ours["rate"] / peer["rate"] for peer, ours in pairs)
 
 
-def compare_all(b: Any, judge: Callable[..., None], sides: dict[str, Side]) -> None:
-    for load in WARM_UP:
-        measure(b, sides["journal"], load)
+def judge_latency(b: Any, judge: Callable[..., None], sides: dict[str, Side], journal: str) -> None:
     latency = statistics.median(ours["p50_us"] / 1e3 for _, ours in compare(b, sides, "one create", ONE_CREATE))
-    judge("one create through the journal, p50, ms", latency, 3, at_most=True)
-    judge("publishes, journal / local log, rate", publish_ratio(b, sides, "json"), 0.6, at_most=False)
-    judge("CPU that the journal adds to a create, brokers included, us", added_cpu_us(b, sides, "json"), 30, at_most=True)
-    print(f"       random bytes: {added_cpu_us(b, sides, 'random'):.1f} us added to a create, "
-          f"{publish_ratio(b, sides, 'random'):.2f} of the rate of publishes")
+    judge(f"one create through {journal}, p50, ms", latency, 3, at_most=True)
+
+
+@contextlib.contextmanager
+def both_sides(b: Any, url: str, cpu_seconds: Callable[[int], float],
+               journal_pids: Callable[[], list[int]]) -> Iterator[dict[str, Side]]:
+    def cpu_of_journal() -> float:
+        total = 0.0
+        for pid in journal_pids():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # PostgreSQL has short-lived processes
+                total += cpu_seconds(pid)
+        return total
+
+    with new_cluster(b, url, 1) as cluster:
+        local, owner = serve(b, b.build / "sluice", "local"), cluster.owner()
+        subscribe(owner)
+        yield {"local": (local, lambda: cpu_seconds(local.process.pid)),
+               "journal": (owner, lambda: cpu_seconds(owner.process.pid) + cpu_of_journal())}
+        local.stop()
+
+
+def new_cluster(b: Any, url: str, size: int) -> Any:
+    return Cluster(b.build / "sluice", url, "--config", str(b.config(CONFIG)), size=size)
 
 
 def take_over_seconds(cluster: Any) -> float:
@@ -87,29 +105,44 @@ def take_over_seconds(cluster: Any) -> float:
     return time.monotonic() - begin
 
 
-def bench_journal(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> None:
+def judge_take_over(b: Any, judge: Callable[..., None], url: str, journal: str) -> None:
+    with new_cluster(b, url, 3) as cluster:
+        b.load(cluster.owner().port, "unnamed", TAKE_OVER_TASKS * b.scale, outstanding=1024)
+        judge(f"longest take-over on {journal} after kill -9, s", max(take_over_seconds(cluster) for _ in range(b.pairs)),
+              4, at_most=True)
+
+
+def bench_postgres(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> None:
+    with Postgres() as database:
+        print(f"journal-postgres: 1 KiB through PostgreSQL {database.query('SHOW server_version')} on this machine, with "
+              "its default settings, beside the local log")
+        with both_sides(b, database.journal_url("speed"), cpu_seconds, database.pids) as sides:
+            judge_latency(b, judge, sides, "PostgreSQL")
+            judge("publishes, PostgreSQL / local log, rate", publish_ratio(b, sides, "json"), 0.4, at_most=False)
+            print(f"       random bytes: {publish_ratio(b, sides, 'random'):.2f} of the rate of publishes")
+        database.query("DROP TABLE sluice.speed; CHECKPOINT")
+        judge_take_over(b, judge, database.journal_url("take_over"), "PostgreSQL")
+
+
+def bench_kafka(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> None:
     from kafka import Brokers  # of the virtual environment, into which bench/run moves after its imports
 
     print("journal: 1 KiB through three brokers on this machine, beside the local log")
-    binary = b.build / "sluice"
     with Brokers(for_speed=True) as brokers:
-
-        def new_cluster(topic: str, size: int) -> Any:
+        for topic in "speed", "take-over":
             brokers.create_topic(topic)
-            return Cluster(binary, brokers.url(topic), "--config", str(b.config(CONFIG)), size=size)
-
-        with new_cluster("speed", 1) as cluster:
-            local, owner = serve(b, binary, "local"), cluster.owner()
-            subscribe(owner)
-            compare_all(b, judge, {
-                "local": (local, lambda: cpu_seconds(local.process.pid)),
-                "journal": (owner, lambda: sum(map(cpu_seconds, [owner.process.pid, *brokers.pids()])))})
-            local.stop()
-        with new_cluster("take-over", 3) as cluster:
-            b.load(cluster.owner().port, "unnamed", TAKE_OVER_TASKS * b.scale, outstanding=1024)
-            judge("longest take-over after kill -9, s", max(take_over_seconds(cluster) for _ in range(b.pairs)),
-                  4, at_most=True)
+        with both_sides(b, brokers.url("speed"), cpu_seconds, brokers.pids) as sides:
+            for load in WARM_UP:
+                measure(b, sides["journal"], load)
+            judge_latency(b, judge, sides, "Kafka")
+            judge("publishes, Kafka / local log, rate", publish_ratio(b, sides, "json"), 0.6, at_most=False)
+            judge("CPU that the journal adds to a create, brokers included, us", added_cpu_us(b, sides, "json"), 30,
+                  at_most=True)
+            print(f"       random bytes: {added_cpu_us(b, sides, 'random'):.1f} us added to a create, "
+                  f"{publish_ratio(b, sides, 'random'):.2f} of the rate of publishes")
+        judge_take_over(b, judge, brokers.url("take-over"), "Kafka")
 
 
 def parts(judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> dict[str, Callable[[Any], None]]:
-    return {"journal": functools.partial(bench_journal, judge=judge, cpu_seconds=cpu_seconds)}
+    return {name: functools.partial(part, judge=judge, cpu_seconds=cpu_seconds)
+            for name, part in (("journal", bench_kafka), ("journal-postgres", bench_postgres))}
