@@ -21,7 +21,7 @@ if(NOT areas)
   # The client libraries need core, api and listener: for workers of the work queue, and for consumers and their tests.
   set(areas proto src/base src/env src/net src/core src/api src/listener)
   if(SLUICE_SERVER)
-    list(APPEND areas src/log src/store src/kafka src/journal src/engine src/dispatch src/access src/shards src/front)
+    list(APPEND areas src/log src/store src/kafka src/postgres src/journal src/engine src/dispatch src/access src/shards src/front)
     # Before the libraries that they use: Ninja follows this order, and the longest step would run last and alone.
     list(APPEND areas src/config src/telemetry src/admin src/pages src/server src/cli)
   endif()

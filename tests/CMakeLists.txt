@@ -377,7 +377,7 @@ sluice_test_code(
 sluice_binary_test(cluster
   COMMAND "${SLUICE_PYTHON}" -m unittest discover -v -s "${CMAKE_CURRENT_SOURCE_DIR}/cluster" -p "*_test.py"
   ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support"
-    "SLUICE_CLOCK_SHIFT_LIBRARY=$<TARGET_FILE:clock_shift>" "SLUICE_JOURNAL_DRIVER=$<TARGET_FILE:kafka_journal_driver>"
+    "SLUICE_CLOCK_SHIFT_LIBRARY=$<TARGET_FILE:clock_shift>" "SLUICE_JOURNAL_DRIVER=$<TARGET_FILE:journal_driver>"
   LABELS crash TIMEOUT 3600)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
@@ -434,8 +434,8 @@ sluice_suite_on_shards(conformance_go QUICK SERVED CreateQueue=a,b,main Streamin
 sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPull=b
   COMMAND "${suites}/java/run" "${SLUICE_DEPS_DIR}/java/lib" {server} ConformanceTest PubsubTest)
 
-# One has brokers of its own and a time limit; the other may compile the previous release.
-foreach(name partition upgrade)
+# These have servers of their own and time limits, need root, or may compile the previous release.
+foreach(name network partition upgrade)
   sluice_binary_test(cluster_${name}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/cluster/soak/${name}_test.py" -v
     ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>"

@@ -44,7 +44,7 @@ StatusOr<std::unique_ptr<KafkaSource>> KafkaSource::Make(
   client.address = {.brokers = options.brokers, .topic = options.topic};
   SLUICE_ASSIGN_OR_RETURN(client.properties,
                           kafka::ReadProperties(options.properties_file, kafka::Access::kRead));
-  client.warnings = std::make_shared<kafka::Warnings>(warn);
+  client.warnings = std::make_shared<env::Warnings>(warn);
   SLUICE_ASSIGN_OR_RETURN(auto reader, kafka::Reader::Make(std::move(client)));
   return std::unique_ptr<KafkaSource>(new KafkaSource(options, warn, std::move(reader)));
 }

@@ -95,6 +95,7 @@ TEST_F(SmokeTest, LibcurlIsLoadedForTheFirstAttempt) {
   ASSERT_TRUE(HasLoaded(run, "libcrypto"));
   EXPECT_FALSE(HasLoaded(run, "libcurl"));
   EXPECT_FALSE(HasLoaded(run, "librdkafka"));
+  EXPECT_FALSE(HasLoaded(run, "libpq"));
   const std::string task = fmt::format("{}/tasks/one", queue);
   const Json body = {
       {"task",

@@ -145,6 +145,17 @@ TEST(ServerOptions, SettingsOfANodeNeedAJournal) {
   }
 }
 
+TEST(ServerOptions, SettingsOfPostgresNeedAJournalInIt) {
+  const std::pair<const char*, const char*> settings[] = {{"journal_password_file", "p"},
+                                                          {"cluster.retention", "6h"},
+                                                          {"cluster.skip_storage_check", "true"}};
+  for (const auto& [key, value] : settings) {
+    EXPECT_THAT(RefusalOf({{key, value}}), HasSubstr(key));
+    EXPECT_THAT(RefusalOf({{key, value}, {"journal", kJournal}}), HasSubstr(key));
+    EXPECT_EQ(RefusalOf({{key, value}, {"journal", "postgres://h/d"}}), "");
+  }
+}
+
 TEST(ServerOptions, TheDefaultFormatOfAnEarlierReleaseNeedsNoJournal) {
   EXPECT_EQ(RefusalOf({{"cluster.format", "2"}}), "");
 }

@@ -34,7 +34,7 @@ Status CheckAlone(const ServerOptions& options) {
       {cluster.lease != defaults.lease, "cluster.lease"},
       {cluster.linger != defaults.linger, "cluster.linger"},
       {cluster.format < kFirstDefaultFormat, "cluster.format"},
-      {!cluster.ca.empty(), "cluster.ca"},
+      {!cluster.ca.empty() && !options.shard.is_on(), "cluster.ca"},
       {cluster.skip_topic_check, "cluster.skip_topic_check"},
       {cluster.adopt, "cluster.adopt"}};
   for (const auto& [is_set, key] : of_nodes) {

@@ -37,7 +37,7 @@ Status MemberThread::Start(const journal::LocalData& data) {
                         [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
                           return member_.role() != Role::kJoining;
                         })) {
-    return Unavailable("no record of the topic could be read within {} s", kJoinTimeMax.count());
+    return Unavailable("no record of the journal could be read within {} s", kJoinTimeMax.count());
   }
   has_joined_ = failure_.ok();
   return failure_;

@@ -30,8 +30,8 @@ sluice_library(sluice_server
     shared_issuer.cc
     start_check.cc
   DEPS
-    sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka sluice_pages
-    sluice_store_rocksdb)
+    sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka
+    sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
   SOURCES data_directory_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc

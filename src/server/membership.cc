@@ -9,8 +9,8 @@
 #include "journal/postgres_journal.h"
 #include "kafka/names.h"
 #include "kafka/properties.h"
-#include "net/tls_client_context.h"
 #include "postgres/url.h"
+#include "server/node_tls.h"
 
 namespace sluice::server {
 namespace {
@@ -51,10 +51,7 @@ StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const config::ServerOptions&
   link.self = {config::AdvertisedAddress(options).ToString(), std::string(version),
                options.cluster.format};
   link.wait_max = 2 * options.cluster.lease + absl::Seconds(1);  // outlasts a takeover
-  if (options.tls_cert.empty()) return link;
-  auto tls = net::TlsClientContext::Make(options.cluster.ca);
-  if (!tls.ok()) return InvalidArgument("cluster.ca: {}", Message(tls.status()));
-  link.secure = net::TlsClientContext::ConnectWith(*std::move(tls), "h2");
+  SLUICE_ASSIGN_OR_RETURN(link.secure, TlsBetweenNodes(options));
   return link;
 }
 

@@ -15,13 +15,13 @@
 #include "env/executor.h"
 #include "listener/bound_sockets.h"
 #include "listener/tls.h"
-#include "net/tls_client_context.h"
 #include "net/tls_server_context.h"
 #include "server/access_control.h"
 #include "server/data_directory.h"
 #include "server/declarations.h"
 #include "server/membership.h"
 #include "server/memory_engine.h"
+#include "server/node_tls.h"
 #include "telemetry/compatibility_log.h"
 
 namespace sluice::server {
@@ -56,9 +56,7 @@ Status CheckClusterFiles(const config::ServerOptions& options) {
   const config::ClusterOptions& cluster = options.cluster;
   if (!cluster.is_on()) return {};
   SLUICE_RETURN_IF_ERROR(CheckJournalSettings(cluster));
-  if (options.tls_cert.empty()) return {};
-  const Status status = net::TlsClientContext::Make(cluster.ca).status();
-  return status.ok() ? status : InvalidArgument("cluster.ca: {}", Message(status));
+  return TlsBetweenNodes(options).status();
 }
 
 Status CheckPortFile(const std::string& path, const env::FileSystem& files) {

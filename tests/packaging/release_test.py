@@ -33,7 +33,7 @@ from server import Server, Target, end_with_the_test, wait_until  # noqa: E402
 OPTIONS = None
 MACHINES = {"amd64": "x86_64", "arm64": "aarch64"}
 WHEEL_BYTES_MAX = 35_000_000
-# What depends on protobuf, RocksDB, SQLite, libcurl, llhttp and librdkafka.
+# What depends on protobuf, RocksDB, SQLite, libcurl, llhttp, libpq and librdkafka.
 REPEATED_TESTS = (
     "conformance_python_grpc", "conformance_python_rest", "conformance_reflection", "dispatch_python", "errors_python",
     "pubsub_python_resources", "pubsub_python_publish", "pubsub_python_push", "pubsub_python_rest", "rest_bad_input",
