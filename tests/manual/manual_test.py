@@ -97,7 +97,6 @@ class Reader:
             self._ports[KAFKA_PORT] = int(broker.address.rpartition(":")[2])
         if f":{POSTGRES_PORT}" in text:
             database = self._stack.enter_context(Postgres())
-            database.query("CREATE USER sluice")
             database.query("CREATE DATABASE sluice OWNER sluice")
             self._ports[POSTGRES_PORT] = database.port
 

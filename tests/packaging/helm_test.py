@@ -295,7 +295,7 @@ class Nodes(unittest.TestCase):
         if find_programs() is None:
             self.skipTest("PostgreSQL is not installed")
         database = self.enterContext(Postgres())
-        database.query("CREATE ROLE sluice LOGIN PASSWORD 'secret'")
+        database.query("ALTER ROLE sluice PASSWORD 'secret'")
         database.query("CREATE DATABASE sluice OWNER sluice")
         rules = pathlib.Path(database.query("SHOW hba_file"))
         rules.write_text("host all sluice 127.0.0.1/32 scram-sha-256\n" + rules.read_text())
