@@ -259,9 +259,8 @@ Response ListFaults(Context& api, const Request& /*request*/) {
 Response AddFault(Context& api, const Request& request) {
   if (api.parts.faults == nullptr) return FaultsAreOff();
   if (std::optional<Response> error = CheckBody(request)) return *std::move(error);
-  const Json json = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
-  if (json.is_discarded()) return ErrorResponse(InvalidArgument("the request body is not JSON"));
-  StatusOr<FaultRule> rule = FaultRuleFromJson(json);
+  const StatusOr<Json> json = ParseBody(request.body);
+  StatusOr<FaultRule> rule = json.ok() ? FaultRuleFromJson(*json) : json.status();
   if (rule.ok()) rule = api.parts.faults->Add(*std::move(rule));
   if (!rule.ok()) return ErrorResponse(rule.status());
   if (api.parts.log != nullptr) {

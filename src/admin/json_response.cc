@@ -67,9 +67,21 @@ StatusOr<std::string> DecodeName(std::string_view name) {
   return InvalidArgument("\"{}\" has a % without two hexadecimal digits", name);
 }
 
-StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::string_view> known) {
-  Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+StatusOr<Json> ParseBody(std::string_view body) {
+  bool is_too_deep = false;
+  const auto check_depth = [&is_too_deep](int depth, Json::parse_event_t /*event*/,
+                                          Json& /*value*/) {
+    is_too_deep = is_too_deep || depth > kAdminBodyDepthMax;
+    return true;
+  };
+  Json json = Json::parse(body, check_depth, /*allow_exceptions=*/false);
   if (json.is_discarded()) return InvalidArgument("the request body is not JSON");
+  if (!is_too_deep) return json;
+  return InvalidArgument("the request body is nested more than {} levels deep", kAdminBodyDepthMax);
+}
+
+StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::string_view> known) {
+  SLUICE_ASSIGN_OR_RETURN(Json json, ParseBody(body));
   if (!json.is_object()) return InvalidArgument("the request body must be a JSON object");
   for (const auto& [member, value] : json.items()) {
     if (std::find(known.begin(), known.end(), member) != known.end()) continue;

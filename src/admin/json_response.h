@@ -21,6 +21,8 @@
 namespace sluice::admin {
 
 inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
+/// Copying and printing JSON is recursive.
+inline constexpr int kAdminBodyDepthMax = 32;
 
 using Respond = std::function<void(net::HttpResponse)>;
 
@@ -38,6 +40,8 @@ using Respond = std::function<void(net::HttpResponse)>;
 /// Percent-decodes a resource name in a path. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> DecodeName(std::string_view name);
 
+/// Errors: INVALID_ARGUMENT.
+StatusOr<nlohmann::json> ParseBody(std::string_view body);
 /// Parses a request body, a JSON object that may have the members `known`.
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseObject(std::string_view body,
