@@ -45,6 +45,7 @@ Status ShardApi::CheckReady() const {
   const shards::StatePtr state = ownership_.state();
   if (state->has_resources()) return {};
   const std::vector<NodeReport> reports = calls_.links->Reports();
+  SLUICE_RETURN_IF_ERROR(shards::CheckCurrent(*state, reports));
   Status problem;
   for (const shards::Shard& shard : state->list.shards) {
     problem.Update(shards::CheckAgreement(*state, shard.name, reports));
@@ -88,7 +89,7 @@ net::HttpResponse ShardApi::Show() const {
 }
 
 void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& respond) const {
-  Json body = Json::parse(request.body, nullptr, /*allow_exceptions=*/false);
+  Json body = ParseBody(request.body).value_or(Json());  // OverviewRequest reports the error
   StatusOr<ShardOffsets> offsets = ShardOffsets();
   const bool has_token = body.is_object() && body.value("page_token", Json()).is_string();
   if (has_token) {
@@ -105,8 +106,9 @@ void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& resp
                                  ? ""
                                  : fmt::format("projects/{}/{}", parsed->project,
                                                is_queues ? "locations" : "subscriptions");
-  ShardRequests requests =
-      SameRequestTo(front::sharding::ShardsBelow(*ownership_.state(), parent), request);
+  const auto homes = calls_.links->HomesBelow(*ownership_.state(), parent);
+  if (!homes.ok()) return respond(ErrorResponse(homes.status()));
+  ShardRequests requests = SameRequestTo(*homes, request);
   for (auto& [shard, each] : requests) {
     body["page_token"] = std::to_string((*offsets)[shard]);
     each.body = body.dump();

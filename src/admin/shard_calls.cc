@@ -29,7 +29,7 @@ ShardResponses SortResponses(const std::vector<std::string>& shards, HttpGather:
     } else if (results[i]->status == 503 && body.is_object()) {
       const nlohmann::json::json_pointer message("/error/message");
       add_unavailable(fmt::format("shard {}: {}", shards[i], body.value(message, "")));
-    } else {
+    } else if (!sorted.refusal || sorted.refusal->status == 404) {
       sorted.refusal = *std::move(results[i]);
     }
   }

@@ -28,9 +28,10 @@ struct ShardResponses {
   /// The response if the call needs every shard and one has failed.
   [[nodiscard]] std::optional<net::HttpResponse> FirstFailure() const;
 
-  std::map<std::string, nlohmann::json> bodies;             // of status 200, by shard
-  nlohmann::json unavailable = nlohmann::json::array();     // {"name", "reason"} for each
-  std::optional<net::HttpResponse> refusal = std::nullopt;  // any other response
+  std::map<std::string, nlohmann::json> bodies;          // of status 200, by shard
+  nlohmann::json unavailable = nlohmann::json::array();  // {"name", "reason"} for each
+  std::optional<net::HttpResponse> refusal =
+      std::nullopt;  // any other; 404 only if all of them are
 };
 
 using ShardRequests = std::map<std::string, net::HttpRequest>;  // by shard

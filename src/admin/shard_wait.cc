@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,7 +13,6 @@
 #include "admin/json_response.h"
 #include "admin/shard_merge.h"
 #include "base/value_text.h"
-#include "front/sharding/spanning_calls.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 
@@ -26,17 +26,20 @@ using BodiesByShard = std::map<std::string, Json>;
 constexpr Duration kShardWaitGrace = absl::Seconds(15);
 
 /// The request for each shard that has a part in the query.
-BodiesByShard SplitQuery(const shards::ShardState& state, const IdleQuery& query, Json body) {
+StatusOr<BodiesByShard> SplitQuery(const shards::ShardState& state,
+                                   const front::sharding::ShardLinks& links, const IdleQuery& query,
+                                   Json body) {
   BodiesByShard bodies;
   const Json names = body.value("names", Json::array());
   body.erase("names");
   for (const Json& name : names) {
-    const std::string& home = state.list.HomeOf(name.get<std::string>()).name;
+    const std::string home = links.HomeOf(state, name.get<std::string>());
     bodies.try_emplace(home, body).first->second["names"].push_back(name);
   }
   if (query.has_names()) return bodies;
   const std::string parent = query.project.empty() ? "" : "projects/" + query.project;
-  for (const std::string& shard : front::sharding::ShardsBelow(state, parent)) bodies[shard] = body;
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> homes, links.HomesBelow(state, parent));
+  for (const std::string& shard : homes) bodies[shard] = body;
   return bodies;
 }
 
@@ -67,14 +70,20 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
     const env::MutexLock lock(mutex_);
     open_ = calls_.Send(
         std::move(requests), timeout + kShardWaitGrace,
-        [self = shared_from_this(), is_second_check](const ShardResponses& responses) {
-          self->OnResponses(responses, is_second_check);
+        [self = shared_from_this(), is_second_check](ShardResponses responses) {
+          self->OnResponses(std::move(responses), is_second_check);
         },
         front::sharding::CallLength::kUnbounded);
     if (is_cancelled_) CancelOpen();
   }
 
-  void OnResponses(const ShardResponses& responses, bool is_second_check) {
+  void OnResponses(ShardResponses responses, bool is_second_check) {
+    // A project without resources is an error, but it need not have some on every shard.
+    const bool is_on_others = !responses.bodies.empty() || !responses.unavailable.empty();
+    if (responses.refusal && responses.refusal->status == 404 && is_on_others &&
+        !bodies_.begin()->second.contains("names")) {
+      responses.refusal.reset();
+    }
     if (auto failure = responses.FirstFailure()) return responder_.Send(*std::move(failure));
     const Json report = MergeIdleReports(responses);
     const bool is_idle = report.value("idle", false);
@@ -113,8 +122,10 @@ void WaitForShards(const shards::ShardState& state, const ShardCalls& calls,
                    const net::HttpRequest& request, net::HttpResponder responder) {
   const StatusOr<IdleQuery> query = IdleQuery::Parse(request.body);
   if (!query.ok()) return responder.Send(ErrorResponse(query.status()));
-  std::make_shared<ShardWait>(calls, request, SplitQuery(state, *query, Json::parse(request.body)),
-                              std::move(responder))
+  StatusOr<BodiesByShard> bodies =
+      SplitQuery(state, *calls.links, *query, Json::parse(request.body));
+  if (!bodies.ok()) return responder.Send(ErrorResponse(bodies.status()));
+  std::make_shared<ShardWait>(calls, request, *std::move(bodies), std::move(responder))
       ->Begin(query->timeout);
 }
 

@@ -80,4 +80,15 @@ void ShardEngine::Submit(engine::Command command, engine::Done done) {
                  });
 }
 
+void ShardEngine::StartDispatch() {
+  is_dispatch_pending_ = true;
+  OnStateChanged();
+}
+
+void ShardEngine::OnStateChanged() {
+  if (ownership_.state()->has_resources() && is_dispatch_pending_.exchange(false)) {
+    engine_.StartDispatch();
+  }
+}
+
 }  // namespace sluice::server

@@ -2,10 +2,12 @@
 #pragma once
 
 // The engine of a shard. However a command got here, it creates only resources that the shard
-// serves, and none that refers to another shard.
+// serves, and none that refers to another shard. Restored data dispatches nothing until the shard's
+// list is confirmed, since its queues may have moved.
 //
 // Threading: as Engine. Ownership: the engine and the ownership outlive its commands.
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 
@@ -22,7 +24,9 @@ class ShardEngine final : public engine::Engine {
   /// Errors: also UNAVAILABLE, and FAILED_PRECONDITION for a reference, at once.
   void Submit(engine::Command command, engine::Done done) override;
 
-  void StartDispatch() override { engine_.StartDispatch(); }
+  void StartDispatch() override;
+  /// The state of the ownership has changed.
+  void OnStateChanged();
   void ClockMoved() override { engine_.ClockMoved(); }
   void Stop(Duration grace) override { engine_.Stop(grace); }
   Status Backup(const std::string& dir) override { return engine_.Backup(dir); }
@@ -33,6 +37,7 @@ class ShardEngine final : public engine::Engine {
  private:
   engine::Engine& engine_;
   shards::Ownership& ownership_;
+  std::atomic<bool> is_dispatch_pending_ = false;
 };
 
 }  // namespace sluice::server

@@ -131,6 +131,7 @@ void ShardMember::Use(const ShardState& state) {
   // The links first: a call that is routed by the new list needs the nodes of its new shards.
   if (is_started_) links_.Follow(state.list);
   ownership_.Set(std::make_shared<const ShardState>(state));
+  engine_.OnStateChanged();
   parts_.readiness->SetShardWaiting(!state.has_resources());
 }
 
@@ -156,9 +157,9 @@ void ShardMember::Review() {
   if (next == *own) return;
   if (!next.is_confirmed) {
     Use(next);  // stops serving, whether or not it can be stored
-    parts_.log->Error("shard_data_outdated",
-                      {{"effect", "the shard serves nothing"},
-                       {"advice", "other shards have confirmed a later list; load it here"}});
+    parts_.log->Error("shard_list_outdated",
+                      {{"reason", Message(shards::CheckCurrent(next, reports))},
+                       {"effect", "the shard serves nothing"}});
   }
   if (const Status status = parts_.store.Save(next); !status.ok()) {
     parts_.log->Error("shard_state_not_stored", {{"reason", Message(status)}});

@@ -111,14 +111,21 @@ Status CheckAgreement(const ShardState& own, std::string_view shard,
   return CompareLists(own, *serving);
 }
 
+Status CheckCurrent(const ShardState& own, std::span<const NodeReport> reports) {
+  for (const NodeReport& report : reports) {
+    if (report.state == nullptr || report.state->confirmed_version() <= own.list.version) continue;
+    return Unavailable("shard {} has version {} of the list, but version {} is confirmed; {}",
+                       own.shard, own.list.version, report.state->confirmed_version(),
+                       report.state->list.Find(own.shard) == nullptr
+                           ? "it is no longer listed, so stop it"
+                           : "load the current list on it");
+  }
+  return {};
+}
+
 ShardState WithReports(const ShardState& own, std::span<const NodeReport> reports) {
   ShardState next = own;
-  // No list is confirmed without this shard, so its data must come from an older copy.
-  const bool is_outdated = std::ranges::any_of(reports, [&own](const NodeReport& report) {
-    return report.state != nullptr && report.state->is_confirmed &&
-           report.state->list.version > own.list.version &&
-           report.state->list.Find(own.shard) != nullptr;
-  });
+  const bool is_outdated = !CheckCurrent(own, reports).ok();
   const auto agrees = [&](const Shard& shard) {
     return CheckAgreement(own, shard.name, reports).ok();
   };

@@ -23,6 +23,10 @@ struct ShardState {
   [[nodiscard]] bool Serves(std::string_view resource) const;
   /// False until the shard's first list is confirmed.
   [[nodiscard]] bool has_resources() const { return is_confirmed || !earlier.empty(); }
+  /// Of the last confirmed list; zero without one.
+  [[nodiscard]] std::int64_t confirmed_version() const {
+    return is_confirmed ? list.version : earlier.empty() ? 0 : earlier.front().version;
+  }
 
   friend bool operator==(const ShardState&, const ShardState&) = default;
 
@@ -55,6 +59,10 @@ struct NodeReport {
 /// OK if `shard` has adopted the list of `own`. Otherwise UNAVAILABLE, with what to do.
 Status CheckAgreement(const ShardState& own, std::string_view shard,
                       std::span<const NodeReport> reports);
+
+/// UNAVAILABLE if a later list than that of `own` is confirmed. The shard has then been removed, or
+/// its data is an older copy.
+Status CheckCurrent(const ShardState& own, std::span<const NodeReport> reports);
 
 /// The state that follows from the reports: confirmed once all shards agree, and without resources
 /// if they prove that `own` is outdated.

@@ -8,7 +8,7 @@ import unittest
 
 from google.api_core import exceptions
 from pubsub import SOON
-from server import wait_until
+from server import Target, wait_until
 from shard_case import BY_SUFFIX, NOWHERE, ShardCase, queue, subscription, topic
 
 TWO = {"a": BY_SUFFIX["a"], "main": None}
@@ -66,6 +66,7 @@ class Changes(ShardCase):
             self.assertIn(reason, node.run("shards").stderr)
             self.call(node, "GET", f"/v1/{topic('orders-b')}")
             self.assertEqual(len(self.call(node, "GET", "/v1/projects/p/topics")["topics"]), 1)
+            self.assertFalse(self.call(node, "POST", "/admin/v1/wait", {"names": [subscription("orders-b")], "timeout": "0s"})["idle"])
 
         main.kill()
         refused = main.refusal()
@@ -107,10 +108,43 @@ class Changes(ShardCase):
         shutil.copy(shards.folder / "old", state)
         main.load(shards.config(ONE_EMPTY))
         main.start()
-        self.await_log(main, "shard_data_outdated")
+        self.await_log(main, "shard_list_outdated")
+        self.assertIn("load the current list on it", self.error(main, "GET", "/v1/projects/p/topics"))
+        self.assertIn("load the current list on it", self.error(main, "POST", "/admin/v1/overview", {"allow_partial": True}))
         self.assertEqual(main.http("PUT", f"/v1/{topic('orders-b')}", {})[0], 503)
         main.load(shards.config(BY_SUFFIX, 2))
         shards.settle(2)
+
+    def test_a_restored_shard_dispatches_nothing_until_its_list_is_confirmed(self):
+        shards = self.shards(TWO).start()
+        main, is_up = shards["main"], threading.Event()
+        target = Target(lambda _: 200 if is_up.is_set() else 500)
+        self.addCleanup(target.close)
+        self.call(main, "PATCH", f"/v2/{queue('q-m')}", {"retryConfig": {"minBackoff": "0.01s", "maxBackoff": "0.01s"}})
+        self.clients(main).tasks.create_task(parent=queue("q-m"), task={"http_request": {"url": target.url}})
+        self.assertEqual(main.run("backup", str(shards.folder / "backup")).returncode, 0)
+        for node in shards.nodes:
+            node.stop()
+        is_up.set()
+        before = target.count()
+        main.data_dir = str(shards.folder / "backup")
+        self.await_log(main.start(), "shard_problem")  # after two seconds
+        self.assertEqual(target.count(), before)
+        shards.start()
+        wait_until(lambda: target.count() == before + 1, SOON, shards.output)
+
+    def test_a_new_shard_is_taken_back_in_two_steps(self):
+        shards = self.shards(TWO).start()
+        self.call(shards["main"], "PATCH", f"/v2/{queue('q-b')}", {})
+        new = shards.add("b")
+        shards.load(shards.config(BY_SUFFIX, 2))
+        self.await_error(new.start(), "/healthz", "but shard main has it")
+        shards.load(shards.config(ONE_EMPTY, 3))
+        shards.settle(3)
+        new.stop()
+        shards.load(shards.config(TWO, 4))
+        shards.settle(4)
+        self.call(shards["a"], "GET", f"/v2/{queue('q-b')}")
 
     def test_a_call_under_a_list_that_disagrees_is_refused(self):
         shards = self.shards(ONE_EMPTY).start()
@@ -138,6 +172,8 @@ class Changes(ShardCase):
         shards.settle(2)
         main.load(shards.config({"main": None}, 3))
         self.await_log(main, "shard_list_confirmed version=3")
+        self.await_error(shards["a"], "/healthz", "it is no longer listed, so stop it")
+        self.assertEqual(shards["a"].http("GET", "/v1/projects/p/topics")[0], 503)
         main.stop()
         main.arguments = []
         self.call(main.start(), "PATCH", f"/v2/{queue('q-a')}", {})

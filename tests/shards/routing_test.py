@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Any node serves the calls for all shards."""
 
+import http.client
 import json
 import threading
 import unittest
@@ -212,7 +213,8 @@ class Routing(ShardCase):
         main, clients = shards["main"], self.clients(shards["main"])
         clients.create_queue(queue("q-a"))
         clients.create_pair("orders-b")
-        self.assertEqual(main.run("wait").returncode, 0)
+        for arguments, code in ((), 0), (("--project", "p"), 0), (("--project", "none"), 1), ((queue("q-a"), queue("none-b")), 1):
+            self.assertEqual(main.run("wait", *arguments).returncode, code, arguments)
         clients.tasks.create_task(parent=queue("q-a"), task=NOWHERE)
         clients.publisher.publish(topic=topic("orders-b"), messages=[{"data": b"one"}])
         busy = self.call(main, "POST", "/admin/v1/wait", {"timeout": "50ms"})
@@ -222,6 +224,15 @@ class Routing(ShardCase):
                                   "--timeout", "50ms").returncode, 1)
         self.call(main, "POST", "/admin/v1/time:advance", {"to": "2035-01-01T00:00:00Z"})
         self.assertEqual({self.call(node, "GET", "/admin/v1/time")["now"][:10] for node in shards.nodes}, {"2035-01-01"})
+
+    def test_a_deeply_nested_body_is_refused(self):
+        main = self.shards(None, "--enable-fault-injection").start()["main"]
+        nested = "[" * 30_000 + "]" * 30_000
+        for method, member in ("overview", "page_token"), ("wait", "names"), ("faults", "method"), ("tasks:list", "page_size"):
+            connection = http.client.HTTPConnection(main.address, timeout=SOON)
+            self.addCleanup(connection.close)
+            connection.request("POST", f"/admin/v1/{method}", f'{{"{member}": {nested}}}', {"Content-Type": "application/json"})
+            self.assertIn("nested more than 32 levels", json.load(connection.getresponse())["error"]["message"])
 
     def test_every_node_publishes_the_keys_of_all_shards(self):
         shards = self.shards().start()

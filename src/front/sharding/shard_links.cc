@@ -183,17 +183,26 @@ std::vector<shards::NodeReport> ShardLinks::Reports() const {
   return reports;
 }
 
-std::optional<std::string> ShardLinks::FormerHomeOf(std::string_view resource,
-                                                    std::int64_t version) const {
-  const env::MutexLock lock(mutex_);
-  for (const auto& [shard, nodes] : listed_) {
-    for (const Node* const node : nodes) {
-      const shards::StatePtr& state = node->report.state;
-      if (state != nullptr && state->list.version < version && state->Serves(resource))
-        return shard;
+std::string ShardLinks::HomeOf(const shards::ShardState& own, std::string_view resource) const {
+  if (!own.is_confirmed) {
+    const env::MutexLock lock(mutex_);
+    for (const auto& [shard, nodes] : listed_) {
+      for (const Node* const node : nodes) {
+        const shards::StatePtr& state = node->report.state;
+        if (state != nullptr && state->list.version < own.list.version && state->Serves(resource)) {
+          return shard;
+        }
+      }
     }
   }
-  return std::nullopt;
+  return own.list.HomeOf(resource).name;
+}
+
+StatusOr<std::vector<std::string>> ShardLinks::HomesBelow(const shards::ShardState& own,
+                                                          std::string_view parent) const {
+  SLUICE_RETURN_IF_ERROR(shards::CheckCurrent(own, Reports()));
+  // Until a list is confirmed, a shard that refuses it may keep any resource.
+  return own.is_confirmed ? own.list.HomesBelow(parent) : own.list.Names();
 }
 
 cluster::RouteOr ShardLinks::Find(const std::string& shard, CallLength length) const {

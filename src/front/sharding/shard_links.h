@@ -14,7 +14,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,9 +62,12 @@ class ShardLinks {
 
   /// One for each address of the list.
   [[nodiscard]] std::vector<shards::NodeReport> Reports() const;
-  /// The shard that still serves `resource` by a list older than `version`.
-  [[nodiscard]] std::optional<std::string> FormerHomeOf(std::string_view resource,
-                                                        std::int64_t version) const;
+  /// The home of `resource` by the list of `own`, unless a shard still serves it by an older one.
+  [[nodiscard]] std::string HomeOf(const shards::ShardState& own, std::string_view resource) const;
+  /// As ShardList::HomesBelow, but complete also while the list changes. Errors: as
+  /// shards::CheckCurrent.
+  StatusOr<std::vector<std::string>> HomesBelow(const shards::ShardState& own,
+                                                std::string_view parent) const;
   [[nodiscard]] const ShardSecrets& secrets() const { return options_.secrets; }
 
   [[nodiscard]] cluster::RouteOr Find(const std::string& shard,

@@ -231,9 +231,7 @@ StatusOr<std::optional<std::string>> ShardRouter::Locate(std::string_view resour
                  : is_own && (state->is_confirmed || state->Serves(resource))) {
     return std::nullopt;
   }
-  if (!is_from_shard && !state->is_confirmed) {
-    home = parts_.links->FormerHomeOf(resource, state->list.version).value_or(home);
-  }
+  if (!is_from_shard && !state->is_confirmed) home = parts_.links->HomeOf(*state, resource);
   if (is_standby && home == state->shard) return std::nullopt;
   if (is_from_shard || home == state->shard) return shards::CheckServed(*state, resource);
   ++forwarded_;

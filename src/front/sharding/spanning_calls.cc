@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "front/pubsub/service.h"
 #include "front/rest/query_fields.h"
@@ -107,21 +109,18 @@ std::string PathOf(const MethodDescriptor& method) {
   return fmt::format("/{}/{}", method.service()->full_name(), method.name());
 }
 
-std::vector<std::string> ShardsBelow(const shards::ShardState& state, std::string_view parent) {
-  // Until a list is confirmed, a shard that refuses it may keep any resource.
-  return state.is_confirmed ? state.list.HomesBelow(parent) : state.list.Names();
-}
-
 bool SpanningCalls::Has(const MethodDescriptor& method) { return FindRule(method) != nullptr; }
 
 void SpanningCalls::Run(const MethodDescriptor& method, google::protobuf::Message& request,
                         const Client& client, Done done) const {
   const SpanningRule& rule = *FindRule(method);
   const shards::StatePtr state = parts_.ownership->state();
-  const std::vector<std::string> homes =
-      rule.parent_field.empty()
-          ? state->list.Names()
-          : ShardsBelow(*state, GetFieldText(request, rule.parent_field).append(rule.collection));
+  const std::string parent = rule.parent_field.empty()
+                                 ? ""
+                                 : GetFieldText(request, rule.parent_field).append(rule.collection);
+  StatusOr<std::vector<std::string>> homes = parts_.links->HomesBelow(*state, parent);
+  if (!homes.ok()) return done(homes.status());
+  if (parent.empty()) homes = state->list.Names();  // also those that have no pattern any more
 
   const bool is_lookup = rule.listing.empty();
   Gather<std::string>::Done merge = [done](Responses all) { done(FirstFound(std::move(all))); };
@@ -131,12 +130,12 @@ void SpanningCalls::Run(const MethodDescriptor& method, google::protobuf::Messag
       done(MergeList(list, all, clock->Now()));
     };
   }
-  const Gather<std::string> gather(homes.size(), parts_.worker, std::move(merge), is_lookup);
+  const Gather<std::string> gather(homes->size(), parts_.worker, std::move(merge), is_lookup);
   // A lookup may end the call, and destroy what belongs to it, before the last shard is asked.
   const std::string bytes = request.SerializeAsString();
   const Client caller = client;  // NOLINT(performance-unnecessary-copy-initialization)
-  for (std::size_t i = 0; i < homes.size(); ++i) {
-    parts_.links->Call(homes[i], PathOf(method), caller, bytes, gather.At(i));
+  for (std::size_t i = 0; i < homes->size(); ++i) {
+    parts_.links->Call((*homes)[i], PathOf(method), caller, bytes, gather.At(i));
   }
 }
 

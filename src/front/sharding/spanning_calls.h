@@ -4,7 +4,7 @@
 // The methods whose response depends on several shards: lists of a project or location, which are
 // merged, and lookups of what has no home. The node calls its own shard like the others.
 //
-// Threading: any thread; `done` runs on the worker.
+// Threading: any thread; `done` runs on the worker, or at once with an error.
 // Ownership: the dependencies outlive this, and this outlives its calls.
 // Failure: a list fails with UNAVAILABLE if a shard that may have a part of it does; so does a
 // lookup, unless another shard finds the resource.
@@ -14,8 +14,6 @@
 
 #include <functional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "env/executor.h"
 #include "front/sharding/shard_links.h"
@@ -27,10 +25,6 @@ namespace sluice::front::sharding {
 
 /// "/google.pubsub.v1.Publisher/Publish"
 [[nodiscard]] std::string PathOf(const google::protobuf::MethodDescriptor& method);
-
-/// The shards that can have resources below `parent`, also while the list changes.
-[[nodiscard]] std::vector<std::string> ShardsBelow(const shards::ShardState& state,
-                                                   std::string_view parent);
 
 class SpanningCalls {
  public:
