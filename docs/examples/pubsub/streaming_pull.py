@@ -33,7 +33,7 @@ try:
     print(f"processed: {len(seen)} messages")
 
     receiving.cancel()
-    receiving.result()  # waits until what was acknowledged is told to the server
+    receiving.result()  # waits until the acknowledgements have reached the server
 finally:
     subscriber.delete_subscription(subscription=subscription)
     publisher.delete_topic(topic=topic)
