@@ -71,7 +71,7 @@ TEST(AccessReference, HasEveryMethod) {
 }
 
 TEST(AccessReference, HasEveryRole) {
-  std::string table = "| Role | Permits |\n|---|---|\n";
+  std::string table = "| Role | Meaning |\n|---|---|\n";
   for (const Role& role : Roles()) table += fmt::format("| `{}` | {} |\n", role.name, role.meaning);
   ExpectTable(Page(), table);
 }
