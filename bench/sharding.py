@@ -113,9 +113,13 @@ def await_keys(servers: Sequence[Server]) -> None:
         fetch(server, "/jwks")
 
 
+def metric(server: Server, name: str) -> float:
+    return float(re.findall(rf"^{name} (\S+)$", fetch(server, "/metrics"), re.M)[0])
+
+
 def logged_bytes(server: Server) -> float:
     """What was written to the log. Its files are larger, by up to two segments that are allocated in advance."""
-    return float(re.findall(r"^sluice_frame_bytes_total (\S+)$", fetch(server, "/metrics"), re.M)[0])
+    return metric(server, "sluice_frame_bytes_total")
 
 
 def compare_even_load(b: Any, judge: Judge) -> None:
@@ -129,12 +133,14 @@ def compare_even_load(b: Any, judge: Judge) -> None:
         servers = [single, *homes.values()]
         await_keys(servers)
         for name, load in EVEN_LOADS.items():
-            turns = []
+            turns, frames = [], [metric(server, "sluice_frames_total") for server in servers]
             for _ in range(b.pairs):
                 whole, each = even_turn(b, dict.fromkeys(homes, single), load)[0], even_turn(b, homes, load)
                 print(f"    {name:10} cpu of one server {whole:5.2f} s, of the shards "
                       + ", ".join(f"{seconds:.2f}" for seconds in each) + " s", flush=True)
                 turns.append((whole, *each))
+            frames = [metric(server, "sluice_frames_total") - before for server, before in zip(servers, frames)]
+            print(f"    {name:10} syncs of one server {frames[0]:.0f}, of the shards at most {max(frames[1:]):.0f}")
             whole, *each = map(sum, zip(*turns))  # sums, since the stores compact, but not in the same turns
             judge(f"{name}: busiest shard / one server, CPU", max(each) / whole, SHARE_MAX, at_most=True)
         sizes = {"written to the log": [logged_bytes(server) for server in servers]}

@@ -46,7 +46,7 @@ class ForwardedCall final : public net::GrpcHandler {
     call_->HoldRequest(kForwardedCallBytes);
   }
 
-  void Open(Route& route) {
+  void Open(Route& route, bool is_unary = false) {
     const Duration timeout = call_->deadline() == env::MonotonicTime::max()
                                  ? absl::InfiniteDuration()
                                  : absl::FromChrono(call_->deadline() - context_.loop->now());
@@ -54,7 +54,7 @@ class ForwardedCall final : public net::GrpcHandler {
     const env::MutexLock lock(opening_);
     upstream_ =
         route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
-                           std::make_unique<Responses>(this));
+                           std::make_unique<Responses>(this, is_unary));
   }
 
   void Open(OwnerLink* link) {
@@ -73,10 +73,11 @@ class ForwardedCall final : public net::GrpcHandler {
   // Hears the owner on the thread of the link's loop.
   class Responses final : public net::GrpcResponseHandler {
    public:
-    explicit Responses(ForwardedCall* forwarded) : forwarded_(forwarded) {}
+    Responses(ForwardedCall* forwarded, bool is_unary)
+        : forwarded_(forwarded), is_unary_(is_unary) {}
 
     void OnHeader() override {
-      Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
+      if (!is_unary_) Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
     }
     void OnMessage(std::string_view message) override {
       if (message.starts_with(net::kLongDetailsMarker)) {
@@ -84,6 +85,10 @@ class ForwardedCall final : public net::GrpcHandler {
         return;
       }
       net::Payload payload = net::ToGrpcPayload(message);
+      if (is_unary_) {
+        response_ = std::move(payload);
+        return;
+      }
       burst_bytes_ += payload.size;
       Post([payload = std::move(payload)](ForwardedCall& to) { to.call_->Send(payload); });
       if (burst_bytes_ < kBurstBytes) return;
@@ -101,7 +106,10 @@ class ForwardedCall final : public net::GrpcHandler {
       net::GrpcStatus whole = status;
       if (!long_details_.empty()) whole.details = std::move(long_details_);
       forwarded_->context_.loop->Post(
-          [to = forwarded_, whole = std::move(whole)] { to->End(whole); });
+          [to = forwarded_, response = std::move(response_), whole = std::move(whole)] {
+            if (to->call_ != nullptr && response.size > 0) to->call_->Send(response);
+            to->End(whole);
+          });
     }
 
    private:
@@ -114,6 +122,8 @@ class ForwardedCall final : public net::GrpcHandler {
     }
 
     ForwardedCall* const forwarded_;
+    const bool is_unary_;
+    net::Payload response_;  // of a unary call
     std::string long_details_;
     std::size_t burst_bytes_ = 0;
   };
@@ -172,9 +182,9 @@ net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link) {
   return forwarded;
 }
 
-net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route) {
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route, bool is_unary) {
   auto* const forwarded = new ForwardedCall(call);
-  forwarded->Open(route);
+  forwarded->Open(route, is_unary);
   return forwarded;
 }
 

@@ -13,8 +13,9 @@
 
 namespace sluice::front::cluster {
 
-/// As GrpcMethod::Begin. The first waits for an owner.
+/// As GrpcMethod::Begin. The first waits for an owner. The response of a call that `is_unary` is
+/// passed on in one step, which is cheaper.
 net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link);
-net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route);
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route, bool is_unary);
 
 }  // namespace sluice::front::cluster

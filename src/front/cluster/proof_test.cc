@@ -22,6 +22,14 @@ TEST_F(ProofTest, NamesItsClient) {
   EXPECT_EQ(client->certificate_name, "shop\n\xff");
 }
 
+TEST_F(ProofTest, IsThatOfEarlierVersionsWhateverWasSignedBefore) {
+  for (const char* const earlier : {"secret", "other", ""}) {
+    EXPECT_NE(MakeProof({earlier, 1}, "/s/Earlier", {}), proof_);
+    EXPECT_EQ(MakeProof(key_, "/s/M", {}),
+              "/zVuwDKxzbmRgxuYFddhjmWQ0+3JIlgwbH2iAmirxREIBxIEL3MvTQ==");
+  }
+}
+
 TEST_F(ProofTest, HoldsForOneClusterMethodAndEpoch) {
   EXPECT_EQ(CheckProof({"other", 7}, "/s/M", proof_).status(), Unproven());
   EXPECT_EQ(CheckProof(key_, "/s/Other", proof_).status(), Unproven());

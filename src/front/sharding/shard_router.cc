@@ -36,13 +36,14 @@ bool HasShardProof(const net::HeaderBlock& headers) {
 
 class Forwarding final : public net::GrpcMethod {
  public:
-  explicit Forwarding(cluster::Route* route) : route_(*route) {}
+  Forwarding(cluster::Route* route, bool is_unary) : route_(*route), is_unary_(is_unary) {}
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
-    return cluster::ForwardCall(call, route_);
+    return cluster::ForwardCall(call, route_, is_unary_);
   }
 
  private:
   cluster::Route& route_;
+  const bool is_unary_;
 };
 
 }  // namespace
@@ -107,7 +108,7 @@ class ShardRouter::RoutedMethod final : public net::GrpcMethod {
     SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<cluster::Route> route,
                             router_.parts_.links->Find(
                                 *shard, is_stream_ ? CallLength::kUnbounded : CallLength::kShort));
-    Forwarding forwarding(route.get());
+    Forwarding forwarding(route.get(), !is_stream_);
     call.Delegate(forwarding, headers, message);
     return {};
   }
