@@ -34,6 +34,7 @@ test('queues and subscriptions are listed with their shard, and a banner names a
   await tab.says(HEALTHY);
   await checkPages(tab, ['billing', 'mail', 'main'], (hash, text) => assert.ok(!text.includes(BANNER), hash));
 
+  tab.expectErrors(/status of 503/);  // for the topics of its project
   await shards.mail.kill();
   await checkPages(tab, ['billing', 'main'], async (hash, text) => {
     assert.deepEqual(text.match(new RegExp(`${BANNER} \\w+`, 'g')), [`${BANNER} mail`], hash);

@@ -48,7 +48,7 @@ constexpr SpanningRule kSpanningRules[] = {
 // clang-format on
 
 const SpanningRule* FindRule(const MethodDescriptor& method) {
-  const std::string name(method.full_name());
+  const std::string_view name = method.full_name();
   const auto* const found = std::ranges::find(kSpanningRules, name, &SpanningRule::method);
   return found == std::end(kSpanningRules) ? nullptr : found;
 }
