@@ -141,7 +141,8 @@ def compare_even_load(b: Any, judge: Judge) -> None:
                 turns.append((whole, *each))
             frames = [metric(server, "sluice_frames_total") - before for server, before in zip(servers, frames)]
             print(f"    {name:10} syncs of one server {frames[0]:.0f}, of the shards at most {max(frames[1:]):.0f}")
-            whole, *each = map(sum, zip(*turns))  # sums, since the stores compact, but not in the same turns
+            # Sums, since the stores compact, but not in the same turns.
+            whole, *each = (float(sum(seconds)) for seconds in zip(*turns))
             judge(f"{name}: busiest shard / one server, CPU", max(each) / whole, SHARE_MAX, at_most=True)
         sizes = {"written to the log": [logged_bytes(server) for server in servers]}
         for server in servers:

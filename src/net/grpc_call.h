@@ -148,8 +148,8 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   env::MonotonicTime deadline_ = env::MonotonicTime::max();
   std::size_t request_bytes_ = 0;
   std::size_t withheld_window_bytes_ = 0;
-  std::string unread_;            // received while reading was paused
-  std::size_t unread_begin_ = 0;  // the bytes before it are consumed
+  std::string unread_;                      // received while reading was paused
+  std::size_t unread_begin_ = 0;            // the bytes before it are consumed
   std::unique_ptr<std::string> delegated_;  // the message of Delegate, while reading is paused
   Token token_;
   bool is_gzip_ = false;  // the encoding of compressed messages

@@ -23,6 +23,7 @@ from unpacking import elf_files, library_search_path, run, unpack_image
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 from server import Server, end_with_the_test, wait_until  # noqa: E402
+from shards import Shards  # noqa: E402
 
 BINARY = None
 CLIENTS = ROOT / "tests" / "packaging" / "official_clients.py"
@@ -179,8 +180,9 @@ def test_virtual_time(sluice_server):
 
     def test_monitoring_uses_metrics_that_the_server_has(self):
         """Names of metrics, their labels, and the values of labels."""
-        server = Server(BINARY, pathlib.Path(self.folder.name, "monitored"), "--topics", "orders:worker",
-                        "--queues", "mail").start()
+        shards = Shards(str(BINARY), {"main": None}, "--topics", "orders:worker", "--queues", "mail")
+        self.addCleanup(shards.close)
+        server = shards.start()["main"]
         # Some metrics exist only with a backlog.
         run(BINARY, "publish", "orders", "hello", "--server", server.address)
         run(BINARY, "tasks", "create", "mail", "http://127.0.0.1:9/", "--delay", "1h", "--server", server.address)

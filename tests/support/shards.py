@@ -22,7 +22,7 @@ SECRET = "only-for-tests-0123456789abcdef"
 Layout = Mapping[str, Optional[Sequence[str]]]  # patterns by shard; the last one has None
 
 
-class ShardNode(Node):
+class ShardNode(Node):  # type: ignore[misc]  # cluster.py has no annotations
     """A node with a configuration file of its own, so that it can have another list than its peers."""
 
     def __init__(self, binary: str, data_dir: str, shard: str, *arguments: str, token: str | None = None):
