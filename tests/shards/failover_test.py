@@ -120,7 +120,8 @@ class Failover(ShardCase):
         self.await_log(self.roles(shards, "a")[0], "shard_list_confirmed version=2")
         owner.kill()
         self.await_log(standby, "shard main has adopted version 2")
-        wait_until(standby.is_ready, READY_SECONDS, standby.output)
+        for node in standby, self.roles(shards, "a")[0]:  # until they have polled the new owner
+            self.await_error(node, "/admin/v1/shards", "use the current list")
         self.clients(standby).create_queue(queue("q-a"))
         self.assertEqual((self.held_by(standby), self.held_by(self.roles(shards, "a")[0])), ([], [queue("q-a")]))
         self.assertIn("use the current list", standby.run("shards").stderr)

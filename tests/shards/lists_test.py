@@ -40,7 +40,7 @@ class Changes(ShardCase):
         new.load(config)
         new.start()
         self.await_error(new, "/healthz", "has version 1 of the list, not 2")
-        self.call(new, "GET", f"/v2/{queue('new-b')}", status=404)  # main still has the name
+        self.await_error(new, f"/v2/{queue('new-b')}", "NOT_FOUND")  # main still has the name
         shards["a"].load(config)
         self.await_version(shards["a"], 2)
         self.assertEqual(new.http("GET", "/healthz")[0], 503)
