@@ -9,6 +9,7 @@
 #include <climits>
 
 #include "base/printable.h"
+#include "sluice/status.h"
 
 namespace sluice::workqueue {
 namespace {
