@@ -34,8 +34,8 @@ sluice_library(sluice_net
     http1_session.cc http2_allocator.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
     http_response_queue.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc
     read_gate.cc server.cc socket_address.cc timer_heap.cc tls_client_context.cc tls_context.cc
-    tls_error.cc tls_server_context.cc tls_socket.cc tls_stream.cc worker.cc
-  DEPS sluice_base sluice_env absl::any_invocable absl::flat_hash_map absl::flat_hash_set
+    tls_error.cc tls_server_context.cc tls_socket.cc tls_stream.cc trust_store.cc worker.cc
+  DEPS sluice_base sluice_env absl::any_invocable absl::flat_hash_map absl::flat_hash_set absl::hash absl::strings
        sluice_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB Threads::Threads)
 
 # Connections and gRPC calls to other servers.
@@ -70,6 +70,7 @@ sluice_test(net_test
     grpc_reading_test.cc grpc_wire_test.cc http1_limits_test.cc http1_parser_test.cc http1_session_test.cc
     http2_request_test.cc http_header_rules_test.cc output_test.cc read_gate_test.cc server_end_test.cc
     socket_address_test.cc timer_heap_test.cc tls_server_context_test.cc tls_stream_test.cc token_table_test.cc
+    trust_store_test.cc
     client/clock_difference_test.cc client/grpc_channel_faults_test.cc client/grpc_channel_test.cc
     client/grpc_channel_tls_test.cc client/grpc_client_wire_test.cc client/host_connector_test.cc
     client/http_client_test.cc client/http_client_tls_test.cc client/http_connection_pool_test.cc

@@ -5,6 +5,7 @@
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <utility>
 
 #include "env/posix/ca_bundle.h"
@@ -16,26 +17,19 @@ namespace {
 
 bool IsReadable(const char* path) { return ::access(path, R_OK) == 0; }
 
-Status TrustSystem(SSL_CTX* context) {
+StatusOr<TrustSources> FindTrustSources(const std::string& root_file) {
+  if (!root_file.empty()) return TrustSources{.file = root_file};
   const env::CaLocation location = env::FindCaCertificates();
   if (location.is_from_environment || IsReadable(X509_get_default_cert_file()) ||
       IsReadable(X509_get_default_cert_dir())) {
-    if (SSL_CTX_set_default_verify_paths(context) == 1) return absl::OkStatus();
-    return NotFound("the system's trusted certificates cannot be read: {}", TakeTlsError());
+    return TrustSources{
+        .file = location.file != nullptr ? location.file : X509_get_default_cert_file(),
+        .directories =
+            location.directory != nullptr ? location.directory : X509_get_default_cert_dir(),
+        .are_defaults = true};
   }
-  if (location.file != nullptr && SSL_CTX_load_verify_file(context, location.file) == 1) {
-    return absl::OkStatus();
-  }
+  if (location.file != nullptr) return TrustSources{.file = location.file};
   return NotFound("the system has no trusted certificates; name a file with SSL_CERT_FILE");
-}
-
-Status TrustFile(const std::string& path, SSL_CTX* context) {
-  if (!IsReadable(path.c_str())) {
-    return NotFound("the file of trusted certificates {} cannot be read", path);
-  }
-  if (SSL_CTX_load_verify_file(context, path.c_str()) == 1) return absl::OkStatus();
-  return InvalidArgument("the file of trusted certificates {} holds no certificate: {}", path,
-                         TakeTlsError());
 }
 
 Status UseClientCertificate(const ClientCertificate& own, SSL_CTX* context) {
@@ -69,13 +63,15 @@ StatusOr<std::shared_ptr<const TlsClientContext>> TlsClientContext::Make(
     const std::string& root_file, const ClientCertificate& own) {
   SslContextPtr context = MakeTlsContext(TLS_client_method());
   ERR_clear_error();
-  SLUICE_RETURN_IF_ERROR(root_file.empty() ? TrustSystem(context.get())
-                                           : TrustFile(root_file, context.get()));
+  SLUICE_ASSIGN_OR_RETURN(const TrustSources sources, FindTrustSources(root_file));
+  std::shared_ptr<TrustStore> trust = TrustStore::Shared(sources);
+  SLUICE_RETURN_IF_ERROR(trust->Current(std::chrono::steady_clock::now()).status);
   if (!own.certificate_file.empty() || !own.key_file.empty()) {
     SLUICE_RETURN_IF_ERROR(UseClientCertificate(own, context.get()));
   }
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  return std::shared_ptr<const TlsClientContext>(new TlsClientContext(std::move(context)));
+  return std::shared_ptr<const TlsClientContext>(
+      new TlsClientContext(std::move(context), std::move(trust)));
 }
 
 StatusOr<std::unique_ptr<ByteStream>> TlsClientContext::Connect(UniqueFd socket,
@@ -83,6 +79,11 @@ StatusOr<std::unique_ptr<ByteStream>> TlsClientContext::Connect(UniqueFd socket,
                                                                 std::string_view protocol) const {
   SslPtr ssl = MakeSsl(context_.get());
   SSL_set_connect_state(ssl.get());
+  // OpenSSL also completes the chain of a client certificate from the trusted certificates.
+  const TrustStore::Snapshot trusted = trust_->Current(std::chrono::steady_clock::now());
+  for (const int purpose : {SSL_CTRL_SET_VERIFY_CERT_STORE, SSL_CTRL_SET_CHAIN_CERT_STORE}) {
+    SSL_ctrl(ssl.get(), purpose, /*larg=*/1, trusted.certificates.get());  // takes a reference
+  }
   ERR_clear_error();
   if (!SetExpectedHost(host, ssl.get())) {
     return InvalidArgument("TLS: {:?} is not a valid host name for a certificate", host);

@@ -12,6 +12,7 @@
 
 #include "net/byte_stream.h"
 #include "net/tls_context.h"
+#include "net/trust_store.h"
 #include "net/unique_fd.h"
 #include "sluice/status.h"
 
@@ -26,7 +27,7 @@ struct ClientCertificate {
 class TlsClientContext {
  public:
   /// `root_file`: the trusted certificates in PEM format; empty: those of the system, which
-  /// SSL_CERT_FILE and SSL_CERT_DIR replace.
+  /// SSL_CERT_FILE and SSL_CERT_DIR replace. A change to these files applies to new connections.
   /// Errors: NOT_FOUND if a file cannot be read; INVALID_ARGUMENT if it has no certificate, or the
   /// key of `own` does not match.
   static StatusOr<std::shared_ptr<const TlsClientContext>> Make(const std::string& root_file,
@@ -44,9 +45,11 @@ class TlsClientContext {
                                       std::string_view protocol);
 
  private:
-  explicit TlsClientContext(SslContextPtr context) : context_(std::move(context)) {}
+  TlsClientContext(SslContextPtr context, std::shared_ptr<TrustStore> trust)
+      : context_(std::move(context)), trust_(std::move(trust)) {}
 
   const SslContextPtr context_;
+  const std::shared_ptr<TrustStore> trust_;
 };
 
 }  // namespace sluice::net
