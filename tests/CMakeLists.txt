@@ -168,7 +168,7 @@ sluice_binary_test(conformance_google_sink_here
   COMMAND "${SLUICE_PYTHON}" "${google_sink_test}" --sink "$<TARGET_FILE:sluice>" --sluice
   LABELS conformance TIMEOUT 120)
 
-foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries operations failure_commands queue_faults reset)
+foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands queue_faults reset)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"

@@ -55,6 +55,7 @@ static_assert(sizeof(OptionValue) == sizeof(long) && sizeof(OptionValue) == size
 extern "C" {
 
 FORWARD(curl_global_init, 1)
+FORWARD(curl_version_info, 1)
 FORWARD(curl_free, 1)
 
 FORWARD(curl_easy_init, 0)

@@ -171,6 +171,7 @@ ExitCode Serve(const FlagValues& flags) {
   // everybody can read, in the data directory and in backups.
   ::umask(S_IRWXG | S_IRWXO);
   const std::uint64_t descriptor_limit = server::RaiseDescriptorLimit();
+  server::GrowDescriptorTable(descriptor_limit);
   env::PosixFileSystem files;
   env::SystemClock clock;
   const StatusOr<server::Settings> settings = Load(flags, files);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/curl_reactor.h"
 
+#include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -9,7 +10,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
+#include <cstddef>
 
+#include "dispatch/descriptor_budget.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -25,18 +29,17 @@ void InitialiseLibcurlOnce() {
   SLUICE_CHECK(kCode == CURLE_OK, "libcurl does not initialise");
 }
 
-/// Transfers share DNS results and TLS sessions.
-CURLSH* NewShare() {
-  CURLSH* const share = curl_share_init();
-  SLUICE_CHECK(share != nullptr, "cannot create a libcurl share");
-  curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
-  curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
-  return share;
+int EpollTimeout(env::MonotonicTime until) {
+  if (until == env::MonotonicTime::max()) return -1;
+  constexpr std::int64_t kWaitMillisMax = 60'000;
+  const auto left =
+      std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+  return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, kWaitMillisMax));
 }
 
 }  // namespace
 
-CurlReactor::CurlReactor(const Options& options) : options_(options) {
+CurlReactor::CurlReactor() {
   epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
   SLUICE_CHECK(epoll_ >= 0, "cannot create an epoll descriptor");
   wake_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -45,69 +48,55 @@ CurlReactor::CurlReactor(const Options& options) : options_(options) {
 }
 
 CurlReactor::~CurlReactor() {
-  for (const std::unique_ptr<Cell>& cell : cells_) {
-    SLUICE_CHECK(cell->transfers == 0, "transfers outlive their reactor");
-    curl_multi_cleanup(cell->multi);
-  }
-  if (share_ != nullptr) curl_share_cleanup(share_);
+  if (multi_ != nullptr) curl_multi_cleanup(multi_);
   ::close(wake_);
   ::close(epoll_);
 }
 
 CURL* CurlReactor::NewHandle() {
-  InitialiseLibcurlOnce();
-  if (share_ == nullptr) share_ = NewShare();
+  if (multi_ == nullptr) CreateMultiHandle();
   CURL* const easy = curl_easy_init();
   SLUICE_CHECK(easy != nullptr, "cannot create a libcurl easy handle");
   curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, &OnClose);
   curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, this);
-  curl_easy_setopt(easy, CURLOPT_SHARE, share_);
   curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
   // Without this, removing a transfer waits for its DNS lookup.
   curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
   return easy;
 }
 
-std::size_t CurlReactor::CellWithRoom() {
-  // First fit keeps a small load in one cell, where it can reuse connections.
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (cells_[i]->transfers < options_.transfers_per_cell) return i;
-  }
-  auto cell = std::make_unique<Cell>();
-  cell->reactor = this;
-  cell->multi = curl_multi_init();
-  SLUICE_CHECK(cell->multi != nullptr, "cannot create a libcurl multi handle");
-  curl_multi_setopt(cell->multi, CURLMOPT_SOCKETFUNCTION, &OnSocket);
-  curl_multi_setopt(cell->multi, CURLMOPT_SOCKETDATA, cell.get());
-  curl_multi_setopt(cell->multi, CURLMOPT_TIMERFUNCTION, &OnTimer);
-  curl_multi_setopt(cell->multi, CURLMOPT_TIMERDATA, cell.get());
-  curl_multi_setopt(cell->multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
-  curl_multi_setopt(cell->multi, CURLMOPT_MAXCONNECTS,
-                    static_cast<long>(options_.connections_per_cell));
-  cells_.push_back(std::move(cell));
-  return cells_.size() - 1;
+void CurlReactor::CreateMultiHandle() {
+  InitialiseLibcurlOnce();
+  multi_ = curl_multi_init();
+  SLUICE_CHECK(multi_ != nullptr, "cannot create a libcurl multi handle");
+  curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &OnSocket);
+  curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
+  curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &OnTimer);
+  curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
+  curl_multi_setopt(multi_, CURLMOPT_PIPELINING, CURLPIPE_NOTHING);
+  // This limit applies to each share of the ConnectionPool separately.
+  curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, 1L);
 }
 
-std::size_t CurlReactor::Add(CURL* easy) {
-  const std::size_t index = CellWithRoom();
-  Cell& cell = *cells_[index];
-  const CURLMcode code = curl_multi_add_handle(cell.multi, easy);
+void CurlReactor::Add(CURL* easy) {
+  const CURLMcode code = curl_multi_add_handle(multi_, easy);
   SLUICE_CHECK(code == CURLM_OK, curl_multi_strerror(code));
-  ++cell.transfers;
-  return index;
 }
 
-void CurlReactor::Remove(CURL* easy, std::size_t cell) {
-  const CURLMcode code = curl_multi_remove_handle(cells_[cell]->multi, easy);
+void CurlReactor::Remove(CURL* easy) {
+  const CURLMcode code = curl_multi_remove_handle(multi_, easy);
   SLUICE_CHECK(code == CURLM_OK, curl_multi_strerror(code));
-  --cells_[cell]->transfers;
 }
 
-void CurlReactor::Run(const std::function<bool()>& is_work_waiting, const Completed& completed) {
+void CurlReactor::Run(env::MonotonicTime until, const std::function<bool()>& is_work_waiting,
+                      const Completed& completed) {
+  FireTimer();  // sends the new requests, before their connections have been idle any longer
+  // Some of them may have ended already. Reporting those may make `until` outdated.
+  const bool has_reported = ReportCompleted(completed);
   std::array<epoll_event, kEventsMax> events;
   // Set the flag before the check: work that arrives after the check finds the flag and wakes us.
   is_waiting_.store(true);
-  const int timeout = is_work_waiting() ? 0 : WaitMillis();
+  const int timeout = has_reported || is_work_waiting() ? 0 : EpollTimeout(std::min(until, timer_));
   const int count = ::epoll_wait(epoll_, events.data(), kEventsMax, timeout);
   is_waiting_.store(false);
   SLUICE_CHECK(count >= 0 || errno == EINTR, "epoll_wait failed");
@@ -115,7 +104,7 @@ void CurlReactor::Run(const std::function<bool()>& is_work_waiting, const Comple
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     HandleEvent(event.data.fd, event.events);
   }
-  FireTimers();
+  FireTimer();
   ReportCompleted(completed);
 }
 
@@ -128,7 +117,7 @@ void CurlReactor::HandleEvent(int fd, std::uint32_t events) {
   Slot& slot = SlotOf(fd);
   if (slot.events == 0) return;  // closed by an earlier event of this batch
   if (!slot.is_wanted) {
-    // Data or a close on an idle connection: libcurl notices when it next uses the connection.
+    // Data or a close on an idle connection: the pool notices it before the next request.
     // Until then, the event must not wake us repeatedly.
     Register(EPOLL_CTL_DEL, fd, 0);
     slot.events = 0;
@@ -141,47 +130,26 @@ void CurlReactor::HandleEvent(int fd, std::uint32_t events) {
   if ((events & (EPOLLOUT | EPOLLERR)) != 0 && (slot.events & kWritable) != 0) {
     what |= CURL_CSELECT_OUT;
   }
-  Cell& cell = *slot.cell;
-  cell.is_touched = true;
   int running = 0;
-  curl_multi_socket_action(cell.multi, fd, what, &running);
+  curl_multi_socket_action(multi_, fd, what, &running);
 }
 
-void CurlReactor::FireTimers() {
-  const SteadyClock::time_point now = SteadyClock::now();
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
-    Cell& cell = *cells_[i];
-    if (!cell.timer.has_value() || *cell.timer > now) continue;
-    cell.timer.reset();
-    cell.is_touched = true;
-    int running = 0;
-    curl_multi_socket_action(cell.multi, CURL_SOCKET_TIMEOUT, 0, &running);
-  }
+void CurlReactor::FireTimer() {
+  if (timer_ > std::chrono::steady_clock::now()) return;
+  timer_ = env::MonotonicTime::max();
+  int running = 0;
+  curl_multi_socket_action(multi_, CURL_SOCKET_TIMEOUT, 0, &running);
 }
 
-void CurlReactor::ReportCompleted(const Completed& completed) {
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
-    Cell& cell = *cells_[i];
-    if (!cell.is_touched) continue;
-    cell.is_touched = false;
-    int left = 0;
-    while (const CURLMsg* message = curl_multi_info_read(cell.multi, &left)) {
-      if (message->msg == CURLMSG_DONE) completed(message->easy_handle, message->data.result);
-    }
+bool CurlReactor::ReportCompleted(const Completed& completed) {
+  if (multi_ == nullptr) return false;
+  bool has_reported = false;
+  int left = 0;
+  while (const CURLMsg* message = curl_multi_info_read(multi_, &left)) {
+    if (message->msg == CURLMSG_DONE) completed(message->easy_handle, message->data.result);
+    has_reported = true;
   }
-}
-
-int CurlReactor::WaitMillis() const {
-  std::optional<SteadyClock::time_point> first;
-  for (const std::unique_ptr<Cell>& cell : cells_) {
-    if (cell->timer.has_value() && (!first.has_value() || *cell->timer < *first)) {
-      first = cell->timer;
-    }
-  }
-  if (!first.has_value()) return -1;
-  constexpr std::int64_t kWaitMillisMax = 60'000;
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(*first - SteadyClock::now());
-  return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, kWaitMillisMax));
+  return has_reported;
 }
 
 void CurlReactor::Wake() {
@@ -204,9 +172,8 @@ void CurlReactor::Register(int operation, int fd, std::uint32_t events) {
   SLUICE_CHECK(result == 0 || operation == EPOLL_CTL_DEL, "epoll_ctl failed");
 }
 
-void CurlReactor::Want(Cell* cell, int fd, int what) {
+void CurlReactor::Want(int fd, int what) {
   Slot& slot = SlotOf(fd);
-  slot.cell = cell;
   if (what == CURL_POLL_REMOVE) {
     slot.is_wanted = false;
     const bool is_kept = slot.is_connection && slot.events == kReadable;
@@ -223,26 +190,37 @@ void CurlReactor::Want(Cell* cell, int fd, int what) {
   slot.events = events;
 }
 
-int CurlReactor::OnSocket(CURL*, curl_socket_t fd, int what, void* cell, void*) {
-  auto* const owner = static_cast<Cell*>(cell);
-  owner->reactor->Want(owner, fd, what);
+int CurlReactor::OnSocket(CURL*, curl_socket_t fd, int what, void* reactor, void*) {
+  static_cast<CurlReactor*>(reactor)->Want(fd, what);
   return 0;
 }
 
-int CurlReactor::OnTimer(CURLM*, long millis, void* cell) {
-  auto* const owner = static_cast<Cell*>(cell);
+int CurlReactor::OnTimer(CURLM*, long millis, void* reactor) {
+  env::MonotonicTime& timer = static_cast<CurlReactor*>(reactor)->timer_;
   if (millis < 0) {
-    owner->timer.reset();
+    timer = env::MonotonicTime::max();
   } else if (millis == 0) {
-    owner->timer = SteadyClock::time_point();  // expires at once, without reading the clock
+    timer = env::MonotonicTime();  // expires at once, without reading the clock
   } else {
-    owner->timer = SteadyClock::now() + std::chrono::milliseconds(millis);
+    timer = std::chrono::steady_clock::now() + std::chrono::milliseconds(millis);
   }
   return 0;
 }
 
+bool CurlReactor::HasDescriptor() const {
+  const int fd = ::fcntl(wake_, F_DUPFD_CLOEXEC, 0);
+  if (fd < 0) return false;
+  ::close(fd);
+  return !IsReservedDescriptor(fd);
+}
+
 curl_socket_t CurlReactor::OpenSocket(const curl_sockaddr& address) {
   const int fd = ::socket(address.family, address.socktype | SOCK_CLOEXEC, address.protocol);
+  if (fd >= 0 ? IsReservedDescriptor(fd) : errno == ENFILE) {
+    if (fd >= 0) ::close(fd);
+    errno = EMFILE;
+    return CURL_SOCKET_BAD;
+  }
   if (fd < 0) return CURL_SOCKET_BAD;
   SlotOf(fd) = {.is_connection = true};
   ++connections_opened_;

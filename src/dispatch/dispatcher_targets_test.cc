@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,10 @@ class EchoTokens final : public TokenSource {
     const auto* oidc = std::get_if<core::OidcToken>(&token);
     return fmt::format("{}|{}", oidc != nullptr ? oidc->service_account_email : "access", url);
   }
+  std::optional<std::string> CachedBearer(const core::Token&, std::string_view) override {
+    return cached;
+  }
+  std::optional<std::string> cached;
   bool is_broken = false;
 };
 
@@ -56,6 +61,14 @@ TEST_F(DispatcherTokensTest, ATokenReplacesTheUsersAuthorization) {
   body_.request.token = core::OidcToken{"a@b", ""};
   EXPECT_EQ(Run().http_status, 200);
   EXPECT_EQ(Authorizations(), std::vector{fmt::format("Bearer a@b|{}", body_.request.url)});
+}
+
+TEST_F(DispatcherTokensTest, ACachedTokenNeedsNoWorker) {
+  tokens_.worker = nullptr;
+  source_.cached = "cached";
+  body_.request.token = core::OidcToken{"a@b", ""};
+  EXPECT_EQ(Run().http_status, 200);
+  EXPECT_EQ(Authorizations(), std::vector<std::string>{"Bearer cached"});
 }
 
 TEST_F(DispatcherTokensTest, WithoutATokenTheUsersAuthorizationIsSent) {

@@ -10,11 +10,15 @@
 #include <gtest/gtest.h>
 #include <netdb.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
+#include <semaphore>
 #include <string_view>
+#include <vector>
 
 #include "dispatch/http_client.h"
+#include "dispatch/name_resolver.h"
 #include "dispatch/testing/http_target.h"
 
 namespace {
@@ -22,8 +26,11 @@ namespace {
 constexpr std::string_view kHangingName = "hanging.test";
 constexpr std::string_view kUnknownName = "unknown.test";
 constexpr std::string_view kLocalName = "local.test";
+constexpr std::string_view kMovingName = "moving.test";
 
 struct LookUps {
+  std::atomic<const char*> moving_address = nullptr;  // null: the lookup fails
+  std::atomic<int> local = 0;
   std::mutex mutex;
   std::condition_variable changed;
   bool is_released = false;
@@ -44,7 +51,12 @@ extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo
   static const auto kReal = reinterpret_cast<Function>(::dlsym(RTLD_NEXT, "getaddrinfo"));
   const std::string_view name = node == nullptr ? "" : node;
   if (name == kUnknownName) return EAI_NONAME;
-  if (name == kHangingName) {
+  if (name == kLocalName) ++State().local;
+  if (name == kMovingName) {
+    const char* const address = State().moving_address;
+    return address == nullptr ? EAI_AGAIN : kReal(address, service, hints, result);
+  }
+  if (name.ends_with(kHangingName)) {
     LookUps& state = State();
     std::unique_lock lock(state.mutex);
     ++state.hanging;
@@ -169,15 +181,46 @@ TEST_F(DnsTest, ANameThatOnlyTheProxyResolvesIsCheckedByTheRulesForNames) {
 }
 
 TEST_F(DnsTest, AHangingLookupDoesNotDelayOthers) {
-  Pending hanging;
-  Submit(kHangingName, kTestTimeout, &hanging);
-  WaitForHangingLookUps(1);
+  constexpr int kNames = 50;
+  std::vector<Pending> hanging(kNames);
+  for (int i = 0; i < kNames; ++i) {
+    Submit(fmt::format("h{}.{}", i, kHangingName), kTestTimeout, &hanging[i]);
+  }
+  WaitForHangingLookUps(kNames);
   for (const std::string_view host : {kLocalName, std::string_view("127.0.0.1")}) {
     Pending pending;
     Submit(host, kTestTimeout, &pending);
     EXPECT_EQ(pending.Wait().http_status, 200) << host;
   }
   client_.Stop(absl::ZeroDuration());
+}
+
+TEST_F(DnsTest, AllConnectionsToANameShareOneLookup) {
+  State().local = 0;
+  target_->SetDefault({.closes = true});
+  std::vector<Pending> requests(20);
+  for (Pending& pending : requests) Submit(kLocalName, kTestTimeout, &pending);
+  for (Pending& pending : requests) EXPECT_EQ(pending.Wait().http_status, 200);
+  EXPECT_EQ(State().local, 1);
+  client_.Stop(absl::ZeroDuration());
+}
+
+TEST(NameResolver, AddressesAreRefreshedInTheBackgroundAndExpire) {
+  std::counting_semaphore<> ended(0);
+  NameResolver resolver(1, [&] { ended.release(); });
+  // Each call causes a lookup, which finds `address`.
+  const auto resolve = [&](std::chrono::seconds later, const char* address) {
+    State().moving_address = address;
+    const auto lookup =
+        resolver.Resolve(std::string(kMovingName), std::chrono::steady_clock::now() + later);
+    EXPECT_TRUE(ended.try_acquire_for(absl::ToChronoSeconds(kTestTimeout)));
+    return lookup->addresses;
+  };
+  EXPECT_THAT(resolve({}, "127.0.0.2"), testing::ElementsAre("127.0.0.2"));
+  EXPECT_THAT(resolve(kAddressLifetime / 2, "127.0.0.3"), testing::ElementsAre("127.0.0.2"));
+  EXPECT_THAT(resolve(kAddressLifetime / 2, nullptr), testing::ElementsAre("127.0.0.3"));
+  EXPECT_THAT(resolve(kAddressLifetime, nullptr), testing::IsEmpty());
+  EXPECT_THAT(resolve(kAddressLifetime, "127.0.0.4"), testing::ElementsAre("127.0.0.4"));
 }
 
 TEST_F(DnsTest, AHangingLookupEndsAtTheDeadline) {

@@ -1,131 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/http_client.h"
 
-#include <fmt/format.h>
-#include <signal.h>
-
+#include <algorithm>
+#include <functional>
+#include <string_view>
 #include <utility>
 
-#include "env/thread_name.h"
+#include "base/url.h"
+#include "dispatch/http_worker.h"
 
 namespace sluice::dispatch {
+namespace {
 
-HttpClient::HttpClient(const Options& options)
-    : options_(options),
-      reactor_(options.reactor),
-      routes_(options.policy, options.proxies),
-      thread_([this] { Run(); }) {}
+/// A destination stays with one worker, which has its connections and its TLS session, until it has
+/// this many open requests.
+constexpr std::size_t kOpenOnOneWorkerMax = 32;
+
+std::size_t DestinationHash(const HttpExchange& exchange) {
+  return std::hash<std::string_view>()(SplitUrl(exchange.url_hint()).authority);
+}
+
+}  // namespace
+
+HttpClient::HttpClient(const Options& options) : options_(options) {
+  for (std::size_t i = 0; i < options_.threads; ++i) {
+    workers_.push_back(std::make_unique<HttpWorker>(
+        options_, [this](const HttpExchange& exchange) { OnClosed(exchange); }));
+  }
+}
 
 HttpClient::~HttpClient() { Stop(absl::ZeroDuration()); }
 
 void HttpClient::Submit(std::unique_ptr<HttpExchange> exchange) {
-  {
-    const env::MutexLock lock(mutex_);
-    submitted_.fetch_add(1, std::memory_order_relaxed);
-    if (!is_accepting_) {
-      abandoned_.fetch_add(1, std::memory_order_relaxed);
-      return;
-    }
-    // Refused exchanges go through the inbox, too, so that Submit never calls Finished.
-    const bool is_refused = open_.fetch_add(1) >= options_.in_flight_max;
-    inbox_.push_back({std::move(exchange), is_refused});
+  const std::size_t destination = DestinationHash(*exchange);
+  env::MutexLock lock(mutex_);
+  ++counts_.submitted;
+  if (!is_accepting_) {
+    ++counts_.abandoned;
+    return;
   }
-  reactor_.Wake();
+  // Refused exchanges go to a worker, too, so that Submit never calls Finished.
+  const bool is_refused = ++counts_.open > options_.in_flight_max;
+  if (is_refused) ++counts_.refused;
+  HttpWorker& worker = ChooseWorker(destination);
+  worker.Submit(destination, std::move(exchange), is_refused);
+  lock.Unlock();
+  worker.Wake();
+}
+
+HttpWorker& HttpClient::ChooseWorker(std::size_t destination) {
+  if (++open_by_destination_[destination] <= kOpenOnOneWorkerMax) {
+    return *workers_[destination % workers_.size()];
+  }
+  return **std::ranges::min_element(workers_, {}, &HttpWorker::open);
+}
+
+void HttpClient::OnClosed(const HttpExchange& exchange) {
+  const std::size_t destination = DestinationHash(exchange);
+  const env::MutexLock lock(mutex_);
+  if (--open_by_destination_[destination] == 0) open_by_destination_.erase(destination);
+  if (--counts_.open == 0 && !is_accepting_) all_closed_.NotifyAll();
 }
 
 void HttpClient::Stop(Duration grace) {
   {
     const env::MutexLock lock(mutex_);
     is_accepting_ = false;
-    all_closed_.WaitFor(mutex_, grace, [this] { return open_ == 0; });
-    is_stopping_ = true;
+    all_closed_.WaitFor(mutex_, grace, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return counts_.open == 0;
+    });
   }
-  reactor_.Wake();
-  if (thread_.joinable()) thread_.join();
+  for (const std::unique_ptr<HttpWorker>& worker : workers_) worker->Stop();
+  const env::MutexLock lock(mutex_);
+  counts_.abandoned += std::exchange(counts_.open, 0);
 }
 
 HttpClient::Stats HttpClient::stats() const {
-  return {.submitted = submitted_.load(std::memory_order_relaxed),
-          .refused = refused_.load(std::memory_order_relaxed),
-          .abandoned = abandoned_.load(std::memory_order_relaxed),
-          .open = open_.load(std::memory_order_relaxed),
-          .connections_opened = connections_opened_.load(std::memory_order_relaxed)};
-}
-
-void HttpClient::Run() {
-  env::NameThisThread("http-out");
-  // The TLS library may write to a socket that the peer has closed.
-  sigset_t pipe_signal;
-  sigemptyset(&pipe_signal);
-  sigaddset(&pipe_signal, SIGPIPE);
-  pthread_sigmask(SIG_BLOCK, &pipe_signal, nullptr);
-
-  const auto is_work_waiting = [this] {
-    const env::MutexLock lock(mutex_);
-    return !inbox_.empty() || is_stopping_;
-  };
-  const auto completed = [this](CURL* easy, CURLcode code) {
-    HttpTransfer* const transfer = HttpTransfer::Of(easy);
-    if (!transfer->Continue(code)) Finish(transfer);
-  };
-  std::vector<Submitted> batch;
-  for (;;) {
-    {
-      const env::MutexLock lock(mutex_);
-      if (is_stopping_) break;
-      batch.swap(inbox_);
-    }
-    for (Submitted& submitted : batch) Start(std::move(submitted));
-    batch.clear();
-    reactor_.Run(is_work_waiting, completed);
-    connections_opened_.store(reactor_.connections_opened(), std::memory_order_relaxed);
-    if (open_ == 0) {
-      const env::MutexLock lock(mutex_);
-      if (!is_accepting_) all_closed_.NotifyAll();
-    }
+  const env::MutexLock lock(mutex_);
+  Stats stats = counts_;
+  for (const std::unique_ptr<HttpWorker>& worker : workers_) {
+    stats.connections_opened += worker->connections_opened();
   }
-  AbandonAll();
-}
-
-void HttpClient::Start(Submitted submitted) {
-  if (submitted.is_refused) {
-    refused_.fetch_add(1, std::memory_order_relaxed);
-    --open_;
-    submitted.exchange->Finished(
-        {.message = fmt::format("the server already has {} requests open, its limit",
-                                options_.in_flight_max)});
-    return;
-  }
-  if (free_.empty()) {
-    transfers_.push_back(std::make_unique<HttpTransfer>(options_.transfer, &reactor_, &routes_));
-    free_.push_back(transfers_.back().get());
-  }
-  HttpTransfer* const transfer = free_.back();
-  free_.pop_back();
-  busy_.insert(transfer);
-  if (!transfer->Begin(std::move(submitted.exchange))) Finish(transfer);
-}
-
-void HttpClient::Finish(HttpTransfer* transfer) {
-  HttpTransfer::Ended ended = transfer->Take();
-  busy_.erase(transfer);
-  free_.push_back(transfer);
-  --open_;
-  ended.exchange->Finished(std::move(ended.result));
-}
-
-void HttpClient::AbandonAll() {
-  std::vector<Submitted> unsent;
-  {
-    const env::MutexLock lock(mutex_);
-    unsent.swap(inbox_);
-  }
-  for (HttpTransfer* const transfer : busy_) transfer->Abandon();
-  abandoned_.fetch_add(busy_.size() + unsent.size(), std::memory_order_relaxed);
-  open_ = 0;
-  busy_.clear();
-  free_.clear();
-  transfers_.clear();
+  return stats;
 }
 
 }  // namespace sluice::dispatch

@@ -1,43 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sends many concurrent HTTP requests on its own thread. It does not retry: an exchange is one
+// Sends many concurrent HTTP requests on its own threads. It does not retry: an exchange is one
 // request on the wire, plus one for each redirect that it follows.
 //
-// Threading: Submit, Stop and stats from any thread; exchanges are called on the client's thread.
+// Threading: Submit, Stop and stats from any thread; exchanges are called on the client's threads.
 // Ownership: an exchange belongs to the client from Submit until it is finished.
 // Failure: a failure of a request is its result. Submit never blocks and never fails; beyond
 // `in_flight_max`, exchanges are finished with a failure.
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <thread>
-#include <unordered_set>
 #include <vector>
 
-#include "dispatch/curl_reactor.h"
+#include "absl/container/flat_hash_map.h"
 #include "dispatch/http_exchange.h"
-#include "dispatch/http_transfer.h"
-#include "dispatch/outbound_policy.h"
-#include "dispatch/proxy_table.h"
-#include "dispatch/route_cache.h"
+#include "dispatch/http_options.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
 
+class HttpWorker;
+
 class HttpClient {
  public:
-  struct Options {
-    HttpTransferOptions transfer;
-    CurlReactor::Options reactor;
-    OutboundPolicy policy;
-    ProxyTable proxies;
-    /// Exchanges that are submitted and not finished. Each may need a file descriptor.
-    std::size_t in_flight_max = 10'000;
-  };
+  using Options = HttpClientOptions;
 
   struct Stats {
     std::uint64_t submitted = 0;
@@ -64,38 +53,17 @@ class HttpClient {
   [[nodiscard]] Stats stats() const;
 
  private:
-  struct Submitted {
-    std::unique_ptr<HttpExchange> exchange;
-    bool is_refused = false;
-  };
-
-  void Run();
-  void Start(Submitted submitted);
-  void Finish(HttpTransfer* transfer);
-  void AbandonAll();
+  [[nodiscard]] HttpWorker& ChooseWorker(std::size_t destination)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnClosed(const HttpExchange& exchange);
 
   const Options options_;
-  CurlReactor reactor_;
-
   mutable env::Mutex mutex_;
   env::CondVar all_closed_;
-  std::vector<Submitted> inbox_ ABSL_GUARDED_BY(mutex_);
   bool is_accepting_ ABSL_GUARDED_BY(mutex_) = true;
-  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
-
-  std::atomic<std::uint64_t> open_ = 0;
-  std::atomic<std::uint64_t> submitted_ = 0;
-  std::atomic<std::uint64_t> refused_ = 0;
-  std::atomic<std::uint64_t> abandoned_ = 0;
-  std::atomic<std::uint64_t> connections_opened_ = 0;
-
-  // Used by the client's thread only.
-  RouteCache routes_;
-  std::vector<std::unique_ptr<HttpTransfer>> transfers_;
-  std::vector<HttpTransfer*> free_;
-  std::unordered_set<HttpTransfer*> busy_;
-
-  std::thread thread_;
+  Stats counts_ ABSL_GUARDED_BY(mutex_);  // the workers count the connections
+  absl::flat_hash_map<std::size_t, std::size_t> open_by_destination_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<HttpWorker>> workers_;
 };
 
 }  // namespace sluice::dispatch

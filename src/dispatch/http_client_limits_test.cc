@@ -157,10 +157,9 @@ TEST_F(HttpClientTest, ExchangesBeyondTheLimitFail) {
   EXPECT_EQ(Send({.url = other->Url("/")}).http_status, 200);
 }
 
-TEST_F(HttpClientTest, ManyRequestsUseSeveralCells) {
+TEST_F(HttpClientTest, EachConcurrentRequestHasAConnectionOfItsOwn) {
   constexpr std::size_t kCalls = 60;
-  options_.reactor.transfers_per_cell = 8;  // so that a few dozen need many cells
-  options_.reactor.connections_per_cell = 8;
+  options_.pool.idle_connections_max = 8;  // which does not limit busy connections
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   for (std::size_t i = 0; i < kCalls; ++i) Submit({.url = target_->Url("/")});
   ASSERT_TRUE(target_->WaitForRequests(kCalls, kTestTimeout));

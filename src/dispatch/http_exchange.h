@@ -4,7 +4,7 @@
 // The interface between HttpClient and its users, which send task attempts and pushes: one HTTP
 // request and its result.
 //
-// Threading: both methods run on the client's thread and must not block.
+// Threading: Describe and Finished run on one of the client's threads and must not block.
 
 #include <cstdint>
 #include <string>
@@ -53,6 +53,10 @@ inline constexpr std::size_t kMessageBytesMax = 512;
 class HttpExchange {
  public:
   virtual ~HttpExchange() = default;
+
+  /// Selects the thread: exchanges whose hints have the same host can share connections. The hint
+  /// need not be the final URL, but it must not change.
+  [[nodiscard]] virtual std::string_view url_hint() const { return {}; }
 
   /// Fills in the request. After an error nothing is sent, and Finished gets kConnectionFailed with
   /// the error's message.

@@ -9,7 +9,6 @@
 #include <string_view>
 #include <utility>
 
-#include "dispatch/curl_trust.h"
 #include "dispatch/delivery_marks.h"
 #include "dispatch/redirect.h"
 #include "dispatch/url.h"
@@ -18,18 +17,15 @@
 namespace sluice::dispatch {
 namespace {
 
-constexpr long kKeepAliveIdleSeconds = 60;
-// Many servers close a connection after five idle seconds, and a request that is sent at the same
-// time fails. libcurl counts whole seconds and still reuses a connection at this age.
-constexpr long kReuseIdleSecondsMax = 3;
+// libcurl 7.88 allocates both buffers for every request. Its default sizes bypass the allocator's
+// thread cache, and a TLS record holds only 16 KiB anyway.
+constexpr long kUploadBufferBytes = 16 << 10;
+constexpr long kResponseBufferBytes = 8000;
 constexpr std::int32_t kFinalStatusMin = 200;
 constexpr std::int32_t kRedirectStatusMin = 300;
 constexpr std::int32_t kStatusForbidden = 403;
 constexpr std::size_t kKeptLocationBytesMax = 1024;
 constexpr std::size_t kKeptContentTypeBytesMax = 128;
-// Behind a proxy, the local name servers may not respond for external names at all.
-constexpr Duration kLookupTimeout = absl::Seconds(5);
-constexpr auto kLookupLifetime = std::chrono::seconds(60);  // as in libcurl's DNS cache
 
 // In libcurl's notation: do not send your default for this header.
 char kNoAccept[] = "Accept:";
@@ -43,12 +39,8 @@ std::string Bounded(std::string message) {
   return message;
 }
 
-long Millis(Duration duration) { return std::max<long>(absl::ToInt64Milliseconds(duration), 1); }
-
-Duration TotalTime(CURL* easy) {
-  curl_off_t micros = 0;
-  curl_easy_getinfo(easy, CURLINFO_TOTAL_TIME_T, &micros);
-  return absl::Microseconds(micros);
+long Millis(std::chrono::nanoseconds time) {
+  return std::max<long>(std::chrono::ceil<std::chrono::milliseconds>(time).count(), 1);
 }
 
 std::int32_t StatusOf(CURL* easy) {
@@ -73,17 +65,20 @@ Duration RetryAfterOf(CURL* easy) {
 }  // namespace
 
 HttpTransfer::HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor,
-                           RouteCache* routes)
+                           RouteCache* routes, NameResolver* resolver, ConnectionPool* pool)
     : options_(options),
       reactor_(reactor),
       routes_(routes),
       easy_(reactor->NewHandle()),
+      connector_(easy_, options, routes->policy(), reactor, resolver, pool),
       parts_{.headers = headers_} {
-  SetConstantOptions(options);
+  SetConstantOptions();
 }
 
 HttpTransfer::~HttpTransfer() {
-  SLUICE_CHECK(exchange_ == nullptr, "a transfer is destroyed while it runs");
+  if (connector_.is_attached()) {
+    connector_.Detach(/*was_sent=*/false, std::chrono::steady_clock::now());
+  }
   curl_easy_cleanup(easy_);
 }
 
@@ -93,33 +88,16 @@ HttpTransfer* HttpTransfer::Of(CURL* easy) {
   return self;
 }
 
-void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
+void HttpTransfer::SetConstantOptions() {
   curl_easy_setopt(easy_, CURLOPT_PRIVATE, this);
   curl_easy_setopt(easy_, CURLOPT_ERRORBUFFER, error_);
   curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   curl_easy_setopt(easy_, CURLOPT_FOLLOWLOCATION, 0L);
   curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
-  curl_easy_setopt(easy_, CURLOPT_PROXY, "");
-  curl_easy_setopt(easy_, CURLOPT_NOPROXY, "");
   curl_easy_setopt(easy_, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-  curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYPEER, options.is_tls_verified ? 1L : 0L);
-  curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYHOST, options.is_tls_verified ? 2L : 0L);
-  SetTrustedCertificates(easy_, options.ca_file);
-  if (!options.client_certificate_file.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_SSLCERT, options.client_certificate_file.c_str());
-    curl_easy_setopt(easy_, CURLOPT_SSLKEY, options.client_key_file.c_str());
-    // A resumed session would keep the old certificate after a renewal.
-    curl_easy_setopt(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-  }
-  // A handler may work for half an hour without sending a byte. Keep-alive probes keep firewalls
-  // and NAT from dropping the connection.
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPALIVE, 1L);
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPIDLE, kKeepAliveIdleSeconds);
-  curl_easy_setopt(easy_, CURLOPT_TCP_KEEPINTVL, kKeepAliveIdleSeconds);
-  curl_easy_setopt(easy_, CURLOPT_MAXAGE_CONN, kReuseIdleSecondsMax);
-  curl_easy_setopt(easy_, CURLOPT_OPENSOCKETFUNCTION, &OnOpen);
-  curl_easy_setopt(easy_, CURLOPT_OPENSOCKETDATA, this);
+  curl_easy_setopt(easy_, CURLOPT_UPLOAD_BUFFERSIZE, kUploadBufferBytes);
+  curl_easy_setopt(easy_, CURLOPT_BUFFERSIZE, kResponseBufferBytes);
   curl_easy_setopt(easy_, CURLOPT_PREREQFUNCTION, &OnRequest);
   curl_easy_setopt(easy_, CURLOPT_PREREQDATA, this);
   curl_easy_setopt(easy_, CURLOPT_HEADERFUNCTION, &OnHead);
@@ -128,8 +106,9 @@ void HttpTransfer::SetConstantOptions(const HttpTransferOptions& options) {
   curl_easy_setopt(easy_, CURLOPT_WRITEDATA, this);
 }
 
-bool HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
+HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
   exchange_ = std::move(exchange);
+  begun_at_ = std::chrono::steady_clock::now();
   headers_.Clear();
   parts_.url.clear();
   parts_.body = {};
@@ -137,56 +116,57 @@ bool HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
   const Status status = exchange_->Describe(&parts_);
   if (!status.ok()) {
     result_ = {.message = Bounded(std::string(Message(status)))};
-    return false;
+    return State::kEnded;
   }
-  time_left_ = parts_.deadline;
-  time_used_ = absl::ZeroDuration();
+  deadline_ = env::After(begun_at_, parts_.deadline);
   redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
-  return StartHop();
+  return StartHop(begun_at_);
 }
 
-bool HttpTransfer::StartHop() {
-  route_ = routes_->Find(parts_.url);
-  address_denial_.reset();
-  has_allowed_address_ = false;
-  has_private_address_ = false;
-  curl_easy_setopt(easy_, CURLOPT_URL, parts_.url.c_str());
-  if (!route_->NeedsLookup()) return Send();
-  StartLookup();
-  return true;
+HttpTransfer::State HttpTransfer::StartHop(env::MonotonicTime now) {
+  result_ = {};
+  connect_deadline_ = std::min(env::After(now, options_.connect_timeout), deadline_);
+  connector_.Reset(routes_->Find(parts_.url), now);
+  return Connect(now);
 }
 
-void HttpTransfer::StartLookup() {
-  is_looking_up_ = true;
-  SetProxy(nullptr);
-  curl_easy_setopt(easy_, CURLOPT_CONNECT_ONLY, 1L);  // also prevents the reuse of a connection
-  curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Millis(time_left_));
-  curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, Millis(kLookupTimeout));
-  cell_ = reactor_->Add(easy_);
-}
-
-bool HttpTransfer::FinishLookup() {
-  is_looking_up_ = false;
-  curl_easy_setopt(easy_, CURLOPT_CONNECT_ONLY, 0L);
-  time_used_ += TotalTime(easy_);
-  time_left_ = parts_.deadline - time_used_;
-  // The proxy may choose any of the addresses, so all must be allowed. If only the proxy can
-  // resolve the name, the rules for names decide.
-  route_->failure = std::exchange(address_denial_, std::nullopt);
-  if (!route_->failure.has_value() && !has_allowed_address_) {
-    route_->failure = routes_->policy().Denial(route_->destination);
+HttpTransfer::State HttpTransfer::Connect(env::MonotonicTime now) {
+  switch (connector_.Attach(now)) {
+    case HttpConnector::Step::kAttached:
+      Send(now);
+      return State::kRunning;
+    case HttpConnector::Step::kWaiting:
+      return State::kWaiting;
+    case HttpConnector::Step::kFailed:
+      break;
   }
-  route_->has_exposed_addresses = has_allowed_address_ && !has_private_address_;
-  route_->lookup_expiry = std::chrono::steady_clock::now() + kLookupLifetime;
-  return Send();
+  SetHopFailure(*connector_.failure());
+  return State::kEnded;
 }
 
-bool HttpTransfer::Send() {
-  if (route_->failure.has_value()) {
-    result_ = {.latency = time_used_};
-    SetHopFailure(*route_->failure);
-    return false;
+env::MonotonicTime HttpTransfer::resume_at() const {
+  return std::min(connector_.retry_at(), connect_deadline_);
+}
+
+HttpTransfer::State HttpTransfer::Resume() {
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (connector_.lacks_descriptor()) {
+    // The target is not at fault, so this wait does not count towards the connect timeout.
+    connect_deadline_ = std::min(env::After(now, options_.connect_timeout), deadline_);
   }
+  if (now < connect_deadline_) return Connect(now);
+  if (connector_.lacks_descriptor()) {
+    SetHopFailure("the server has run out of file descriptors; raise its limit (ulimit -n)");
+  } else if (now >= deadline_) {
+    SetTimedOut();
+  } else {
+    SetHopFailure(fmt::format("Resolving timed out after {} s",
+                              absl::ToDoubleSeconds(options_.connect_timeout)));
+  }
+  return State::kEnded;
+}
+
+void HttpTransfer::Send(env::MonotonicTime now) {
   is_sent_ = false;
   head_bytes_ = 0;
   body_bytes_ = 0;
@@ -195,20 +175,12 @@ bool HttpTransfer::Send() {
   is_failure_ = false;
   body_start_.clear();
   error_[0] = '\0';
-  SetProxy(route_->proxy);
+  curl_easy_setopt(easy_, CURLOPT_URL, parts_.url.c_str());
   SetMethodAndBody();
   SetHeaders();
-  curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Millis(time_left_));
-  curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS,
-                   Millis(std::min(options_.connect_timeout, time_left_)));
-  cell_ = reactor_->Add(easy_);
-  return true;
-}
-
-void HttpTransfer::SetProxy(const HttpProxy* proxy) {
-  if (std::exchange(proxy_, proxy) == proxy) return;
-  curl_easy_setopt(easy_, CURLOPT_PROXY, proxy != nullptr ? proxy->url.c_str() : "");
-  curl_easy_setopt(easy_, CURLOPT_PROXYPORT, proxy != nullptr ? long{proxy->port} : 0L);
+  curl_easy_setopt(easy_, CURLOPT_TIMEOUT_MS, Millis(deadline_ - now));
+  curl_easy_setopt(easy_, CURLOPT_CONNECTTIMEOUT_MS, Millis(connect_deadline_ - now));
+  reactor_->Add(easy_);
 }
 
 void HttpTransfer::SetMethodAndBody() {
@@ -246,29 +218,6 @@ void HttpTransfer::SetHeaders() {
   curl_easy_setopt(easy_, CURLOPT_HTTPHEADER, header_list_.data());
 }
 
-/// After a refusal, libcurl continues with the next address of the host.
-curl_socket_t HttpTransfer::OnOpen(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
-  auto* const transfer = static_cast<HttpTransfer*>(self);
-  if (!transfer->MayConnect(&address->addr)) return CURL_SOCKET_BAD;
-  return transfer->reactor_->OpenSocket(*address);
-}
-
-bool HttpTransfer::MayConnect(const sockaddr* address) {
-  if (proxy_ != nullptr) return true;  // the proxy's own address
-  const std::optional<IpAddress> resolved = IpAddress::Of(address);
-  if (!resolved.has_value()) return false;
-  const Destination destination = route_->destination.At(*resolved);
-  std::optional<std::string> denial = routes_->policy().Denial(destination);
-  if (denial.has_value()) {
-    if (!address_denial_.has_value()) address_denial_ = std::move(denial);
-    return false;
-  }
-  has_allowed_address_ = true;
-  if (!is_looking_up_) return true;
-  if (!routes_->policy().ExposesResponses(destination)) has_private_address_ = true;
-  return false;
-}
-
 /// libcurl retries a request, up to five times, when a reused connection breaks before a response.
 /// The target may have processed it already, so only the caller may decide to retry.
 int HttpTransfer::OnRequest(void* self, char* /*target_ip*/, char* /*own_ip*/, int /*target_port*/,
@@ -304,14 +253,15 @@ std::size_t HttpTransfer::OnBody(char* data, std::size_t size, std::size_t count
   return transfer->body_bytes_ > transfer->options_.response_body_bytes_max ? 0 : size * count;
 }
 
-bool HttpTransfer::Continue(CURLcode code) {
-  reactor_->Remove(easy_, cell_);
-  if (is_looking_up_) return FinishLookup();
+HttpTransfer::State HttpTransfer::Continue(CURLcode code) {
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  connector_.Detach(is_sent_, now);
+  if (!is_sent_ && code == CURLE_COULDNT_CONNECT && connector_.lacks_descriptor()) return Resume();
   SetResult(code);
-  return FollowsRedirect();
+  return ApplyRedirect() && now < deadline_ ? StartHop(now) : State::kEnded;
 }
 
-bool HttpTransfer::FollowsRedirect() {
+bool HttpTransfer::ApplyRedirect() {
   if (!parts_.may_redirect || result_.http_status < kRedirectStatusMin) return false;
   curl_header* location = nullptr;
   if (curl_easy_header(easy_, "Location", 0, CURLH_HEADER, -1, &location) != CURLHE_OK) {
@@ -322,9 +272,6 @@ bool HttpTransfer::FollowsRedirect() {
   std::optional<Redirect> redirect = FollowRedirect(parts_.method, parts_.url, result_.http_status,
                                                     location->value, options_.compatibility);
   if (!redirect.has_value()) return false;
-  time_used_ = result_.latency;
-  time_left_ = parts_.deadline - time_used_;
-  if (time_left_ <= absl::ZeroDuration()) return false;
   --redirects_left_;
   parts_.url = std::move(redirect->url);
   parts_.method = redirect->method;
@@ -336,7 +283,7 @@ bool HttpTransfer::FollowsRedirect() {
     headers_.Remove("Authorization");
     headers_.Remove("Cookie");
   }
-  return StartHop();
+  return true;
 }
 
 void HttpTransfer::ReportUnfollowedRedirect(std::string_view location) const {
@@ -349,27 +296,23 @@ void HttpTransfer::ReportUnfollowedRedirect(std::string_view location) const {
 }
 
 void HttpTransfer::SetResult(CURLcode code) {
-  result_ = {};
-  result_.latency = time_used_ + TotalTime(easy_);
+  const Route& route = connector_.route();
   // The status and the headers decide. A body that is endless, truncated or late does not change
   // the result.
   const std::int32_t status = StatusOf(easy_);
   if ((code == CURLE_OK || is_head_complete_) && status != 0) {
-    if (IsDeniedByAdminApi(status)) return SetHopFailure(AdminApiDenial(route_->destination));
+    if (IsDeniedByAdminApi(status)) return SetHopFailure(AdminApiDenial(route.destination));
     result_.kind = HttpResult::Kind::kResponse;
     result_.http_status = status;
     result_.retry_after = RetryAfterOf(easy_);
     if (status >= kRedirectStatusMin) result_.response = KeepResponse(code == CURLE_OK);
     return;
   }
-  if (code == CURLE_OPERATION_TIMEDOUT && !IsConnectTimeout()) {
-    result_.kind = HttpResult::Kind::kTimedOut;
-    result_.message =
-        Bounded(fmt::format("no response from {} within the deadline of {} s", Origin(parts_.url),
-                            absl::ToDoubleSeconds(parts_.deadline)));
-    return;
+  // libcurl reports the connect timeout with the same code as the deadline.
+  if (code == CURLE_OPERATION_TIMEDOUT && (is_sent_ || connect_deadline_ == deadline_)) {
+    return SetTimedOut();
   }
-  if (address_denial_.has_value() && !has_allowed_address_) return SetHopFailure(*address_denial_);
+  if (connector_.failure().has_value()) return SetHopFailure(*connector_.failure());
   if (code == CURLE_ABORTED_BY_CALLBACK) {
     return SetHopFailure("the connection closed without a response");
   }
@@ -378,8 +321,8 @@ void HttpTransfer::SetResult(CURLcode code) {
         fmt::format("the response headers exceed {} bytes", options_.response_head_bytes_max));
   }
   const std::string_view why = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
-  if (proxy_ == nullptr) return SetHopFailure(why);
-  SetHopFailure(fmt::format("through the proxy {}: {}", proxy_->address, why));
+  if (route.proxy == nullptr) return SetHopFailure(why);
+  SetHopFailure(fmt::format("through the proxy {}: {}", route.proxy->address, why));
 }
 
 core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
@@ -397,14 +340,15 @@ core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
 bool HttpTransfer::MayKeepResponse() const {
   if (options_.keeps_private_responses) return true;
   const OutboundPolicy& policy = routes_->policy();
-  if (proxy_ != nullptr) {
-    return route_->has_exposed_addresses || policy.ExposesResponses(route_->destination);
+  const Route& route = connector_.route();
+  if (route.proxy != nullptr) {
+    return route.has_exposed_addresses || policy.ExposesResponses(route.destination);
   }
   // The address of this connection, which may be older than the name's current one.
   char* peer = nullptr;
   curl_easy_getinfo(easy_, CURLINFO_PRIMARY_IP, &peer);
   const std::optional<IpAddress> address = IpAddress::Parse(peer != nullptr ? peer : "");
-  return policy.ExposesResponses(address ? route_->destination.At(*address) : route_->destination);
+  return policy.ExposesResponses(address ? route.destination.At(*address) : route.destination);
 }
 
 bool HttpTransfer::IsDeniedByAdminApi(std::int32_t status) const {
@@ -413,24 +357,20 @@ bool HttpTransfer::IsDeniedByAdminApi(std::int32_t status) const {
          curl_easy_header(easy_, kDeliveryDeniedHeader, 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
 }
 
-bool HttpTransfer::IsConnectTimeout() const {
-  // libcurl reports both timeouts with the same code. If the request was not started and the
-  // deadline has not passed, it was the connect timeout.
-  curl_off_t pretransfer_us = 0;
-  curl_easy_getinfo(easy_, CURLINFO_PRETRANSFER_TIME_T, &pretransfer_us);
-  return pretransfer_us == 0 && options_.connect_timeout < time_left_ &&
-         result_.latency < parts_.deadline;
+void HttpTransfer::SetTimedOut() {
+  result_.kind = HttpResult::Kind::kTimedOut;
+  result_.message =
+      Bounded(fmt::format("no response from {} within the deadline of {} s", Origin(parts_.url),
+                          absl::ToDoubleSeconds(parts_.deadline)));
 }
 
 void HttpTransfer::SetHopFailure(std::string_view why) {
   result_.message = Bounded(fmt::format("{}: {}", Origin(parts_.url), why));
 }
 
-HttpTransfer::Ended HttpTransfer::Take() { return {std::move(exchange_), std::move(result_)}; }
-
-void HttpTransfer::Abandon() {
-  reactor_->Remove(easy_, cell_);
-  exchange_.reset();
+HttpTransfer::Ended HttpTransfer::Take() {
+  result_.latency = absl::FromChrono(std::chrono::steady_clock::now() - begun_at_);
+  return {std::move(exchange_), std::move(result_)};
 }
 
 }  // namespace sluice::dispatch

@@ -8,10 +8,6 @@
 // libcurl adds no headers, proxies, cookies or credentials of its own, and uses no other protocols:
 // a request has what the exchange specifies, and the framing.
 //
-// The outbound policy sees each address just before its socket is opened, so a name cannot change
-// its address between check and use. A proxy resolves names itself. There, a lookup precedes the
-// request: a transfer that checks every address of the name and connects to none.
-//
 // Threading: one thread. Failure: all failures of a request are its result.
 
 #include <curl/curl.h>
@@ -19,43 +15,34 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/compatibility.h"
+#include "dispatch/connection_pool.h"
 #include "dispatch/curl_reactor.h"
 #include "dispatch/header_lines.h"
+#include "dispatch/http_connector.h"
 #include "dispatch/http_exchange.h"
+#include "dispatch/http_options.h"
+#include "dispatch/name_resolver.h"
 #include "dispatch/route_cache.h"
-#include "sluice/time.h"
+#include "sluice/env/monotonic_clock.h"
 
 namespace sluice::dispatch {
 
-struct HttpTransferOptions {
-  bool is_tls_verified = true;
-  std::string ca_file;                  // PEM; empty: the system's authorities
-  std::string client_certificate_file;  // PEM; empty: none
-  std::string client_key_file;
-  /// For new connections; the deadline applies, too.
-  Duration connect_timeout = absl::Seconds(30);
-  /// Of a response with a status of 300 or more. Zero: such responses are not kept at all.
-  std::size_t kept_body_bytes_max = 1024;
-  /// False: only those for which OutboundPolicy::ExposesResponses holds are kept.
-  bool keeps_private_responses = false;
-  /// The rest of a body is discarded; after this many bytes the connection is closed.
-  std::size_t response_body_bytes_max = 1u << 20;
-  std::size_t response_head_bytes_max = 256u << 10;
-  int redirects_max = 0;        // 0: a redirect is a response like any other; at most 3
-  Compatibility compatibility;  // how redirects are followed
-};
-
-inline constexpr int kRedirectsMax = 3;
-
 class HttpTransfer {
  public:
-  HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor, RouteCache* routes);
+  enum class State : std::uint8_t {
+    kRunning,  // call Continue when the reactor reports the handle
+    kWaiting,  // for a connection: call Resume when a lookup has ended, and at `resume_at()`
+    kEnded,    // Take has the result
+  };
+
+  /// All arguments must outlive the transfer.
+  HttpTransfer(const HttpTransferOptions& options, CurlReactor* reactor, RouteCache* routes,
+               NameResolver* resolver, ConnectionPool* pool);
+  /// Ends an open request without a result.
   ~HttpTransfer();
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
@@ -63,12 +50,11 @@ class HttpTransfer {
   /// The transfer behind an easy handle the reactor reports.
   static HttpTransfer* Of(CURL* easy);
 
-  /// Starts the request of an exchange. False: it cannot be sent, and Take() has the reason.
-  bool Begin(std::unique_ptr<HttpExchange> exchange);
-
-  /// Call it when the reactor has reported `code`. True: the transfer continues after a lookup
-  /// or a redirect. False: Take() has the result.
-  bool Continue(CURLcode code);
+  /// Starts the request of an exchange.
+  State Begin(std::unique_ptr<HttpExchange> exchange);
+  State Continue(CURLcode code);
+  State Resume();
+  [[nodiscard]] env::MonotonicTime resume_at() const;
 
   struct Ended {
     std::unique_ptr<HttpExchange> exchange;
@@ -77,56 +63,44 @@ class HttpTransfer {
   /// Returns the exchange with its result; the transfer can be used again.
   Ended Take();
 
-  /// Ends the request without a result and destroys the exchange.
-  void Abandon();
-
  private:
-  static curl_socket_t OnOpen(void* self, curlsocktype purpose, curl_sockaddr* address);
   static int OnRequest(void* self, char* target_ip, char* own_ip, int target_port, int own_port);
   static std::size_t OnHead(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t OnBody(char* data, std::size_t size, std::size_t count, void* self);
 
-  void SetConstantOptions(const HttpTransferOptions& options);
-  void SetProxy(const HttpProxy* proxy);
+  void SetConstantOptions();
   void SetMethodAndBody();
   void SetHeaders();
-  // These three return false if the route has failed; `result_` then has the reason.
-  bool StartHop();
-  bool FinishLookup();
-  bool Send();
-  void StartLookup();
-  bool MayConnect(const sockaddr* address);
-  bool FollowsRedirect();
+  State StartHop(env::MonotonicTime now);
+  State Connect(env::MonotonicTime now);
+  void Send(env::MonotonicTime now);
+  /// Turns the request into the one that the response redirects to. False if it is not followed.
+  bool ApplyRedirect();
   void ReportUnfollowedRedirect(std::string_view location) const;
   void SetResult(CURLcode code);
   [[nodiscard]] core::SharedResponse KeepResponse(bool is_body_complete) const;
   [[nodiscard]] bool MayKeepResponse() const;
-  [[nodiscard]] bool IsConnectTimeout() const;
   [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;
+  void SetTimedOut();
   void SetHopFailure(std::string_view why);
 
-  const HttpTransferOptions options_;
+  const HttpTransferOptions& options_;
   CurlReactor* const reactor_;
   RouteCache* const routes_;
   CURL* const easy_;
-  std::size_t cell_ = 0;
-  const HttpProxy* proxy_ = nullptr;  // that `easy_` is set to
+  HttpConnector connector_;
 
   // The request.
   std::unique_ptr<HttpExchange> exchange_;
   HeaderLines headers_;
   HttpRequestParts parts_;
   std::vector<curl_slist> header_list_;
-  Duration time_left_;
-  Duration time_used_;  // by earlier hops and lookups
+  env::MonotonicTime begun_at_;
+  env::MonotonicTime deadline_;
   int redirects_left_ = 0;
 
   // The current hop.
-  std::shared_ptr<Route> route_;
-  std::optional<std::string> address_denial_;  // for the first address that the policy denied
-  bool has_allowed_address_ = false;
-  bool has_private_address_ = false;  // whose responses are not exposed
-  bool is_looking_up_ = false;
+  env::MonotonicTime connect_deadline_;  // not later than `deadline_`
   bool is_sent_ = false;
 
   // The response.

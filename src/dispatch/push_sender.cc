@@ -106,17 +106,14 @@ core::PushOutcome::Kind KindOf(const HttpResult& result) {
 
 }  // namespace
 
-class PushSender::Request final : public HttpExchange {
+class PushSender::Request final : public TokenExchange {
  public:
   Request(core::StartPush push, engine::PushDispatcher::Finished finished)
       : push_(std::move(push)), finished_(std::move(finished)) {}
 
-  [[nodiscard]] bool NeedsToken() const { return push_.target.has_token; }
+  [[nodiscard]] const core::StartPush& push() const { return push_; }
 
-  void TakeToken(TokenSource& source) {
-    const core::OidcToken token{push_.target.service_account_email, push_.target.audience};
-    bearer_ = source.Bearer(token, push_.target.endpoint);
-  }
+  [[nodiscard]] std::string_view url_hint() const override { return push_.target.endpoint; }
 
   Status Describe(HttpRequestParts* parts) override {
     parts->url = push_.target.endpoint;
@@ -133,10 +130,7 @@ class PushSender::Request final : public HttpExchange {
       SLUICE_RETURN_IF_ERROR(parts->headers.Add(kContentType, "application/json"));
     }
     AddTraceParent(push_.message.view(), &parts->headers);
-    if (!NeedsToken()) return absl::OkStatus();
-    SLUICE_RETURN_IF_ERROR(bearer_.status());
-    parts->headers.Remove("Authorization");
-    return parts->headers.Add("Authorization", fmt::format("Bearer {}", *bearer_));
+    return AddToken(&parts->headers);
   }
 
   void Finished(HttpResult result) override {
@@ -153,7 +147,6 @@ class PushSender::Request final : public HttpExchange {
   const core::StartPush push_;
   engine::PushDispatcher::Finished finished_;
   std::string body_;
-  StatusOr<std::string> bearer_ = FailedPrecondition("this server issues no tokens");
 };
 
 PushSender::PushSender(const HttpClient::Options& options, DispatchTokens tokens)
@@ -163,15 +156,10 @@ PushSender::~PushSender() = default;
 
 void PushSender::Start(core::StartPush push, Finished finished) {
   auto request = std::make_unique<Request>(std::move(push), std::move(finished));
-  if (tokens_.source == nullptr || !request->NeedsToken()) {
-    return client_.Submit(std::move(request));
-  }
-  // A job must be copyable.
-  auto waiting = std::make_shared<std::unique_ptr<Request>>(std::move(request));
-  tokens_.worker->Post([this, waiting] {
-    (*waiting)->TakeToken(*tokens_.source);
-    client_.Submit(std::move(*waiting));
-  });
+  const auto& target = request->push().target;
+  if (!target.has_token) return client_.Submit(std::move(request));
+  const core::OidcToken token{target.service_account_email, target.audience};
+  TokenExchange::SubmitWithToken(std::move(request), token, target.endpoint, tokens_, client_);
 }
 
 }  // namespace sluice::dispatch

@@ -4,11 +4,11 @@
 // Sends a message as an HTTP request to its subscription's push endpoint and reports whether the
 // response acknowledges it. The core decides when to send.
 //
-// Threading: Start from any thread; `finished` on the client's thread.
+// Threading: Start from any thread; `finished` on a thread of the client.
 // Failure: a request without a response does not acknowledge the message.
 
 #include "dispatch/http_client.h"
-#include "dispatch/task_dispatcher.h"
+#include "dispatch/token_exchange.h"
 #include "engine/engine.h"
 
 namespace sluice::dispatch {

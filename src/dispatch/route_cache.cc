@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "absl/strings/string_view.h"
 #include "base/text.h"
 #include "base/url.h"
 
@@ -23,16 +22,13 @@ std::string UrlPart(CURLU* url, CURLUPart which, unsigned flags) {
 
 }  // namespace
 
-RouteCache::RouteCache(OutboundPolicy policy, ProxyTable proxies)
-    : policy_(std::move(policy)), proxies_(std::move(proxies)) {}
+RouteCache::RouteCache(OutboundPolicy policy, ProxyTable proxies, std::size_t routes_max)
+    : policy_(std::move(policy)), proxies_(std::move(proxies)), routes_(routes_max) {}
 
 std::shared_ptr<Route> RouteCache::Find(std::string_view url) {
-  const absl::string_view origin(url.data(), url.size() - SplitUrl(url).rest.size());
-  if (const auto found = routes_.find(origin); found != routes_.end()) return found->second;
-  if (routes_.size() >= kRoutesMax) routes_.clear();
-  std::string key(origin);
-  auto route = std::make_shared<Route>(MakeRoute(key));
-  routes_.emplace(std::move(key), route);
+  const std::string_view origin = url.substr(0, url.size() - SplitUrl(url).rest.size());
+  std::shared_ptr<Route>& route = routes_[origin];
+  if (route == nullptr) route = std::make_shared<Route>(MakeRoute(std::string(origin)));
   return route;
 }
 
@@ -48,8 +44,9 @@ Route RouteCache::MakeRoute(const std::string& origin) const {
   if (host.empty()) return {.failure = "the URL has no valid host and port"};
 
   const std::string port = UrlPart(url.get(), CURLUPART_PORT, CURLU_DEFAULT_PORT);
-  Route route{Destination::Of(host, ParseNumber<std::uint16_t>(port).value_or(0))};
-  route.proxy = proxies_.For(route.destination, UrlPart(url.get(), CURLUPART_SCHEME, 0) == "https");
+  Route route{Destination::Of(host, ParseNumber<std::uint16_t>(port).value_or(0)), host};
+  route.is_https = UrlPart(url.get(), CURLUPART_SCHEME, 0) == "https";
+  route.proxy = proxies_.For(route.destination, route.is_https);
   const bool is_name = !route.destination.address.has_value();
   // A name that is denied whatever its address is not sent to the name servers either.
   if (!is_name || !policy_.AllowsByAddress()) route.failure = policy_.Denial(route.destination);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Caches for each origin its destination, its proxy, and the decision of the outbound policy. A
+// Caches for each origin its proxy, its TLS session, and the decision of the outbound policy. A
 // request on a reused connection thus costs one hash lookup, however many rules there are.
 //
 // The host comes from libcurl's own URL parser, so the policy sees the host that libcurl contacts.
@@ -16,15 +16,19 @@
 #include <string>
 #include <string_view>
 
-#include "absl/container/flat_hash_map.h"
 #include "dispatch/host_pattern.h"
+#include "dispatch/http_options.h"
+#include "dispatch/lru_cache.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
+#include "dispatch/tls_handshake.h"
 
 namespace sluice::dispatch {
 
 struct Route {
   Destination destination;
+  std::string host;  // as it is resolved, which includes a final dot
+  bool is_https = false;
   const HttpProxy* proxy = nullptr;  // null: direct
   /// Why no request can be sent.
   std::optional<std::string> failure;
@@ -32,6 +36,7 @@ struct Route {
   std::optional<std::chrono::steady_clock::time_point> lookup_expiry;
   /// That lookup found addresses, and OutboundPolicy::ExposesResponses holds for each.
   bool has_exposed_addresses = false;
+  std::shared_ptr<SavedSession> tls_session = std::make_shared<SavedSession>();
 
   /// Whether the name must be resolved and checked before a request goes to the proxy.
   [[nodiscard]] bool NeedsLookup() const {
@@ -41,10 +46,8 @@ struct Route {
 
 class RouteCache {
  public:
-  /// At this size the cache is emptied.
-  static constexpr std::size_t kRoutesMax = 4096;
-
-  RouteCache(OutboundPolicy policy, ProxyTable proxies);
+  RouteCache(OutboundPolicy policy, ProxyTable proxies,
+             std::size_t routes_max = HttpClientOptions().destinations_max);
 
   [[nodiscard]] std::shared_ptr<Route> Find(std::string_view url);
 
@@ -56,7 +59,7 @@ class RouteCache {
 
   const OutboundPolicy policy_;
   const ProxyTable proxies_;
-  absl::flat_hash_map<std::string, std::shared_ptr<Route>> routes_;
+  LruCache<std::shared_ptr<Route>> routes_;
 };
 
 }  // namespace sluice::dispatch

@@ -41,13 +41,17 @@ TEST(RouteCache, DefaultsApplyToTheTargetBehindAProxy) {
   EXPECT_FALSE(routes.Find("https://a.example/")->NeedsLookup());
 }
 
-TEST(RouteCache, OneOriginHasOneRouteAndTheirNumberIsLimited) {
-  RouteCache routes({}, {});
-  EXPECT_EQ(routes.Find("http://a.example/x"), routes.Find("http://a.example?y"));
-  for (std::size_t i = 0; i < RouteCache::kRoutesMax; ++i) {
+TEST(RouteCache, OneOriginHasOneRouteAndTheLeastRecentlyUsedIsEvicted) {
+  constexpr std::size_t kRoutesMax = 4;
+  RouteCache routes({}, {}, kRoutesMax);
+  const auto busy = routes.Find("http://a.example/x");
+  const auto quiet = routes.Find("http://b.example/");
+  for (std::size_t i = 0; i < kRoutesMax; ++i) {
     EXPECT_NE(routes.Find(fmt::format("http://h{}.example/", i)), nullptr);
+    EXPECT_EQ(routes.Find("http://a.example?y"), busy);
   }
-  EXPECT_EQ(routes.size(), 1u);
+  EXPECT_EQ(routes.size(), kRoutesMax);
+  EXPECT_NE(routes.Find("http://b.example/"), quiet);
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 
 // Statistics of task attempts since the process started.
 //
-// Threading: the dispatcher's thread writes, any thread reads. A snapshot may be inconsistent
+// Threading: the dispatcher's threads write, any thread reads. A snapshot may be inconsistent
 // across its numbers.
 
 #include <array>

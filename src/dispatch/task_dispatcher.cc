@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/task_dispatcher.h"
 
-#include <fmt/format.h>
-
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -12,8 +10,6 @@
 
 namespace sluice::dispatch {
 namespace {
-
-constexpr std::string_view kAuthorization = "Authorization";
 
 core::AttemptOutcome OutcomeOf(HttpResult result) {
   core::AttemptOutcome outcome;
@@ -37,7 +33,7 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
 
 }  // namespace
 
-class TaskDispatcher::Attempt final : public HttpExchange {
+class TaskDispatcher::Attempt final : public TokenExchange {
  public:
   Attempt(core::StartAttempt start, engine::Dispatcher::Finished finished,
           const TargetOptions* targets, DispatchRecorder* recorder)
@@ -46,15 +42,9 @@ class TaskDispatcher::Attempt final : public HttpExchange {
         targets_(targets),
         recorder_(recorder) {}
 
-  [[nodiscard]] bool NeedsToken() const {
-    return !std::holds_alternative<std::monostate>(TokenOf(start_));
-  }
+  [[nodiscard]] const core::StartAttempt& start() const { return start_; }
 
-  void TakeToken(TokenSource& source) {
-    const StatusOr<Target> target = TargetOf(start_, *targets_);
-    if (!target.ok()) return;  // Describe returns the same error
-    bearer_ = source.Bearer(TokenOf(start_), target->url);
-  }
+  [[nodiscard]] std::string_view url_hint() const override { return start_.task.body->request.url; }
 
   Status Describe(HttpRequestParts* parts) override {
     SLUICE_ASSIGN_OR_RETURN(Target target, TargetOf(start_, *targets_));
@@ -64,7 +54,7 @@ class TaskDispatcher::Attempt final : public HttpExchange {
     parts->may_redirect = target.may_redirect;
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));
-    return NeedsToken() ? AddToken(&parts->headers) : Status();
+    return AddToken(&parts->headers);
   }
 
   void Finished(HttpResult result) override {
@@ -75,18 +65,10 @@ class TaskDispatcher::Attempt final : public HttpExchange {
   }
 
  private:
-  /// Replaces an Authorization header of the task or the queue.
-  Status AddToken(HeaderLines* headers) {
-    SLUICE_RETURN_IF_ERROR(bearer_.status());
-    headers->Remove(kAuthorization);
-    return headers->Add(kAuthorization, fmt::format("Bearer {}", *bearer_));
-  }
-
   core::StartAttempt start_;
   engine::Dispatcher::Finished finished_;
   const TargetOptions* targets_;
   DispatchRecorder* recorder_;
-  StatusOr<std::string> bearer_ = FailedPrecondition("this server issues no tokens");
 };
 
 TaskDispatcher::TaskDispatcher(const HttpClient::Options& options, TargetOptions targets,
@@ -98,15 +80,11 @@ TaskDispatcher::~TaskDispatcher() = default;
 void TaskDispatcher::Start(core::StartAttempt attempt, Finished finished) {
   auto exchange =
       std::make_unique<Attempt>(std::move(attempt), std::move(finished), &targets_, &recorder_);
-  if (tokens_.source == nullptr || !exchange->NeedsToken()) {
-    return client_.Submit(std::move(exchange));
-  }
-  // A job must be copyable.
-  auto waiting = std::make_shared<std::unique_ptr<Attempt>>(std::move(exchange));
-  tokens_.worker->Post([this, waiting] {
-    (*waiting)->TakeToken(*tokens_.source);
-    client_.Submit(std::move(*waiting));
-  });
+  const core::Token& token = TokenOf(exchange->start());
+  if (std::holds_alternative<std::monostate>(token)) return client_.Submit(std::move(exchange));
+  const StatusOr<Target> target = TargetOf(exchange->start(), targets_);
+  if (!target.ok()) return client_.Submit(std::move(exchange));  // Describe returns the same error
+  TokenExchange::SubmitWithToken(std::move(exchange), token, target->url, tokens_, client_);
 }
 
 void TaskDispatcher::Stop(Duration grace) { client_.Stop(grace); }

@@ -10,10 +10,7 @@
 //
 // Deadlines run in real time, also when the server's clock is virtual.
 //
-// An attempt with a token first waits for it on the token worker, since signing takes longer than
-// everything else here. It delays neither the caller nor other attempts.
-//
-// Threading: every method from any thread. `finished` runs on the dispatcher's own thread, never
+// Threading: every method from any thread. `finished` runs on a thread of the dispatcher, never
 // within Start. Ownership: keeps an attempt's body until the outcome is reported.
 
 #include <memory>
@@ -23,18 +20,11 @@
 #include "dispatch/http_client.h"
 #include "dispatch/stats.h"
 #include "dispatch/target.h"
-#include "dispatch/token_source.h"
+#include "dispatch/token_exchange.h"
 #include "engine/engine.h"
-#include "env/executor.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
-
-/// The source of tokens and the thread that waits for them.
-struct DispatchTokens {
-  TokenSource* source = nullptr;
-  env::Executor* worker = nullptr;  // runs one job at a time
-};
 
 class TaskDispatcher final : public engine::Dispatcher {
  public:
@@ -60,7 +50,7 @@ class TaskDispatcher final : public engine::Dispatcher {
   const TargetOptions targets_;
   const DispatchTokens tokens_;
   DispatchRecorder recorder_;
-  HttpClient client_;  // last: its thread uses the members above
+  HttpClient client_;  // last: its threads use the members above
 };
 
 }  // namespace sluice::dispatch

@@ -3,6 +3,7 @@
 
 // The interface from which the dispatcher gets bearer tokens.
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,10 @@ class TokenSource {
   /// The token for the Authorization header of a request to `url`, without `Bearer `. May take
   /// milliseconds. Requires: `token` is not std::monostate.
   virtual StatusOr<std::string> Bearer(const core::Token& token, std::string_view url) = 0;
+
+  /// Returns the same token if it is available without waiting.
+  virtual std::optional<std::string> CachedBearer(const core::Token& token,
+                                                  std::string_view url) = 0;
 };
 
 }  // namespace sluice::dispatch

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/descriptor_limit.h"
 
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -18,7 +20,7 @@ constexpr int kConnectionsMax = listener::ListenerOptions{}.connections_max;
 std::uint64_t OutboundDescriptors(const config::ServerOptions& options) {
   const std::uint64_t requests = static_cast<std::uint64_t>(options.limits.in_flight_max) +
                                  core::kForcedAttemptsMax + options.message_limits.pushes_max;
-  // Plus half as many idle connections, for reuse (ADR 0009).
+  // Plus half as many idle connections, for reuse. They are closed when descriptors run short.
   return requests + requests / 2;
 }
 
@@ -32,6 +34,12 @@ std::uint64_t RaiseDescriptorLimit() {
   limit.rlim_cur = limit.rlim_max;
   if (limit.rlim_cur != before && ::setrlimit(RLIMIT_NOFILE, &limit) != 0) return before;
   return limit.rlim_cur;
+}
+
+void GrowDescriptorTable(std::uint64_t limit) {
+  constexpr std::uint64_t kEntriesMax = 16'384;  // 128 KiB of kernel memory
+  const int highest = static_cast<int>(std::min(limit, kEntriesMax)) - 1;
+  if (const int fd = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, highest); fd >= 0) ::close(fd);
 }
 
 std::uint64_t DescriptorsNeeded(const config::ServerOptions& options) {

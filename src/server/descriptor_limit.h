@@ -16,6 +16,11 @@ namespace sluice::server {
 /// Raises the soft limit to the hard limit. Returns the current limit, or 0 if it is unknown.
 std::uint64_t RaiseDescriptorLimit();
 
+/// Makes the kernel allocate the table of descriptors now. Once the process has several threads,
+/// each doubling of the table blocks every thread that opens a socket or file for an RCU grace
+/// period, which can take tens of milliseconds.
+void GrowDescriptorTable(std::uint64_t limit);
+
 /// File descriptors in use with the maximum number of connections, attempts and pushes.
 [[nodiscard]] std::uint64_t DescriptorsNeeded(const config::ServerOptions& options);
 

@@ -2,6 +2,7 @@
 //
 // Starts the engine and the parts that it uses.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
@@ -10,6 +11,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -32,6 +34,10 @@ namespace {
 
 /// The first start waits until this segment is zeroed. Later ones are prepared in the background.
 constexpr std::uint64_t kFirstSegmentBytes = std::uint64_t{1} << 20;
+
+/// Sending a request takes about four times the CPU time that the lane spends on it.
+constexpr unsigned kSendingThreadsMax = 4;
+constexpr unsigned kSigningThreadsMax = 8;
 
 env::ThreadPool* MakeThread(PartObjects& objects, const char* name) {
   return objects.Make<env::ThreadPool>(env::ThreadPool::Options{.name = name});
@@ -155,7 +161,9 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
   context.keys = ring->get();
   context.issuer = objects.Make<dispatch::TokenIssuer>(
       dispatch::TokenIssuer::Dependencies{*std::move(ring), context.host.clock});
-  context.token_worker = MakeThread(objects, "tokens");
+  context.token_worker = objects.Make<env::ThreadPool>(env::ThreadPool::Options{
+      .name = "tokens",
+      .threads_max = std::clamp(std::thread::hardware_concurrency(), 1u, kSigningThreadsMax)});
   return std::nullopt;
 }
 
@@ -172,6 +180,7 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
   const dispatch::DispatchTokens tokens{context.issuer, context.token_worker};
   dispatch::HttpClient::Options client = context.settings.delivery;
   client.transfer.compatibility = context.compatibility;
+  client.threads = std::clamp(std::thread::hardware_concurrency(), 1u, kSendingThreadsMax);
   client.in_flight_max =
       static_cast<std::size_t>(options.limits.in_flight_max) + core::kForcedAttemptsMax;
   context.dispatcher =

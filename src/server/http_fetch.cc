@@ -39,7 +39,6 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
     ::curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds);
   }
   if (!request.may_use_proxy) ::curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-  dispatch::SetTrustedCertificates(curl);
   if (!request.verifies_host_name) ::curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
   if (!request.certificate_file.empty()) {
     ::curl_easy_setopt(curl, CURLOPT_SSLCERT, request.certificate_file.c_str());
@@ -58,6 +57,7 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
     headers.reset(::curl_slist_append(headers.release(), header.c_str()));
     SLUICE_CHECK(headers != nullptr, "libcurl allocates a header");
   }
+  const dispatch::CurlTrust trust(curl);
   SetConnectionOptions(curl, request);
   ::curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
   ::curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);

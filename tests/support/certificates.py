@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A certificate authority for tests."""
 
+import datetime
 import pathlib
 import subprocess
 
@@ -30,3 +31,16 @@ class Authority:
         _openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self._key,
                  "-CAcreateserial", "-days", "2", "-extfile", extensions, "-out", certificate)
         return certificate, key
+
+    def set_expiry(self, certificate, unix_time):
+        """Issues a certificate again with another end of validity, which the openssl command counts only in days."""
+        from cryptography import x509
+        from cryptography.hazmat.primitives import hashes, serialization
+        old = x509.load_pem_x509_certificate(certificate.read_bytes())
+        new = (x509.CertificateBuilder().issuer_name(old.issuer).subject_name(old.subject).public_key(old.public_key())
+               .serial_number(old.serial_number).not_valid_before(old.not_valid_before_utc)
+               .not_valid_after(datetime.datetime.fromtimestamp(unix_time, datetime.timezone.utc)))
+        for extension in old.extensions:
+            new = new.add_extension(extension.value, extension.critical)
+        key = serialization.load_pem_private_key(self._key.read_bytes(), None)
+        certificate.write_bytes(new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))

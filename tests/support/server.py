@@ -10,6 +10,7 @@ import http.server
 import os
 import pathlib
 import signal
+import socket
 import socketserver
 import subprocess
 import tempfile
@@ -23,11 +24,12 @@ class Server:
     """A `sluice serve` process. The data directory outlives it. Listens on 127.0.0.1, or with `host` 0.0.0.0
     on all addresses."""
 
-    def __init__(self, binary, data_dir, *arguments, host="127.0.0.1"):
+    def __init__(self, binary, data_dir, *arguments, host="127.0.0.1", environment=None):
         self.binary = str(binary)
         self.data_dir = str(data_dir)
         self.arguments = list(arguments)
         self.host = host
+        self.environment = environment
         self.process = None
         self.port = None
         self._output = None
@@ -40,7 +42,7 @@ class Server:
         self.process = subprocess.Popen(
             [self.binary, "serve", "--listen", f"{self.host}:{port}", "--data-dir", self.data_dir,
              "--port-file", str(port_file), *self.arguments],
-            stdout=self._output, stderr=subprocess.STDOUT)
+            stdout=self._output, stderr=subprocess.STDOUT, env=self.environment)
         end_with_the_test(self.process)
         wait_until(lambda: self._is_started(port_file), READY_SECONDS,
                    lambda: "the server did not get ready:\n" + self.output())
@@ -114,11 +116,13 @@ def stop_gracefully(processes):
 
 
 class Request:
-    def __init__(self, method, path, headers, body):
+    def __init__(self, method, path, headers, body, connection=None):
         self.method = method
         self.path = path
         self.headers = headers  # list of (name, value), case as received
         self.body = body
+        self.connection = connection
+        self.is_resumed = getattr(connection, "session_reused", False)
         self.at = time.monotonic()
         self.wall = time.time()
 
@@ -147,7 +151,7 @@ class Target:
 
             def handle_any(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
-                request = Request(self.command, self.path, self.headers.items(), body)
+                request = Request(self.command, self.path, self.headers.items(), body, self.connection)
                 with target._lock:
                     target.requests.append(request)
                     target.open_now += 1
@@ -196,6 +200,8 @@ class Target:
             return len(self.requests)
 
     def close(self):
+        with contextlib.suppress(OSError):
+            self._server.socket.shutdown(socket.SHUT_RDWR)  # wakes the thread, which would poll after half a second
         self._server.shutdown()
         self._server.server_close()
 

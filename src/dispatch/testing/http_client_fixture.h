@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -74,6 +75,7 @@ class TestExchange final : public HttpExchange {
   TestExchange(Call call, Results* results) : call_(std::move(call)), results_(results) {}
   ~TestExchange() override { results_->AddDestroyed(); }
 
+  [[nodiscard]] std::string_view url_hint() const override { return call_.url; }
   Status Describe(HttpRequestParts* parts) override {
     parts->method = call_.method;
     parts->url = call_.url;
@@ -93,7 +95,9 @@ class TestExchange final : public HttpExchange {
 
 class HttpClientTest : public testing::Test {
  protected:
-  HttpClientTest() : target_(HttpTarget::Start()) {}
+  HttpClientTest() : target_(HttpTarget::Start()) {
+    options_.pool.idle_time_max = kTestTimeout;  // a slow machine must not change the counts
+  }
 
   HttpClient& client() {
     if (client_ == nullptr) client_ = std::make_unique<HttpClient>(options_);

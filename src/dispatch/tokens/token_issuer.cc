@@ -34,13 +34,35 @@ std::string Dump(const Json& json) {
 
 }  // namespace
 
+/// The claims that distinguish one token from another.
+struct TokenIssuer::Request {
+  Request(const core::Token& token, std::string_view url) : kind(token.index()) {
+    if (const auto* oauth = std::get_if<core::OAuthToken>(&token)) {
+      account = oauth->service_account_email;
+      detail = oauth->scope.empty() ? core::kDefaultScope : std::string_view(oauth->scope);
+    } else {
+      const auto& oidc = std::get<core::OidcToken>(token);
+      account = oidc.service_account_email;
+      detail = oidc.audience.empty() ? url : std::string_view(oidc.audience);
+    }
+  }
+
+  [[nodiscard]] std::string CacheKey() const {
+    return fmt::format("{} {} {}{}", kind, account.size(), account, detail);
+  }
+
+  std::size_t kind;
+  std::string_view account;
+  std::string_view detail;  // the audience or the scope
+};
+
 TokenIssuer::TokenIssuer(Dependencies dependencies)
-    : keys_(std::move(dependencies.keys)), clock_(dependencies.clock) {}
+    : keys_(std::move(dependencies.keys)), clock_(dependencies.clock), cache_(kCachedMax) {}
 
 void TokenIssuer::SetIssuer(std::string issuer) {
   const env::MutexLock lock(mutex_);
   issuer_ = std::move(issuer);
-  cache_.clear();
+  cache_.Clear();
 }
 
 std::string TokenIssuer::Issuer() {
@@ -48,36 +70,30 @@ std::string TokenIssuer::Issuer() {
   return issuer_;
 }
 
-StatusOr<std::string> TokenIssuer::Bearer(const core::Token& token, std::string_view url) {
-  CacheKey key;
-  if (const auto* oauth = std::get_if<core::OAuthToken>(&token)) {
-    key = {token.index(), oauth->service_account_email,
-           oauth->scope.empty() ? std::string(core::kDefaultScope) : oauth->scope};
-  } else {
-    const auto& oidc = std::get<core::OidcToken>(token);
-    key = {token.index(), oidc.service_account_email,
-           oidc.audience.empty() ? std::string(url) : oidc.audience};
-  }
-  const Time now = clock_->Now();
-  {
-    const env::MutexLock lock(mutex_);
-    const auto found = cache_.find(key);
-    // If the clock has been set back since, verifiers would reject the token as issued in the
-    // future.
-    if (found != cache_.end() && found->second.expires > now + kTokenReserve &&
-        found->second.expires <= now + kTokenLifetime) {
-      return found->second.token;
-    }
-  }
-  SLUICE_ASSIGN_OR_RETURN(std::string made, Make(key, now));
+std::optional<std::string> TokenIssuer::CachedBearer(const core::Token& token,
+                                                     std::string_view url) {
+  const std::string key = Request(token, url).CacheKey();
   const env::MutexLock lock(mutex_);
-  if (cache_.size() >= kCachedMax) cache_.clear();
-  cache_.insert_or_assign(std::move(key), Cached{made, now + kTokenLifetime});
+  const Time now = clock_->Now();
+  const Cached* const found = cache_.Find(key);
+  if (found == nullptr || found->expires <= now + kTokenReserve) return std::nullopt;
+  // If the clock has been set back since, verifiers would reject the token as issued in the future.
+  if (found->expires > now + kTokenLifetime) return std::nullopt;
+  return found->token;
+}
+
+StatusOr<std::string> TokenIssuer::Bearer(const core::Token& token, std::string_view url) {
+  if (std::optional<std::string> cached = CachedBearer(token, url)) return *std::move(cached);
+  const Request request(token, url);
+  const Time now = clock_->Now();
+  SLUICE_ASSIGN_OR_RETURN(std::string made, Make(request, now));
+  const env::MutexLock lock(mutex_);
+  cache_[request.CacheKey()] = {made, now + kTokenLifetime};
   return made;
 }
 
-StatusOr<std::string> TokenIssuer::Make(const CacheKey& key, Time now) {
-  const auto& [kind, account, detail] = key;
+StatusOr<std::string> TokenIssuer::Make(const Request& request, Time now) {
+  const auto& [kind, account, detail] = request;
   SLUICE_ASSIGN_OR_RETURN(const SigningKey signer, keys_->KeyAt(now));
   const std::string issuer = Issuer();
   if (issuer.empty()) return FailedPrecondition("the issuer of tokens is not known yet");

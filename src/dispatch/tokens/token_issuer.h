@@ -8,12 +8,12 @@
 // Threading: any thread; issuing a token takes about a millisecond, the first one longer.
 // Failure: INTERNAL if no key can be generated or written.
 
-#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 
+#include "dispatch/lru_cache.h"
 #include "dispatch/token_source.h"
 #include "dispatch/tokens/key_ring.h"
 #include "sluice/env/clock.h"
@@ -43,6 +43,7 @@ class TokenIssuer final : public TokenSource {
   void SetIssuer(std::string issuer);
 
   StatusOr<std::string> Bearer(const core::Token& token, std::string_view url) override;
+  std::optional<std::string> CachedBearer(const core::Token& token, std::string_view url) override;
 
   /// JSON as in OpenID Connect Discovery; KeySet: as in RFC 7517.
   [[nodiscard]] std::string DiscoveryDocument();
@@ -51,21 +52,20 @@ class TokenIssuer final : public TokenSource {
   StatusOr<std::string> Certificates();
 
  private:
-  // Kind, account, and audience or scope.
-  using CacheKey = std::tuple<std::size_t, std::string, std::string>;
+  struct Request;
   struct Cached {
     std::string token;
     Time expires;
   };
 
   std::string Issuer();
-  StatusOr<std::string> Make(const CacheKey& key, Time now);
+  StatusOr<std::string> Make(const Request& request, Time now);
 
   const std::unique_ptr<KeyRing> keys_;
   env::Clock* const clock_;
   env::Mutex mutex_;
   std::string issuer_ ABSL_GUARDED_BY(mutex_);
-  std::map<CacheKey, Cached> cache_ ABSL_GUARDED_BY(mutex_);  // bounded
+  LruCache<Cached> cache_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::dispatch

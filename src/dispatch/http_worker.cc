@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dispatch/http_worker.h"
+
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "dispatch/descriptor_budget.h"
+#include "env/thread_name.h"
+
+namespace sluice::dispatch {
+namespace {
+
+/// Responses are read after at most this many new requests, and destinations take turns. A thread
+/// that falls behind then reuses a few connections to each destination. Otherwise it would open one
+/// for every request of a burst, and the handshakes would make it fall behind further.
+constexpr std::size_t kStartsPerRoundMax = 32;
+
+std::size_t SharePerThread(std::size_t limit, const HttpClientOptions& options) {
+  return std::max<std::size_t>(limit / options.threads, 1);
+}
+
+ConnectionPoolOptions PoolOptionsPerThread(const HttpClientOptions& options) {
+  ConnectionPoolOptions pool = options.pool;
+  pool.idle_connections_max =
+      SharePerThread(std::min(pool.idle_connections_max, IdleDescriptorsMax()), options);
+  return pool;
+}
+
+}  // namespace
+
+HttpWorker::HttpWorker(const HttpClientOptions& options, OnClosed on_closed)
+    : options_(options),
+      on_closed_(std::move(on_closed)),
+      routes_(options.policy, options.proxies, SharePerThread(options.destinations_max, options)),
+      resolver_(SharePerThread(options.destinations_max, options),
+                [this] {
+                  has_lookup_ended_ = true;
+                  Wake();
+                }),
+      pool_(PoolOptionsPerThread(options)),
+      thread_([this] { Run(); }) {}
+
+void HttpWorker::Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange,
+                        bool is_refused) {
+  const env::MutexLock lock(mutex_);
+  ++open_;
+  inbox_.Push(destination, {std::move(exchange), is_refused});
+}
+
+void HttpWorker::Stop() {
+  is_stopping_ = true;
+  Wake();
+  if (thread_.joinable()) thread_.join();
+  RoundRobinQueue<Submitted> unsent;  // destroyed after the lock is released
+  const env::MutexLock lock(mutex_);
+  std::swap(unsent, inbox_);
+}
+
+void HttpWorker::Run() {
+  env::NameThisThread("http-out");
+  // The TLS library may write to a socket that the peer has closed.
+  sigset_t pipe_signal;
+  sigemptyset(&pipe_signal);
+  sigaddset(&pipe_signal, SIGPIPE);
+  pthread_sigmask(SIG_BLOCK, &pipe_signal, nullptr);
+
+  const auto is_work_waiting = [this] {
+    const env::MutexLock lock(mutex_);
+    return !inbox_.empty() || has_lookup_ended_ || is_stopping_;
+  };
+  const auto completed = [this](CURL* easy, CURLcode code) {
+    HttpTransfer* const transfer = HttpTransfer::Of(easy);
+    Track(transfer, transfer->Continue(code));
+  };
+  std::vector<Submitted> batch;
+  while (!is_stopping_) {
+    ResumeWaiting();
+    {
+      const env::MutexLock lock(mutex_);
+      while (batch.size() < kStartsPerRoundMax && !inbox_.empty()) batch.push_back(inbox_.Pop());
+    }
+    for (Submitted& submitted : batch) Start(std::move(submitted));
+    batch.clear();
+    const env::MonotonicTime next_expiry = pool_.CloseExpired(std::chrono::steady_clock::now());
+    reactor_.Run(std::min(next_expiry, resume_at_), is_work_waiting, completed);
+  }
+  // Connections are closed on this thread, where SIGPIPE is blocked.
+  transfers_.clear();
+  pool_.CloseExpired(env::MonotonicTime::max());
+}
+
+void HttpWorker::Start(Submitted submitted) {
+  if (submitted.is_refused) {
+    return Finish(*submitted.exchange,
+                  {.message = fmt::format("the server already has {} requests open, its limit",
+                                          options_.in_flight_max)});
+  }
+  if (free_.empty()) {
+    transfers_.push_back(
+        std::make_unique<HttpTransfer>(options_.transfer, &reactor_, &routes_, &resolver_, &pool_));
+    free_.push_back(transfers_.back().get());
+  }
+  HttpTransfer* const transfer = free_.back();
+  free_.pop_back();
+  Track(transfer, transfer->Begin(std::move(submitted.exchange)));
+}
+
+void HttpWorker::Track(HttpTransfer* transfer, HttpTransfer::State state) {
+  if (state == HttpTransfer::State::kWaiting) {
+    waiting_.push_back(transfer);
+    resume_at_ = std::min(resume_at_, transfer->resume_at());
+  } else if (state == HttpTransfer::State::kEnded) {
+    HttpTransfer::Ended ended = transfer->Take();
+    free_.push_back(transfer);
+    Finish(*ended.exchange, std::move(ended.result));
+  }
+}
+
+void HttpWorker::ResumeWaiting() {
+  if (!has_lookup_ended_.exchange(false) && std::chrono::steady_clock::now() < resume_at_) return;
+  resume_at_ = env::MonotonicTime::max();
+  for (HttpTransfer* const transfer : std::exchange(waiting_, {})) {
+    Track(transfer, transfer->Resume());
+  }
+}
+
+void HttpWorker::Finish(HttpExchange& exchange, HttpResult result) {
+  // The count drops first, because Finished may submit an exchange in the place of this one.
+  --open_;
+  on_closed_(exchange);
+  exchange.Finished(std::move(result));
+}
+
+}  // namespace sluice::dispatch

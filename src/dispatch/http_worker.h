@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// One sending thread of an HttpClient, with its own event loop, connections and caches.
+//
+// Threading: any thread may call the methods. Exchanges are called on the worker's thread.
+// Ownership: an exchange belongs to the worker from Submit until it is finished or abandoned.
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <thread>
+#include <vector>
+
+#include "dispatch/connection_pool.h"
+#include "dispatch/curl_reactor.h"
+#include "dispatch/http_exchange.h"
+#include "dispatch/http_options.h"
+#include "dispatch/http_transfer.h"
+#include "dispatch/name_resolver.h"
+#include "dispatch/round_robin_queue.h"
+#include "dispatch/route_cache.h"
+#include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
+
+namespace sluice::dispatch {
+
+class HttpWorker {
+ public:
+  using OnClosed = std::function<void(const HttpExchange&)>;
+
+  /// The worker takes its share of the limits in `options`, which must outlive it. It calls
+  /// `on_closed` just before it finishes an exchange.
+  HttpWorker(const HttpClientOptions& options, OnClosed on_closed);
+  HttpWorker(const HttpWorker&) = delete;
+  HttpWorker& operator=(const HttpWorker&) = delete;
+
+  /// A refused exchange is not sent, but finished with a failure that names `in_flight_max`.
+  /// Call Wake afterwards. Requires: Stop has not been called.
+  void Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange, bool is_refused);
+  void Wake() { reactor_.Wake(); }
+
+  /// Ends the thread and destroys the open exchanges. Call it before the destructor.
+  void Stop();
+
+  [[nodiscard]] std::size_t open() const { return open_; }
+  [[nodiscard]] std::uint64_t connections_opened() const { return reactor_.connections_opened(); }
+
+ private:
+  struct Submitted {
+    std::unique_ptr<HttpExchange> exchange;
+    bool is_refused = false;
+  };
+
+  void Run();
+  void Start(Submitted submitted);
+  void Track(HttpTransfer* transfer, HttpTransfer::State state);
+  void ResumeWaiting();
+  void Finish(HttpExchange& exchange, HttpResult result);
+
+  const HttpClientOptions& options_;
+  const OnClosed on_closed_;
+  CurlReactor reactor_;
+
+  env::Mutex mutex_;
+  RoundRobinQueue<Submitted> inbox_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> has_lookup_ended_ = false;
+  std::atomic<std::size_t> open_ = 0;
+
+  // Only the worker's thread uses these members.
+  RouteCache routes_;
+  NameResolver resolver_;
+  ConnectionPool pool_;
+  std::vector<std::unique_ptr<HttpTransfer>> transfers_;
+  std::vector<HttpTransfer*> free_;
+  std::vector<HttpTransfer*> waiting_;
+  env::MonotonicTime resume_at_ = env::MonotonicTime::max();  // the earliest among `waiting_`
+
+  std::thread thread_;
+};
+
+}  // namespace sluice::dispatch
