@@ -322,12 +322,13 @@ Status SegmentedLog::DropBefore(Position position) {
   const env::MutexLock drop_lock(drop_mutex_);
   SLUICE_RETURN_IF_ERROR(CheckUsable());
   for (const std::uint32_t number : TakeDeletable(position)) {
+    ForgetReader(number);  // an open file cannot be freed gradually
     // One at a time, oldest first, each removal synced: a crash leaves no gap.
     if (const Status removed = fs_.Remove(env::JoinPath(dir_, SegmentFileName(number)));
         !removed.ok()) {
       return Fail(removed);
     }
-    ForgetReader(number);  // after the removal, so that no read opens it again
+    ForgetReader(number);  // a read may have opened it again before the removal
     if (const Status synced = fs_.SyncDirectory(dir_); !synced.ok()) return Fail(synced);
   }
   reserve_->Refill();

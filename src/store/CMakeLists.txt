@@ -19,7 +19,7 @@ if(NOT SLUICE_CORE_ONLY)
     SOURCES
       rocksdb_options.cc rocksdb_status.cc rocksdb_store.cc compaction_space.cc stalled_compactions.cc
       bulk_deletion.cc key_samples.cc space_reclaimer.cc sparse_tables.cc
-    DEPS sluice_store sluice_rocksdb_import Threads::Threads)
+    DEPS sluice_env sluice_store sluice_rocksdb_import Threads::Threads)
 
   sluice_test(store_rocksdb_test
     SOURCES rocksdb_store_test.cc compaction_space_test.cc space_reclaimer_test.cc

@@ -9,6 +9,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "env/posix/gradual_removal.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::store {
@@ -111,6 +112,14 @@ class LimitedFileSystem final : public rocksdb::FileSystemWrapper {
     *file = std::make_unique<LimitedFile>(std::move(*file), *target(), name,
                                           FreeBytesMinOnThisThread(free_bytes_min_));
     return status;
+  }
+
+  rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* dbg) override {
+    const env::GradualRemoval removal(name);
+    rocksdb::IOStatus status = target()->DeleteFile(name, options, dbg);
+    const Status freed = removal.Finish();
+    return freed.ok() ? status : rocksdb::IOStatus::IOError(freed.ToString());
   }
 
   /// RocksDB asks only before it retries a compaction that ran out of space. If it got the real
