@@ -15,7 +15,7 @@ sluice_library(sluice_engine
 sluice_test(engine_test
   SOURCES
     backup_test.cc cluster_node_test.cc crash_rules_test.cc engine_time_test.cc frame_pacer_test.cc inbox_test.cc
-    lane_test.cc message_cache_test.cc message_lane_test.cc message_records_test.cc outbox_test.cc overlay_test.cc
+    lane_test.cc message_cache_test.cc message_lane_test.cc message_records_test.cc outbox_test.cc overlay_test.cc store_ledger_test.cc
     repair_test.cc task_records_test.cc
   DEPS sluice_engine sluice_env_sim)
 

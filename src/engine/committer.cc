@@ -26,6 +26,8 @@ constexpr std::size_t kSmallFrameBytesMax = 32u << 10;
 /// this size.
 constexpr Duration kApplyInterval = absl::Milliseconds(200);
 constexpr std::size_t kApplyBytes = 256u << 10;
+/// Consecutive frames are joined into batches of about this size.
+constexpr std::size_t kStoreBatchBytes = 1u << 20;
 
 std::size_t FrameContentBytes(const Frame& frame) {
   std::size_t bytes = frame.batch.bytes().size();
@@ -196,10 +198,15 @@ void Committer::RunApplies() {
       to_apply_bytes_ = 0;
     }
     const FrameNumber last = batch.back().frame.number;
+    // The store skips changes that a later frame in the same batch overwrites.
+    std::string changes;
+    std::uint64_t log_bytes = 0;
     for (ToApply& item : batch) {
-      RequireOk(store_.Apply(BatchForStore(std::move(item.frame), item.locations, item.position)),
-                "writing to the store");
-      bytes_since_flush_ += item.bytes;
+      changes += BatchForStore(std::move(item.frame), item.locations, item.position).bytes();
+      log_bytes += item.bytes;
+      if (changes.size() < kStoreBatchBytes && &item != &batch.back()) continue;
+      RequireOk(store_.Apply(store::Batch(std::exchange(changes, {}))), "writing to the store");
+      bytes_since_flush_ += std::exchange(log_bytes, 0);
     }
     inbox_.PutEvent(Applied{last});
   }

@@ -41,7 +41,7 @@ namespace sluice::engine {
 struct LaneOptions {
   core::TaskLimits limits;
   core::MessageLimits message_limits;
-  std::size_t task_cache_bytes = 64u << 20;
+  std::size_t task_cache_bytes = 16u << 20;
   std::size_t message_cache_bytes = 64u << 20;
   /// A frame of this size takes no more commands until it is closed.
   std::size_t frame_bytes_soft_max = 8u << 20;

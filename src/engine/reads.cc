@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/reads.h"
 
+#include <algorithm>
+#include <memory>
+#include <span>
 #include <utility>
 
 #include "engine/require.h"
@@ -12,6 +15,9 @@ namespace sluice::engine {
 namespace {
 
 constexpr std::size_t kScanChunkRows = 256;
+/// A load returns tasks of up to this size in total. It leaves the others in the cache of the
+/// store.
+constexpr std::size_t kLoadedBytesMax = 256u << 10;
 
 store::KeyRange RangeOf(const core::LoadWindow& r) {
   return {store::KeyAfter(store::ScheduleKey(r.queue, ToMicros(r.after.time), r.after.sequence)),
@@ -103,11 +109,45 @@ class Runner {
     for (const std::string& key : read.keys) Warm(store_, key);
   }
 
-  void Run(const core::LoadTasks& read) {
-    for (const core::Sequence sequence : read.sequences) {
-      Warm(store_, store::BodyKey(read.queue, sequence));
-      Warm(store_, store::ProgressKey(read.queue, sequence));
+  void WarmTasks(core::Incarnation queue, std::span<const core::Sequence> sequences) {
+    for (const core::Sequence sequence : sequences) {
+      Warm(store_, store::BodyKey(queue, sequence));
+      Warm(store_, store::ProgressKey(queue, sequence));
     }
+  }
+
+  void Run(const core::LoadTasks& read) {
+    const std::span<const core::Sequence> wanted = read.sequences;
+    std::size_t next = 0;
+    std::size_t bytes = 0;
+    const auto add_next = [&](std::string_view value) {
+      auto body = std::make_shared<core::TaskBody>(
+          Require(DecodeBody(wanted[next], value), "decoding a task body"));
+      core::TaskProgress progress = ReadProgress(store_, overlay_, read.queue, *body);
+      result_.tasks.push_back({std::move(body), std::move(progress)});
+      bytes += value.size();
+    };
+    // A backlog is usually due in the order of its keys, and one scan is cheaper than a lookup for
+    // each task. A wide range could contain many deleted records, which the scan would have to
+    // skip.
+    if (wanted.size() > 1 && std::ranges::is_sorted(wanted) &&
+        wanted.back() - wanted.front() < 2 * wanted.size()) {
+      const store::KeyRange range{store::BodyKey(read.queue, wanted.front()),
+                                  store::KeyAfter(store::BodyKey(read.queue, wanted.back()))};
+      MergedScan(store_, overlay_, range, [&](std::string_view key, std::string_view value) {
+        if (key != store::BodyKey(read.queue, wanted[next])) return false;
+        add_next(value);
+        return ++next < wanted.size() && bytes < kLoadedBytesMax;
+      });
+    }
+    for (std::string value; next < wanted.size() && bytes < kLoadedBytesMax; ++next) {
+      const std::string key = store::BodyKey(read.queue, wanted[next]);
+      if (Require(store_.Get(key, store::ReadMode::kBlocking, &value), "reading the store") ==
+          store::Lookup::kFound) {
+        add_next(value);
+      }
+    }
+    WarmTasks(read.queue, wanted.subspan(next));
   }
 
   void Run(const core::LoadWindow& read) {
@@ -158,7 +198,7 @@ class Runner {
           result_.sequences.push_back(decoded.sequence);
           return true;
         });
-    Run(core::LoadTasks{read.queue, result_.sequences});
+    WarmTasks(read.queue, result_.sequences);
   }
 
   void Run(const core::FindTombstones& read) {

@@ -48,7 +48,7 @@ struct ReadResult {
   std::uint64_t id = 0;
   bool is_complete = true;                  // the range was read to its end
   std::vector<core::ScheduleKey> schedule;  // LoadWindow
-  std::vector<core::Task> tasks;            // ListRead
+  std::vector<core::Task> tasks;            // ListRead; for LoadTasks, some or all of its tasks
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged
   std::vector<core::TaskMachine::Tombstone> tombstones;

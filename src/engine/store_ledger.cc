@@ -63,6 +63,32 @@ core::Lookup StoreLedger::FindTask(core::Incarnation queue, core::Sequence seque
   return core::Lookup::kFound;
 }
 
+void StoreLedger::BeginLoad(const core::LoadTasks& load) {
+  for (const core::Sequence sequence : load.sequences) {
+    Loading& loading = loading_[{load.queue, sequence}];
+    ++loading.readers;
+    if (overlay_.Find(store::BodyKey(load.queue, sequence)) != nullptr ||
+        overlay_.Find(store::ProgressKey(load.queue, sequence)) != nullptr) {
+      loading.has_changed = true;
+    }
+  }
+}
+
+void StoreLedger::NoteChange(core::Incarnation queue, core::Sequence sequence) {
+  const auto found = loading_.find({queue, sequence});
+  if (found != loading_.end()) found->second.has_changed = true;
+}
+
+void StoreLedger::FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks) {
+  for (const core::Task& task : tasks) {
+    if (!loading_.at({load.queue, task.body->sequence}).has_changed) cache_.Put(load.queue, task);
+  }
+  for (const core::Sequence sequence : load.sequences) {
+    const auto found = loading_.find({load.queue, sequence});
+    if (--found->second.readers == 0) loading_.erase(found);
+  }
+}
+
 core::Lookup StoreLedger::FindName(core::Incarnation queue, std::string_view task_id,
                                    core::NameEntry* entry) {
   const core::Lookup lookup = Read(store::NameKey(queue, task_id), &scratch_);
@@ -103,6 +129,7 @@ void StoreLedger::PutTask(core::Incarnation queue, std::shared_ptr<const core::T
 void StoreLedger::PutProgress(core::Incarnation queue, const core::Task& before,
                               const core::TaskProgress& after) {
   const core::Sequence sequence = before.body->sequence;
+  NoteChange(queue, sequence);
   overlay_.Put(store::ProgressKey(queue, sequence), EncodeProgress(after));
   const std::int64_t from = ToMicros(before.progress.schedule_time);
   const std::int64_t to = ToMicros(after.schedule_time);
@@ -115,6 +142,7 @@ void StoreLedger::PutProgress(core::Incarnation queue, const core::Task& before,
 
 void StoreLedger::EraseTask(core::Incarnation queue, const core::Task& task) {
   const core::Sequence sequence = task.body->sequence;
+  NoteChange(queue, sequence);
   overlay_.Delete(store::BodyKey(queue, sequence));
   // A task that was never attempted has no progress record.
   if (task.progress.dispatch_count > 0 || task.progress.schedule_time != task.body->schedule_time) {

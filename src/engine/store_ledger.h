@@ -11,8 +11,11 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "core/tasks/effects.h"
 #include "core/tasks/ledger.h"
 #include "engine/overlay.h"
 #include "engine/task_cache.h"
@@ -55,17 +58,29 @@ class StoreLedger final : public core::Ledger {
   [[nodiscard]] Overlay& overlay() { return overlay_; }
   [[nodiscard]] const Overlay& overlay() const { return overlay_; }
 
+  /// Call these before and after a reader loads tasks from the store. The loaded tasks go into the
+  /// cache, except those of which the reader may have seen an outdated version.
+  void BeginLoad(const core::LoadTasks& load);
+  void FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks);
+
   /// The keys of cold reads since the last call.
   std::vector<std::string> TakeColdKeys();
   /// kBlocking is for a command whose keys are cold again each time they have been read.
   void set_read_mode(store::ReadMode mode) { mode_ = mode; }
 
  private:
+  struct Loading {
+    int readers = 0;
+    bool has_changed = false;
+  };
+
+  void NoteChange(core::Incarnation queue, core::Sequence sequence);
   core::Lookup Read(std::string_view key, std::string* value);
 
   const store::Store& store_;
   Overlay overlay_;
   TaskCache cache_;
+  absl::flat_hash_map<std::pair<core::Incarnation, core::Sequence>, Loading> loading_;
   store::ReadMode mode_ = store::ReadMode::kMemoryOnly;
   std::vector<std::string> cold_keys_;
   std::string scratch_;

@@ -190,6 +190,7 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
             machine_.WindowLoaded(load, result.schedule, result.is_complete, now());
           },
           [&](core::LoadTasks& load) {
+            ledger_.FinishLoad(load, result.tasks);
             // A single task may be a second try, after the first one loaded more than the cache
             // can hold.
             if (load.sequences.size() == 1) LoadBlocking(load.queue, load.sequences.front());
@@ -233,6 +234,7 @@ void TaskLane::RequestReads(std::vector<T>& requests) {
 
 void TaskLane::DrainEffects() {
   RequestReads(effects_.window_loads);
+  for (const core::LoadTasks& load : effects_.task_loads) ledger_.BeginLoad(load);
   RequestReads(effects_.task_loads);
   RequestReads(effects_.oldest_queries);
   // The rest of a purge is cleaned up after the next start.
