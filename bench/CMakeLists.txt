@@ -41,6 +41,8 @@ if(NOT SLUICE_CORE_ONLY)
     target_include_directories(sluice_bench_${driver} PRIVATE "${PROJECT_SOURCE_DIR}")
   endforeach()
 
+  add_library(sluice_bench_slow_names MODULE slow_names.cc)
+
   get_directory_property(programs BUILDSYSTEM_TARGETS)
   set_target_properties(${programs} PROPERTIES EXCLUDE_FROM_ALL ON)
   add_custom_target(benchmarks)

@@ -87,9 +87,9 @@ def median(rounds: Sequence[Round], server: str, load: str, figure: str) -> floa
     return statistics.median(each[server][load][figure] for each in rounds)
 
 
-def ratio(rounds: Sequence[Round], peer: str, load: str, figure: str) -> float:
+def ratio(rounds: Sequence[Round], peer: str, load: str, figure: str, ours: str = OURS) -> float:
     """The median of Sluice's figure divided by the peer's of the same round."""
-    return statistics.median(each[OURS][load][figure] / each[peer][load][figure] for each in rounds)
+    return statistics.median(each[ours][load][figure] / each[peer][load][figure] for each in rounds)
 
 
 def print_table(rounds: Sequence[Round], brokers: Sequence[Broker], load: Load,

@@ -7,10 +7,11 @@ CPU time of driver and server together is comparable.
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable
 from typing import Any
 
-from broker_rounds import COLUMNS, Load, choose, print_table, run_loads, run_rounds
+from broker_rounds import COLUMNS, Load, choose, print_table, ratio, run_loads, run_rounds
 from broker_servers import PostgreSql
 
 PEERS = (PostgreSql(),)
@@ -21,7 +22,7 @@ LOADS = (
 WITHOUT_RATE_LIMIT = ("--limits-dispatches-per-second-max", "1000000")
 
 
-def bench_job_table(b: Any) -> None:
+def bench_job_table(b: Any, judge: Callable[..., None]) -> None:
     print("job-table: 1 KiB tasks created and executed by HTTP, 100 in flight; latency from create to the request's arrival")
     brokers = choose(b, PEERS, "sluice-tasks", WITHOUT_RATE_LIMIT)
     if not brokers:
@@ -31,7 +32,9 @@ def bench_job_table(b: Any) -> None:
     rounds = run_rounds(b, brokers, lambda broker: run_loads(b, broker, LOADS))
     for load in LOADS:
         print_table(rounds, brokers, load, {**COLUMNS, "total_cpu_us": ("with driver us", 1)})
+    if PostgreSql.name in rounds[0]:
+        judge("full / PostgreSQL, rate", ratio(rounds, PostgreSql.name, "full", "rate"), 2, at_most=False)
 
 
-def parts() -> dict[str, Callable[[Any], None]]:
-    return {"job-table": bench_job_table}
+def parts(judge: Callable[..., None]) -> dict[str, Callable[[Any], None]]:
+    return {"job-table": functools.partial(bench_job_table, judge=judge)}

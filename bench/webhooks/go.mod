@@ -1,0 +1,3 @@
+module sluice.invalid/bench/webhooks
+
+go 1.26.0
