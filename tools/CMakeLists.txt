@@ -15,6 +15,9 @@ add_test(NAME tidy_types COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT
 # gofmt needs no modules. It succeeds even if it prints differences.
 add_test(NAME tidy_go_format COMMAND gofmt -d bench docs tests WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
 set_tests_properties(tidy_go_format PROPERTIES LABELS tidy TIMEOUT 300 FAIL_REGULAR_EXPRESSION "@@")
+add_test(NAME tidy_go_vet
+  COMMAND "${PROJECT_SOURCE_DIR}/tests/conformance/go/run" "${SLUICE_DEPS_DIR}/go" --vet "${PROJECT_SOURCE_DIR}/bench/webhooks")
+set_tests_properties(tidy_go_vet PROPERTIES LABELS tidy TIMEOUT 600 SKIP_RETURN_CODE 77)
 add_test(NAME tidy_pages
   COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/src/pages/tsconfig.json")
 add_test(NAME tidy_npm_types
