@@ -9,6 +9,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "env/posix/file_system.h"
 #include "env/posix/gradual_removal.h"
 #include "sluice/env/mutex.h"
 
@@ -118,7 +119,8 @@ class LimitedFileSystem final : public rocksdb::FileSystemWrapper {
                                rocksdb::IODebugContext* dbg) override {
     const env::GradualRemoval removal(name);
     rocksdb::IOStatus status = target()->DeleteFile(name, options, dbg);
-    const Status freed = removal.Finish();
+    env::PosixFileSystem files;
+    const Status freed = removal.Finish(files);
     return freed.ok() ? status : rocksdb::IOStatus::IOError(freed.ToString());
   }
 

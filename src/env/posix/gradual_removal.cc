@@ -9,7 +9,6 @@
 #include <chrono>
 #include <utility>
 
-#include "env/posix/file_system.h"
 #include "env/sleep.h"
 
 namespace sluice::env {
@@ -38,14 +37,13 @@ GradualRemoval::~GradualRemoval() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-Status GradualRemoval::Finish() const {
+Status GradualRemoval::Finish(FileSystem& files) const {
   struct stat file{};
   if (fd_ < 0 || ::fstat(fd_, &file) != 0 || file.st_nlink != 0 || !IsOnlyDescriptor(fd_)) {
     return absl::OkStatus();
   }
   // The removal must be durable first, or a crash could bring back a truncated file.
-  SLUICE_RETURN_IF_ERROR(
-      PosixFileSystem().SyncDirectory(path_.substr(0, path_.rfind('/') + 1) + "."));
+  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(path_.substr(0, path_.rfind('/') + 1) + "."));
   for (off_t size = file.st_size - kRemovalStepBytes; size > 0; size -= kRemovalStepBytes) {
     const auto begin = std::chrono::steady_clock::now();
     if (::ftruncate(fd_, size) != 0) break;  // closing the file frees the rest

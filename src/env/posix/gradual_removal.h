@@ -8,12 +8,13 @@
 //
 //   GradualRemoval removal(path);
 //   ... remove `path` ...
-//   return removal.Finish();
+//   return removal.Finish(files);
 //
 // Threading: Finish blocks for about twice as long as the removal would have taken.
 
 #include <string>
 
+#include "env/file_system.h"
 #include "sluice/status.h"
 
 namespace sluice::env {
@@ -28,7 +29,7 @@ class GradualRemoval {
 
   /// Shrinks the file step by step. It stays intact if it still has a name, for example in a
   /// backup, or if any process has it open. Errors: those of syncing its directory.
-  Status Finish() const;
+  Status Finish(FileSystem& files) const;
 
  private:
   const std::string path_;

@@ -10,6 +10,8 @@
 #include <fstream>
 #include <string>
 
+#include "env/posix/file_system.h"
+
 namespace sluice::env::gradual_removal_test {
 namespace {
 
@@ -26,7 +28,8 @@ class GradualRemovalTest : public ::testing::Test {
   off_t Remove(const GradualRemoval& removal) const {
     const int observer = ::open(path_.c_str(), O_PATH);  // which does not count as an open file
     std::filesystem::remove(path_);
-    EXPECT_TRUE(removal.Finish().ok());
+    PosixFileSystem files;
+    EXPECT_TRUE(removal.Finish(files).ok());
     struct stat file{};
     EXPECT_EQ(::fstat(observer, &file), 0);
     ::close(observer);
