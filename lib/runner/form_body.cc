@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "runner/json_text.h"
 
 namespace sluice::runner {
 namespace {
@@ -39,11 +40,7 @@ Status WrongType(std::string_view name) {
 StatusOr<std::string> FormBody(std::string_view text) {
   // Preserves the order of the fields and duplicate names, which a parsed object does not.
   std::vector<std::string> names;
-  const auto note = [&names](int depth, Json::parse_event_t event, const Json& parsed) {
-    if (depth == 1 && event == Json::parse_event_t::key) names.push_back(parsed);
-    return true;
-  };
-  Json record = Json::parse(text, note, /*allow_exceptions=*/false);
+  Json record = ParseJson(std::string(text), &names).value_or(Json());
   if (!record.is_object()) return InvalidArgument("the record is not a JSON object");
   std::string out;
   for (const std::string& name : names) {

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace sluice::runner {
 
@@ -19,7 +20,9 @@ inline constexpr std::size_t kJsonDepthMax = 1000;
 /// Returns nothing if `text` is not JSON or is nested too deeply. Numbers other than 64-bit
 /// integers become `binary` values with their text: as doubles, 10.10 would lose a digit and long
 /// ids could become equal.
-[[nodiscard]] std::optional<nlohmann::json> ParseJson(const std::string& text);
+/// Unless `names` is null, it receives the keys of the outermost object in their order.
+[[nodiscard]] std::optional<nlohmann::json> ParseJson(const std::string& text,
+                                                      std::vector<std::string>* names = nullptr);
 
 /// Serializes a value of ParseJson. Numbers keep their original text.
 [[nodiscard]] std::string DumpJson(const nlohmann::json& value);

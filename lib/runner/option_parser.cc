@@ -8,6 +8,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/nesting.h"
 #include "base/server_address.h"
 #include "base/text_encoding.h"
 #include "runner/option_rules.h"
@@ -70,6 +71,7 @@ StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes) {
   if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(text)) {
     return InvalidArgument("line {}: not UTF-8", *line);
   }
+  SLUICE_RETURN_IF_ERROR(CheckYamlNesting("the file", text));
   try {
     const YAML::Node root = YAML::Load(text);
     if (!root.IsMap()) return InvalidArgument("the file is not a map of options");

@@ -15,6 +15,7 @@
 
 #include "absl/strings/escaping.h"
 #include "access/json_text.h"
+#include "base/nesting.h"
 
 namespace sluice::access {
 namespace {
@@ -138,7 +139,7 @@ StatusOr<KeySet> KeySet::Parse(std::string_view json) {
     return InvalidArgument("the key set has {} bytes; the limit is {}", json.size(),
                            kKeySetBytesMax);
   }
-  const Json document = Json::parse(json, nullptr, /*allow_exceptions=*/false);
+  const Json document = ParseBoundedJson<Json>(json);
   if (!document.is_object() || !document.contains("keys") || !document["keys"].is_array()) {
     return InvalidArgument("it is not a JSON Web Key Set: expected an object with the list `keys`");
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 #include "access/json_text.h"
+#include "base/nesting.h"
 
 namespace sluice::access {
 namespace {
@@ -30,7 +31,7 @@ Json ObjectIn(std::string_view part) {
   if (!absl::WebSafeBase64Unescape(absl::string_view(part.data(), part.size()), &text)) {
     return Json(Json::value_t::discarded);
   }
-  Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  Json json = ParseBoundedJson<Json>(text);
   return json.is_object() ? json : Json(Json::value_t::discarded);
 }
 

@@ -8,6 +8,7 @@
 #include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
+#include "base/nesting.h"
 #include "base/text.h"
 
 namespace sluice::admin {
@@ -68,16 +69,10 @@ StatusOr<std::string> DecodeName(std::string_view name) {
 }
 
 StatusOr<Json> ParseBody(std::string_view body) {
-  bool is_too_deep = false;
-  const auto check_depth = [&is_too_deep](int depth, Json::parse_event_t /*event*/,
-                                          Json& /*value*/) {
-    is_too_deep = is_too_deep || depth > kAdminBodyDepthMax;
-    return true;
-  };
-  Json json = Json::parse(body, check_depth, /*allow_exceptions=*/false);
+  SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the request body", body, kAdminBodyDepthMax));
+  Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) return InvalidArgument("the request body is not JSON");
-  if (!is_too_deep) return json;
-  return InvalidArgument("the request body is nested more than {} levels deep", kAdminBodyDepthMax);
+  return json;
 }
 
 StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::string_view> known) {

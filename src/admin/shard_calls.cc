@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/json_response.h"
+#include "base/nesting.h"
 #include "front/cluster/http_tunnel.h"
 #include "front/sharding/gather.h"
 
@@ -23,7 +24,7 @@ ShardResponses SortResponses(const std::vector<std::string>& shards, HttpGather:
       add_unavailable(Message(results[i].status()));
       continue;
     }
-    nlohmann::json body = nlohmann::json::parse(results[i]->body, nullptr, false);
+    nlohmann::json body = ParseBoundedJson<nlohmann::json>(results[i]->body);
     if (results[i]->status == 200 && body.is_object()) {
       sorted.bodies[shards[i]] = std::move(body);
     } else if (results[i]->status == 503 && body.is_object()) {

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "api/errors.h"
+#include "base/nesting.h"
 #include "base/server_address.h"
 #include "cli/client_token.h"
 #include "config/server_options.h"
@@ -126,7 +127,7 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
 
 StatusOr<Json> CallAdmin(const AdminRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const RawResponse response, CallAdminRaw(request));
-  Json json = Json::parse(response.body, nullptr, /*allow_exceptions=*/false);
+  Json json = ParseBoundedJson<Json>(response.body);
   if (!json.is_object()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string server, BaseUrl(request.server));
     // The response of a port that accepts TLS only.

@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/nesting.h"
 #include "config/key_text.h"
 #include "config/resource_yaml.h"
 
@@ -87,6 +88,7 @@ std::optional<YAML::Mark> SecondDocument(const std::string& yaml) {
 }  // namespace
 
 Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
+  SLUICE_RETURN_IF_ERROR(CheckYamlNesting(file_name_ + ": the file", yaml));
   yaml_ = yaml;
   try {
     if (const std::optional<YAML::Mark> second = SecondDocument(yaml)) {

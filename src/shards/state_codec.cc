@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/nesting.h"
 #include "shards/shard_state.h"
 
 namespace sluice::shards {
@@ -72,7 +73,7 @@ std::string EncodeState(const ShardState& state) {
 
 StatusOr<ShardState> DecodeState(std::string_view text) {
   try {
-    return StateOfJson(Json::parse(text));
+    return StateOfJson(ParseBoundedJson<Json>(text));
   } catch (const Json::exception& error) {
     return DataLoss("the shard state is damaged: {}", error.what());
   }

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/nesting.h"
 #include "base/text.h"
 
 namespace sluice::workqueue {
@@ -15,7 +16,7 @@ Status InvalidResponse() {
 }
 
 StatusOr<Json> ParseObjectJson(std::string_view text) {
-  Json json = Json::parse(text, nullptr, false);
+  Json json = ParseBoundedJson<Json>(text);
   if (!json.is_object()) return InvalidResponse();
   return json;
 }
@@ -117,7 +118,7 @@ std::string ChangeJson(const MetadataChange& change) {
 }
 
 Status ErrorOf(int http_status, std::string_view body) {
-  const Json json = Json::parse(body, nullptr, false);
+  const Json json = ParseBoundedJson<Json>(body);
   std::string reason;
   std::string message = fmt::format("HTTP status {}", http_status);
   const Json error = json.is_object() ? json.value("error", Json()) : Json();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/nesting.h"
 #include "base/text.h"
 #include "commit_queue.h"
 #include "context.h"
@@ -34,7 +35,7 @@ StatusOr<Object> ObjectInRow(const SqliteStatement& row) {
   Object object{.name = std::string(row.Text(0)),
                 .version = {.generation = row.Number(1), .metageneration = row.Number(2)},
                 .created = FromMicros(row.Number(3))};
-  const Json json = Json::parse(row.Text(4), nullptr, false);
+  const Json json = ParseBoundedJson<Json>(row.Text(4));
   if (!json.is_object()) return DataLoss("{}: the metadata is not a JSON object", object.name);
   for (const auto& [name, value] : json.items()) {
     if (!value.is_string()) return DataLoss("{}: metadata {} is not a string", object.name, name);

@@ -7,6 +7,7 @@
 
 #include "api/schemas/avro_types.h"
 #include "api/schemas/message_schema.h"
+#include "base/nesting.h"
 
 namespace sluice::api {
 namespace {
@@ -173,6 +174,7 @@ class JsonWalk {
 }  // namespace
 
 Status ValidateAvroJson(const AvroTypes& types, std::string_view data) {
+  SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the message", data));
   const Json json = Json::parse(data, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) return InvalidArgument("the message is not one JSON value");
   return JsonWalk(types).Value(0, json);

@@ -103,9 +103,9 @@ TEST(AvroSchema, LimitsSizeNestingAndTypes) {
     return text + R"("int")" + std::string(static_cast<std::size_t>(depth), '}');
   };
   EXPECT_NE(Parsed(nested(96)), nullptr);
-  EXPECT_THAT(Refusal(nested(97)), HasSubstr("the limit is 96"));
-  EXPECT_THAT(Refusal(nested(10'000)), HasSubstr("the limit is 96"));
-  EXPECT_THAT(Refusal(std::string(kSchemaBytesMax, '[')), HasSubstr("the limit is 96"));
+  EXPECT_THAT(Refusal(nested(97)), HasSubstr("more than 96 levels"));
+  EXPECT_THAT(Refusal(nested(10'000)), HasSubstr("more than 96 levels"));
+  EXPECT_THAT(Refusal(std::string(kSchemaBytesMax, '[')), HasSubstr("more than 96 levels"));
 
   const auto many = [](std::size_t fields) {
     std::string text;
@@ -325,7 +325,8 @@ TEST(AvroSchema, LimitsTheDepthOfMessages) {
     return text + std::string(depth * 2, '}');
   };
   EXPECT_TRUE(Json(list, json(40)).ok());
-  EXPECT_THAT(JsonError(list, json(100'000)), HasSubstr("nest deeper than 100"));
+  EXPECT_THAT(JsonError(list, json(400)), HasSubstr("nest deeper than 100"));
+  EXPECT_THAT(JsonError(list, json(100'000)), HasSubstr("nested more than 1000 levels"));
 }
 
 TEST(AvroSchema, SurvivesRandomDefinitionsAndMessages) {

@@ -7,33 +7,12 @@
 #include <utility>
 
 #include "api/schemas/message_schema.h"
+#include "base/nesting.h"
 
 namespace sluice::api {
 namespace {
 
 using Json = nlohmann::json;
-
-// The parser is recursive, so the nesting depth is checked before: it is the number of open
-// brackets outside strings.
-Status CheckDepth(std::string_view definition) {
-  // Each level of a record has three brackets: the record, its fields, the field.
-  constexpr int kBracketsMax = 3 * kSchemaDepthMax;
-  int depth = 0;
-  bool in_string = false;
-  for (std::size_t i = 0; i < definition.size(); ++i) {
-    const char byte = definition[i];
-    if (in_string && byte == '\\') ++i;
-    if (byte == '"') in_string = !in_string;
-    if (in_string) continue;
-    if (byte == '{' || byte == '[') ++depth;
-    if (byte == '}' || byte == ']') --depth;
-    if (depth > kBracketsMax) {
-      return InvalidArgument("the schema nests {} brackets at byte {}; the limit is {}", depth, i,
-                             kBracketsMax);
-    }
-  }
-  return {};
-}
 
 Status Invalid(std::string_view where, std::string_view what) {
   return InvalidArgument("the schema is not valid at {}: {}", where, what);
@@ -258,7 +237,9 @@ class Reader {
 }  // namespace
 
 StatusOr<AvroTypes> ReadAvroTypes(std::string_view definition) {
-  SLUICE_RETURN_IF_ERROR(CheckDepth(definition));
+  // Each level of a record has three brackets: the record, its fields, the field.
+  SLUICE_RETURN_IF_ERROR(
+      CheckJsonNesting("the schema", definition, std::size_t{3} * kSchemaDepthMax));
   const Json json = Json::parse(definition, nullptr, /*allow_exceptions=*/false);
   if (json.is_discarded()) return InvalidArgument("the schema is not valid JSON");
   return Reader().Read(json);

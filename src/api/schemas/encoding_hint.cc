@@ -9,6 +9,8 @@
 #include <optional>
 #include <string>
 
+#include "base/nesting.h"
+
 namespace sluice::api {
 namespace {
 
@@ -38,6 +40,7 @@ constexpr std::array<MessagePrefix, 6> kMessagePrefixes = {{
 
 bool IsJsonText(std::string_view data) {
   // The parser would take a NUL for the end of the text.
+  if (!CheckJsonNesting("the message", data).ok()) return false;
   return data.find('\0') == std::string_view::npos && nlohmann::json::accept(data);
 }
 

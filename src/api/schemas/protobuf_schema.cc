@@ -17,6 +17,7 @@
 #include <string>
 
 #include "api/schemas/encoding_hint.h"
+#include "base/nesting.h"
 
 namespace sluice::api {
 namespace {
@@ -215,6 +216,7 @@ class ProtobufSchema : public MessageSchema {
 
  private:
   [[nodiscard]] Status ValidateJson(std::string_view data) const {
+    SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the message", data));
     std::string binary;
     pb::util::JsonParseOptions strict;
     strict.ignore_unknown_fields = false;

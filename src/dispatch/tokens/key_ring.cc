@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/nesting.h"
+
 namespace sluice::dispatch {
 namespace {
 
@@ -34,7 +36,7 @@ Status KeyRing::Load() {
   const StatusOr<std::string> text = ReadFile(*options_.files, options_.path, kKeyFileBytesMax);
   if (absl::IsNotFound(text.status())) return {};
   SLUICE_RETURN_IF_ERROR(text.status());
-  const Json json = Json::parse(*text, nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseBoundedJson<Json>(*text);
   if (!json.is_object() || !json.contains("keys") || !json["keys"].is_array()) {
     return Damaged(options_.path, "not the JSON of signing keys");
   }

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/nesting.h"
 #include "base/text.h"
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"
@@ -22,7 +23,7 @@ std::string HostOf(std::string_view peer) { return std::string(peer.substr(0, pe
 std::string TextIn(std::string_view body, std::string_view field) {
   // The caller has shown no permission yet, and parsed JSON is many times larger than its text.
   if (body.size() > access::kRouteBodyBytesMax) return {};
-  const auto json = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const auto json = ParseBoundedJson<nlohmann::json>(body);
   if (!json.is_object()) return {};
   const auto found = json.find(std::string(field));
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();

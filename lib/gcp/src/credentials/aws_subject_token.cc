@@ -7,6 +7,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "base/nesting.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "json_fields.h"
@@ -97,7 +98,7 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
   }
 
   void ReadKeys(const std::string& body) {
-    const json object = json::parse(body, nullptr, false);
+    const json object = ParseBoundedJson<json>(body);
     if (!object.is_object()) return Fail("has a url that returned no keys");
     JsonFields fields(object);
     keys_ = {.id = fields.Text("AccessKeyId"),

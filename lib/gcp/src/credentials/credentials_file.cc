@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "authorized_user.h"
+#include "base/nesting.h"
 #include "base/printable.h"
 #include "base/text_encoding.h"
 #include "external_account.h"
@@ -30,6 +31,7 @@ constexpr std::int64_t kLifetimeMax = 43'200;
 
 StatusOr<json> ParseFile(const std::string& content) {
   SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(content));
+  SLUICE_RETURN_IF_ERROR(CheckJsonNesting("it", text));
   json object;
   try {
     object = json::parse(text);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "base/nesting.h"
 #include "base/printable.h"
 #include "json_fields.h"
 
@@ -36,7 +37,7 @@ struct Response {
 
 /// `needs_expiry`: cached responses must state how long they are valid.
 StatusOr<Response> ReadOutput(const std::string& text, bool needs_expiry) {
-  const json object = json::parse(text, nullptr, false);
+  const json object = ParseBoundedJson<json>(text);
   if (!object.is_object()) return InvalidArgument("it is not a JSON object");
   JsonFields fields(object);
   Response response;

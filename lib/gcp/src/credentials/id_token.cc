@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/http_headers.h"
+#include "base/nesting.h"
 #include "base/text.h"
 #include "json_request.h"
 
@@ -23,7 +24,7 @@ json ClaimsOf(std::string_view token) {
   if (begin == std::string_view::npos || end == std::string_view::npos) return {};
   std::string claims;
   if (!absl::WebSafeBase64Unescape({token.data() + begin + 1, end - begin - 1}, &claims)) return {};
-  return json::parse(claims, nullptr, false);
+  return ParseBoundedJson<json>(claims);
 }
 
 StatusOr<AccessToken> ReadField(const StatusOr<json>& response, const char* field, Time now) {

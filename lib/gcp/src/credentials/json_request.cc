@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/http_headers.h"
+#include "base/nesting.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "net/client/clock_difference.h"
@@ -25,7 +26,7 @@ std::string TextAt(const json& object, const char* field) {
 /// The error in the response: `{"error": "code", "error_description": "..."}` of OAuth endpoints or
 /// `{"error": {"status": "CODE", "message": "..."}}` of Google's APIs.
 std::string ReasonOf(const std::string& body, const std::vector<std::string>& secrets) {
-  const json object = json::parse(body, nullptr, false);
+  const json object = ParseBoundedJson<json>(body);
   if (!object.is_object()) return {};
   const auto error = object.find("error");
   if (error == object.end()) return {};
@@ -55,7 +56,7 @@ void SendForJson(net::HttpClient* http, const net::HttpClientRequest& request,
           ReasonOf(response->body, secrets),
           net::ClockDifference(response->FindHeader("date"), env::SystemClock().Now())));
     }
-    json object = json::parse(response->body, nullptr, false);
+    json object = ParseBoundedJson<json>(response->body);
     if (!object.is_object()) return done(Unavailable("{} did not return a JSON object", address));
     done(std::move(object));
   });

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/strip.h"
+#include "base/nesting.h"
 #include "base/text_encoding.h"
 #include "json_fields.h"
 #include "json_request.h"
@@ -22,7 +23,7 @@ StatusOr<std::string> Extract(const std::string& content, const std::string& fie
   StatusOr<std::string> text = TextFileToUtf8(content);
   if (!text.ok()) return Unavailable("{}: {}", place, Message(text.status()));
   if (!field.empty()) {
-    const json object = json::parse(*text, nullptr, false);
+    const json object = ParseBoundedJson<json>(*text);
     if (!object.is_object()) return Unavailable("{} is not a JSON object", place);
     JsonFields fields(object);
     *text = fields.Text(field.c_str());

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "base/nesting.h"
 #include "credentials/json_fields.h"
 #include "credentials/service_account.h"
 #include "env/posix/file_system.h"
@@ -28,7 +29,7 @@ std::optional<std::string> ContentOf(const std::string& path) {
 // Checks the key before gRPC, which would log content that it cannot parse, accept an invalid
 // private key until the first call, and needs `client_id`, which our own tokens do not.
 bool IsServiceAccountKey(const std::string& content) {
-  const nlohmann::json key = nlohmann::json::parse(content, nullptr, false);
+  const nlohmann::json key = ParseBoundedJson<nlohmann::json>(content);
   if (!key.is_object()) return false;
   JsonFields fields(key);
   const bool is_key = fields.Text("type") == "service_account" && !fields.Text("client_id").empty();
