@@ -31,10 +31,22 @@ groups:
           summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` shows why"
 
       - alert: SluiceTasksGiveUp
-        expr: increase(sluice_dead_letters_total{event="kept"}[15m]) > 0
+        expr: increase(sluice_tasks_ended_total{end="exhausted"}[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "Tasks on {{ $labels.instance }} failed their last attempt; see `sluice tasks dead-letters list QUEUE`"
+
+      - alert: SluiceTasksExpire
+        expr: increase(sluice_tasks_ended_total{end="expired"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Tasks on {{ $labels.instance }} expired before they were delivered; the log event task_expired names the queue"
+
+      - alert: SluiceDeadLettersDiscarded
+        expr: increase(sluice_dead_letters_total{event=~"evicted|expired"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Dead letters on {{ $labels.instance }} were discarded ({{ $labels.event }}); see the limits.dead_letter settings"
 
       - alert: SluiceTargetsFail
         expr: >

@@ -105,6 +105,14 @@ void Readiness::OnClockSkew(Duration clock_ahead) {
 
 void Readiness::OnTaskGaveUp(const core::TaskGaveUp& task) {
   const std::string queue = task.queue.ToString();
+  if (task.end == core::TaskEnd::kExpired) {
+    return expiries_.Warn(queue, [queue, task](telemetry::Logger& log) {
+      log.Warn("task_expired", {{"queue", queue},
+                                {"task", task.body->task_id},
+                                {"attempts", task.dispatch_count},
+                                {"kept", task.is_kept}});
+    });
+  }
   tasks_.Warn(queue, [queue, task](telemetry::Logger& log) {
     log.Warn("task_gave_up", {{"queue", queue},
                               {"task", task.body->task_id},
@@ -129,6 +137,7 @@ void Readiness::OnPushFailed(const core::FailedPush& push) {
 
 void Readiness::EndWarnings() {
   tasks_.Stop();
+  expiries_.Stop();
   pushes_.Stop();
 }
 

@@ -24,6 +24,7 @@ class Readiness final : public engine::EngineListener {
       : log_(log),
         writer_(writer),
         tasks_("tasks_gave_up", "queue", &log, &writer),
+        expiries_("tasks_expired", "queue", &log, &writer),
         pushes_("pushes_failed", "subscription", &log, &writer) {}
 
   /// The server is ready. From now on `http` and `net` report its state.
@@ -53,6 +54,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::Logger& log_;
   env::Executor& writer_;
   telemetry::WarningLimiter tasks_;
+  telemetry::WarningLimiter expiries_;
   telemetry::WarningLimiter pushes_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;

@@ -40,6 +40,8 @@ Json LetterToJson(const QueueName& queue, const core::DeadLetter& letter, bool i
     json["last_message"] = progress.last_attempt->response_time
                                ? progress.last_attempt->status.message
                                : std::string(kInterruptedAttempt);
+  } else {
+    json["last_message"] = failure.error;
   }
   if (!is_full) return json;
   Json headers = Json::object();

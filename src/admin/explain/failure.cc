@@ -74,6 +74,7 @@ std::optional<AttemptFailure> LastFailureOf(const core::TaskProgress& progress) 
 
 AttemptFailure FailureOf(const core::DeadLetter& letter) {
   const core::TaskProgress& progress = letter.task.progress;
+  if (progress.dispatch_count == 0) return {.error = "the task expired before its first attempt"};
   AttemptFailure interrupted{.error = std::string(kInterruptedAttempt)};
   if (progress.last_attempt && !progress.last_attempt->response_time) return interrupted;
   return LastFailureOf(progress).value_or(interrupted);

@@ -19,27 +19,33 @@ DeadLetterHead HeadOf(const DeadLetter& letter) {
           .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
 }
 
-void Store(MachineState& state, Incarnation queue, const DeadLetter& letter) {
+bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead& head) {
+  const DeadLetterIndex::Letters* letters = state.dead_letters.Find(queue);
+  return (letters == nullptr ? 0 : letters->heads.size()) < state.limits.dead_letters_max &&
+         (letters == nullptr ? 0 : letters->bytes) + head.bytes <=
+             state.limits.dead_letter_bytes_max;
+}
+
+/// Returns whether the letter is stored.
+bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, TaskEnd end) {
   const TaskLimits& limits = state.limits;
-  if (limits.dead_letters_max == 0) return;
+  if (limits.dead_letters_max == 0) return false;
   const DeadLetterHead head = HeadOf(letter);
+  // A whole backlog can expire at once, which must not displace the tasks that have failed.
+  if (end == TaskEnd::kExpired && !HasRoom(state, queue, head)) return false;
   DeadLetterIndex& index = state.dead_letters;
   ++index.stats.kept;
   if (head.bytes > limits.dead_letter_bytes_max) {
     ++index.stats.evicted;
-    return;
+    return false;
   }
-  const auto is_full = [&] {
-    const DeadLetterIndex::Letters* letters = index.Find(queue);
-    return letters != nullptr && (letters->heads.size() >= limits.dead_letters_max ||
-                                  letters->bytes + head.bytes > limits.dead_letter_bytes_max);
-  };
-  while (is_full()) {
+  while (!HasRoom(state, queue, head)) {
     EraseDeadLetter(state, queue, index.Find(queue)->by_end.begin()->second);
     ++index.stats.evicted;
   }
   state.ledger.PutDeadLetter(queue, letter, head);
   index.Insert(queue, letter.task.body->sequence, head);
+  return true;
 }
 
 }  // namespace
@@ -50,16 +56,19 @@ void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence) 
 }
 
 void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& task,
-                       const TaskProgress& progress, Time now) {
+                       const TaskProgress& progress, TaskEnd end, Time now) {
+  const bool is_kept =
+      Store(state, queue.incarnation(), {.end_time = now, .task = {task.body, progress}}, end);
   state.effects.gave_up.push_back(
       {.queue = queue.queue.name,
        .body = task.body,
        .dispatch_count = progress.dispatch_count,
        .last = progress.last_attempt ? progress.last_attempt->status : AttemptStatus{},
-       .response = progress.past.empty() ? nullptr : progress.past.back().response});
-  queue.activity.Exhausted();
-  Store(state, queue.incarnation(), {.end_time = now, .task = {task.body, progress}});
-  EndTask(state, queue, task, TaskEnd::kExhausted, now);
+       .response = progress.past.empty() ? nullptr : progress.past.back().response,
+       .end = end,
+       .is_kept = is_kept});
+  if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
+  EndTask(state, queue, task, end, now);
 }
 
 Time NextDeadLetterExpiry(const MachineState& state) {

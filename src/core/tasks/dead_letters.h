@@ -10,10 +10,11 @@
 
 namespace sluice::core {
 
-/// Moves a live task whose attempts are exhausted to the dead letters of its queue. `task` is as
-/// stored; the letter gets `progress`, which includes the last attempt.
+/// Moves a live task to the dead letters of its queue. `end` is kExhausted or kExpired; an expired
+/// task is only kept if there is room. `task` is as stored; the letter gets `progress`, which
+/// includes the last attempt.
 void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& task,
-                       const TaskProgress& progress, Time now);
+                       const TaskProgress& progress, TaskEnd end, Time now);
 
 /// Requires: the letter exists.
 void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence);

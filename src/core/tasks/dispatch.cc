@@ -79,7 +79,7 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Time now) {
   SLUICE_CHECK(task.progress.schedule_time == front.time, "schedule and progress disagree");
 
   if (queue.IsExpired(*task.body, state.sure_now())) {
-    EndTask(state, queue, task, TaskEnd::kExpired, now);
+    MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
     return;
   }
   // Possible when a crash lost the outcome of the last attempt, and after the limits were lowered.
@@ -88,7 +88,7 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Time now) {
       last && IsExhausted(RetryConfigOf(*task.body, queue.queue.config), task.progress,
                           std::min(state.sure_now(task.progress),
                                    last->response_time.value_or(last->dispatch_time)))) {
-    MoveToDeadLetters(state, queue, task, task.progress, now);
+    MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExhausted, now);
     return;
   }
   const bool has_token = queue.bucket.TryTake(now);

@@ -80,13 +80,15 @@ struct TaskEnded {
   TaskEnd end = TaskEnd::kDone;
 };
 
-/// The attempts of a task are exhausted. For logs; needs no answer.
+/// The attempts of a task are exhausted, or the task has expired. For logs; needs no answer.
 struct TaskGaveUp {
   QueueName queue;
   std::shared_ptr<const TaskBody> body;
   std::int32_t dispatch_count = 0;
   AttemptStatus last;                 // of the last attempt whose outcome is known
   SharedResponse response = nullptr;  // to that attempt
+  TaskEnd end = TaskEnd::kExhausted;
+  bool is_kept = false;  // as a dead letter
 };
 
 /// The machine adds effects; the engine takes them after every call.

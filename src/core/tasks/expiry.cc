@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/expiry.h"
 
+#include "core/tasks/dead_letters.h"
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
@@ -62,7 +63,9 @@ void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<O
       return;  // after the load, the next query ends it
     }
     expiry.RaiseBounds(found->sequence + 1, found->create_time);
-    if (lookup == Lookup::kFound) EndTask(state, queue, task, TaskEnd::kExpired, now);
+    if (lookup == Lookup::kFound) {
+      MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
+    }
   }
   SaveCounters(state, queue);
 }

@@ -86,7 +86,7 @@ TEST_F(DeadLetters, AnExhaustedTaskIsKeptWithEachOfItsAttempts) {
   EXPECT_FALSE(step.next);
 }
 
-TEST_F(DeadLetters, OnlyExhaustedTasksAreKept) {
+TEST_F(DeadLetters, CompletedAndDeletedTasksAreNotKept) {
   Kill("gone", {200});
   NewTask task;
   task.task_id = "deleted";
@@ -122,6 +122,22 @@ TEST_F(DeadLetters, TheOldestAreEvictedAtTheMaximumSize) {
   Kill("larger-than-all", {500, 500}, 5'001);
   EXPECT_THAT(Ids(), ElementsAre("c"));
   EXPECT_EQ(h.machine().dead_letter_stats().evicted, 3);
+}
+
+TEST_F(DeadLetters, ExpiredTasksAreKeptWhileThereIsRoom) {
+  for (const char* id : {"a", "b", "c"}) {
+    NewTask task;
+    task.task_id = id;
+    task.schedule_time = h.now() + absl::Hours(20 * 24);
+    ASSERT_TRUE(h.CreateTask("q", std::move(task)).ok());
+  }
+  ASSERT_TRUE(h.UpdateQueue("q", {.task_ttl = absl::Hours(240)}).ok());
+  h.RunFor(absl::Hours(239));
+  Kill("failed");
+  h.RunFor(absl::Hours(2));
+  EXPECT_THAT(Ids(), ElementsAre("failed", "a", "b"));
+  EXPECT_TRUE(absl::IsNotFound(h.GetTask("q", "c").status()));
+  EXPECT_EQ(h.machine().dead_letter_stats().evicted, 0);
 }
 
 TEST_F(DeadLetters, TheyExpire) {

@@ -145,10 +145,6 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
       .code = status.code,
       .response = outcome.response};
   queue.activity.Failed({body.task_id, attempt, status.message});
-  if (queue.IsExpired(body, state.sure_now())) {
-    EndTask(state, queue, in_flight.task, TaskEnd::kExpired, now);
-    return;
-  }
   TaskProgress progress = in_flight.task.progress;
   const bool is_app_engine = body.request.app_engine.has_value();
   CountFailure(outcome, is_app_engine, &progress);
@@ -159,6 +155,10 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   if (state.limits.dead_letters_max > 0 || attempt.response != nullptr) {
     AddPastAttempt(attempt, &progress.past);
   }
+  if (queue.IsExpired(body, state.sure_now())) {
+    MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExpired, now);
+    return;
+  }
   if (in_flight.open_attempts > 0) {
     // The outcome of the other open attempt decides about the task.
     state.ledger.PutProgress(queue.incarnation(), in_flight.task, progress);
@@ -167,7 +167,7 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   }
   const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
   if (IsExhausted(retry, progress, state.sure_now(progress))) {
-    MoveToDeadLetters(state, queue, in_flight.task, progress, now);
+    MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
     return;
   }
   const Duration retry_after =
