@@ -95,8 +95,12 @@ void HttpApi::Defer(handlers::Deferred handler, const HttpRequest& request,
     open_.fetch_sub(1);
     shared->Send(std::move(response));
   };
-  // A node without its lease reports metrics without the engine, however many requests wait for it.
   const auto is_exempt = [&] {
+    // Without shards, these respond at once. The requests in flight may be waiting for the clock.
+    if (handler == &handlers::GetHistory || handler == &handlers::AdvanceClock) {
+      return context_.parts.shards == nullptr;
+    }
+    // A node without its lease reports metrics without the engine, however many requests wait.
     return handler == &handlers::GetMetrics && !handlers::CheckNodeReady(context_).ok();
   };
   if (open_.fetch_add(1) < kAdminRequestsOpenMax || is_exempt()) {

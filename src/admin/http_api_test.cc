@@ -369,6 +369,8 @@ TEST_F(HttpApiTest, TheNumberOfRequestsThatWaitForTheEngineIsLimited) {
   engine_.is_silent = true;
   for (int i = 0; i < kAdminRequestsOpenMax; ++i) EXPECT_EQ(Get("/metrics").status, 0);
   EXPECT_EQ(Get("/metrics").status, 429);
+  EXPECT_NE(Get("/admin/v1/history").status, 429);
+  EXPECT_EQ(Call(Request("POST", "/admin/v1/time:advance", R"({"by": "1s"})")).status, 200);
   EXPECT_EQ(Get("/healthz").status, 200);
 }
 
