@@ -127,6 +127,7 @@ std::string StartupMessage(const StartupInfo& input) {
     text += fmt::format("  queues     {}{}\n", config::Summary(*input.applied),
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
+  if (options.hold_deliveries) text += "  deliveries held: no tasks or pushes are sent\n";
   if (options.virtual_time) {
     text += "  time       virtual: advances only by POST /admin/v1/time:advance\n";
   }

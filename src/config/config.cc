@@ -121,7 +121,11 @@ class ConfigReader {
     }
     config_.queues = queues.Finish();
     const auto is_app_engine = [](const List& each) { return each.key == kAppEngineQueuesKey; };
-    if (resume_position_.has_value() && std::ranges::none_of(lists_, is_app_engine)) {
+    const auto is_running = [](const QueueDeclaration& each) {
+      return each.state == core::QueueState::kRunning;
+    };
+    if (resume_position_.has_value() && std::ranges::none_of(lists_, is_app_engine) &&
+        std::ranges::none_of(config_.queues, is_running)) {
       notes_.AddIgnored(*resume_position_,
                         fmt::format("{} has no effect without the list queue", kResumeKey));
     }

@@ -3,6 +3,7 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <set>
 #include <utility>
 
 #include "api/pubsub/fields.h"
@@ -10,6 +11,7 @@
 #include "api/pubsub/topic_codec.h"
 #include "config/engine_call.h"
 #include "config/full_name.h"
+#include "config/resource_changes.h"
 #include "front/pubsub/schema_service.h"
 #include "front/rest/json_text.h"
 
@@ -45,6 +47,39 @@ api::PubsubOptions OptionsWhileParsing() {
   return options;
 }
 
+/// The settings of an existing subscription after its declaration is applied.
+StatusOr<core::SubscriptionConfig> WantedConfig(const SubscriptionDeclaration& declared,
+                                                core::SubscriptionConfig config) {
+  if (!declared.is_partial) return declared.config;
+  if (config.expiration.has_value()) {
+    config.expiration.reset();
+    pubsub::Subscription shown;
+    SLUICE_CHECK(shown.ParseFromString(config.shown), "this server serialized the resource");
+    shown.clear_expiration_policy();
+    config.shown = shown.SerializeAsString();
+  }
+  if (declared.has_ack_deadline) config.ack_deadline_seconds = declared.config.ack_deadline_seconds;
+  if (declared.config.push.has_value()) {
+    if (config.is_exactly_once) {
+      return FailedPrecondition(
+          "a subscription with exactly-once delivery cannot have a push endpoint");
+    }
+    if (!config.push.has_value()) config.push = declared.config.push;
+    config.push->endpoint = declared.config.push->endpoint;
+  }
+  return config;
+}
+
+template <typename Resource, typename Message>
+std::string ChangesBetween(const Resource& before, const Resource& after,
+                           void (*encode)(const Resource&, Message*)) {
+  Message old_settings;
+  Message new_settings;
+  encode(before, &old_settings);
+  encode(after, &new_settings);
+  return DescribeChanges(old_settings, new_settings);
+}
+
 class MessagingApplier {
  public:
   explicit MessagingApplier(engine::Engine& engine) : engine_(engine) {}
@@ -62,6 +97,7 @@ class MessagingApplier {
       ++report_.unchanged;
       return;
     }
+    report_.changes[declared.name.ToString()] = "a new revision";
     Count(declared.name.ToString(), &report_.updated,
           AskEngine<core::Schema>(engine_, engine::CommitSchema{declared.name, declared.draft})
               .status());
@@ -75,15 +111,19 @@ class MessagingApplier {
           AskEngine<core::Topic>(engine_, engine::CreateTopic{declared.name, declared.config})
               .status());
     }
-    if (present.ok() && IsSame<pubsub::Topic>(present->config, declared.config)) {
+    const std::string name = declared.name.ToString();
+    if (!present.ok()) return Count(name, nullptr, present.status());
+    if (declared.is_partial || IsSame<pubsub::Topic>(present->config, declared.config)) {
       ++report_.unchanged;
       return;
     }
     const auto change = [config = declared.config](const core::TopicConfig&) {
       return StatusOr<core::TopicConfig>(config);
     };
-    Count(declared.name.ToString(), &report_.updated,
-          AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change}).status());
+    const auto updated =
+        AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change});
+    if (updated.ok()) report_.changes[name] = ChangesBetween(*present, *updated, &api::EncodeTopic);
+    Count(name, &report_.updated, updated.status());
   }
 
   void Apply(const SubscriptionDeclaration& declared) {
@@ -105,22 +145,27 @@ class MessagingApplier {
           FailedPrecondition("its topic was deleted, and a new topic of that name does not replace "
                              "it; delete the subscription to have it recreated"));
     }
-    if (present->topic != declared.topic || config.filter != declared.config.filter ||
-        config.is_ordered != declared.config.is_ordered) {
+    const StatusOr<core::SubscriptionConfig> wanted = WantedConfig(declared, config);
+    if (!wanted.ok()) return Count(name, nullptr, wanted.status());
+    if (present->topic != declared.topic || config.filter != wanted->filter ||
+        config.is_ordered != wanted->is_ordered) {
       return Count(name, nullptr,
                    FailedPrecondition("topic, filter and enableMessageOrdering of a subscription "
                                       "cannot be changed; delete it first"));
     }
-    if (IsSame<pubsub::Subscription>(config, declared.config)) {
+    if (IsSame<pubsub::Subscription>(config, *wanted)) {
       ++report_.unchanged;
       return;
     }
-    const auto change = [wanted = declared.config](const core::SubscriptionConfig&) {
-      return StatusOr<core::SubscriptionConfig>(wanted);
+    const auto change = [declared](const core::SubscriptionConfig& current) {
+      return WantedConfig(declared, current);
     };
-    Count(name, &report_.updated,
-          AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change})
-              .status());
+    const auto updated =
+        AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change});
+    if (updated.ok()) {
+      report_.changes[name] = ChangesBetween(*present, *updated, &api::EncodeSubscription);
+    }
+    Count(name, &report_.updated, updated.status());
   }
 
   MessagingReport Take() { return std::move(report_); }
@@ -174,7 +219,9 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
     pubsub::DeadLetterPolicy& policy = *subscription.mutable_dead_letter_policy();
     policy.set_dead_letter_topic(FullName(options, "topics", policy.dead_letter_topic()));
   }
+  subscription.mutable_expiration_policy();  // without a ttl, it never expires
   SubscriptionDeclaration declared;
+  declared.has_ack_deadline = subscription.ack_deadline_seconds() != 0;
   SLUICE_ASSIGN_OR_RETURN(declared.name,
                           api::ReadName<SubscriptionName>(subscription.name(), "name"));
   SLUICE_ASSIGN_OR_RETURN(declared.topic, api::ReadName<TopicName>(subscription.topic(), "topic"));
@@ -188,7 +235,20 @@ MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::En
   // Topics name schemas, subscriptions name topics.
   for (const SchemaDeclaration& schema : declared.schemas) applier.Apply(schema);
   for (const TopicDeclaration& topic : declared.topics) applier.Apply(topic);
-  for (const SubscriptionDeclaration& each : declared.subscriptions) applier.Apply(each);
+  // Subscriptions that keep dead letters come first, so that no policy refers to an unread topic.
+  std::set<std::string> dead_letter_topics;
+  for (const SubscriptionDeclaration& each : declared.subscriptions) {
+    if (each.config.dead_letters) {
+      dead_letter_topics.insert(each.config.dead_letters->topic.ToString());
+    }
+  }
+  for (const bool keeps_dead_letters : {true, false}) {
+    for (const SubscriptionDeclaration& each : declared.subscriptions) {
+      if (dead_letter_topics.contains(each.topic.ToString()) == keeps_dead_letters) {
+        applier.Apply(each);
+      }
+    }
+  }
   return applier.Take();
 }
 

@@ -2,11 +2,14 @@
 #pragma once
 
 // Schemas, topics and subscriptions that the configuration file declares, in the format of the REST
-// API. A declaration is the whole resource: unset fields get the service's default.
+// API. An entry of the file is the whole resource: unset fields get the service's default. A flag
+// or variable is partial, and leaves the other settings of an existing resource alone. In both
+// cases, a subscription expires only if its declaration says so.
 //
 // Threading: plain values; ApplyMessaging blocks on the engine.
 // Failure: INVALID_ARGUMENT with the field, the limit and the value.
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,11 +30,14 @@ struct SchemaDeclaration {
 struct TopicDeclaration {
   TopicName name;
   core::TopicConfig config;
+  bool is_partial = false;
 };
 struct SubscriptionDeclaration {
   SubscriptionName name;
   TopicName topic;
   core::SubscriptionConfig config;
+  bool is_partial = false;  // it states at most an acknowledgement deadline and a push endpoint
+  bool has_ack_deadline = false;
 };
 
 // Parse the JSON of a resource. Its name and its references to other resources may be short.
@@ -49,6 +55,7 @@ struct MessagingDeclarations {
 struct MessagingReport {
   std::vector<std::string> created;  // full names
   std::vector<std::string> updated;
+  std::map<std::string, std::string> changes;  // the old and new values of each updated resource
   std::size_t unchanged = 0;
   std::vector<std::string> failures;
 };

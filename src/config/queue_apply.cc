@@ -2,6 +2,7 @@
 #include "config/queue_apply.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -198,6 +199,19 @@ ApplyReport ApplyQueues(const Config& config, engine::Engine& engine) {
     rest = rest.subspan(count);
   }
   return report;
+}
+
+void KeepPauses(const Config& previous, Config* config) {
+  std::set<std::string> were_running;
+  for (const QueueDeclaration& queue : previous.queues) {
+    if (queue.state == core::QueueState::kRunning) were_running.insert(queue.name.ToString());
+  }
+  for (QueueDeclaration& queue : config->queues) {
+    if (queue.state == core::QueueState::kRunning && !queue.always_resumes &&
+        were_running.contains(queue.name.ToString())) {
+      queue.state.reset();
+    }
+  }
 }
 
 std::string Summary(const ApplyReport& report) {

@@ -34,6 +34,10 @@ struct ApplyReport {
 
 ApplyReport ApplyQueues(const Config& config, engine::Engine& engine);
 
+/// Prepares a reload: removes the state RUNNING from the queues that `previous` declared with it,
+/// too. An operator who has paused such a queue does not expect a reload to resume it.
+void KeepPauses(const Config& previous, Config* config);
+
 /// For example `2 created, 1 updated, 5 unchanged`.
 [[nodiscard]] std::string Summary(const ApplyReport& report);
 

@@ -27,6 +27,8 @@ struct QueueDeclaration {
   /// App Engine's queue `default`, if the file omits it. It is created if possible, never updated,
   /// and replaced by any other declaration of its name.
   bool is_implied = false;
+  /// The file has resume_paused_queues, so every reload applies the state RUNNING.
+  bool always_resumes = false;
 
   /// The position of the entry if the setting is not in it.
   [[nodiscard]] const FilePosition& PositionOf(std::string_view key) const {

@@ -144,6 +144,7 @@ void QueueListReader::ReadEntry(const YAML::Node& entry, const std::string& path
   FinishQueue(&queue, [&](std::string_view key, const std::string& text) {
     reader_.AddError(queue.PositionOf(key), fmt::format("{}.{}: {}", path, key, text));
   });
+  queue.always_resumes = resumes_;
   if (is_app_engine) AddAppEngineDefaults(options_.limits, resumes_, &queue);
   const Duration retry_duration = queue.settings.max_retry_duration.value_or(absl::ZeroDuration());
   if (retry_duration % absl::Seconds(1) != absl::ZeroDuration()) {

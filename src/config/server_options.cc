@@ -77,6 +77,7 @@ Status CheckNode(const ServerOptions& options) {
                              : CheckKafkaOptions(options.cluster));
   const std::pair<bool, std::string_view> conflicts[] = {
       {options.in_memory, "in_memory: each node keeps all data on its disk"},
+      {options.hold_deliveries, "hold_deliveries: inspect a copy with cluster.detach instead"},
       {options.virtual_time, "virtual_time: nodes share the real time"},
       {options.durability != log::Durability::kSync, "durability: the journal makes data durable"},
       {!options.accept_log_loss.empty(),

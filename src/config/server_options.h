@@ -69,6 +69,7 @@ struct ServerOptions {
   Duration shutdown_grace = absl::Seconds(10);
   bool strict = false;
   bool allow_remote_reset = false;  // /reset and /shutdown on an address that other machines reach
+  bool hold_deliveries = false;
   bool virtual_time = false;
   bool enable_fault_injection = false;
   std::uint64_t fault_seed = 1;

@@ -30,7 +30,9 @@ void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine
                             telemetry::Logger& log) {
   const config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
   for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
-  for (const std::string& name : report.updated) log.Info("resource_updated", {{"name", name}});
+  for (const std::string& name : report.updated) {
+    log.Info("resource_updated", {{"name", name}, {"changes", report.changes.at(name)}});
+  }
   for (const std::string& failure : report.failures) {
     log.Error("resource_refused", {{"reason", failure}});
   }

@@ -34,6 +34,7 @@ namespace {
 
 /// The first start waits until this segment is zeroed. Later ones are prepared in the background.
 constexpr std::uint64_t kFirstSegmentBytes = std::uint64_t{1} << 20;
+constexpr std::uint64_t kStartFreeBytesMin = std::uint64_t{256} << 10;
 
 /// Sending a request takes about four times the CPU time that the lane spends on it.
 constexpr unsigned kSendingThreadsMax = 4;
@@ -50,6 +51,14 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   const DataDirectory& data = *context.data;
   if (const Status status = data.RestrictToOwner(); !status.ok()) {
     context.host.log->Warn("data_open_to_others", {{"reason", Message(status)}});
+  }
+  // RocksDB fails an assertion if it cannot write its first files.
+  if (const StatusOr<std::uint64_t> free = context.host.files->FreeBytes(context.options.data_dir);
+      free.ok() && *free < kStartFreeBytesMin) {
+    return Failure{
+        Failure::Kind::kOther,
+        fmt::format("the disk of {} is full: {} bytes are free, and a start needs at least {}",
+                    context.options.data_dir, *free, kStartFreeBytesMin)};
   }
   StatusOr<std::unique_ptr<store::Store>> store = store::OpenRocksDb({.path = data.store_dir()});
   if (!store.ok()) {

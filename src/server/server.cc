@@ -52,7 +52,8 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
 void BeginWork(Context& context) {
   context.history->Start();
   context.resource_history->Start();
-  context.engine->StartDispatch();
+  if (!context.options.hold_deliveries) return context.engine->StartDispatch();
+  context.host.log->Warn("deliveries_held", {{"effect", "no tasks or pushes are sent"}});
 }
 
 std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
@@ -206,7 +207,8 @@ void Server::Reload(const Settings& settings) {
   LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
   env::MutexLock lock(context_.declarations_mutex);
-  context_.settings.config = settings.config;  // for a takeover, a reset or a confirmed shard list
+  // A takeover, a reset or a confirmed shard list applies the new declarations, too.
+  const config::Config previous = std::exchange(context_.settings.config, settings.config);
   if (context_.shard != nullptr && settings.options.shard.name == context_.options.shard.name) {
     lock.Unlock();  // the shard's thread takes it while it changes the state
     context_.shard->Load(settings.config.shards);
@@ -215,7 +217,8 @@ void Server::Reload(const Settings& settings) {
   if (context_.is_standby) {
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
-    const config::Config own = OwnDeclarations(context_);
+    config::Config own = OwnDeclarations(context_);
+    config::KeepPauses(previous, &own);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
     ApplyDeclaredMessaging(own, *context_.engine, log);

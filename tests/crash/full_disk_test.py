@@ -100,6 +100,11 @@ class FullDisk(PubsubTest):
         wait_until(lambda: self.server.process.poll() is not None, ENDS_SOON, lambda: "the server goes on")
         self.assertEqual(self.server.process.returncode, 1, self.server.output())
         self.assertIn("FATAL", self.server.output())
+        self.leave_free(0)
+        again = subprocess.run([self.BINARY, "serve", "--data-dir", self.disk, "--listen", "127.0.0.1:0"],
+                               capture_output=True, text=True, timeout=SOON, check=False)
+        self.assertEqual(again.returncode, 1, again.stderr)
+        self.assertIn("is full", again.stderr)
         self.ballast.unlink()
         type(self).start()
         self.assertEqual(sorted(texts(self.pull_until(2))), ["c", "d"])  # their leases have ended
