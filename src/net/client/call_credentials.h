@@ -21,6 +21,8 @@ class CallCredentials {
   /// Calls `done` once, perhaps before it returns, with the value of the header `authorization`.
   /// `url` names the service: `https://pubsub.googleapis.com/google.pubsub.v1.Publisher`.
   virtual void Get(std::string_view url, Done done) = 0;
+  /// The service has refused this value. Returns true if the next call will have another one.
+  virtual bool Replace(std::string_view /*authorization*/) { return false; }
 };
 
 }  // namespace sluice::net

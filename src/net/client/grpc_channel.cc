@@ -132,6 +132,10 @@ void GrpcChannel::FindToken(GrpcClientCall* call) {
                             });
 }
 
+bool GrpcChannel::ReplaceToken(std::string_view authorization) {
+  return options_.credentials->Replace(authorization);
+}
+
 void GrpcChannel::FindConnection(GrpcClientCall* call) {
   if (waiting_.empty()) {
     if (GrpcConnection* const connection = LeastLoaded(); connection != nullptr) {

@@ -73,6 +73,7 @@ class GrpcChannel final : private GrpcClientCall::Channel,
   // For calls.
   Status OnBegin(GrpcClientCall* call) override;
   void FindToken(GrpcClientCall* call) override;
+  bool ReplaceToken(std::string_view authorization) override;
   void FindConnection(GrpcClientCall* call) override;
   void OnEnd(GrpcClientCall* call) override;
 

@@ -157,6 +157,10 @@ void GrpcClientCall::ClearRetryBuffer() {
 
 void GrpcClientCall::End(GrpcStatus status) {
   if (std::exchange(is_finished_, true)) return;
+  if (status.code == absl::StatusCode::kUnauthenticated && !authorization_.empty() &&
+      common_->channel->ReplaceToken(authorization_)) {
+    status.code = absl::StatusCode::kUnavailable;  // so that the caller retries with the new token
+  }
   common_->loop->timers().Clear(this);
   if (stream_ != nullptr) {
     const bool has_status = response_.has_status();

@@ -59,6 +59,8 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
     virtual Status OnBegin(GrpcClientCall* call) = 0;
     /// Finds the value of `authorization`: SetToken follows, from any thread.
     virtual void FindToken(GrpcClientCall* call) = 0;
+    /// As CallCredentials::Replace.
+    virtual bool ReplaceToken(std::string_view authorization) = 0;
     /// Finds a connection: Open follows.
     virtual void FindConnection(GrpcClientCall* call) = 0;
     /// The call has finished and must be unregistered.

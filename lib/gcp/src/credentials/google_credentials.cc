@@ -88,6 +88,12 @@ void GoogleCredentials::Get(std::string_view url, std::function<void(StatusOr<st
   });
 }
 
+bool GoogleCredentials::Replace(std::string_view authorization) {
+  if (!tokens_->provider().IsReplaced(authorization.substr(kBearer.size()))) return false;
+  Reject(authorization);
+  return true;
+}
+
 void GoogleCredentials::Reject(std::string_view authorization) {
   if (authorization.starts_with(kBearer)) tokens_->Reject(authorization.substr(kBearer.size()));
 }

@@ -47,6 +47,7 @@ class GoogleCredentials final : public net::CallCredentials {
 
   /// The service has refused this value of `authorization`: later calls wait for a new token.
   void Reject(std::string_view authorization);
+  bool Replace(std::string_view authorization) override;
 
   /// The value of the header `x-goog-user-project`; without one, the header is left out.
   [[nodiscard]] const std::string& quota_project() const { return quota_project_; }

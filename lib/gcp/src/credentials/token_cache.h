@@ -42,6 +42,7 @@ class TokenCache : public std::enable_shared_from_this<TokenCache> {
   void Get(Done done);
   /// Forgets the token if it is still this one.
   void Reject(std::string_view token);
+  [[nodiscard]] const TokenProvider& provider() const { return *provider_; }
 
  private:
   void Renew();

@@ -2,8 +2,8 @@
 #pragma once
 
 // A bearer token that another program maintains in a file, as secrets are mounted in containers.
-// The file is read again every minute in which there are calls, so that a replaced token needs no
-// restart.
+// The file is read again every minute in which there are calls, and when the server refuses the
+// token, so that a replaced token needs no restart.
 //
 // Threading: the thread of the HTTP client's loop. The file is read there: it is small and local.
 
@@ -23,6 +23,11 @@ class TokenOfFile final : public TokenProvider {
     StatusOr<std::string> token = ReadTokenFile(path_);
     if (!token.ok()) return done(token.status());
     done(AccessToken{*std::move(token), absl::Minutes(1)});
+  }
+
+  [[nodiscard]] bool IsReplaced(std::string_view token) const override {
+    const StatusOr<std::string> current = ReadTokenFile(path_);
+    return current.ok() && *current != token;
   }
 
  private:

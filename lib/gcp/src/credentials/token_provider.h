@@ -12,6 +12,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/functional/any_invocable.h"
 #include "sluice/status.h"
@@ -34,6 +35,9 @@ class TokenProvider {
   /// Signs or requests a new token. `done` is called once, perhaps before this returns. Errors name
   /// the cause, but no secrets.
   virtual void Fetch(Done done) = 0;
+  /// Whether another program has replaced this token since it was fetched.
+  [[nodiscard]] virtual bool IsReplaced(std::string_view /*token*/) const { return false; }
+
   /// ID tokens of the same identity for the service `audience`. Null if these credentials have
   /// none.
   [[nodiscard]] virtual std::shared_ptr<TokenProvider> IdTokens(
