@@ -2,7 +2,7 @@
 find_package(nlohmann_json REQUIRED)
 
 # The connection to a service, and its resources.
-set(broker_sources src/names.cc src/pubsub.cc src/pubsub_place.cc src/topology.cc)
+set(broker_sources src/dead_letter_topic.cc src/names.cc src/pubsub.cc src/pubsub_place.cc src/topology.cc)
 
 # Codecs, publisher, middleware.
 set(codec_sources

@@ -9,7 +9,7 @@ sluice_library(sluice_workqueue
     src/candidates.cc src/census.cc src/claim.cc src/claiming.cc src/cloud_json.cc
     src/cloud_store.cc src/dead_letter_index.cc src/deletion.cc
     src/dispatcher.cc src/empty_check.cc src/enqueue.cc src/folder_database.cc src/folder_store.cc src/hints.cc
-    src/key.cc src/key_metadata.cc
+    src/key.cc src/key_metadata.cc src/outage.cc
     src/lease_keeper.cc src/memory_store.cc src/metrics.cc src/object_store.cc src/outcome.cc
     src/queue.cc src/retrying_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
     src/space_reserve.cc src/sqlite.cc src/sweep.cc src/transitions.cc

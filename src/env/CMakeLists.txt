@@ -1,7 +1,7 @@
 # The outside world as interfaces, the real ones, and the simulated disk of the tests.
 sluice_library(sluice_env
   SOURCES
-    backoff.cc file_system.cc thread_pool.cc virtual_clock.cc warnings.cc
+    backoff.cc circuit_breaker.cc file_system.cc thread_pool.cc virtual_clock.cc warnings.cc
     memory/file_system.cc memory/sparse_bytes.cc
     posix/ca_bundle.cc posix/child_process.cc posix/clock.cc posix/cpu_times.cc posix/file_system.cc
     posix/gradual_removal.cc posix/owner_rights.cc
@@ -14,7 +14,7 @@ sluice_test_library(sluice_env_sim
   DEPS sluice_env)
 
 sluice_test(env_test
-  SOURCES backoff_test.cc file_system_test.cc thread_pool_test.cc virtual_clock_test.cc warnings_test.cc
+  SOURCES backoff_test.cc circuit_breaker_test.cc file_system_test.cc thread_pool_test.cc virtual_clock_test.cc warnings_test.cc
     memory/sparse_bytes_test.cc posix/child_process_test.cc posix/cpu_times_test.cc posix/signal_handler_test.cc
     posix/gradual_removal_test.cc sim/file_system_test.cc
   DEPS sluice_env sluice_env_sim)

@@ -147,6 +147,10 @@ class Consumer::Impl {
         const std::vector<DeadLetterPolicy> policies,
         PrepareResources(*context_.broker, plans, options_.resources, context_.log));
 
+    context_.read_policy = [this](const std::string& subscription, DeadLetterPolicy known) {
+      return ReadPolicyAgain(*context_.broker, subscription, std::move(known), options_.resources,
+                             context_.log);
+    };
     context_.schemas = std::make_unique<AvroReader>(*context_.broker, context_.log);
     context_.pool =
         std::make_unique<HandlerPool>(ThreadsFor(registrations_), &context_.broker->timers());

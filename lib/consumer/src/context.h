@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "env/executor.h"
@@ -15,6 +16,7 @@
 #include "sluice/consumer/codec.h"
 #include "sluice/consumer/publisher.h"
 #include "sluice/env/mutex.h"
+#include "topology.h"
 
 namespace sluice::consumer {
 
@@ -56,6 +58,8 @@ struct Context {
   std::function<void(std::string_view)> log;
   /// Stops the consumer with this error.
   std::function<void(Status)> fail;
+  /// Gets a subscription and its last known policy, and blocks to read the current one. Optional.
+  std::function<DeadLetterPolicy(const std::string&, DeadLetterPolicy)> read_policy;
 };
 
 }  // namespace sluice::consumer

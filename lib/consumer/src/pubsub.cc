@@ -29,6 +29,8 @@ using gcp::Method;
 using google::protobuf::MessageLite;
 
 constexpr Method kGetTopic{"/google.pubsub.v1.Publisher/GetTopic", "topic"};
+constexpr Method kListTopicSubscriptions{"/google.pubsub.v1.Publisher/ListTopicSubscriptions",
+                                         "topic"};
 constexpr Method kCreateTopic{"/google.pubsub.v1.Publisher/CreateTopic", "name"};
 constexpr Method kGetSubscription{"/google.pubsub.v1.Subscriber/GetSubscription", "subscription"};
 constexpr Method kCreateSubscription{"/google.pubsub.v1.Subscriber/CreateSubscription", "name"};
@@ -144,6 +146,14 @@ class PubSubBroker final : public Broker {
     pubsub::GetTopicRequest request;
     request.set_topic(name);
     return Call<pubsub::Topic>(kGetTopic, name, request);
+  }
+  StatusOr<bool> HasSubscription(const std::string& topic) override {
+    pubsub::ListTopicSubscriptionsRequest request;
+    request.set_topic(topic);
+    request.set_page_size(1);
+    SLUICE_ASSIGN_OR_RETURN(const auto page, Call<pubsub::ListTopicSubscriptionsResponse>(
+                                                 kListTopicSubscriptions, topic, request));
+    return !page.subscriptions().empty() || !page.next_page_token().empty();
   }
   StatusOr<pubsub::Topic> CreateTopic(const pubsub::Topic& topic) override {
     return Call<pubsub::Topic>(kCreateTopic, topic.name(), topic);

@@ -15,6 +15,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -109,6 +110,8 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   void Cancel(Job& job);
   void Call(Job& job);
   void Complete(Job& job);
+  /// Reads the dead letter policy on the pool, and then calls `settle` with a hold on the job.
+  void WithCurrentPolicy(Job& job, std::function<void()> settle);
   void TimeOut(Job& job);
   void OnExpiry();
   /// Asks the handler to stop if one of its leases has expired.

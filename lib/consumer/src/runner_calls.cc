@@ -70,6 +70,7 @@ Job* Runner::NextJob(Job* finished, bool is_first) {
 Job* Runner::MakeJob(When now) {
   auto job = std::make_shared<Job>();
   job->order = order_;
+  job->stops_on_expiry = settings_.stops_on_expiry || is_exactly_once_ || order_ != KeyOrder::kNone;
   job->expiries = expiries_;
   const bool blocks_key = order_ != KeyOrder::kNone && settings_.batch == 0;
   while (job->messages.size() < std::max<std::size_t>(settings_.batch, 1)) {
@@ -136,10 +137,15 @@ std::shared_ptr<Job> Runner::FreeWorker(Job& job, When now, Returns* behind) {
 // --- One job ---
 
 void Runner::Start(Job& job) {
-  if (middleware_.empty()) return Call(job);
   const Duration delay = middleware_.Before(job);
   if (delay > absl::ZeroDuration()) return Defer(job, delay);
-  for (const std::uint64_t lease : job.leases) {  // middleware may have been slow
+  if (settings_.circuit_breaker != nullptr &&
+      !settings_.circuit_breaker->MayStart(job.messages.front().id(), Now())) {
+    job.results.resize(job.messages.size());
+    return Defer(job, env::CircuitBreaker::kPollInterval);
+  }
+  if (middleware_.empty() && !job.was_deferred) return Call(job);
+  for (const std::uint64_t lease : job.leases) {  // middleware or a pause may have taken long
     if (job.receiver->Holds(lease)) continue;
     job.is_expired = true;
     return Cancel(job);
@@ -150,6 +156,7 @@ void Runner::Start(Job& job) {
 
 void Runner::Defer(Job& job, Duration delay) {
   env::MutexLock lock(mutex_);
+  job.was_deferred = true;
   job.resume_at = env::After(Now(), delay);
   if (receiver_ == nullptr || job.resume_at >= drain_until_.value_or(When::max())) {
     lock.Unlock();
@@ -183,7 +190,7 @@ void Runner::Cancel(Job& job) {
 }
 
 void Runner::Call(Job& job) {
-  job.started = middleware_.empty() ? job.created : Now();
+  job.started = middleware_.empty() && !job.was_deferred ? job.created : Now();
   if (settings_.timeout != absl::InfiniteDuration()) {
     context_.broker->timers().At(env::After(job.started, settings_.timeout),
                                  [weak = job.weak_from_this()] {
@@ -205,19 +212,50 @@ void Runner::Complete(Job& job) {
     stats_.duration.Add(elapsed);
   }
   const bool settles = !job.is_settled.exchange(true);
+  std::vector<Outcome> postponed;  // those of the last messages, which are settled in order
   for (std::size_t i = 0; i < job.messages.size(); ++i) {
     Outcome outcome = settles ? settler_.OutcomeOf(job.results[i], job.messages[i])
                               : Retry("the handler took too long");
     middleware_.After(job, i, elapsed, outcome);
-    if (settles) settler_.Settle(job, i, std::move(outcome));
+    if (!settles) continue;
+    if (postponed.empty() && !settler_.NeedsCurrentPolicy(outcome, job.messages[i])) {
+      settler_.Settle(job, i, std::move(outcome));
+    } else {
+      postponed.push_back(std::move(outcome));
+    }
+  }
+  if (!postponed.empty()) {
+    WithCurrentPolicy(job, [this, &job, postponed] {
+      std::size_t index = job.messages.size() - postponed.size();
+      for (const Outcome& outcome : postponed) settler_.Settle(job, index++, outcome);
+    });
   }
   if (job.DropHolds(settles ? 2 : 1)) Release(job);  // the handler's, and that for settling
+}
+
+void Runner::WithCurrentPolicy(Job& job, std::function<void()> settle) {
+  ++job.holds;
+  context_.pool->Post([this, &job, settle = std::move(settle)] {
+    settler_.ReadPolicy(registration_.subscription);
+    settle();
+    if (job.DropHolds()) Release(job);
+  });
 }
 
 void Runner::TimeOut(Job& job) {
   if (job.is_settled.exchange(true)) return;
   stats_.Count(HandlerStats::kTimeout);
-  for (std::size_t i = 0; i < job.messages.size(); ++i) settler_.TimeOut(job, i);
+  const auto settle = [this, &job] {
+    for (std::size_t i = 0; i < job.messages.size(); ++i) settler_.TimeOut(job, i);
+  };
+  const auto needs_policy = [this](const Message& message) {
+    return settler_.NeedsCurrentPolicy(Retry(), message);
+  };
+  if (std::ranges::any_of(job.messages, needs_policy)) {
+    WithCurrentPolicy(job, settle);
+  } else {
+    settle();
+  }
   job.stop.request_stop();
   if (job.DropHolds()) Release(job);
 }
@@ -235,9 +273,11 @@ void Runner::CheckLeases(Job& job) {
     if (job.receiver->Holds(job.leases[i]) || job.is_settled) continue;
     if (job.is_expired.exchange(true)) return;
     stats_.Count(HandlerStats::kLeaseExpired);
-    context_.log(fmt::format("message {} of {}: its lease has expired; stopping the handler",
-                             job.messages[i].id(), registration_.subscription));
-    job.stop.request_stop();
+    context_.log(
+        fmt::format("message {} of {}: its lease has expired; {}", job.messages[i].id(),
+                    registration_.subscription,
+                    job.stops_on_expiry ? "stopping the handler" : "it may be handled twice"));
+    if (job.stops_on_expiry) job.stop.request_stop();
     return;
   }
 }

@@ -15,6 +15,9 @@ namespace {
 constexpr int kPolicyAttemptsMin = 5;
 // For a message that can never be handled, and that the service will never dead-letter.
 constexpr Duration kUndecodableBackoff = absl::Seconds(1);
+// A burst of dead letters reads the policy only this often.
+constexpr Duration kPolicyLifetime = absl::Seconds(1);
+constexpr Duration kOutageDelayMax = absl::Minutes(10);
 
 /// A reply is part of the message's trace.
 void ContinueTrace(const Message& message, pubsub::PubsubMessage* reply) {
@@ -46,20 +49,46 @@ Settler::Settler(Context* context, const HandlerSettings* settings, std::string 
 
 // --- The policy ---
 
+DeadLetterPolicy Settler::Policy() const {
+  const env::MutexLock lock(mutex_);
+  return policy_;
+}
+
+bool Settler::NeedsCurrentPolicy(const Outcome& outcome, const Message& message) const {
+  if (outcome.kind == Outcome::Kind::kAck || !context_.read_policy) return false;
+  if (outcome.kind != Outcome::Kind::kDeadLetter && message.attempt() < kPolicyAttemptsMin) {
+    return false;
+  }
+  const env::MonotonicTime now = context_.broker->timers().Now();
+  const env::MutexLock lock(mutex_);
+  return now >= policy_expiry_;
+}
+
+void Settler::ReadPolicy(const std::string& subscription) {
+  DeadLetterPolicy current = context_.read_policy(subscription, Policy());
+  const env::MonotonicTime expiry = env::After(context_.broker->timers().Now(), kPolicyLifetime);
+  const env::MutexLock lock(mutex_);
+  policy_ = std::move(current);
+  policy_expiry_ = expiry;
+}
+
 // Only subscriptions with a policy count attempts. It may have been added since the start.
 bool Settler::HasNoPolicy(const Message& message) const {
-  return policy_.is_known && policy_.topic.empty() && !message.attempt();
+  const DeadLetterPolicy policy = Policy();
+  return policy.is_known && policy.topic.empty() && !message.attempt();
 }
 
 // A delivery beyond the limit means that the service cannot dead-letter, e.g. for lack of a role.
 bool Settler::IsLastAttempt(const Message& message) const {
-  return policy_.is_known && message.attempt() == policy_.max_attempts;
+  const DeadLetterPolicy policy = Policy();
+  return policy.is_known && message.attempt() == policy.max_attempts;
 }
 
 // A service that moves a message to the dead letter topic need not redeliver those behind it.
 LaterMessages Settler::LaterMessagesFor(int attempt) const {
-  const bool is_limit_known = policy_.is_known && policy_.max_attempts > 0;
-  const bool may_be_last = attempt >= (is_limit_known ? policy_.max_attempts : kPolicyAttemptsMin);
+  const DeadLetterPolicy policy = Policy();
+  const bool is_limit_known = policy.is_known && policy.max_attempts > 0;
+  const bool may_be_last = attempt >= (is_limit_known ? policy.max_attempts : kPolicyAttemptsMin);
   return may_be_last ? LaterMessages::kReturned : LaterMessages::kWithdrawn;
 }
 
@@ -99,6 +128,7 @@ Outcome Settler::OutcomeOf(const internal::Result& result, const Message& messag
 void Settler::Settle(Job& job, std::size_t index, Outcome outcome) {
   switch (outcome.kind) {
     case Outcome::Kind::kAck:
+      if (settings_.circuit_breaker != nullptr) settings_.circuit_breaker->OnSuccess();
       if (job.results[index].kind == internal::Result::Kind::kReply) {
         return Reply(job, index, std::move(outcome.then));
       }
@@ -121,6 +151,13 @@ void Settler::TimeOut(Job& job, std::size_t index) {
   Retry(job, index, {.outcome = consumer::Retry(reason), .is_logged = true});
 }
 
+Duration Settler::ReportFailure(const Message& message, std::string_view reason) const {
+  if (settings_.circuit_breaker == nullptr) return absl::ZeroDuration();
+  const Duration paused =
+      settings_.circuit_breaker->OnFailure(message.id(), reason, context_.broker->timers().Now());
+  return std::min({absl::Floor(paused, absl::Seconds(1)), settings_.lease_max, kOutageDelayMax});
+}
+
 void Settler::Retry(Job& job, std::size_t index, Failure failure) {
   const Message& message = job.messages[index];
   Outcome& outcome = failure.outcome;
@@ -128,8 +165,14 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
   if (job.is_expired || !job.is_called) {
     return Return(job, index, outcome.delay, std::move(outcome.then));
   }
+  const bool has_handler_failed = failure.may_forward && !job.is_interrupted &&
+                                  outcome.kind == Outcome::Kind::kRetry &&
+                                  outcome.delay == absl::ZeroDuration();
+  const Duration outage_delay =
+      has_handler_failed ? ReportFailure(message, outcome.reason) : absl::ZeroDuration();
+  const DeadLetterPolicy policy = Policy();
   // After an acknowledgement, the later messages of the key keep their leases and their attempts.
-  const bool is_exhausted = policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts;
+  const bool is_exhausted = policy.max_attempts > 0 && message.attempt() >= policy.max_attempts;
   if (is_exhausted && failure.may_forward && KeepsOrder(job, message)) {
     if (outcome.reason.empty()) outcome.reason = "the last attempt has failed";
     return DeadLetter(job, index, std::move(outcome), failure.is_logged);
@@ -139,10 +182,11 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
     delay = absl::ZeroDuration();
   } else if (delay == absl::ZeroDuration() && !job.is_interrupted) {
     delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
+    delay = std::max(delay, outage_delay);
   }
   if (failure.is_logged) {
     Log(message, outcome.reason,
-        IsLastAttempt(message)          ? "no attempts left, moving it to " + policy_.topic
+        IsLastAttempt(message)          ? "no attempts left, moving it to " + policy.topic
         : delay == absl::ZeroDuration() ? "retrying"
                                         : "retrying in " + absl::FormatDuration(delay));
   }
@@ -153,7 +197,8 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
 void Settler::Drop(Job& job, std::size_t index, Outcome outcome) {
   const Message& message = job.messages[index];
   if (outcome.reason.empty()) outcome.reason = "no reason given";
-  if (policy_.max_attempts > 0 && message.attempt() >= policy_.max_attempts) {
+  const DeadLetterPolicy policy = Policy();
+  if (policy.max_attempts > 0 && message.attempt() >= policy.max_attempts) {
     return Retry(job, index, {.outcome = std::move(outcome), .is_logged = true});
   }
   context_.log(fmt::format("message {} of {} is dropped: {}", message.id(), message.subscription(),
@@ -184,7 +229,9 @@ void Settler::DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_l
            .may_forward = false,
            .backoff_min = backoff_min});
   };
-  if (policy_.topic.empty()) {
+  const DeadLetterPolicy policy = Policy();
+  if (!policy.obstacle.empty()) return keep(outcome, policy.obstacle, absl::ZeroDuration());
+  if (policy.topic.empty()) {
     const bool never_succeeds =
         !message.attempt() && job.results[index].kind == internal::Result::Kind::kUndecodable;
     return keep(outcome,
@@ -193,16 +240,16 @@ void Settler::DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_l
                 never_succeeds ? kUndecodableBackoff : absl::ZeroDuration());
   }
   pubsub::PubsubMessage copy = DeadLetterCopy(message, outcome.reason);
-  Publish(job, policy_.topic, std::move(copy),
-          [this, &job, index, keep, is_logged,
+  Publish(job, policy.topic, std::move(copy),
+          [this, &job, index, keep, is_logged, policy,
            outcome = std::move(outcome)](const Status& status) mutable {
             if (!status.ok()) {
-              return keep(outcome,
-                          fmt::format("publishing to {} failed: {}", policy_.topic,
-                                      sluice::Message(status)),
-                          absl::ZeroDuration());
+              return keep(
+                  outcome,
+                  fmt::format("publishing to {} failed: {}", policy.topic, sluice::Message(status)),
+                  absl::ZeroDuration());
             }
-            if (is_logged) Log(job.messages[index], outcome.reason, "moved to " + policy_.topic);
+            if (is_logged) Log(job.messages[index], outcome.reason, "moved to " + policy.topic);
             Acknowledge(job, index, HandlerStats::kDeadLettered, std::move(outcome.then));
           });
 }

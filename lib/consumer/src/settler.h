@@ -16,6 +16,8 @@
 #include "retry_backoff.h"
 #include "sluice/consumer/outcome.h"
 #include "sluice/consumer/settings.h"
+#include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "stats.h"
 #include "topology.h"
 
@@ -42,6 +44,10 @@ class Settler {
   /// Maps a result to an outcome, by the settings. An exception stops the consumer unless
   /// `on_exception` is set.
   [[nodiscard]] Outcome OutcomeOf(const internal::Result& result, const Message& message);
+  /// Whether settling could make the message a dead letter by a policy that may be outdated.
+  /// If so, call ReadPolicy first, on a thread that may block.
+  [[nodiscard]] bool NeedsCurrentPolicy(const Outcome& outcome, const Message& message) const;
+  void ReadPolicy(const std::string& subscription);
   /// Settles one message. Its reply is published first.
   void Settle(Job& job, std::size_t index, Outcome outcome);
   /// Settles a message whose handler has exceeded its timeout, and may still be running.
@@ -70,6 +76,9 @@ class Settler {
   template <typename F>
   void Publish(Job& job, const std::string& topic, pubsub::PubsubMessage message, F published);
 
+  [[nodiscard]] DeadLetterPolicy Policy() const;
+  /// Reports a failure to the circuit breaker, and returns the least delay of its retry.
+  Duration ReportFailure(const Message& message, std::string_view reason) const;
   /// Whether the subscription is known to have no dead letter policy.
   [[nodiscard]] bool HasNoPolicy(const Message& message) const;
   /// Whether the service moves the message to the dead letter topic if it is returned.
@@ -81,7 +90,9 @@ class Settler {
   Context& context_;
   const HandlerSettings& settings_;
   const std::string reply_topic_;
-  const DeadLetterPolicy policy_;
+  mutable env::Mutex mutex_;  // no other lock is taken while it is held
+  DeadLetterPolicy policy_ ABSL_GUARDED_BY(mutex_);
+  env::MonotonicTime policy_expiry_ ABSL_GUARDED_BY(mutex_) = env::MonotonicTime::min();
   HandlerStats& stats_;
   Owner& owner_;
   RetryBackoff backoff_;

@@ -6,25 +6,30 @@
 #include <utility>
 
 #include "base/message_names.h"
+#include "dead_letter_topic.h"
+#include "status_prefix.h"
 
 namespace sluice::consumer {
 namespace {
-
-using LogFunction = std::function<void(std::string_view)>;
 
 // Marks the dead letter topics that a consumer has created, so that the next start can finish what
 // an interrupted one has begun.
 constexpr const char* kCreatorLabel = "created-by";
 constexpr const char* kCreator = "sluice-consumer";
 
-Status WithPrefix(std::string_view prefix, const Status& status) {
-  return {status.code(), fmt::format("{}: {}", prefix, sluice::Message(status))};
-}
-
 DeadLetterPolicy PolicyOf(const pubsub::Subscription& subscription) {
   const pubsub::DeadLetterPolicy& policy = subscription.dead_letter_policy();
   if (policy.dead_letter_topic().empty()) return {};
   return {.topic = policy.dead_letter_topic(), .max_attempts = policy.max_delivery_attempts()};
+}
+
+Status CheckDeadLetterTopic(Broker& broker, ConsumerOptions::Resources resources,
+                            const LogFunction& log, DeadLetterPolicy* policy) {
+  if (policy->topic.empty()) return absl::OkStatus();
+  Status kept =
+      KeepDeadLetters(broker, policy->topic, resources == ConsumerOptions::Resources::kWrite, log);
+  policy->obstacle = absl::IsFailedPrecondition(kept) ? sluice::Message(kept) : "";
+  return kept;
 }
 
 std::string Describe(const DeadLetterPolicy& policy) {
@@ -78,7 +83,6 @@ class Reconciler {
   /// Whether the subscription that was found is the declared one.
   [[nodiscard]] static Status CheckTopic(const Target& target);
   Status CreateTopics(bool are_dead_letter);
-  Status SubscribeToDeadLetters(const std::string& topic);
   Status Create(Target* target);
   Status WritePolicy(Target* target);
   void Report(const std::string& line) const {
@@ -220,7 +224,9 @@ Status Reconciler::Write() {
   // Before any policy refers to the topic: without a subscription, it would keep nothing.
   for (const auto& [name, topic] : topics_) {
     const bool is_new = topic.is_missing || (topic.is_ours && !topic.is_in_use);
-    if (topic.is_dead_letter && is_new) SLUICE_RETURN_IF_ERROR(SubscribeToDeadLetters(name));
+    if (topic.is_dead_letter && is_new) {
+      SLUICE_RETURN_IF_ERROR(SubscribeToDeadLetters(*broker_, name, log_));
+    }
   }
   for (auto& [name, target] : targets_) {
     if (target.IsMissing()) SLUICE_RETURN_IF_ERROR(Create(&target));
@@ -241,25 +247,6 @@ Status Reconciler::CreateTopics(bool are_dead_letter) {
     Report(fmt::format("created topic {}", name));
   }
   return absl::OkStatus();
-}
-
-Status Reconciler::SubscribeToDeadLetters(const std::string& topic) {
-  SLUICE_ASSIGN_OR_RETURN(const TopicName name, TopicName::Parse(topic));
-  pubsub::Subscription wanted;
-  wanted.set_name(fmt::format("projects/{}/subscriptions/{}-sub", name.project, name.id));
-  wanted.set_topic(topic);
-  wanted.mutable_expiration_policy();  // never expires; by default, an idle subscription is deleted
-  const Status status = broker_->CreateSubscription(wanted).status();
-  if (status.ok()) Report(fmt::format("created {}, which keeps the dead letters", wanted.name()));
-  if (!absl::IsAlreadyExists(status))
-    return status.ok() ? status : WithPrefix(wanted.name(), status);
-  const StatusOr<pubsub::Subscription> found = broker_->GetSubscription(wanted.name());
-  if (!found.ok()) return WithPrefix(wanted.name(), found.status());
-  if (found->topic() == topic) return absl::OkStatus();
-  return FailedPrecondition(
-      "{} cannot keep the dead letters of {}: it is a subscription of {}; choose another dead "
-      "letter topic",
-      wanted.name(), topic, found->topic());
 }
 
 Status Reconciler::Create(Target* target) {
@@ -336,8 +323,22 @@ StatusOr<std::vector<DeadLetterPolicy>> PrepareResources(Broker& broker,
   policies.reserve(plans.size());
   for (const SubscriptionPlan& plan : plans) {
     policies.push_back(all.EffectivePolicy(plan.subscription));
+    const Status kept = CheckDeadLetterTopic(broker, resources, log, &policies.back());
+    if (!kept.ok() && log) log(fmt::format("warning: {}", sluice::Message(kept)));
   }
   return policies;
+}
+
+DeadLetterPolicy ReadPolicyAgain(Broker& broker, const std::string& subscription,
+                                 DeadLetterPolicy policy, ConsumerOptions::Resources resources,
+                                 const LogFunction& log) {
+  if (policy.is_known) {
+    const StatusOr<pubsub::Subscription> found = broker.GetSubscription(subscription);
+    if (!found.ok()) return policy;
+    policy = PolicyOf(*found);
+  }
+  IgnoreError(CheckDeadLetterTopic(broker, resources, log, &policy), "the policy has the obstacle");
+  return policy;
 }
 
 }  // namespace sluice::consumer

@@ -32,6 +32,7 @@ struct DeadLetterPolicy {
   /// False: the consumer may not read the subscription. The fields above are then as declared, and
   /// the subscription may have a policy although they are empty.
   bool is_known = true;
+  std::string obstacle = {};  // if not empty, why a dead letter that is published would be lost
   friend bool operator==(const DeadLetterPolicy&, const DeadLetterPolicy&) = default;
 };
 
@@ -42,5 +43,10 @@ struct DeadLetterPolicy {
 StatusOr<std::vector<DeadLetterPolicy>> PrepareResources(
     Broker& broker, const std::vector<SubscriptionPlan>& plans,
     ConsumerOptions::Resources resources, const std::function<void(std::string_view)>& log);
+
+/// Returns the current policy of a running consumer's subscription, or `policy` if that fails.
+DeadLetterPolicy ReadPolicyAgain(Broker& broker, const std::string& subscription,
+                                 DeadLetterPolicy policy, ConsumerOptions::Resources resources,
+                                 const std::function<void(std::string_view)>& log);
 
 }  // namespace sluice::consumer

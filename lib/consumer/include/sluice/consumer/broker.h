@@ -130,6 +130,10 @@ class Broker {
       const pubsub::Subscription& subscription) = 0;
   virtual StatusOr<pubsub::Subscription> UpdateSubscription(
       const pubsub::UpdateSubscriptionRequest& request) = 0;
+  /// Without this call, a consumer assumes that its dead letter topic has a subscription.
+  virtual StatusOr<bool> HasSubscription(const std::string& /*topic*/) {
+    return absl::UnimplementedError("this broker cannot list subscriptions");
+  }
   /// `name` may end with @REVISION.
   virtual StatusOr<pubsub::Schema> GetSchema(const std::string& name) = 0;
 

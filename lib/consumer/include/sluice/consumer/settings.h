@@ -19,6 +19,7 @@
 #include "sluice/consumer/message.h"
 #include "sluice/consumer/middleware.h"
 #include "sluice/consumer/outcome.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -87,6 +88,12 @@ struct HandlerSettings {
   /// Called for each message that got a worker, just before its settlement is sent. Runs on any
   /// thread, and must neither block nor throw.
   std::function<void(const Message&, const Disposition&)> on_disposition = nullptr;
+  /// If set, no handler starts while it has paused, and the waiting messages keep their leases.
+  /// A Retry without a delay and a timeout count as failures.
+  std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
+  /// Whether a handler is asked to stop when its lease expires. With ordering or exactly-once
+  /// delivery it always is, because it could otherwise overlap with the redelivery.
+  bool stops_on_expiry = true;
 };
 
 struct ConsumerOptions {

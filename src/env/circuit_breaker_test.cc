@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sluice/env/circuit_breaker.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace sluice::env::circuit_breaker_test {
+namespace {
+
+class CircuitBreakerTest : public ::testing::Test {
+ protected:
+  void FailNewItems(int count) {
+    for (int i = 0; i < count; ++i) breaker_.OnFailure(std::to_string(items_++), "down", now_);
+  }
+  /// Polls as a caller would, and returns how long that took.
+  Duration WaitToStart(std::string_view id) {
+    const MonotonicTime begin = now_;
+    while (!breaker_.MayStart(id, now_) && now_ < After(begin, absl::Hours(1))) {
+      EXPECT_TRUE(breaker_.IsHoldingWork(now_));
+      now_ = After(now_, CircuitBreaker::kPollInterval);
+    }
+    return absl::FromChrono(now_ - begin);
+  }
+
+  CircuitBreaker breaker_{{.pause_max = absl::Minutes(10)}};
+  MonotonicTime now_;
+  int items_ = 0;
+};
+
+TEST_F(CircuitBreakerTest, ItemsThatAlwaysFailCauseNoPause) {
+  for (int round = 0; round < 3; ++round) {
+    FailNewItems(CircuitBreaker::kFailuresToPause - 1);
+    EXPECT_TRUE(breaker_.MayStart("healthy", now_));
+    breaker_.OnSuccess();
+  }
+  for (int i = 0; i < items_; ++i) breaker_.OnFailure(std::to_string(i), "again", now_);
+  EXPECT_TRUE(breaker_.MayStart("healthy", now_));
+}
+
+TEST_F(CircuitBreakerTest, AnOutageAdmitsOneProbeAtATimeUntilOneSucceeds) {
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  for (int probe = 0; probe < 20; ++probe) {
+    const Duration wait = WaitToStart("0");
+    EXPECT_GT(wait, absl::ZeroDuration());
+    EXPECT_LE(wait, absl::Seconds(10));
+  }
+  EXPECT_LT(WaitToStart("new"), WaitToStart("0"));
+  EXPECT_GT(breaker_.OnFailure("0", "down", now_), absl::Minutes(2));
+  breaker_.OnSuccess();
+  EXPECT_EQ(WaitToStart("0") + WaitToStart("1"), absl::ZeroDuration());
+}
+
+TEST_F(CircuitBreakerTest, AfterTheLongestPauseThereIsNoneUntilASuccess) {
+  EXPECT_TRUE(breaker_.Pause("no such file", now_));
+  now_ = After(now_, absl::Minutes(10));
+  EXPECT_FALSE(breaker_.Pause("no such file", now_));
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  EXPECT_EQ(WaitToStart("0"), absl::ZeroDuration());
+  breaker_.OnSuccess();
+  EXPECT_TRUE(breaker_.Pause("no such file", now_));
+}
+
+}  // namespace
+}  // namespace sluice::env::circuit_breaker_test
