@@ -11,7 +11,7 @@ sluice_library(sluice_runner
     failure_policies.cc file_source.cc file_source_csv.cc form_body.cc framing.cc host.cc input_decoder.cc
     json_text.cc not_json.cc option_defaults.cc option_parser.cc option_rules.cc option_table.cc
     option_values.cc progress.cc record_mapper.cc sink_settings.cc taken_messages.cc template_text.cc
-    text_input.cc topic_position.cc
+    file_source_checksums.cc text_input.cc topic_position.cc
   DEPS sluice_env sluice_kafka_names sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
     simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")

@@ -12,7 +12,8 @@ namespace sluice::runner {
 namespace {
 
 constexpr std::string_view kMagic = "SLUICECP";
-constexpr std::uint32_t kVersion = 2;
+constexpr std::uint32_t kVersion = 3;
+constexpr std::uint32_t kVersionWithoutChecksums = 2;
 constexpr std::uint32_t kVersionWithoutHeld = 1;
 constexpr std::string_view kPrefix = "checkpoint-";
 constexpr std::size_t kIdDigits = 20;
@@ -27,18 +28,42 @@ struct Ends {
   std::string tail;
 };
 
+/// The oldest version that can hold the position, so that older programs can read it if possible.
+std::uint32_t VersionFor(const SourcePosition& position) {
+  if (position.crc.has_value()) return kVersion;
+  return position.held.empty() ? kVersionWithoutHeld : kVersionWithoutChecksums;
+}
+
+void WriteChecksums(const SourcePosition& position, ByteWriter& out) {
+  out.U32(*position.crc);
+  out.Varint(position.finished.size());
+  for (const FinishedSource& source : position.finished) {
+    out.U32(source.index);
+    out.U64(source.bytes);
+    out.U32(source.crc);
+  }
+}
+
+void ReadChecksums(ByteReader& in, SourcePosition* position) {
+  position->crc = in.U32();
+  for (std::uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    position->finished.push_back({.index = in.U32(), .bytes = in.U64(), .crc = in.U32()});
+  }
+}
+
 Ends EncodeEnds(const Checkpoint& checkpoint) {
   Ends ends;
   ByteWriter head(&ends.head);
   head.Raw(kMagic);
-  const bool has_held = !checkpoint.source.held.empty();
-  head.U32(has_held ? kVersion : kVersionWithoutHeld);  // older programs can read this version
+  const std::uint32_t version = VersionFor(checkpoint.source);
+  head.U32(version);
   head.U64(checkpoint.id);
   head.Bytes(checkpoint.job);
   head.U32(checkpoint.source.source);
   head.U64(checkpoint.source.offset);
   head.U64(checkpoint.source.line);
-  if (has_held) head.Bytes(checkpoint.source.held);
+  if (version > kVersionWithoutHeld) head.Bytes(checkpoint.source.held);
+  if (version > kVersionWithoutChecksums) WriteChecksums(checkpoint.source, head);
   head.Varint(checkpoint.state.size());
   XXH3_state_t checksum;
   XXH3_INITSTATE(&checksum);
@@ -79,6 +104,7 @@ StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   checkpoint.source.offset = fields.U64();
   checkpoint.source.line = fields.U64();
   if (version > kVersionWithoutHeld) checkpoint.source.held = std::string(fields.Bytes());
+  if (version > kVersionWithoutChecksums) ReadChecksums(fields, &checkpoint.source);
   checkpoint.state = std::string(fields.Bytes());
   if (!fields.done()) return DataLoss("its fields are malformed");
   return checkpoint;

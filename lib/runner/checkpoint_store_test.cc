@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/checkpoint_store.h"
 
+#include <absl/strings/escaping.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -24,6 +25,14 @@ Checkpoint Number(std::uint64_t id) {
 Checkpoint OfSubscription(std::uint64_t id) {
   Checkpoint checkpoint = Number(id);
   checkpoint.source.held = "ids of messages";
+  return checkpoint;
+}
+
+Checkpoint OfFiles(std::uint64_t id) {
+  Checkpoint checkpoint = Number(id);
+  checkpoint.source.held = "digest";
+  checkpoint.source.crc = 0xaabbccdd;
+  checkpoint.source.finished = {{.index = 0, .bytes = 4096, .crc = 0x11223344}};
   return checkpoint;
 }
 
@@ -57,6 +66,15 @@ TEST_F(CheckpointStoreTest, AWrittenCheckpointBecomesTheLatestWhenPublished) {
   EXPECT_EQ(*store->Latest(), OfSubscription(2));
 }
 
+TEST_F(CheckpointStoreTest, Version3HasTheDocumentedBytes) {
+  const std::string stored = EncodeCheckpoint(OfFiles(7));
+  EXPECT_EQ(absl::BytesToHexString(stored),
+            "534c5549434543500300000007000000000000000561206a6f6201000000bc02"
+            "000000000000070000000000000006646967657374ddccbbaa01000000000010"
+            "000000000000443322110b73746174650062797465737e856da4289f0cce");
+  EXPECT_EQ(*DecodeCheckpoint(stored), OfFiles(7));
+}
+
 TEST_F(CheckpointStoreTest, ADirectoryInUseIsRefused) {
   const auto store = CheckpointStore::Open(files_, "/c");
   const Status second = CheckpointStore::Open(files_, "/c").status();
@@ -74,7 +92,7 @@ TEST_F(CheckpointStoreTest, FailingToCreateTheDirectoryIsNotReportedAsInUse) {
 }
 
 TEST_F(CheckpointStoreTest, DetectsEveryDamagedByte) {
-  for (const Checkpoint& checkpoint : {Number(7), OfSubscription(7)}) {
+  for (const Checkpoint& checkpoint : {Number(7), OfSubscription(7), OfFiles(7)}) {
     const std::string good = EncodeCheckpoint(checkpoint);
     for (std::size_t i = 0; i < good.size(); ++i) {
       std::string bad = good;

@@ -30,6 +30,7 @@ class RecordingReader : public sink::QueueRetentionReader {
 }  // namespace
 
 void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outcome) {
+  if (!outcome || outcome->code() == absl::StatusCode::kAlreadyExists) has_task_ = true;
   if (!outcome) return created_->Add();
   const std::optional<absl::StatusCode> code = outcome->code();
   // A refusal ends the run, which cancels the concurrent calls. Those are not errors of the

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/text.h"
 #include "base/text_encoding.h"
 #include "runner/blank.h"
 #include "runner/csv_header.h"
@@ -62,6 +63,7 @@ void FileSource::CloseCurrent() {
   head_.clear();
   begin_ = scanned_ = 0;
   skip_left_ = 0;
+  checksum_ = {};
 }
 
 Status FileSource::OpenCurrent() {
@@ -86,7 +88,8 @@ std::string FileSource::Digest(std::uint64_t offset) const {
 }
 
 Status FileSource::CheckIdentity() const {
-  if (position_.held.empty() || position_.held == Digest(position_.offset)) return {};
+  const bool has_same_ends = position_.held.empty() || position_.held == Digest(position_.offset);
+  if (has_same_ends && position_.crc.value_or(checksum_.crc) == checksum_.crc) return {};
   return FailedPrecondition(
       "source {} has changed: its first {} bytes differ from those that were read before. Restore "
       "the file, or start with another checkpoint directory",
@@ -97,6 +100,8 @@ Status FileSource::Seek(const SourcePosition& position) {
   CloseCurrent();
   position_ = position;
   next_offset_ = record_offset_ = position.offset;
+  finished_ = position.finished;
+  SLUICE_RETURN_IF_ERROR(CheckFinishedSources());
   if (position.source >= names_.size()) return {};  // all sources are read
   if (position.offset == 0) return {};
   SLUICE_RETURN_IF_ERROR(OpenCurrent());
@@ -110,6 +115,7 @@ Status FileSource::Seek(const SourcePosition& position) {
   SLUICE_ASSIGN_OR_RETURN(buffer_, input_->ReadAt(position.offset - tail, tail));
   if (buffer_.size() < tail) return TooShort();
   begin_ = scanned_ = tail;
+  SLUICE_RETURN_IF_ERROR(ReadChecksum());
   SLUICE_RETURN_IF_ERROR(CheckIdentity());
   SLUICE_RETURN_IF_ERROR(Detect(true));
   head_.resize(std::min<std::uint64_t>(position.offset, head_.size()));  // Fill continues it
@@ -118,12 +124,17 @@ Status FileSource::Seek(const SourcePosition& position) {
 
 SourcePosition FileSource::position() {
   if (skip_left_ > 0) return position_;
+  UpdateChecksum();
   SourcePosition position = position_;
+  position.crc = checksum_.crc;
+  position.finished = finished_;
   position.held = Digest(position.offset);
   if (is_overlong_) {  // the current line has not been returned yet
     position.offset = next_offset_;
     position.held.clear();
+    position.crc = next_crc_;
   }
+  if (position.source == 0 && position.offset == 0) position.crc.reset();  // nothing was read
   return position;
 }
 
@@ -132,6 +143,9 @@ void FileSource::Return(const SourcePosition& begin) {
   const std::uint64_t bytes = position_.offset - begin.offset;
   begin_ = begin.source == position_.source && begin_ > bytes ? begin_ - bytes : 0;
   position_ = begin;
+  next_offset_ = begin.offset;
+  checksum_ = {begin.offset, begin.offset == 0 ? 0 : begin.crc.value_or(0)};
+  std::erase_if(finished_, [&](const FinishedSource& each) { return each.index >= begin.source; });
   if (begin.offset == 0) position_.line = 0;  // the first row of CSV begins with its header
   is_overlong_ = false;
 }
@@ -142,6 +156,7 @@ StatusOr<bool> FileSource::Skip(Duration timeout) {
     if (!has_more) return false;
     if (input_->is_end()) return TooShort();
     const std::uint64_t bytes = std::min<std::uint64_t>(skip_left_, buffer_.size() - begin_);
+    checksum_.Add(std::string_view(buffer_).substr(begin_, bytes));
     skip_left_ -= bytes;
     begin_ += bytes;
     scanned_ = begin_;
@@ -151,6 +166,7 @@ StatusOr<bool> FileSource::Skip(Duration timeout) {
 }
 
 StatusOr<bool> FileSource::Fill(Duration timeout) {
+  UpdateChecksum();
   if (begin_ > kTailBytes) {
     const std::size_t consumed = begin_ - kTailBytes;
     buffer_.erase(0, consumed);
@@ -208,6 +224,8 @@ void FileSource::SkipEmptyLines() {
     if (!completes_crlf) ++lines;
   }
   if (end == begin_) return;
+  // An earlier run has counted a last line whose line break was appended later.
+  if (position_.line > 0 && IsWithinLine()) --lines;
   blank_lines_ += lines;
   position_.line += lines;
   position_.offset += end - begin_;
@@ -275,14 +293,18 @@ void FileSource::DiscardIfOverlong(std::size_t end) {
 
 void FileSource::Emit(Record* record, std::size_t end, std::size_t break_bytes) {
   const std::size_t length = end - begin_;
+  UpdateChecksum();
   record->defect.clear();
   record->is_too_long = is_overlong_ || length > kRecordBytesMax;
   record->text = is_overlong_
                      ? overlong_head_
                      : buffer_.substr(begin_, record->is_too_long ? kOverlongHeadBytes : length);
   is_overlong_ = false;
-  record->begin = {
-      .source = position_.source, .offset = next_offset_, .line = position_.line, .held = {}};
+  record->begin = {.source = position_.source,
+                   .offset = next_offset_,
+                   .line = position_.line,
+                   .held = {},
+                   .crc = next_crc_};
   position_.offset += length + break_bytes;
   position_.line += 1;
   begin_ = scanned_ = end + break_bytes;
@@ -305,8 +327,24 @@ Status FileSource::CheckProgress() const {
       position_.line);
 }
 
+bool FileSource::IsWithinLine() const {
+  return begin_ > 0 && buffer_[begin_ - 1] != '\n' && buffer_[begin_ - 1] != '\r';
+}
+
+bool FileSource::IsHalfWritten(const Record& record) const {
+  if (!input_->is_end() || begin_ < buffer_.size() || position_.source + 1 < names_.size() ||
+      framing_ == Framing::kValues || record.is_too_long || !IsWithinLine()) {
+    return false;
+  }
+  return framing_ == Framing::kCsv
+             ? !record.defect.empty()
+             : Trimmed(record.text).starts_with('{') &&
+                   ValueScanner().FindEnd(Trimmed(record.text), 0) == std::string::npos;
+}
+
 /// Detects an array without its closing bracket.
 Status FileSource::CheckEnd() const {
+  if (framing_ == Framing::kCsv) return CheckCsvEnd();
   if (framing_ != Framing::kValues) return {};
   const std::string_view head = head_;
   const std::size_t first = head.find_first_not_of(
@@ -321,7 +359,7 @@ Status FileSource::CheckEnd() const {
 
 StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record) {
   if (!std::exchange(has_begun_, true)) SLUICE_RETURN_IF_ERROR(CheckNames());
-  while (position_.source < names_.size()) {
+  while (position_.source < names_.size() && !has_half_written_line_) {
     if (input_ == nullptr) SLUICE_RETURN_IF_ERROR(OpenCurrent());
     SLUICE_ASSIGN_OR_RETURN(const bool is_there, Skip(timeout));
     if (!is_there) return Outcome::kNotYet;
@@ -330,12 +368,17 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
       const std::string_view separator = framing_ == Framing::kValues ? ", record " : ":";
       record->place = fmt::format("{}{}{}", input_->name(), separator, record->begin.line + 1);
       record_offset_ = position_.offset;
+      // The failure policy gets this record, but the next run reads its line again.
+      has_half_written_line_ = IsHalfWritten(*record);
+      if (has_half_written_line_) Return(record->begin);
       return Outcome::kRecord;
     }
     if (input_->is_end()) {
       SLUICE_RETURN_IF_ERROR(CheckEnd());
       // Keeps the position in the last source, so that a later run can read appended text.
       if (position_.source + 1 == names_.size()) return Outcome::kEnd;
+      UpdateChecksum();
+      finished_.push_back({position_.source, checksum_.bytes, checksum_.crc});
       CloseCurrent();
       position_ =
           SourcePosition{.source = position_.source + 1, .offset = 0, .line = 0, .held = {}};

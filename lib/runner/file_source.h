@@ -7,7 +7,7 @@
 // Positions are byte offsets in the text, so that a later run can continue from a checkpoint. It
 // opens a file at the offset. Input that cannot seek (standard input, a pipe) or that must be
 // decoded (text_input.h) is read from the beginning, and the bytes before the offset are skipped. A
-// digest of the text before the position detects a file that has replaced the one that was read.
+// checksum of all text before the position detects a file that has been edited or replaced.
 //
 // JSON is not parsed here. A line ends with LF, CR or CR LF. Blank lines are counted and skipped.
 // An invalid row of CSV is a record with a defect, unless it is unknown where the next row begins:
@@ -59,6 +59,12 @@ class FileSource final : public RecordSource {
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
 
  private:
+  struct TextChecksum {
+    std::uint64_t bytes = 0;
+    std::uint32_t crc = 0;
+    void Add(std::string_view text);
+  };
+
   FileSource(std::vector<std::string> names, InputOptions options, Warn warn);
   /// Checks all names at the start, so that a wrong one is reported before the first record.
   [[nodiscard]] Status CheckNames() const;
@@ -82,6 +88,16 @@ class FileSource final : public RecordSource {
   /// The digest that identifies the text before `offset`; empty if that text is no longer in the
   /// buffer.
   [[nodiscard]] std::string Digest(std::uint64_t offset) const;
+  /// Extends the checksum to the position. The text up to there must still be in the buffer.
+  void UpdateChecksum();
+  /// Does the same from the file, at a restart.
+  Status ReadChecksum();
+  [[nodiscard]] Status CheckFinishedSources() const;
+  /// Whether the record that was just taken is an invalid last line that its writer may complete.
+  [[nodiscard]] bool IsHalfWritten(const Record& record) const;
+  /// Whether text precedes the position on the same line.
+  [[nodiscard]] bool IsWithinLine() const;
+  [[nodiscard]] Status CheckCsvEnd() const;
   [[nodiscard]] Status CheckIdentity() const;
   [[nodiscard]] Status TooShort() const;
   [[nodiscard]] Status CheckProgress() const;
@@ -94,6 +110,10 @@ class FileSource final : public RecordSource {
   SourcePosition position_;
   std::uint64_t next_offset_ = 0;    // the beginning of the next record
   std::uint64_t record_offset_ = 0;  // the end of the last returned record
+  TextChecksum checksum_;
+  std::uint32_t next_crc_ = 0;  // of the text before `next_offset_`
+  std::vector<FinishedSource> finished_;
+  bool has_half_written_line_ = false;
   std::uint64_t blank_lines_ = 0;
   std::unique_ptr<TextInput> input_;  // null: the source is not open
   Framing framing_ = Framing::kUnknown;

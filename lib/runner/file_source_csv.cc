@@ -4,14 +4,45 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "runner/csv_header.h"
 #include "runner/file_source.h"
 
 namespace sluice::runner {
+
+namespace {
+
+/// Whether each line of a quoted text would be a complete row of TSV by itself.
+bool HasOnlyWholeRows(std::string_view text, std::size_t columns) {
+  const auto lines = absl::StrSplit(absl::string_view(text.data(), text.size()),
+                                    absl::ByAnyChar("\r\n"), absl::SkipEmpty());
+  return columns > 1 && std::all_of(lines.begin(), lines.end(), [columns](absl::string_view line) {
+           return std::cmp_equal(std::count(line.begin(), line.end(), '\t') + 1, columns);
+         });
+}
+
+}  // namespace
+
+/// A sentence with a comma, such as the error message of a program, looks like a header.
+Status FileSource::CheckCsvEnd() const {
+  const auto has_space = [](const std::string& name) {
+    return name.find(' ') != std::string::npos;
+  };
+  const bool is_guessed =
+      options_.format == InputFormat::kAuto && !input_->name().ends_with(".csv");
+  if (!is_guessed || record_offset_ > 0 || !layout_.is_padded ||
+      std::ranges::none_of(layout_.names, has_space)) {
+    return {};
+  }
+  return FailedPrecondition(
+      "source {} has a line of text, but no records; if that line is a header, use --format csv",
+      input_->name());
+}
 
 Status FileSource::RowError(std::string_view what) const {
   return FailedPrecondition("{}:{}: {}", input_->name(), position_.line + 1, what);
@@ -38,6 +69,13 @@ StatusOr<bool> FileSource::TakeRow(Record* record) {
   }
   for (;;) {
     SkipEmptyLines();
+    if (!is_overlong_ && begin_ < buffer_.size() && IsWithinLine()) {
+      return FailedPrecondition(
+          "{}:{}: this row has changed: an earlier run read it before it was complete, so its task "
+          "may be wrong. Check that task, and start with the remaining rows and another checkpoint "
+          "directory",
+          input_->name(), position_.line);
+    }
     std::size_t end = row_scanner_.FindEnd(buffer_, scanned_);
     const bool is_complete = end != std::string::npos || input_->is_end();
     if (end == std::string::npos) end = buffer_.size();
@@ -63,6 +101,14 @@ StatusOr<bool> FileSource::EmitRow(std::size_t end, Record* record) {
   // A quote without its partner ends at the next quoted field, and takes the rows up to it.
   if (scanned.is_quoted() || (scanned.is_malformed() && scanned.line_breaks() > 0)) {
     return RowError("a quote in this row is not closed; within quotes, write a quote as \"\"");
+  }
+  // Databases export TSV without quoting, so a quote at the beginning of a value may be data.
+  if (layout_.delimiter == '\t' && scanned.line_breaks() > 0 &&
+      HasOnlyWholeRows(row, layout_.names.size())) {
+    return RowError(
+        fmt::format("a quote in this row would join it with the next {} rows; put such a value in "
+                    "quotes, and double the quotes within it",
+                    scanned.line_breaks()));
   }
   if (options_.format == InputFormat::kAuto && IsObjectLine(row)) {
     return RowError(

@@ -105,7 +105,12 @@ Status Host::Restore() {
 Status Host::ReadAll() {
   Record record;
   bool is_idle = false;
-  for (std::uint64_t iteration = 0; !is_stopping_.load(std::memory_order_relaxed); ++iteration) {
+  bool is_draining = false;
+  for (std::uint64_t iteration = 0;; ++iteration) {
+    if (!is_draining && is_stopping_.load(std::memory_order_relaxed)) {
+      is_draining = parts_.source->Drain();
+      if (!is_draining) return {};
+    }
     if (iteration % kRecordsPerPoll == 0) {
       SLUICE_RETURN_IF_ERROR(parts_.sink->Poll());
       if (parts_.on_poll) parts_.on_poll();
@@ -137,6 +142,17 @@ Status Host::ReadAll() {
       return written;
     }
     stats_.records.fetch_add(1, std::memory_order_relaxed);
+    if (parts_.source->is_rationed()) SLUICE_RETURN_IF_ERROR(Ration());
+  }
+}
+
+Status Host::Ration() {
+  SLUICE_RETURN_IF_ERROR(Checkpoint(false));
+  while (commit_.valid()) SLUICE_RETURN_IF_ERROR(FinishCommit());
+  if (parts_.sink->has_task()) {
+    parts_.source->EndRationing();
+  } else if (parts_.sink->refusal().ok()) {
+    parts_.source->RequestAnother();
   }
   return {};
 }

@@ -89,7 +89,7 @@ class Host {
   /// checkpoint of another job.
   Status Run();
 
-  /// Stops reading. Run returns after its last commit.
+  /// Stops reading, except for what RecordSource::Drain leaves. Run returns after its last commit.
   void Stop() { is_stopping_.store(true, std::memory_order_relaxed); }
 
   [[nodiscard]] const HostStats& stats() const { return stats_; }
@@ -100,6 +100,8 @@ class Host {
   Status WithdrawRefusedBatch(const Status& refusal);
   Status Restore();
   Status ReadAll();
+  /// Settles what a rationed source has delivered, and decides how much more it may lease.
+  Status Ration();
   Status Finish();
   Status MaybeCheckpoint(bool is_idle);
   Status Checkpoint(bool is_end_of_input);

@@ -22,23 +22,25 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
     return files;
   }
   const sink::ServiceLocation& service = options.messages_at;
-  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> subscription,
-                          SubscriptionSource::Make({
-                              .address = gcp::AddressOf({.host_port = service.endpoint,
-                                                         .is_tls = service.is_tls,
-                                                         .tls_root_file = service.tls_root_file,
-                                                         .key_file = service.key_file},
-                                                        gcp::kPubSubTarget),
-                              // A lease is extended until the task is created.
-                              .subscriber = {.subscription = options.subscription,
-                                             .lease = options.ack_deadline,
-                                             .held_max = absl::InfiniteDuration(),
-                                             .messages_max = options.messages_max,
-                                             .bytes_max = options.message_bytes_max,
-                                             .warn = std::move(warn)},
-                              .wants_exactly_once = options.sink_options.is_exactly_once(),
-                              .stops_when_empty = options.stops_when_empty,
-                          }));
+  SLUICE_ASSIGN_OR_RETURN(
+      std::unique_ptr<RecordSource> subscription,
+      SubscriptionSource::Make({
+          .address = gcp::AddressOf({.host_port = service.endpoint,
+                                     .is_tls = service.is_tls,
+                                     .tls_root_file = service.tls_root_file,
+                                     .key_file = service.key_file},
+                                    gcp::kPubSubTarget),
+          // A lease is extended until the task is created.
+          .subscriber = {.subscription = options.subscription,
+                         .lease = options.ack_deadline,
+                         .held_max = absl::InfiniteDuration(),
+                         .messages_max = options.messages_max,
+                         .bytes_max = options.message_bytes_max,
+                         .warn = std::move(warn)},
+          .wants_exactly_once = options.sink_options.is_exactly_once(),
+          .stops_when_empty = options.stops_when_empty,
+          .holds_failures = options.has_startup_guard && options.failure_policy != "fail",
+      }));
   return subscription;
 }
 

@@ -2,11 +2,14 @@
 #include "runner/record_mapper.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/http_headers.h"
+#include "base/nesting.h"
 #include "base/target_limits.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
+#include "base/url.h"
 #include "runner/file_source.h"
 #include "runner/form_body.h"
 #include "runner/json_text.h"
@@ -72,6 +75,28 @@ Status CheckUrlTemplate(const TemplateText& url, bool is_app_engine) {
   return CheckUrlText(kKey, sample);
 }
 
+/// A field must not make a segment of the path disappear: the request would then address another
+/// resource, such as the whole collection.
+StatusOr<std::string> FillUrl(const TemplateText& url_template, const nlohmann::json& fields) {
+  std::vector<TemplateText::Insertion> insertions;
+  SLUICE_ASSIGN_OR_RETURN(std::string url, url_template.Fill(fields, &insertions));
+  if (insertions.empty()) return url;
+  const std::size_t path_begin = url.starts_with('/') ? 0 : url.size() - SplitUrl(url).rest.size();
+  const std::string_view path = std::string_view(url).substr(0, url.find_first_of("?#"));
+  for (const TemplateText::Insertion& each : insertions) {
+    if (each.encoding != Encoding::kUrl || each.offset <= path_begin || each.offset > path.size()) {
+      continue;
+    }
+    const std::size_t begin = path.rfind('/', each.offset - 1) + 1;
+    const std::string_view segment = path.substr(begin, path.find('/', begin) - begin);
+    if (segment.empty() || segment == "." || segment == "..") {
+      return InvalidArgument("the record's field \"{}\" is {}, which would change the URL's path",
+                             each.field, segment.empty() ? "empty" : "a dot segment");
+    }
+  }
+  return url;
+}
+
 Status CheckHeaderValue(std::string_view name, std::string_view value) {
   if (!IsValidHeaderValue(value)) {
     return InvalidArgument("the value of the header {} has control characters", name);
@@ -91,8 +116,20 @@ Status CheckHeaderBytes(std::size_t bytes) {
 /// outside.
 bool IsTimestamp(std::int64_t seconds) { return seconds >= kSecondsMin && seconds <= kSecondsMax; }
 
+/// As seconds, 20270103 and a spreadsheet's day number are before 1974, and 202701030900 is after
+/// the year 7900.
+bool LooksLikeDate(std::int64_t number) {
+  return (number > 0 && number < 100'000'000) ||
+         (number >= 1900'01'01'0000 && number < 2200'01'01'0000);
+}
+
 StatusOr<Time> ParseScheduleTime(const std::string& text) {
   if (const auto seconds = ParseNumber<std::int64_t>(text)) {
+    if (LooksLikeDate(*seconds)) {
+      return InvalidArgument(
+          "schedule-time gives a number that is implausible as seconds since 1970; write a date as "
+          "in 2027-01-03T09:00:00Z");
+    }
     if (IsTimestamp(*seconds)) return absl::FromUnixSeconds(*seconds);
     return InvalidArgument(
         "schedule-time gives {} s since 1970, which is not between the years 1 and 9999; the unit "
@@ -101,7 +138,10 @@ StatusOr<Time> ParseScheduleTime(const std::string& text) {
   }
   Time time;
   std::string why;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, &why)) {
+  const auto is_in = [&](const char* format) { return absl::ParseTime(format, text, &time, &why); };
+  // PostgreSQL and BigQuery export the last two forms.
+  if (!is_in(absl::RFC3339_full) && !is_in("%Y-%m-%d %H:%M:%E*S %Ez") &&
+      !is_in("%Y-%m-%d %H:%M:%E*S UTC")) {
     return InvalidArgument("schedule-time gives neither RFC 3339 nor seconds since 1970");
   }
   if (IsTimestamp(absl::ToUnixSeconds(time))) return FloorToMicros(time);
@@ -182,6 +222,7 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
     is_object = begin != std::string::npos && text[begin] == '{';
   }
   if (!is_json) {
+    SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the record", text, kJsonDepthMax));
     const NotJsonReason why = WhyNotJson(text);
     return InvalidArgument("the record is not JSON: {}{}", why.cause,
                            RemedyFor(why, parsed->record));
@@ -204,6 +245,11 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   SLUICE_RETURN_IF_ERROR(CheckUrlTemplate(mapper.url_, own.is_app_engine));
   if (own.body_format == "form-urlencoded" && mapper.HasBody()) {
     SLUICE_RETURN_IF_ERROR(AddFormType(&own));
+  }
+  const auto is_type = [](const auto& header) { return IsSameHeader(header.first, kContentType); };
+  if (own.body_format == "record" && mapper.HasBody() &&
+      std::ranges::none_of(own.headers, is_type)) {
+    own.headers.emplace_back(kContentType, "application/json");
   }
   std::size_t header_bytes = 0;
   for (const auto& [name, value] : own.headers) {
@@ -273,7 +319,7 @@ Status RecordMapper::FillHeaders(const ParsedRecord& record, Headers* out) const
 
 Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {
   auto* request = task->mutable_http_request();
-  SLUICE_ASSIGN_OR_RETURN(*request->mutable_url(), url_.Fill(record.fields));
+  SLUICE_ASSIGN_OR_RETURN(*request->mutable_url(), FillUrl(url_, record.fields));
   SLUICE_RETURN_IF_ERROR(CheckUrl(request->url()));
   request->set_http_method(method_);
   SLUICE_RETURN_IF_ERROR(FillHeaders(record, request->mutable_headers()));
@@ -292,7 +338,7 @@ Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {
 
 Status RecordMapper::FillAppEngine(const ParsedRecord& record, Task* task) const {
   auto* request = task->mutable_app_engine_http_request();
-  SLUICE_ASSIGN_OR_RETURN(*request->mutable_relative_uri(), url_.Fill(record.fields));
+  SLUICE_ASSIGN_OR_RETURN(*request->mutable_relative_uri(), FillUrl(url_, record.fields));
   SLUICE_RETURN_IF_ERROR(CheckUrlText("app-engine.relative-uri", request->relative_uri()));
   if (!sink::CheckRelativeUri(request->relative_uri()).ok()) {
     return InvalidArgument(
@@ -328,8 +374,10 @@ StatusOr<RecordMapper::Task> RecordMapper::ToTask(const ParsedRecord& record) co
 
 StatusOr<std::string> RecordMapper::ToKey(const ParsedRecord& record) const {
   SLUICE_CHECK(task_id_.has_value(), "a key needs the option task-id");
-  SLUICE_ASSIGN_OR_RETURN(std::string key, task_id_->Fill(record.fields));
-  if (key.empty()) {
+  std::vector<TemplateText::Insertion> fields;
+  SLUICE_ASSIGN_OR_RETURN(std::string key, task_id_->Fill(record.fields, &fields));
+  // All records without these fields would be taken for duplicates of one another.
+  if (!fields.empty() && std::ranges::all_of(fields, &TemplateText::Insertion::is_empty)) {
     return InvalidArgument("task-id gives an empty key: the task could not be deduplicated");
   }
   return key;

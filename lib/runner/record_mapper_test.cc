@@ -138,9 +138,9 @@ TEST(RecordMapper, HeadersStayBelow80KiB) {
   const auto map = [&options](std::size_t bytes) {
     return Map(options, fmt::format(R"({{"id":"{}"}})", std::string(bytes, 'x'))).status();
   };
-  options.headers = {{"X-A", "${id}"}, {"X-B", "1"}};
-  EXPECT_TRUE(map(80 * 1024 - 8).ok());
-  EXPECT_THAT(std::string(Message(map(80 * 1024 - 7))),
+  options.headers = {{"X-A", "${id}"}, {"Content-Type", "a/b"}};
+  EXPECT_TRUE(map(80 * 1024 - 19).ok());
+  EXPECT_THAT(std::string(Message(map(80 * 1024 - 18))),
               HasSubstr("81920 bytes; they must have fewer than 81920"));
   options.headers = {{"X-A", std::string(80 * 1024 - 3, 'x')}};
   EXPECT_FALSE(RecordMapper::Make(options).ok());

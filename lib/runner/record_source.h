@@ -13,11 +13,20 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::runner {
+
+/// A file that has been read to its end.
+struct FinishedSource {
+  std::uint32_t index = 0;
+  std::uint64_t bytes = 0;
+  std::uint32_t crc = 0;
+  friend auto operator<=>(const FinishedSource&, const FinishedSource&) = default;
+};
 
 /// A position in the input. All records before it were returned by `Next`.
 struct SourcePosition {
@@ -25,6 +34,9 @@ struct SourcePosition {
   std::uint64_t offset = 0;  // number of bytes, or messages, before the position
   std::uint64_t line = 0;    // number of lines before it, for log messages
   std::string held;          // state of the source: a digest, offsets, or unconfirmed messages
+  // Only for files, and absent from checkpoints before version 3.
+  std::optional<std::uint32_t> crc = std::nullopt;  // of the text before the offset
+  std::vector<FinishedSource> finished = {};
   friend auto operator<=>(const SourcePosition&, const SourcePosition&) = default;
 };
 
@@ -93,6 +105,16 @@ class RecordSource {
   /// Whether further records may not arrive until some are settled.
   [[nodiscard]] virtual bool is_full() const { return false; }
 
+  /// Whether the source leases only as many records as the host asks for. It does so until the
+  /// first task exists, because a run that fails uses up a delivery attempt of all that it holds.
+  [[nodiscard]] virtual bool is_rationed() const { return false; }
+  /// Lets a rationed source deliver one more record than is unsettled.
+  virtual void RequestAnother() {}
+  virtual void EndRationing() {}
+
+  /// Begins a clean stop. If this returns true, `Next` returns the records that the source still
+  /// holds, and then kEnd.
+  virtual bool Drain() { return false; }
   /// No more records will be read.
   virtual void Stop() {}
   /// Called after the last `Settle`. Waits until the service has confirmed the acknowledgements.

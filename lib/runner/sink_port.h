@@ -62,6 +62,8 @@ class SinkPort {
   /// Waits for the creates in flight. Returns whether the startup guard holds refused records; no
   /// checkpoint may cover them, and `Flush` fails.
   virtual StatusOr<bool> DrainAndCheckHeld() { return false; }
+  /// Whether this run has created or found a task, which proves that its options work.
+  [[nodiscard]] virtual bool has_task() const { return true; }
   /// On return all written records are created as tasks or staged in the batch.
   virtual Status Flush(bool is_end_of_input) = 0;
   /// Not OK after the service refused the task of an earlier record, which ends the run. The tasks

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/google_host.h"
 #include "sluice/gcp/unary_client.h"
 
 namespace sluice::runner {
@@ -18,6 +19,8 @@ constexpr Duration kCloseTimeout = absl::Seconds(10);
 // The same after a failure, where the only cost of a shorter wait is a later redelivery.
 constexpr Duration kCloseTimeoutAfterFailure = absl::Seconds(2);
 
+constexpr gcp::Method kGetSubscription{"/google.pubsub.v1.Subscriber/GetSubscription",
+                                       "subscription"};
 constexpr gcp::Method kPull{"/google.pubsub.v1.Subscriber/Pull", "subscription"};
 constexpr gcp::Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAckDeadline",
                                          "subscription"};
@@ -25,6 +28,16 @@ constexpr gcp::Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAck
 constexpr Duration kCheckTimeout = absl::Seconds(5);
 // Longer than the backoff of the subscriber's stream.
 constexpr Duration kQuietTimeMax = absl::Seconds(16);
+// At Google, an empty response does not prove that there is no backlog.
+constexpr Duration kQuietTimeAtGoogle = absl::Seconds(10);
+// A clean stop waits this long for a stream that neither delivers nor ends.
+constexpr Duration kDrainTimeout = absl::Seconds(5);
+// If this many messages have not become a task, the options are probably wrong.
+constexpr std::int64_t kRationMax = 100;
+
+gcp::FlowLimit ExactFlow(std::int64_t messages) {
+  return {.messages = messages, .messages_min = messages, .is_strict = true};
+}
 
 Time PublishTimeOf(const PubsubMessage& message) {
   return absl::FromUnixSeconds(message.publish_time().seconds()) +
@@ -55,6 +68,8 @@ StatusOr<std::unique_ptr<SubscriptionSource>> SubscriptionSource::Make(
     SubscriptionSourceOptions options) {
   std::unique_ptr<SubscriptionSource> source(new SubscriptionSource(std::move(options)));
   SLUICE_ASSIGN_OR_RETURN(source->pool_, gcp::ChannelPool::Make(source->options_.address, 1));
+  const std::string_view target = source->options_.address.target;
+  if (IsGoogleHost(target.substr(0, target.rfind(':')))) source->quiet_time_ = kQuietTimeAtGoogle;
   return source;
 }
 
@@ -66,16 +81,63 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
   return {};
 }
 
+std::optional<std::int64_t> SubscriptionSource::FirstRation() const {
+  const std::string& name = options_.subscriber.subscription;
+  google::pubsub::v1::GetSubscriptionRequest request;
+  request.set_subscription(name);
+  const auto found = gcp::UnaryClient(pool_).Ask<google::pubsub::v1::Subscription>(
+      kGetSubscription, name, request, kCheckTimeout);
+  // Without a policy, there are no attempts to use up. Receiving needs no permission to read it.
+  if (found.ok() && !found->has_dead_letter_policy()) return std::nullopt;
+  // While the guard holds a message, the service delivers no later ones of its ordering key.
+  const bool may_be_ordered = !found.ok() || found->enable_message_ordering();
+  return may_be_ordered && options_.holds_failures ? kRationMax : 1;
+}
+
+void SubscriptionSource::StartSubscriber() {
+  gcp::SubscriberSettings settings = options_.subscriber;
+  ration_ = FirstRation();
+  counts_attempts_ = ration_.has_value();
+  if (ration_) settings.flow = ExactFlow(*ration_);
+  subscriber_ = std::make_unique<gcp::Subscriber>(pool_, std::move(settings));
+  active_at_ = steady_clock_.Now();
+}
+
+void SubscriptionSource::RequestAnother() {
+  ration_ = std::max<std::int64_t>(*ration_, std::ssize(open_) + 1);
+  subscriber_->SetFlow(ExactFlow(*ration_));
+  active_at_ = steady_clock_.Now();
+}
+
+void SubscriptionSource::EndRationing() {
+  ration_.reset();
+  subscriber_->SetFlow(ExactFlow(options_.subscriber.messages_max));
+}
+
+bool SubscriptionSource::Drain() {
+  // Where returning a message costs no attempt, a stop need not wait for thousands of creates.
+  if (subscriber_ == nullptr || !counts_attempts_) return false;
+  subscriber_->Drain();
+  is_draining_ = true;
+  active_at_ = steady_clock_.Now();
+  return true;
+}
+
+bool SubscriptionSource::IsDrained() const {
+  return subscriber_->is_drained() || steady_clock_.Now() >= env::After(active_at_, kDrainTimeout);
+}
+
 StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Record* record) {
-  if (subscriber_ == nullptr) {
-    subscriber_ = std::make_unique<gcp::Subscriber>(pool_, options_.subscriber);
-    active_at_ = steady_clock_.Now();
-  }
+  if (subscriber_ == nullptr) StartSubscriber();
   for (;;) {
     ProcessAckResults();
     SLUICE_RETURN_IF_ERROR(error_);
     SLUICE_ASSIGN_OR_RETURN(std::optional<gcp::Delivery> delivery, subscriber_->Next(timeout));
-    if (!delivery) return IsEmpty() ? Outcome::kEnd : Outcome::kNotYet;
+    if (!delivery) {
+      return (is_draining_ ? IsDrained() : IsEmpty()) ? Outcome::kEnd : Outcome::kNotYet;
+    }
+    counts_attempts_ = delivery->attempt > 0;
+    if (ration_ && !counts_attempts_) EndRationing();
     active_at_ = steady_clock_.Now();
     PubsubMessage& message = delivery->message;
     MessageKey key{.id = message.message_id(),
@@ -168,7 +230,7 @@ RecordSource::Unsettled SubscriptionSource::unsettled() const {
 }
 
 bool SubscriptionSource::is_full() const {
-  if (is_quiet()) return true;
+  if (is_quiet() || (ration_ && std::ssize(open_) >= kRationMax)) return true;
   // The service counts bytes in its own way, and stops before a message that does not fit.
   return std::cmp_greater_equal(open_.size(), options_.subscriber.messages_max) ||
          open_bytes_ * 2 >= options_.subscriber.bytes_max;

@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,8 @@ struct SubscriptionSourceOptions {
   bool wants_exactly_once = false;
   /// End when all records are settled and the service has no message to deliver.
   bool stops_when_empty = false;
+  /// Whether the startup guard may hold messages while it waits for one that becomes a task.
+  bool holds_failures = false;
 };
 
 /// The source for `--from pubsub:SUBSCRIPTION`.
@@ -50,6 +53,10 @@ class SubscriptionSource final : public RecordSource {
   void Settle(const SourcePosition& position) override;
   [[nodiscard]] Unsettled unsettled() const override;
   [[nodiscard]] bool is_full() const override;
+  [[nodiscard]] bool is_rationed() const override { return ration_.has_value(); }
+  void RequestAnother() override;
+  void EndRationing() override;
+  bool Drain() override;
   void Stop() override;
   Status Close() override;
 
@@ -68,6 +75,9 @@ class SubscriptionSource final : public RecordSource {
   };
 
   explicit SubscriptionSource(SubscriptionSourceOptions options) : options_(std::move(options)) {}
+  void StartSubscriber();
+  [[nodiscard]] std::optional<std::int64_t> FirstRation() const;
+  [[nodiscard]] bool IsDrained() const;
   void Acknowledge(std::uint64_t lease, MessageKey key);
   void ProcessAckResults();
   [[nodiscard]] bool is_quiet() const;  // with `stops_when_empty`: no message arrived for a while
@@ -88,6 +98,9 @@ class SubscriptionSource final : public RecordSource {
   std::int64_t open_bytes_ = 0;
   TakenMessages taken_;
   bool has_checked_guarantee_ = false;
+  std::optional<std::int64_t> ration_;  // how many messages may be leased, until a task exists
+  bool counts_attempts_ = false;  // the subscription has a dead letter policy, or may have one
+  bool is_draining_ = false;
   Status error_;
 };
 

@@ -37,9 +37,9 @@ struct Item {
   Status failure;  // of parsing or mapping it
 };
 
-/// With exactly-once delivery the tasks of a message need the same name on each delivery.
 MappingOptions MappingOf(const RunnerOptions& options) {
   MappingOptions mapping = options.mapping;
+  // With exactly-once delivery the tasks of a message need the same name on each delivery.
   if (options.sink_options.is_exactly_once() && !options.subscription.empty() &&
       mapping.task_id.empty()) {
     mapping.task_id = options.subscription + " ${@message.id} ${@message.publish_time}";
@@ -49,6 +49,8 @@ MappingOptions MappingOf(const RunnerOptions& options) {
 
 // The size of a task name without the queue: "/tasks/", the digest, and the encoding of the field.
 constexpr std::int64_t kNameBytes = 7 + 64 + 4;
+// The startup guard keeps records of about this size in memory.
+constexpr std::size_t kPostponedBytesMax = std::size_t{32} << 20;
 
 class Mapping : public sink::RecordMapper {
  public:
@@ -87,6 +89,7 @@ class Mapping : public sink::RecordMapper {
 
   [[nodiscard]] const sink::QueueDestination* fixed_queue() const override { return &queue_; }
 
+  [[nodiscard]] const runner::RecordMapper& mapper() const { return mapper_; }
   [[nodiscard]] bool wants_fields() const { return mapper_.wants_fields(); }
 
   /// Called for each task. The writer keeps the task at this address until it is settled.
@@ -158,14 +161,25 @@ class TaskSink : public SinkPort {
         results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {}
 
   Status Write(Record record) override {
+    if (!guard_mapper_) return WriteNow(std::move(record));
+    GuardMapping(record);
+    // A dead letter cannot be taken back, so it waits until the templates have proved to be right.
+    postponed_bytes_ += sizeof record + record.text.size();
+    postponed_.push_back(std::move(record));
+    if (!unmapped_.ok() && !drops_ && postponed_bytes_ < kPostponedBytesMax) return {};
+    for (Record& each : std::exchange(postponed_, {})) {
+      SLUICE_RETURN_IF_ERROR(WriteNow(std::move(each)));
+    }
+    return {};
+  }
+
+  Status WriteNow(Record record) {
     Item item;
     item.failure = ParseRecord(std::move(record), wants_fields_, &item.parsed);
-    const bool is_object = item.failure.ok();
     Item* const address = &item;
     current_ = &item;
     const Status status = writer_->Write({.value = &address, .context = {}});
     current_ = nullptr;
-    if (guards_drops_) NoteMapping(item, is_object);
     if (!status.ok() && writer_->held() > 0) return ExplainHeld(status);
     if (!status.ok()) {
       // If failed records do not end the run, the handler itself has failed, which may affect more
@@ -185,6 +199,7 @@ class TaskSink : public SinkPort {
     return {};
   }
 
+  [[nodiscard]] bool has_task() const override { return results_->has_task(); }
   [[nodiscard]] bool has_refused_record() const override { return has_refused_record_; }
   [[nodiscard]] const Status& refusal() const override {
     return refusals_ == nullptr ? ok_ : refusals_->first();
@@ -211,10 +226,11 @@ class TaskSink : public SinkPort {
     SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Flush(is_end_of_input)));
     if (unmapped_.ok()) return {};
     return FailedPrecondition(
-        "all {} records were dropped, and none became a task: {}; they were not acknowledged or "
-        "checkpointed. If the options are right, --{} false discards them",
-        unmapped_records_, Message(unmapped_),
-        sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard));
+        "all {} records {}, and none became a task: {}; they were not acknowledged or "
+        "checkpointed. If the options are right, --{} false {}",
+        unmapped_records_, drops_ ? "were dropped" : "failed", Message(unmapped_),
+        sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard),
+        drops_ ? "discards them" : "makes them dead letters");
   }
 
   StatusOr<std::unique_ptr<Batch>> TakeBatch() override {
@@ -259,9 +275,10 @@ class TaskSink : public SinkPort {
     mapping->on_task = [this](const Task* task, const Record& record) {
       origins_[task] = {.begin = record.begin, .place = record.place};
     };
-    parts.mapper = std::move(mapping);
     fails_job_ = parts.handler->fails_job();
-    guards_drops_ = has_startup_guard_ && options.failure_policy == "drop";
+    drops_ = options.failure_policy == "drop";
+    if (has_startup_guard_ && !fails_job_) guard_mapper_ = mapping->mapper();
+    parts.mapper = std::move(mapping);
     parts.make_creator =
         RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
     parts.options = settings.writer_options;
@@ -295,14 +312,21 @@ class TaskSink : public SinkPort {
 
  private:
   /// Until a record fits the templates, one that does not may as well show a mistyped template.
-  void NoteMapping(const Item& item, bool is_object) {
-    if (item.failure.ok()) {
-      guards_drops_ = false;
-      unmapped_ = {};
-      return;
-    }
+  void GuardMapping(const Record& record) {
     ++unmapped_records_;
-    if (is_object) unmapped_.Update(item.failure);
+    ParsedRecord parsed;
+    if (!ParseRecord(record, wants_fields_, &parsed).ok()) return;
+    Status mapped = guard_mapper_->ToTask(parsed).status();
+    if (guard_mapper_->has_key()) mapped.Update(guard_mapper_->ToKey(parsed).status());
+    if (mapped.ok()) {
+      guard_mapper_.reset();
+      unmapped_ = {};
+    } else if (unmapped_.ok()) {
+      unmapped_ = mapped;
+      if (drops_) return;  // the policy logs it
+      warn_(
+          fmt::format("holding failed records until one fits the templates: {}", Message(mapped)));
+    }
   }
 
   /// Adds to an error what becomes of the records that the startup guard holds.
@@ -361,9 +385,12 @@ class TaskSink : public SinkPort {
   bool has_refused_record_ = false;
   bool has_refused_batch_ = false;  // set by Commit, read after it
   bool has_reported_held_ = false;
-  bool guards_drops_ = false;  // no record has become a task yet
-  Status unmapped_;            // meanwhile: the first that did not fit the templates
+  bool drops_ = false;
+  std::optional<runner::RecordMapper> guard_mapper_;  // set until a record has fitted the templates
+  Status unmapped_;  // meanwhile: the first that did not fit the templates
   std::uint64_t unmapped_records_ = 0;
+  std::vector<Record> postponed_;
+  std::size_t postponed_bytes_ = 0;
   BatchFill fill_;
   std::unique_ptr<sink::SinkCommitter> committer_;
   std::unique_ptr<sink::SinkWriter> writer_;

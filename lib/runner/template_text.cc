@@ -116,7 +116,8 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
   return result;
 }
 
-StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record) const {
+StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record,
+                                         std::vector<Insertion>* insertions) const {
   std::string out;
   for (const Part& part : parts_) {
     out += part.text;
@@ -131,6 +132,10 @@ StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record) const {
     const std::string text = value->is_string() && part.encoding != Encoding::kJson
                                  ? value->get<std::string>()
                                  : DumpJson(*value);
+    if (insertions != nullptr) {
+      const bool is_empty = value->is_string() && value->get_ref<const std::string&>().empty();
+      insertions->push_back({part.name, part.encoding, out.size(), is_empty});
+    }
     if (part.encoding == Encoding::kUrl) {
       AppendPercentEncoded(text, kUnreservedMarks, &out);
     } else {

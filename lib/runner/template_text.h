@@ -37,8 +37,18 @@ class TemplateText {
   /// the column.
   static StatusOr<TemplateText> Parse(std::string_view text, Encoding encoding);
 
-  /// Inserts the fields of `record`. Errors: INVALID_ARGUMENT with the name of a missing field.
-  [[nodiscard]] StatusOr<std::string> Fill(const nlohmann::json& record) const;
+  /// Where Fill has put the value of a field.
+  struct Insertion {
+    std::string_view field;
+    Encoding encoding = Encoding::kRaw;
+    std::size_t offset = 0;
+    bool is_empty = false;
+  };
+
+  /// Inserts the fields of `record`, and lists them in `insertions` unless that is null. Errors:
+  /// INVALID_ARGUMENT with the name of a missing field.
+  [[nodiscard]] StatusOr<std::string> Fill(const nlohmann::json& record,
+                                           std::vector<Insertion>* insertions = nullptr) const;
 
   /// The text with `stand_in` for each placeholder, to check the parts that all records share.
   [[nodiscard]] std::string Sample(std::string_view stand_in) const;

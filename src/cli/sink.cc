@@ -16,6 +16,7 @@
 #include "cli/signals.h"
 #include "cli/status_line.h"
 #include "cli/terminal.h"
+#include "consumer/src/dead_letter_topic.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "runner/checkpoint_store.h"
@@ -29,6 +30,7 @@
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
 #include "sink/src/service_location.h"
+#include "sluice/consumer/pubsub.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -182,11 +184,28 @@ Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t rec
       options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
 }
 
-Status CheckTokenFor(const sink::ServiceLocation& place) {
-  return CheckClientToken({.host_port = place.endpoint,
-                           .is_tls = place.is_tls,
-                           .tls_root_file = place.tls_root_file,
-                           .key_file = place.key_file});
+gcp::ServiceOptions ServiceOptionsOf(const sink::ServiceLocation& place) {
+  return {.host_port = place.endpoint,
+          .is_tls = place.is_tls,
+          .tls_root_file = place.tls_root_file,
+          .key_file = place.key_file};
+}
+
+/// Fails only if dead letters would certainly be lost.
+Status PrepareDeadLetterTopic(const runner::RunnerOptions& options,
+                              const consumer::LogFunction& warn) {
+  if (!options.dead_letter_topic) return {};
+  gcp::ServiceOptions service = ServiceOptionsOf(options.messages_at);
+  // Unlike a consumer, the sink does not read PUBSUB_EMULATOR_HOST.
+  if (service.host_port.empty()) service.host_port = gcp::kPubSubTarget;
+  const std::shared_ptr<consumer::Broker> broker =
+      consumer::PubSub({.service = std::move(service), .retry_max = absl::Seconds(2)});
+  SLUICE_RETURN_IF_ERROR(broker->Connect());
+  Status kept = consumer::KeepDeadLetters(*broker, options.dead_letter_topic->ToString(),
+                                          /*may_subscribe=*/true, warn);
+  if (kept.ok() || absl::IsFailedPrecondition(kept)) return kept;
+  warn(fmt::format("warning: {}", Message(kept)));
+  return {};
 }
 
 void PrintFirstLine(const runner::RunnerOptions& options) {
@@ -212,8 +231,8 @@ Status RunWithProgress(runner::Host& host, runner::Progress& progress) {
 }
 
 ExitCode RunWith(const runner::RunnerOptions& options) {
-  Status token = CheckTokenFor(options.tasks_at);
-  token.Update(CheckTokenFor(options.messages_at));
+  Status token = CheckClientToken(ServiceOptionsOf(options.tasks_at));
+  token.Update(CheckClientToken(ServiceOptionsOf(options.messages_at)));
   if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
   env::PosixFileSystem files;
   const env::SteadyClock clock;
@@ -237,6 +256,10 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   sink::MetricRegistry metrics;
   auto sink = runner::MakeTaskSink(options, &metrics, warn);
   if (!sink.ok()) return FailSink(ExitCodeOfOpen(sink.status()), sink.status());
+
+  if (const Status kept = PrepareDeadLetterTopic(options, warn); !kept.ok()) {
+    return FailSink(ExitCode::kFailure, kept);
+  }
 
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
