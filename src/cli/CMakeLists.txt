@@ -32,6 +32,7 @@ sluice_library(sluice_cli
     dead_messages.cc
     display.cc
     explain.cc
+    failure_flags.cc
     group_watchdog.cc
     input_data.cc
     input_lines.cc

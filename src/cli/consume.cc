@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <stop_token>
 #include <string_view>
 #include <thread>
@@ -18,6 +19,7 @@
 #include "cli/terminal.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
+#include "sluice/env/mutex.h"
 #include "sluice/gcp/service_address.h"
 
 namespace sluice::cli {
@@ -58,6 +60,25 @@ struct ConsumeJob {
   consumer::HandlerSettings settings;
 };
 
+/// Remembers the messages whose command succeeded after --max-lease. The service may have ignored
+/// their acknowledgement, and each redelivery would outlast its lease again.
+class LateSuccesses {
+ public:
+  void Add(const consumer::Message& message) {
+    const env::MutexLock lock(mutex_);
+    if (messages_.size() >= kWorkersMax) messages_.erase(messages_.begin());
+    messages_.emplace(message.publish_time(), message.id());
+  }
+  bool Take(const consumer::Message& message) {
+    const env::MutexLock lock(mutex_);
+    return messages_.erase({message.publish_time(), std::string(message.id())}) > 0;
+  }
+
+ private:
+  env::Mutex mutex_;
+  std::set<std::pair<Time, std::string>> messages_ ABSL_GUARDED_BY(mutex_);
+};
+
 /// A command that was stopped by its timeout has failed, whatever its exit code.
 void CountResult(const MessageOutcome& outcome, const consumer::Message& message,
                  RunReport* report) {
@@ -94,11 +115,21 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
   };
   const std::string first_line = fmt::format("consuming {} at {} with {}", job.subscription,
                                              job.server, Counted(job.settings.workers, "worker"));
+  LateSuccesses late;
+  const auto run = [&, lease_max = job.settings.lease_max](const consumer::Message& message) {
+    if (late.Take(message)) return consumer::Ack();
+    const env::MonotonicTime lease_end = env::After(clock.Now(), lease_max);
+    MessageOutcome outcome = RunForMessage(job.program, job.later, message, running.get_token());
+    const bool is_done =
+        outcome.kind == MessageOutcome::Kind::kAck && !message.stop().stop_requested();
+    if (is_done && clock.Now() >= lease_end) late.Add(message);
+    return outcome;
+  };
   const auto handle = [&](const consumer::Message& message) {
     report->Begin(first_line);  // a message may arrive before Start returns
     const RunReport::Running counted(report);
     pending.OnBegin(message.id());
-    MessageOutcome outcome = RunForMessage(job.program, job.later, message, running.get_token());
+    MessageOutcome outcome = run(message);
     pending.OnEnd(clock.Now());
     CountResult(outcome, message, report);
     return outcome;
@@ -118,7 +149,8 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
                              .broker = job.broker.get(),
                              .subscription = job.subscription,
                              .pending = &pending,
-                             .idle = job.idle};
+                             .idle = job.idle,
+                             .breaker = job.program.breaker.get()};
       if (WaitUntilEmpty(watch, stop)) consumer.Stop();
     });
   }
@@ -202,6 +234,7 @@ void ConsumeCommand::AddTo(CLI::App* app) {
               "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
   AddSpanFlag(command_, "--timeout", &timeout_,
               "Stop a command after this time and retry its message; 0: no limit");
+  failures_.AddTo(command_);
   CLI::Option* const until_empty =
       command_->add_flag("--until-empty", stops_when_empty_,
                          "Exit when no message arrives, is in progress, or awaits a retry");
@@ -227,6 +260,7 @@ StatusOr<consumer::HandlerSettings> ConsumeCommand::Settings(Duration later) con
   settings.messages_max =
       messages_max_.value_or(std::max(settings.messages_max, static_cast<std::int64_t>(workers_)));
   settings.log_failures = true;
+  settings.stops_on_expiry = false;
   SLUICE_ASSIGN_OR_RETURN(settings.backoff, ParseSpan("backoff", backoff_));
   SLUICE_ASSIGN_OR_RETURN(settings.lease, ParseSpan("lease", lease_));
   SLUICE_ASSIGN_OR_RETURN(settings.lease_max, ParseSpan("max-lease", lease_max_));
@@ -246,6 +280,7 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
   SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
   SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
+  settings.circuit_breaker = program.breaker = failures_.MakeBreaker(stops_when_empty_);
   SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
   SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
   SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
@@ -263,6 +298,7 @@ CommandResult ConsumeCommand::Run() const {
                                     signals.stop_token(), &report);
   report.Finish(!status.ok() ? "failed" : signals.stop_requested() ? "stopped" : "finished", "");
   SLUICE_RETURN_IF_ERROR(status);
+  SLUICE_RETURN_IF_ERROR(failures_.CheckDeadLetters(report.count(RunReport::kDeadLetter)));
   return ExitCode::kOk;
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cli/exit_code.h"
+#include "cli/failure_flags.h"
 #include "cli/program.h"
 #include "cli/short_names.h"
 #include "sluice/consumer/message.h"
@@ -60,6 +61,7 @@ class ConsumeCommand {
   std::string grace_ = "10s";
   std::string timeout_ = "0";
   bool stops_when_empty_ = false;
+  FailureFlags failures_;
   std::string idle_;
 };
 

@@ -33,7 +33,9 @@ StatusOr<Duration> ReadServiceBackoff(const EmptyWatch& watch) {
 bool LooksEmpty(const EmptyWatch& watch, Duration service_backoff) {
   const std::optional<PendingMessages::When> since = watch.pending->IdleSince(service_backoff);
   if (!since) return false;
-  const Duration quiet = absl::FromChrono(watch.broker->timers().Now() - *since);
+  const PendingMessages::When now = watch.broker->timers().Now();
+  if (watch.breaker != nullptr && watch.breaker->IsHoldingWork(now)) return false;
+  const Duration quiet = absl::FromChrono(now - *since);
   return quiet >= watch.idle &&
          watch.consumer->StreamAge() >= std::min(watch.idle, kStreamAgeEnough);
 }
@@ -67,7 +69,7 @@ void PendingMessages::OnEnd(When now) {
 void PendingMessages::OnDisposition(std::string_view id, const consumer::Disposition& disposition,
                                     When now) {
   const env::MutexLock lock(mutex_);
-  --unsettled_;
+  if (unsettled_ > 0) --unsettled_;  // a message that waited during a pause has not begun
   last_activity_ = std::max(last_activity_, now);
   if (disposition.kind != consumer::Disposition::Kind::kReturned) return;
   const When due = env::After(now, disposition.delay);

@@ -20,6 +20,7 @@
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/settings.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
@@ -59,6 +60,7 @@ struct EmptyWatch {
   std::string subscription;
   const PendingMessages* pending;
   Duration idle;  // without a message
+  const env::CircuitBreaker* breaker = nullptr;
 };
 
 /// Blocks until the subscription counts as empty. False if a stop is requested first.

@@ -15,13 +15,16 @@
 
 #include "cli/group_watchdog.h"
 #include "cli/status_line.h"
+#include "env/sleep.h"
 #include "env/thread_pool.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
 
 // Another worker may soon start the work whose lease was lost.
 constexpr Duration kLostGrace = absl::Seconds(1);
+constexpr Duration kStartRetryDelay = absl::Seconds(1);
 
 GroupWatchdog& ProcessWatchdog() {
   // If SIGCHLD is ignored, which a process inherits, the kernel discards exit statuses.
@@ -66,9 +69,8 @@ void ReapOrphans(pid_t group) {
   }
 }
 
-}  // namespace
-
-ProgramResult RunProgram(const Program& program, ProgramRun run) {
+/// Sets `obstacle` if the program could not be started, for a reason that applies to any run.
+ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string* obstacle) {
   GroupWatchdog& watchdog = ProcessWatchdog();
   const ProgramTerminal terminal;
   const auto prepare_child = [&watchdog, &terminal, parent = ::getpid()] {
@@ -78,7 +80,7 @@ ProgramResult RunProgram(const Program& program, ProgramRun run) {
     if (::getppid() != parent) ::_exit(EX_TEMPFAIL);  // it died before the line above
   };
   env::ChildOptions options{.words = program.words,
-                            .variables = std::move(run.variables),
+                            .variables = run.variables,
                             .input = run.input,
                             .searches_path = true,
                             .before_exec = prepare_child};
@@ -86,7 +88,15 @@ ProgramResult RunProgram(const Program& program, ProgramRun run) {
   env::ChildProcess child;
   Status started = watchdog.EnsureRunning();
   if (started.ok()) started = child.Start(std::move(options));
-  if (!started.ok()) return {ProgramResult::Kind::kFailed, std::string(Message(started))};
+  if (!started.ok()) {
+    *obstacle = Message(started);
+    return {ProgramResult::Kind::kFailed, *obstacle};
+  }
+  // E2BIG concerns the arguments and variables of this run.
+  if (child.exec_error() != 0 && child.exec_error() != E2BIG) {
+    *obstacle = fmt::format("cannot execute {}: {}", program.words.front(),
+                            std::generic_category().message(child.exec_error()));
+  }
 
   Supervise(child, program.grace, run);
   const pid_t group = child.pid();
@@ -95,6 +105,20 @@ ProgramResult RunProgram(const Program& program, ProgramRun run) {
   const env::ExitStatus status = child.Reap();
   ReapOrphans(group);
   return ResultOfExit(status);
+}
+
+}  // namespace
+
+ProgramResult RunProgram(const Program& program, const ProgramRun& run) {
+  for (;;) {
+    std::string obstacle;
+    ProgramResult result = RunOnce(program, run, &obstacle);
+    const bool is_paused = !obstacle.empty() && program.breaker != nullptr &&
+                           program.breaker->Pause(obstacle, env::SteadyClock().Now());
+    if (!is_paused || !env::SleepFor(kStartRetryDelay, run.stop) || run.lost.stop_requested()) {
+      return result;
+    }
+  }
 }
 
 }  // namespace sluice::cli

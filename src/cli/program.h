@@ -13,12 +13,14 @@
 // program, since Linux ties the kill to it.
 
 #include <cstdint>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "env/posix/child_process.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -27,6 +29,8 @@ namespace sluice::cli {
 struct Program {
   std::vector<std::string> words;  // the program and its arguments
   Duration grace = absl::Seconds(10);
+  /// If set, a program that cannot be started pauses it, and the start is retried during the pause.
+  std::shared_ptr<env::CircuitBreaker> breaker = nullptr;
 };
 
 struct ProgramRun {
@@ -49,6 +53,6 @@ struct ProgramResult {
 /// Errors: INVALID_ARGUMENT if the program, or the interpreter of a script, cannot be executed.
 Status CheckProgram(const std::string& program);
 
-ProgramResult RunProgram(const Program& program, ProgramRun run);
+ProgramResult RunProgram(const Program& program, const ProgramRun& run);
 
 }  // namespace sluice::cli

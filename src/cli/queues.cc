@@ -80,13 +80,12 @@ class QueueStatuses {
   bool has_more_ = true;
 };
 
-void PrintQueueRow(const Json& queue, QueueStatuses* statuses) {
-  const std::string name = ValueText(queue, "/name", "-");
+void PrintQueueRow(const Json& queue) {
   PrintLine(kQueueRow, ValueText(queue, "/state", "-"), ValueText(queue, "/stats/tasksCount", "0"),
             ValueText(queue, "/stats/concurrentDispatchesCount", "0"),
             RateText(NumberAt(queue, "/stats/effectiveExecutionRate"),
                      NumberAt(queue, "/rateLimits/maxDispatchesPerSecond")),
-            statuses->Of(name), name);
+            queue.value("status", "-"), ValueText(queue, "/name", "-"));
 }
 
 /// `parent` itself if it is a location, or all locations of a project.
@@ -189,11 +188,15 @@ CommandResult QueueCommands::List() const {
   QueueStatuses statuses(server_, parent.substr(id_begin, parent.find('/', id_begin) - id_begin));
   Listing listing(is_json_,
                   fmt::format(kQueueRow, "STATE", "TASKS", "IN FLIGHT", "RATE/S", "STATUS", "NAME"),
-                  [&statuses](const Json& queue) { PrintQueueRow(queue, &statuses); });
+                  &PrintQueueRow);
+  const auto add = [&](Json queue) {
+    const std::string status = statuses.Of(queue.value("name", ""));
+    if (status != "-") queue["status"] = status;
+    listing.Add(queue);
+  };
   std::uint64_t left = limit_;
   for (const std::string& location : locations) {
-    SLUICE_RETURN_IF_ERROR(service.List(location, "queues", kWithStats, &left,
-                                        [&listing](const Json& queue) { listing.Add(queue); }));
+    SLUICE_RETURN_IF_ERROR(service.List(location, "queues", kWithStats, &left, add));
   }
   SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
   return ExitCode::kOk;

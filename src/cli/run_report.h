@@ -44,6 +44,7 @@ class RunReport {
   /// Prints the line and starts the status line. Later calls only wait for the first.
   void Begin(std::string_view first_line);
   void Count(Event event) { ++counts_.at(event); }
+  [[nodiscard]] std::uint64_t count(Event event) const { return counts_.at(event); }
   [[nodiscard]] std::uint64_t running() const { return running_; }
   /// Prints the summary, followed by `remark`, unless the run never began. `ending`: as in
   /// PrintSummary.

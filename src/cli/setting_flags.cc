@@ -10,6 +10,7 @@
 #include "base/message_names.h"
 #include "base/text.h"
 #include "cli/resources.h"
+#include "cli/terminal.h"
 
 namespace sluice::cli {
 namespace {
@@ -33,10 +34,10 @@ const char* TypeNameOf(SettingKind kind) {
   }
 }
 
-Status RefuseZero(const SettingFlag& flag, const std::string& text) {
-  return InvalidArgument(
-      "--{} {}: the API takes zero for the default; give another value, or \"default\"", flag.name,
-      text);
+Json DefaultForZero(const SettingFlag& flag, const std::string& text) {
+  PrintError("warning: --{} {} selects the default value, as zero does in the API", flag.name,
+             text);
+  return nullptr;
 }
 
 StatusOr<Json> NumberSetting(const SettingFlag& flag, const std::string& text) {
@@ -47,7 +48,7 @@ StatusOr<Json> NumberSetting(const SettingFlag& flag, const std::string& text) {
     return InvalidArgument("--{} {}: expected {}", flag.name, text,
                            is_integer ? "an integer" : "a number such as 10 or 0.5");
   }
-  if (*number == 0 && flag.traits == SettingFlag::kNotZero) return RefuseZero(flag, text);
+  if (*number == 0 && flag.traits == SettingFlag::kNotZero) return DefaultForZero(flag, text);
   return is_integer ? Json(*integer) : Json(*number);
 }
 
@@ -55,7 +56,7 @@ StatusOr<Json> DurationSetting(const SettingFlag& flag, const std::string& text)
   if (flag.kind == SettingKind::kExpiration && text == "never") return Json::object();
   SLUICE_ASSIGN_OR_RETURN(const Duration span, ParseSpan(flag.name, text));
   const std::int64_t micros = absl::ToInt64Microseconds(span);
-  if (micros == 0 && flag.traits == SettingFlag::kNotZero) return RefuseZero(flag, text);
+  if (micros == 0 && flag.traits == SettingFlag::kNotZero) return DefaultForZero(flag, text);
   if (flag.kind == SettingKind::kDuration) {
     return Json(fmt::format("{}.{:06}s", micros / 1'000'000, micros % 1'000'000));
   }

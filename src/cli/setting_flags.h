@@ -35,7 +35,7 @@ struct SettingFlag {
   };
   enum Traits : std::uint8_t {
     kPlain,
-    kNotZero,  // the API would take zero for the default
+    kNotZero,  // zero selects the default, with a warning
     kCreateOnly,
     kUpdateOnly,
   };

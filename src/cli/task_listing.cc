@@ -81,11 +81,20 @@ Status TaskListing::Print(const std::string& server, const std::string& queue, b
   const char* const time = body.value("state", "") == "COMPLETED" ? "ENDED" : "DUE";
   Listing listing(is_json, fmt::format(kTaskRow, time, "ATTEMPTS", "LAST", "NAME"),
                   is_selection ? &PrintSelectedTask : &PrintTaskResource);
-  const auto add = [&listing](const Json& task) { listing.Add(task); };
+  const PublicApi service(server);
+  const auto add = [&](Json task) {
+    // A selection comes from the admin API. With --json, a task that still exists also gets the
+    // fields that it has in a plain listing.
+    if (is_json && is_selection && !task.contains("end_time")) {
+      const Json resource = service.Get(task.value("name", ""), "").value_or(Json::object());
+      task.insert(resource.begin(), resource.end());
+    }
+    listing.Add(task);
+  };
   std::uint64_t left = limit_;
   return listing.End(is_selection ? ListAdmin(server, {"tasks:list", "tasks", admin::kTaskPageMax},
                                               body, &left, add)
-                                  : PublicApi(server).List(queue, "tasks", "", &left, add));
+                                  : service.List(queue, "tasks", "", &left, add));
 }
 
 }  // namespace sluice::cli

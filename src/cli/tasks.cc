@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/tasks.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <nlohmann/json.hpp>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -25,9 +28,24 @@ constexpr const char* kQueue = "Q or projects/P/locations/L/queues/Q";
 /// Only bounds the memory of the command; the server has its own limit.
 constexpr std::size_t kBodyFileBytesMax = std::size_t{32} << 20;
 
+/// Whether the text after an @ names a file, or looks like a mistyped file name. A greeting such as
+/// `alice hello` does neither.
+bool IsFileReference(const std::string& text) {
+  if (std::error_code error; text == "-" || std::filesystem::exists(text, error)) return true;
+  const std::size_t blank = text.find_first_of(" \t\r\n");
+  if (blank == std::string::npos) return !text.empty();
+  constexpr std::size_t kExtensionBytesMax = 7;  // with the dot, as in .ndjson
+  const std::string extension = std::filesystem::path(text).extension();
+  return text.find('/') < blank ||
+         (extension.size() > 1 && extension.size() <= kExtensionBytesMax &&
+          std::all_of(extension.begin() + 1, extension.end(), absl::ascii_isalpha));
+}
+
 StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
+  if (task.body_file.has_value()) return ReadInputData(*task.body_file, kBodyFileBytesMax);
   if (task.body.empty()) return task.raw_body;
-  if (task.body != "-" && !task.body.starts_with('@')) return task.body;
+  const bool is_file = task.body.starts_with('@') && IsFileReference(task.body.substr(1));
+  if (task.body != "-" && !is_file) return task.body;
   StatusOr<std::string> body =
       ReadInputData(task.body == "-" ? task.body : task.body.substr(1), kBodyFileBytesMax);
   if (body.ok()) return body;
@@ -68,8 +86,14 @@ void TaskCommands::AddCreate(CLI::App* tasks) {
   create_->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
   CLI::Option* const body = create_->add_option(
       "--body", new_.body, "Request body; @FILE reads a file, and - standard input");
-  create_->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
-      ->excludes(body);
+  CLI::Option* const raw =
+      create_
+          ->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
+          ->excludes(body);
+  create_
+      ->add_option("--body-file", new_.body_file, "File with the request body; - is standard input")
+      ->type_name("FILE")
+      ->excludes(body, raw);
   create_->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
   create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");

@@ -7,6 +7,7 @@
 // Threading: blocks the calling thread.
 
 #include <CLI/CLI.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ class TaskCommands {
     std::vector<std::string> headers;  // NAME: VALUE
     std::string body;                  // a text, @FILE or -
     std::string raw_body;
+    std::optional<std::string> body_file;
     std::string delay;
     std::string id;  // empty: the server chooses
   };

@@ -24,6 +24,7 @@ namespace {
 using workqueue::FailureEvent;
 
 constexpr Duration kMetricsInterval = absl::Seconds(10);
+constexpr Duration kFolderCheckInterval = absl::Seconds(1);
 constexpr std::uint64_t kConcurrencyMax = 1000;
 
 struct DispatchSettings {
@@ -164,14 +165,25 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   workqueue::Dispatcher dispatcher(&open->queue(), report.Counting(std::move(handler)),
                                    settings.dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
+  std::stop_source running;
+  Status folders;
   {
+    const std::stop_callback on_signal(signals.stop_token(), [&] { running.request_stop(); });
+    const std::jthread folder_watcher([&](const std::stop_token& stop) {
+      while (folders.ok() && env::SleepFor(kFolderCheckInterval, stop)) {
+        folders = open->CheckFolders();
+      }
+      if (!folders.ok()) running.request_stop();
+    });
     const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
       while (env::SleepFor(kMetricsInterval, stop)) write_metrics();
     });
-    dispatcher.Run(signals.stop_token());
+    dispatcher.Run(running.get_token());
   }
   write_metrics();
-  report.Finish(signals.stop_requested(), flags.stops_when_empty);
+  report.Finish(running.stop_requested(), flags.stops_when_empty);
+  SLUICE_RETURN_IF_ERROR(folders);
+  SLUICE_RETURN_IF_ERROR(flags.failures.CheckDeadLetters(report.dead_letters()));
   return ExitCode::kOk;
 }
 

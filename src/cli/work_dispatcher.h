@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cli/exit_code.h"
+#include "cli/failure_flags.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 #include "sluice/workqueue/handler.h"
@@ -39,6 +40,7 @@ struct WorkDispatcherFlags {
   std::string metrics_file;
   std::string scheduled_wait_warning = "0";
   std::int64_t task_attempts_threshold = 20;
+  FailureFlags failures;  // only `work run` has these flags
 };
 
 void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work_queue.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -8,6 +10,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "env/posix/file_system.h"
 #include "sluice/workqueue/cloud_transport.h"
 #include "sluice/workqueue/retrying_store.h"
 #include "sluice/workqueue/sharded_store.h"
@@ -34,6 +37,20 @@ std::string FirstSet(std::initializer_list<const char*> variables) {
 bool IsSameStore(const std::string& a, const std::string& b) {
   std::error_code no_folder;
   return a == b || std::filesystem::equivalent(a, b, no_folder);
+}
+
+/// Returns zero if the folder has no database (docs/format/workqueue-folder.md).
+std::uint64_t DatabaseInode(const std::string& folder) {
+  struct stat file{};
+  return ::stat((folder + "/queue.db").c_str(), &file) == 0 ? file.st_ino : 0;
+}
+
+/// An empty folder is an empty queue, even with the entries that a new volume or a checkout has.
+bool HasForeignFiles(const std::string& folder) {
+  const auto names = env::PosixFileSystem().List(folder);
+  return names.ok() && std::ranges::any_of(*names, [](const std::string& name) {
+           return !name.starts_with('.') && !name.starts_with("queue.") && name != "lost+found";
+         });
 }
 
 }  // namespace
@@ -68,7 +85,22 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
     return InvalidArgument("--store {}: expected a directory or {}BUCKET", location, kBucketScheme);
   }
   if (std::error_code error; !std::filesystem::exists(location, error)) is_new_ = true;
-  return workqueue::FolderStore::Open(location, missing);
+  if (missing == Missing::kFail && DatabaseInode(location) == 0 && HasForeignFiles(location)) {
+    return NotFound("--store {}: this directory has other files, but no work queue", location);
+  }
+  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<workqueue::ObjectStore> store,
+                          workqueue::FolderStore::Open(location, missing));
+  database_inodes_[location] = DatabaseInode(location);
+  return store;
+}
+
+Status OpenQueue::CheckFolders() const {
+  for (const auto& [folder, inode] : database_inodes_) {
+    if (DatabaseInode(folder) == inode) continue;
+    return FailedPrecondition("--store {}: the queue was removed or replaced during this run",
+                              folder);
+  }
+  return absl::OkStatus();
 }
 
 StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::string>& locations,

@@ -6,6 +6,8 @@
 // Threading: any thread. Failure: INVALID_ARGUMENT for a store that is neither a folder nor a
 // bucket of Cloud Storage; errors of FolderStore::Open and CloudTransport::Make.
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,6 +35,9 @@ class OpenQueue {
   [[nodiscard]] const workqueue::Metrics& metrics() const { return metrics_; }
   /// Whether Open has created a folder.
   [[nodiscard]] bool is_new() const { return is_new_; }
+  /// Errors: FAILED_PRECONDITION if a folder has been removed or replaced since Open. This process
+  /// would otherwise go on using a database that no other process can see.
+  Status CheckFolders() const;
 
  private:
   explicit OpenQueue(const std::string& queue_name);
@@ -45,6 +50,7 @@ class OpenQueue {
   std::unique_ptr<workqueue::ObjectStore> store_;
   std::unique_ptr<workqueue::WorkQueue> queue_;
   bool is_new_ = false;
+  std::map<std::string, std::uint64_t> database_inodes_;  // by folder
 };
 
 }  // namespace sluice::cli

@@ -29,6 +29,7 @@ class WorkReport {
   void OnWaiting(const workqueue::KeyInfo& awaited);
   /// Prints the summary. `shows_rest`: with the keys that are still queued, unless `was_stopped`.
   void Finish(bool was_stopped, bool shows_rest);
+  [[nodiscard]] std::uint64_t dead_letters() const { return report_.count(RunReport::kDeadLetter); }
 
  private:
   /// "12 queued".

@@ -7,6 +7,7 @@
 #include "cli/resources.h"
 #include "cli/run_report.h"
 #include "cli/work_command.h"
+#include "sluice/workqueue/outage.h"
 
 namespace sluice::cli {
 namespace {
@@ -18,6 +19,8 @@ StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
   SLUICE_ASSIGN_OR_RETURN(command.later_delay, ParseSpan("later", flags.later));
   SLUICE_ASSIGN_OR_RETURN(command.timeout, ParseSpan("timeout", flags.timeout));
   if (command.timeout == absl::ZeroDuration()) command.timeout = absl::InfiniteDuration();
+  command.program.breaker =
+      flags.dispatcher.failures.MakeBreaker(flags.dispatcher.stops_when_empty);
   return command;
 }
 
@@ -29,6 +32,7 @@ void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
                    "Program and arguments, after --; the key is appended as the last argument")
       ->required();
   AddWorkDispatcherFlags(command, &flags->dispatcher);
+  flags->dispatcher.failures.AddTo(command);
   AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
   AddSpanFlag(command, "--grace", &flags->grace,
               "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
@@ -48,7 +52,8 @@ CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags
   };
   const auto make_handler =
       [&](const workqueue::ObjectStore& /*store*/) -> StatusOr<workqueue::Handler> {
-    return workqueue::Handler(run_key);
+    if (command.program.breaker == nullptr) return workqueue::Handler(run_key);
+    return workqueue::PauseDuringOutages(run_key, command.program.breaker);
   };
   return RunDispatcher(stores, flags.dispatcher, make_handler);
 }

@@ -163,7 +163,7 @@ class DailyCommands(unittest.TestCase):
         self.assertEqual(after["retryConfig"], {**before["retryConfig"], "maxAttempts": 100})
         self.assertEqual((after["taskTtl"], after["tombstoneTtl"], after["stackdriverLoggingConfig"]),
                          ("1728000s", "7200s", {"samplingRatio": 1}))
-        for flags, cause in (([], "nothing to update"), (["--max-dispatches-per-second", "0"], "zero"),
+        for flags, cause in (([], "nothing to update"),
                              (["--min-backoff", "10"], "--min-backoff 10"), (["--max-attempts", "1.5"], "an integer"),
                              (["--min-backoff", "2m"], "max_backoff")):
             self.assertIn(cause, self.sluice("queues", "update", "q", *flags, code=2))
