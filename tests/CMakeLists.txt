@@ -168,7 +168,8 @@ sluice_binary_test(conformance_google_sink_here
   COMMAND "${SLUICE_PYTHON}" "${google_sink_test}" --sink "$<TARGET_FILE:sluice>" --sluice
   LABELS conformance TIMEOUT 120)
 
-foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands queue_faults reset)
+foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands parser_limits
+    queue_faults reset restarts)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
@@ -217,6 +218,13 @@ sluice_binary_test(released_data
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/released/released_test.py"
     --server "$<TARGET_FILE:sluice>" --clock-shift "$<TARGET_FILE:clock_shift>"
   LABELS conformance TIMEOUT 300)
+
+foreach(suite consumer/outage released/command_lines sink/mistakes)
+  string(REPLACE / _ name ${suite})
+  sluice_binary_test(${name}
+    COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${suite}_test.py" --server "$<TARGET_FILE:sluice>"
+    LABELS admin TIMEOUT 600)
+endforeach()
 
 sluice_binary_test(released_work_queue
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/released/work_queue_test.py"

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What a restart or a reload may change, and a start with held deliveries.
+
+    tests/admin/restarts_test.py --server build/sluice
+"""
+
+import json
+import pathlib
+import signal
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from commands import CommandTest  # noqa: E402
+from pubsub import SOON, main  # noqa: E402
+from server import Target, wait_until  # noqa: E402
+
+
+class Declarations(CommandTest):
+    def show(self, kind, name):
+        return self.call("GET", f"/v1/projects/local/{kind}/{name}")
+
+    def reload(self, config):
+        before = self.read("data.out").count("queues_reloaded")
+        self.write("sluice.yaml", json.dumps(config))
+        self.server.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: self.read("data.out").count("queues_reloaded") > before, SOON, self.server.output)
+
+    def test_a_flag_changes_only_the_settings_that_it_states(self):
+        self.serve()
+        self.subscription([], "--enable-message-ordering", "--message-retention-duration", "30d", "--ack-deadline", "20s")
+        self.sluice("topics", "update", "jobs", "--message-retention-duration", "3d")
+        topic, subscription = self.show("topics", "jobs"), {**self.show("subscriptions", "jobs"), "expirationPolicy": {}}
+        for _ in range(3):
+            self.serve("--topics", "jobs:jobs")
+            self.assertEqual((self.show("topics", "jobs"), self.show("subscriptions", "jobs")), (topic, subscription))
+        self.assertEqual(self.read("data.out").count("resource_updated"), 1)
+        self.serve("--topics", "jobs:jobs~60")
+        self.assertEqual(self.show("subscriptions", "jobs"), {**subscription, "ackDeadlineSeconds": 60})
+        self.wait_for("ack_deadline_seconds 20 -> 60", "data.out")
+
+    def test_an_entry_of_the_file_declares_everything_and_expires_only_on_request(self):
+        config = {"topics": [{"name": "jobs"}, {"name": "dead"}],
+                  "subscriptions": [{"name": "jobs", "topic": "jobs", "deadLetterPolicy": {"deadLetterTopic": "dead"},
+                                     "expirationPolicy": {"ttl": "864000s"}},
+                                    {"name": "dead", "topic": "dead"}]}
+        self.serve("--virtual-time", "--config", self.write("sluice.yaml", json.dumps(config)))
+        self.sluice("subscriptions", "update", "dead", "--push-endpoint", "https://hooks.test/secret")
+        self.reload(config)
+        self.wait_for("https://hooks.test/...", "data.out")
+        self.assertNotRegex(self.read("data.out"), "secret|dead_letters_unread")
+        self.call("POST", "/admin/v1/time:advance", {"by": "40d"})
+        wait_until(lambda: len(self.rows("subscriptions", "list")) < 2, SOON, self.server.output)
+        self.assertEqual(self.show("subscriptions", "dead")["pushConfig"], {})
+
+    def test_an_expired_task_is_kept_and_logged(self):
+        self.serve("--virtual-time")
+        self.paused_queue("mail")
+        self.sluice("tasks", "create", "mail", "http://paused.test", "--id", "invoice")
+        self.call("POST", "/admin/v1/time:advance", {"by": "32d"})
+        self.wait_for("task=invoice attempts=0 kept=true", "data.out")
+        self.assertIn("expired before its first attempt", self.sluice("explain", "queues/mail/tasks/invoice").stdout)
+        self.assertIn("invoice", self.sluice("tasks", "dead-letters", "list", "mail").stdout)
+        self.assertNotIn("task_gave_up", self.read("data.out"))
+
+    def test_a_reload_resumes_a_queue_only_on_request(self):
+        running = {"queues": [{"name": "mail", "state": "RUNNING"}]}
+        self.serve("--config", self.write("sluice.yaml", json.dumps(running)))
+        for config, state in ((running, "PAUSED"), ({**running, "resume_paused_queues": True}, "RUNNING"),
+                              ({"queues": [{"name": "mail", "state": "PAUSED"}]}, "PAUSED"), (running, "RUNNING")):
+            self.sluice("queues", "pause", "mail")
+            self.reload(config)
+            self.assertEqual(self.rows("queues", "list")[0]["state"], state, config)
+
+
+class HeldDeliveries(CommandTest):
+    def test_nothing_is_sent_until_a_start_without_the_flag(self):
+        target = Target()
+        self.addCleanup(target.close)
+        self.serve("--hold-deliveries", "--queues", "mail", "--topics", "orders")
+        self.sluice("subscriptions", "create", "push", "--topic", "orders", "--push-endpoint", target.url)
+        self.sluice("publish", "orders", "hello")
+        for name in ("held", "forced"):
+            self.sluice("tasks", "create", "mail", target.url, "--id", name, "--body-raw", name)
+        self.serve("--hold-deliveries")
+        self.sluice("tasks", "run", "mail/forced")
+        wait_until(lambda: len(self.tasks("mail")) < 2, SOON, self.server.output)
+        self.assertEqual(target.bodies(), [b"forced"])
+        self.serve()
+        wait_until(lambda: target.count() == 3, SOON, self.server.output)
+
+
+if __name__ == "__main__":
+    main(CommandTest)

@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Outages, changed settings and wrong folders cost `consume` and `work run` no messages or keys.
+
+    tests/consumer/outage_test.py --server build/sluice
+"""
+
+import json
+import pathlib
+import shutil
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from commands import CommandTest  # noqa: E402
+from pubsub import SOON, main  # noqa: E402
+from server import wait_until  # noqa: E402
+
+COUNT = 40
+
+
+class BothRunners:
+    """Subclasses provide `runner`, the beginning of a command line that works on COUNT items."""
+
+    def start(self, *command):
+        return self.spawn(*self.runner, "--until-empty", "--fail-on-dead-letters", "--", *command)
+
+    def assert_all_done(self, process):
+        self.assertEqual(process.wait(4 * SOON), 0, self.read("out"))
+        self.assertIn(f"{COUNT} done", self.read("out"))
+
+    def test_an_outage_pauses_the_run(self):
+        process = self.start("sh", "-c", "test -e up || { echo >>failures; exit 1; }")
+        self.wait_for("pausing")
+        self.wait_for("\n" * 12, "failures")
+        self.write("up", "")
+        self.assert_all_done(process)
+        self.assertLess(len(self.read("failures")), COUNT)
+
+    def test_a_missing_command_costs_no_attempt(self):
+        self.write("handler", '#!/bin/sh\ntest -e back || mv "$0" moved\ntest "$SLUICE_ATTEMPT" = 1\n').chmod(0o755)
+        process = self.start("./handler")
+        self.wait_for("cannot execute ./handler")
+        self.write("back", "")
+        (self.folder / "moved").rename(self.folder / "handler")
+        self.assert_all_done(process)
+
+    def test_bad_data_is_no_outage_but_can_fail_the_run(self):
+        self.assertEqual(self.start("sh", "-c", "exit 65").wait(4 * SOON), 1)
+        self.assertIn(f"produced {COUNT} dead letters", self.read("out"))
+        self.assertNotIn("pausing", self.read("out"))
+
+    def test_the_pause_can_be_turned_off(self):
+        done = self.sluice(*self.runner, "--until-empty", "--no-pause", "--", "sh", "-c", 'test "$SLUICE_ATTEMPT" = 2')
+        self.assertNotIn("pausing", done.stderr)
+
+
+class Consume(BothRunners, CommandTest):
+    runner = "consume", "jobs"
+
+    def setUp(self):
+        super().setUp()
+        self.serve()
+        self.subscription(range(COUNT))
+
+
+class WorkRun(BothRunners, CommandTest):
+    runner = "work", "run", "--store", "queue", "--backoff", "1s", "--max-attempts", 5
+
+    def setUp(self):
+        super().setUp()
+        self.sluice("work", "enqueue", "--store", "queue", *range(COUNT))
+
+    def test_a_folder_with_other_files_is_no_queue_but_an_empty_one_is(self):
+        self.assertIn("no work queue", self.sluice("work", "run", "--store", ".", "--until-empty", "--", "true", code=1).stderr)
+        self.assertEqual([each.name for each in self.folder.iterdir()], ["queue"])
+        (self.folder / "volume" / "lost+found").mkdir(parents=True)
+        self.sluice("work", "run", "--store", "volume", "--until-empty", "--", "true")
+
+    def test_a_replaced_folder_ends_the_run(self):
+        process = self.spawn("work", "run", "--store", "new", "--", "true")
+        self.wait_for("working on")
+        shutil.rmtree(self.folder / "new")
+        (self.folder / "queue").rename(self.folder / "new")
+        self.assertEqual(process.wait(SOON), 1)
+        self.assertIn("removed or replaced", self.read("out"))
+
+
+class RunningConsumer(CommandTest):
+    def serve_with_tokens(self, *roles):
+        """The commands act as an administrator, until a test selects the token of `worker`, which has the roles."""
+        bindings = [{"role": "admin", "members": ["serviceAccount:admin"]},
+                    *({"role": role, "members": ["serviceAccount:worker"]} for role in roles)]
+        for file, name in (("admin", "admin"), ("next", "admin"), ("worker", "worker")):
+            self.write(file, self.sluice("token", "create", name, "--file", "tokens").stdout)
+        config = {"access": {"tokens": str(self.folder / "tokens"), "bindings": bindings}}
+        self.serve("--config", self.write("sluice.yaml", json.dumps(config)))
+        self.environment["SLUICE_TOKEN_FILE"] = "admin"
+
+    def test_it_subscribes_to_a_dead_letter_topic_that_has_lost_its_subscription(self):
+        self.serve()
+        self.subscription([])
+        self.spawn("consume", "jobs", "--", "sh", "-c", "exit 65")
+        self.wait_for("consuming")
+        self.sluice("subscriptions", "delete", "dead")
+        self.sluice("publish", "jobs", "bad")
+        self.wait_for("moved to")
+        self.assertEqual(self.backlog("dead-sub"), 1)
+
+    def test_it_keeps_a_message_if_it_may_not_subscribe(self):
+        self.serve_with_tokens("roles/pubsub.subscriber", "roles/pubsub.publisher", "roles/pubsub.viewer")
+        self.subscription(["bad"])
+        self.sluice("subscriptions", "delete", "dead")
+        self.environment["SLUICE_TOKEN_FILE"] = "worker"
+        self.spawn("consume", "jobs", "--backoff", "5m", "--", "sh", "-c", "exit 65")
+        self.wait_for("exit code 65, but projects/local/topics/dead would discard")
+        self.environment["SLUICE_TOKEN_FILE"] = "admin"
+        self.assertEqual(self.rows("subscriptions", "list")[0]["backlog"], 1)
+
+    def test_it_only_warns_if_it_may_not_check(self):
+        self.serve_with_tokens("roles/pubsub.subscriber", "roles/pubsub.publisher")
+        self.subscription(["bad"])
+        self.environment["SLUICE_TOKEN_FILE"] = "worker"
+        self.spawn("consume", "jobs", "--dead-letter", "dead", "--max-attempts", 5, "--", "sh", "-c", "exit 65")
+        self.wait_for("moved to")
+        self.assertIn("cannot check", self.read("out"))
+
+    def test_it_notices_more_attempts(self):
+        self.serve()
+        self.subscription([], "--enable-message-ordering")
+        self.spawn("consume", "jobs", "--backoff", "0s", "--", "sh", "-c", 'test "$SLUICE_ATTEMPT" = 7 && echo succeeded')
+        self.wait_for("consuming")
+        self.sluice("subscriptions", "update", "jobs", "--max-delivery-attempts", 100)
+        self.sluice("publish", "jobs", "--ordering-key", "key", "slow")
+        self.wait_for("succeeded")
+        self.assertEqual(self.backlog("dead"), 0)
+
+    def test_it_continues_with_a_rotated_token(self):
+        self.serve_with_tokens()
+        self.subscription(["before"])
+        process = self.spawn("consume", "jobs", "--", "cat")
+        self.wait_for("before")
+        old = self.read("admin").strip()
+        (self.folder / "next").rename(self.folder / "admin")
+        self.sluice("token", "revoke", old, "--file", "tokens")
+        self.wait_for("access_source_reloaded", "data.out")
+        self.sluice("publish", "jobs", "after")
+        wait_until(lambda: self.rows("explain", "subscriptions/jobs")[0]["backlog"] == 0, SOON, lambda: self.read("out"))
+        self.assertIsNone(process.poll())
+
+    def test_a_command_that_outlasts_its_lease_finishes_once(self):
+        self.serve()
+        self.subscription(["slow"])
+        process = self.spawn("consume", "jobs", "--lease", "10s", "--max-lease", "10s", "--until-empty", "--",
+                             "sh", "-c", "echo started >>runs; until grep -q expired out; do sleep 0.2; done; "
+                             "sleep 2; echo finished >>runs")
+        self.assertEqual(process.wait(4 * SOON), 0)
+        self.assertEqual((self.read("runs"), self.backlog("jobs"), self.backlog("dead")), ("started\nfinished\n", 0, 0))
+
+
+if __name__ == "__main__":
+    main(CommandTest)

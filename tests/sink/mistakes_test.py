@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Mistyped options, odd files and restarts make `sluice sink` neither lose records nor send wrong requests.
+
+    tests/sink/mistakes_test.py --server build/sluice
+"""
+
+import gzip
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from commands import NOWHERE, CommandTest  # noqa: E402
+from pubsub import SOON, main  # noqa: E402
+from server import stop_gracefully, wait_until  # noqa: E402
+
+
+def records(count, first=0):
+    return [f'{{"id":{number}}}' for number in range(first, first + count)]
+
+
+def lines(texts):
+    return "".join(f"{text}\n" for text in texts)
+
+
+class SinkTest(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.serve("--enable-fault-injection")
+        self.paused_queue("q")
+
+    def sink(self, *flags, path="/", **options):
+        return self.sluice("sink", "--queue", "q", "--http.url", NOWHERE + path, *flags, **options).stderr
+
+    def resume(self, name, text, *flags, **options):
+        self.write(name, text)
+        return self.sink("--from", name, "--checkpoint-dir", "state", *flags, **options)
+
+
+class Requests(SinkTest):
+    def test_a_record_is_labelled_as_json_unless_the_user_says_otherwise(self):
+        for flags in ((), ("--http.headers.Content-Type", "text/plain"), ("--body.format", "raw", "--body.field", "id")):
+            self.sink("--from", "-", *flags, text='{"id":"1"}')
+        self.assertEqual([task["httpRequest"]["headers"].get("Content-Type") for task in self.tasks("q")],
+                         ["application/json", "text/plain", None])
+
+    def test_a_field_cannot_remove_a_path_segment_or_the_whole_task_id(self):
+        text = '{"empty":"","up":"..","id":"7"}'
+        for path in ("/users/${empty}", "/${empty}/plan", "/${empty}${empty}?a=1", "/users/${up}"):
+            self.assertIn("would change the URL's path", self.sink("--from", "-", path=path, text=text, code=1))
+        self.assertIn("empty key", self.sink("--from", "-", "--task-id", "user-${empty}", text=text, code=1))
+        self.sink("--from", "-", "--task-id", "${id}${empty}", path="/a${empty}/${empty|raw}?b=/${empty}", text=text)
+        self.assertEqual([task["httpRequest"]["url"] for task in self.tasks("q")], [NOWHERE + "/a/?b=/"])
+
+    def test_dates_are_not_read_as_seconds(self):
+        for due, code in (("20270103", 1), ("46390", 1), ("202701030900", 1), ("2020-01-03 09:00:00", 1), ("0", 0),
+                          ("1578042000", 0), ("2020-01-03 09:00:00+00", 0), ("2020-01-03 09:00:00.5 UTC", 0)):
+            self.sink("--from", "-", "--schedule-time", "${due}", text=f'{{"due":"{due}"}}', code=code)
+
+
+class Files(SinkTest):
+    def test_a_stray_quote_does_not_swallow_rows(self):
+        self.assertIn("a.tsv:2: a quote", self.resume("a.tsv", 'id\tname\n1\t"Big\n2\tLamp\n3\t15"\n', code=1))
+        self.resume("a.tsv", 'id\tname\n1\t"two\nlines"\n')
+        self.assertEqual(self.bodies("q"), ['{"id":"1","name":"two\\nlines"}'])
+
+    def test_an_error_message_is_not_an_empty_table(self):
+        self.sink("--from", "-", text="Error: access denied, please log in\n", code=1)
+        self.sink("--from", "-", text="id,first name\n")
+
+    def test_a_half_written_object_is_read_again(self):
+        self.resume("a.json", '{"id":0}\n{"i', "--on-failure", "drop")
+        self.resume("a.json", '{"id":0}\n{"id":1}', "--on-failure", "drop")
+        self.resume("a.json", lines(records(3)), "--on-failure", "drop")
+        self.assertEqual(self.bodies("q"), records(3))
+
+    def test_a_row_that_has_grown_fails_the_run(self):
+        self.resume("a.csv", "id,amount\n1,100")
+        self.resume("a.csv", "id,amount\n1,100\n2,12")
+        self.assertIn("a.csv:3: this row has changed",
+                      self.resume("a.csv", "id,amount\n1,100\n2,1250\n3,1\n", "--on-failure", "drop", code=1))
+        self.assertEqual(len(self.bodies("q")), 2)
+
+    def test_a_change_anywhere_in_what_was_read_fails_the_run(self):
+        text = lines(records(800, 1000))
+        self.resume("a.json", text)
+        self.assertIn("has changed", self.resume("a.json", text.replace("1600", "7777"), code=1))
+
+    def test_an_earlier_file_may_be_removed_but_not_changed(self):
+        first = self.folder / "a.gz"
+        flags = "--from", first, "--from", self.write("b.json", '{"id":9}\n'), "--checkpoint-dir", "state"
+        for count, code in ((1, 0), (1, 0), (2, 1)):
+            first.write_bytes(gzip.compress(lines(records(count)).encode()))
+            self.sink(*flags, code=code)
+        first.unlink()
+        self.sink(*flags)
+        self.assertEqual(len(self.bodies("q")), 2)
+
+    def test_a_mistyped_field_makes_no_dead_letters(self):
+        text, flags = lines(['{"bad":1}', *records(9)]), ("--on-failure", "dead-letter-file", "--dead-letter-file", "dead")
+        self.resume("a.json", text, *flags, path="/${idd}", code=1)
+        self.assertEqual(self.read("dead"), "")
+        self.resume("a.json", text, *flags, path="/${id}")
+        self.assertEqual((self.bodies("q"), self.read("dead").count("\n")), (records(9), 1))
+
+
+class Subscriptions(SinkTest):
+    SOURCE = "--from", "pubsub:jobs", "--until-empty"
+
+    def retried(self):
+        """Counts the waiting messages that have been delivered before."""
+        pulled = self.call("POST", "/v1/projects/local/subscriptions/jobs:pull", {"maxMessages": 1000, "returnImmediately": True})
+        return sum(each["deliveryAttempt"] > 1 for each in pulled.get("receivedMessages", []))
+
+    def test_a_mistyped_field_costs_one_message_an_attempt(self):
+        self.subscription(records(300))
+        self.sink(*self.SOURCE, path="/${idd}", code=1)
+        self.sink(*self.SOURCE, "--checkpoint-dir", "state", "--sink.delivery-guarantee", "exactly-once", path="/${idd}", code=1)
+        self.assertEqual(self.retried(), 1)
+
+    def test_the_guard_tries_a_limited_number_of_messages(self):
+        self.subscription(records(300))
+        self.sink(*self.SOURCE, "--on-failure", "drop", path="/${idd}", code=1)
+        self.assertEqual((self.backlog("jobs"), self.retried()), (300, 100))
+
+    def test_bad_first_messages_go_to_a_topic_that_keeps_them(self):
+        self.subscription(['{"bad":1}', "text", '{"bad":2}', *records(300)])
+        self.sluice("topics", "create", "refused")
+        self.sink(*self.SOURCE, "--on-failure", "dead-letter-topic", "--dead-letter-topic", "refused", path="/${id}")
+        self.assertEqual((len(self.bodies("q")), self.backlog("refused-sub"), self.backlog("jobs")), (300, 3, 0))
+
+    def test_a_bad_first_message_does_not_block_its_ordering_key(self):
+        self.subscription([], "--enable-message-ordering")
+        self.sluice("publish", "jobs", "--ordering-key", "key", '{"bad":1}', *records(3))
+        self.sink(*self.SOURCE, "--on-failure", "drop", path="/${id}")
+        self.assertEqual(self.bodies("q"), records(3))
+
+    def test_a_clean_stop_finishes_what_is_held(self):
+        self.subscription(records(900))
+        self.call("POST", "/admin/v1/faults", {"method": "CreateTask", "when": "before_commit", "action": "delay", "duration": "100ms"})
+        process = self.spawn("sink", "--queue", "q", "--http.url", NOWHERE, "--from", "pubsub:jobs", "--sink.in-flight.max-tasks", 50)
+        wait_until(lambda: len(self.tasks("q")) > 1, SOON, lambda: self.read("out"))
+        self.assertEqual(stop_gracefully([process]), [0])
+        self.assertEqual((len(self.tasks("q")) + self.backlog("jobs"), self.retried()), (900, 0))
+
+
+if __name__ == "__main__":
+    main(CommandTest)
