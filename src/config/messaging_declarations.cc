@@ -51,13 +51,6 @@ api::PubsubOptions OptionsWhileParsing() {
 StatusOr<core::SubscriptionConfig> WantedConfig(const SubscriptionDeclaration& declared,
                                                 core::SubscriptionConfig config) {
   if (!declared.is_partial) return declared.config;
-  if (config.expiration.has_value()) {
-    config.expiration.reset();
-    pubsub::Subscription shown;
-    SLUICE_CHECK(shown.ParseFromString(config.shown), "this server serialized the resource");
-    shown.clear_expiration_policy();
-    config.shown = shown.SerializeAsString();
-  }
   if (declared.has_ack_deadline) config.ack_deadline_seconds = declared.config.ack_deadline_seconds;
   if (declared.config.push.has_value()) {
     if (config.is_exactly_once) {
@@ -219,7 +212,6 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
     pubsub::DeadLetterPolicy& policy = *subscription.mutable_dead_letter_policy();
     policy.set_dead_letter_topic(FullName(options, "topics", policy.dead_letter_topic()));
   }
-  subscription.mutable_expiration_policy();  // without a ttl, it never expires
   SubscriptionDeclaration declared;
   declared.has_ack_deadline = subscription.ack_deadline_seconds() != 0;
   SLUICE_ASSIGN_OR_RETURN(declared.name,

@@ -3,8 +3,7 @@
 
 // Schemas, topics and subscriptions that the configuration file declares, in the format of the REST
 // API. An entry of the file is the whole resource: unset fields get the service's default. A flag
-// or variable is partial, and leaves the other settings of an existing resource alone. In both
-// cases, a subscription expires only if its declaration says so.
+// or variable is partial, and leaves the other settings of an existing resource alone.
 //
 // Threading: plain values; ApplyMessaging blocks on the engine.
 // Failure: INVALID_ARGUMENT with the field, the limit and the value.

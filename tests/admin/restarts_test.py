@@ -30,20 +30,20 @@ class Declarations(CommandTest):
         self.serve()
         self.subscription([], "--enable-message-ordering", "--message-retention-duration", "30d", "--ack-deadline", "20s")
         self.sluice("topics", "update", "jobs", "--message-retention-duration", "3d")
-        topic, subscription = self.show("topics", "jobs"), {**self.show("subscriptions", "jobs"), "expirationPolicy": {}}
+        topic, subscription = self.show("topics", "jobs"), self.show("subscriptions", "jobs")
         for _ in range(3):
             self.serve("--topics", "jobs:jobs")
             self.assertEqual((self.show("topics", "jobs"), self.show("subscriptions", "jobs")), (topic, subscription))
-        self.assertEqual(self.read("data.out").count("resource_updated"), 1)
+        self.assertEqual(self.read("data.out").count("resource_updated"), 0)
         self.serve("--topics", "jobs:jobs~60")
         self.assertEqual(self.show("subscriptions", "jobs"), {**subscription, "ackDeadlineSeconds": 60})
         self.wait_for("ack_deadline_seconds 20 -> 60", "data.out")
 
-    def test_an_entry_of_the_file_declares_everything_and_expires_only_on_request(self):
+    def test_an_entry_of_the_file_declares_everything(self):
         config = {"topics": [{"name": "jobs"}, {"name": "dead"}],
                   "subscriptions": [{"name": "jobs", "topic": "jobs", "deadLetterPolicy": {"deadLetterTopic": "dead"},
                                      "expirationPolicy": {"ttl": "864000s"}},
-                                    {"name": "dead", "topic": "dead"}]}
+                                    {"name": "dead", "topic": "dead", "expirationPolicy": {}}]}
         self.serve("--virtual-time", "--config", self.write("sluice.yaml", json.dumps(config)))
         self.sluice("subscriptions", "update", "dead", "--push-endpoint", "https://hooks.test/secret")
         self.reload(config)
