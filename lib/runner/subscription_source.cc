@@ -111,7 +111,7 @@ void SubscriptionSource::RequestAnother() {
 
 void SubscriptionSource::EndRationing() {
   ration_.reset();
-  subscriber_->SetFlow(ExactFlow(options_.subscriber.messages_max));
+  subscriber_->SetFlow({.messages = options_.subscriber.messages_max, .messages_min = 0});
 }
 
 bool SubscriptionSource::Drain() {
