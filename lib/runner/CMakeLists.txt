@@ -31,6 +31,6 @@ sluice_test(runner_test
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_task_sink  # the part with real clients
-    SOURCES kafka_source.cc make_source.cc subscription_source.cc task_sink.cc
+    SOURCES kafka_source.cc make_source.cc subscription_client.cc subscription_source.cc task_sink.cc
     DEPS sluice_kafka sluice_runner sluice_sink_client sluice_sink_staged)
 endif()

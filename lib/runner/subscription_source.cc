@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/google_host.h"
-#include "sluice/gcp/unary_client.h"
 
 namespace sluice::runner {
 namespace {
@@ -19,13 +18,6 @@ constexpr Duration kCloseTimeout = absl::Seconds(10);
 // The same after a failure, where the only cost of a shorter wait is a later redelivery.
 constexpr Duration kCloseTimeoutAfterFailure = absl::Seconds(2);
 
-constexpr gcp::Method kGetSubscription{"/google.pubsub.v1.Subscriber/GetSubscription",
-                                       "subscription"};
-constexpr gcp::Method kPull{"/google.pubsub.v1.Subscriber/Pull", "subscription"};
-constexpr gcp::Method kModifyAckDeadline{"/google.pubsub.v1.Subscriber/ModifyAckDeadline",
-                                         "subscription"};
-// Of the check whether a subscription is empty, during which a stop has to wait.
-constexpr Duration kCheckTimeout = absl::Seconds(5);
 // Longer than the backoff of the subscriber's stream.
 constexpr Duration kQuietTimeMax = absl::Seconds(16);
 // At Google, an empty response does not prove that there is no backlog.
@@ -66,11 +58,16 @@ bool IsPermanent(const Status& status) {
 
 StatusOr<std::unique_ptr<SubscriptionSource>> SubscriptionSource::Make(
     SubscriptionSourceOptions options) {
-  std::unique_ptr<SubscriptionSource> source(new SubscriptionSource(std::move(options)));
-  SLUICE_ASSIGN_OR_RETURN(source->pool_, gcp::ChannelPool::Make(source->options_.address, 1));
-  const std::string_view target = source->options_.address.target;
-  if (IsGoogleHost(target.substr(0, target.rfind(':')))) source->quiet_time_ = kQuietTimeAtGoogle;
-  return source;
+  SLUICE_ASSIGN_OR_RETURN(
+      auto client, SubscriptionClient::Connect(options.address, options.subscriber.subscription));
+  return std::make_unique<SubscriptionSource>(std::move(options), std::move(client));
+}
+
+SubscriptionSource::SubscriptionSource(SubscriptionSourceOptions options,
+                                       std::unique_ptr<SubscriptionClient> client)
+    : options_(std::move(options)), client_(std::move(client)) {
+  const std::string_view target = options_.address.target;
+  if (IsGoogleHost(target.substr(0, target.rfind(':')))) quiet_time_ = kQuietTimeAtGoogle;
 }
 
 SubscriptionSource::~SubscriptionSource() { End(kCloseTimeoutAfterFailure); }
@@ -82,11 +79,7 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
 }
 
 std::optional<std::int64_t> SubscriptionSource::FirstRation() const {
-  const std::string& name = options_.subscriber.subscription;
-  google::pubsub::v1::GetSubscriptionRequest request;
-  request.set_subscription(name);
-  const auto found = gcp::UnaryClient(pool_).Ask<google::pubsub::v1::Subscription>(
-      kGetSubscription, name, request, kCheckTimeout);
+  const auto found = client_->GetSubscription();
   // Without a policy, there are no attempts to use up. Receiving needs no permission to read it.
   if (found.ok() && !found->has_dead_letter_policy()) return std::nullopt;
   // While the guard holds a message, the service delivers no later ones of its ordering key.
@@ -99,46 +92,47 @@ void SubscriptionSource::StartSubscriber() {
   ration_ = FirstRation();
   counts_attempts_ = ration_.has_value();
   if (ration_) settings.flow = ExactFlow(*ration_);
-  subscriber_ = std::make_unique<gcp::Subscriber>(pool_, std::move(settings));
-  active_at_ = steady_clock_.Now();
+  client_->Start(std::move(settings));
+  is_receiving_ = true;
+  active_at_ = client_->MonotonicNow();
 }
 
 void SubscriptionSource::RequestAnother() {
   ration_ = std::max<std::int64_t>(*ration_, std::ssize(open_) + 1);
-  subscriber_->SetFlow(ExactFlow(*ration_));
-  active_at_ = steady_clock_.Now();
+  client_->SetFlow(ExactFlow(*ration_));
+  active_at_ = client_->MonotonicNow();
 }
 
 void SubscriptionSource::EndRationing() {
   ration_.reset();
-  subscriber_->SetFlow({.messages = options_.subscriber.messages_max, .messages_min = 0});
+  client_->SetFlow({.messages = options_.subscriber.messages_max, .messages_min = 0});
 }
 
 bool SubscriptionSource::Drain() {
   // Where returning a message costs no attempt, a stop need not wait for thousands of creates.
-  if (subscriber_ == nullptr || !counts_attempts_) return false;
-  subscriber_->Drain();
+  if (!is_receiving_ || !counts_attempts_) return false;
+  client_->Drain();
   is_draining_ = true;
-  active_at_ = steady_clock_.Now();
+  active_at_ = client_->MonotonicNow();
   return true;
 }
 
 bool SubscriptionSource::IsDrained() const {
-  return subscriber_->is_drained() || steady_clock_.Now() >= env::After(active_at_, kDrainTimeout);
+  return client_->is_drained() || client_->MonotonicNow() >= env::After(active_at_, kDrainTimeout);
 }
 
 StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Record* record) {
-  if (subscriber_ == nullptr) StartSubscriber();
+  if (!is_receiving_) StartSubscriber();
   for (;;) {
     ProcessAckResults();
     SLUICE_RETURN_IF_ERROR(error_);
-    SLUICE_ASSIGN_OR_RETURN(std::optional<gcp::Delivery> delivery, subscriber_->Next(timeout));
+    SLUICE_ASSIGN_OR_RETURN(std::optional<gcp::Delivery> delivery, client_->Next(timeout));
     if (!delivery) {
       return (is_draining_ ? IsDrained() : IsEmpty()) ? Outcome::kEnd : Outcome::kNotYet;
     }
     counts_attempts_ = delivery->attempt > 0;
     if (ration_ && !counts_attempts_) EndRationing();
-    active_at_ = steady_clock_.Now();
+    active_at_ = client_->MonotonicNow();
     PubsubMessage& message = delivery->message;
     MessageKey key{.id = message.message_id(),
                    .published_micros = ToMicros(PublishTimeOf(message))};
@@ -164,42 +158,28 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
 }
 
 bool SubscriptionSource::is_quiet() const {
-  return options_.stops_when_empty && steady_clock_.Now() >= env::After(active_at_, quiet_time_);
+  return options_.stops_when_empty &&
+         client_->MonotonicNow() >= env::After(active_at_, quiet_time_);
 }
 
 /// A stream is also silent while the service is unreachable, so a pull has to confirm it.
 bool SubscriptionSource::IsEmpty() {
   if (!open_.empty() || !is_quiet()) return false;
-  namespace pubsub = google::pubsub::v1;
-  const std::string& name = options_.subscriber.subscription;
-  gcp::UnaryClient client(pool_);
-  pubsub::PullRequest pull;
-  pull.set_subscription(name);
-  pull.set_max_messages(1);
-  // Deprecated because it is slow for reading, but only it makes the service respond at once.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-  pull.set_return_immediately(true);
-#pragma GCC diagnostic pop
-  const auto pulled = client.Ask<pubsub::PullResponse>(kPull, name, pull, kCheckTimeout);
-  if (pulled.ok() && pulled->received_messages().empty()) return true;
-  if (pulled.ok()) {  // the stream is about to be reopened, and will deliver it
-    pubsub::ModifyAckDeadlineRequest nack;
-    nack.set_subscription(name);
-    nack.add_ack_ids(pulled->received_messages(0).ack_id());
-    client.Send(kModifyAckDeadline, name, nack, kCheckTimeout, [](const Status& /*status*/) {});
-    client.Close(kCheckTimeout);
-  } else if (IsPermanent(pulled.status())) {
-    error_ = Status(pulled.status().code(), fmt::format("{}: {}", name, Message(pulled.status())));
+  // If there is a message, the stream is about to be reopened, and will deliver it.
+  const StatusOr<bool> has_message = client_->Probe();
+  if (has_message.ok() && !*has_message) return true;
+  if (const Status& status = has_message.status(); IsPermanent(status)) {
+    error_ = Status(status.code(),
+                    fmt::format("{}: {}", options_.subscriber.subscription, Message(status)));
   }
   quiet_time_ = std::min(2 * quiet_time_, kQuietTimeMax);
-  active_at_ = steady_clock_.Now();
+  active_at_ = client_->MonotonicNow();
   return false;
 }
 
 SourcePosition SubscriptionSource::position() {
   ProcessAckResults();
-  return {.source = 0, .offset = number_, .line = number_, .held = taken_.Encode(clock_.Now())};
+  return {.source = 0, .offset = number_, .line = number_, .held = taken_.Encode(client_->Now())};
 }
 
 void SubscriptionSource::Return(const SourcePosition& begin) {
@@ -215,7 +195,7 @@ void SubscriptionSource::Settle(const SourcePosition& position) {
     open_bytes_ -= open_.front().bytes;
     Acknowledge(open_.front().lease, std::move(open_.front().key));
     open_.pop_front();
-    active_at_ = steady_clock_.Now();  // the next message of its ordering key may follow
+    active_at_ = client_->MonotonicNow();  // the next message of its ordering key may follow
   }
 }
 
@@ -237,7 +217,7 @@ bool SubscriptionSource::is_full() const {
 }
 
 void SubscriptionSource::Acknowledge(std::uint64_t lease, MessageKey key) {
-  subscriber_->Acknowledge(lease, [results = ack_results_, key = std::move(key)](Status status) {
+  client_->Acknowledge(lease, [results = ack_results_, key = std::move(key)](Status status) {
     const env::MutexLock lock(results->mutex);
     results->list.emplace_back(key, std::move(status));
   });
@@ -258,8 +238,8 @@ void SubscriptionSource::ProcessAckResults() {
                                             options_.subscriber.subscription, Message(status)));
     }
   }
-  if (has_checked_guarantee_ || !options_.wants_exactly_once || subscriber_ == nullptr) return;
-  const std::optional<bool> is_exactly_once = subscriber_->is_exactly_once();
+  if (has_checked_guarantee_ || !options_.wants_exactly_once || !is_receiving_) return;
+  const std::optional<bool> is_exactly_once = client_->is_exactly_once();
   has_checked_guarantee_ = is_exactly_once.has_value();
   if (is_exactly_once == false && options_.subscriber.warn) {
     options_.subscriber.warn(fmt::format(
@@ -270,7 +250,7 @@ void SubscriptionSource::ProcessAckResults() {
 }
 
 void SubscriptionSource::Stop() {
-  if (subscriber_ != nullptr) subscriber_->Stop();
+  if (is_receiving_) client_->Stop();
 }
 
 Status SubscriptionSource::Close() {
@@ -279,15 +259,15 @@ Status SubscriptionSource::Close() {
 }
 
 void SubscriptionSource::End(Duration timeout) {
-  if (subscriber_ == nullptr) return;
-  const std::size_t open = subscriber_->Close(timeout);
+  if (!is_receiving_) return;
+  const std::size_t open = client_->Close(timeout);
   if (open > 0 && options_.subscriber.warn) {
     options_.subscriber.warn(
         fmt::format("{}: {} acknowledgements were not confirmed; their messages may be redelivered",
                     options_.subscriber.subscription, open));
   }
   ProcessAckResults();
-  subscriber_.reset();
+  is_receiving_ = false;
 }
 
 }  // namespace sluice::runner

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "runner/record_source.h"
+#include "runner/subscription_client.h"
 #include "runner/taken_messages.h"
 #include "sluice/env/mutex.h"
-#include "sluice/env/system.h"
 #include "sluice/gcp/subscriber.h"
 
 namespace sluice::runner {
@@ -43,6 +43,7 @@ class SubscriptionSource final : public RecordSource {
  public:
   /// Errors: those of credentials.
   static StatusOr<std::unique_ptr<SubscriptionSource>> Make(SubscriptionSourceOptions options);
+  SubscriptionSource(SubscriptionSourceOptions options, std::unique_ptr<SubscriptionClient> client);
   ~SubscriptionSource() override;
 
   Status Seek(const SourcePosition& position) override;
@@ -74,7 +75,6 @@ class SubscriptionSource final : public RecordSource {
     std::vector<std::pair<MessageKey, Status>> list ABSL_GUARDED_BY(mutex);
   };
 
-  explicit SubscriptionSource(SubscriptionSourceOptions options) : options_(std::move(options)) {}
   void StartSubscriber();
   [[nodiscard]] std::optional<std::int64_t> FirstRation() const;
   [[nodiscard]] bool IsDrained() const;
@@ -85,14 +85,12 @@ class SubscriptionSource final : public RecordSource {
   void End(Duration timeout);
 
   const SubscriptionSourceOptions options_;
-  const env::SystemClock clock_;
-  const env::SteadyClock steady_clock_;
+  const std::unique_ptr<SubscriptionClient> client_;
   env::MonotonicTime active_at_;  // the last message, acknowledgement or check for more
   Duration quiet_time_ = absl::Seconds(1);
-  std::shared_ptr<gcp::ChannelPool> pool_;
   std::shared_ptr<AckResults> ack_results_ = std::make_shared<AckResults>();
-  std::unique_ptr<gcp::Subscriber> subscriber_;  // created by the first `Next`
-  std::uint64_t number_ = 0;                     // number of messages, over all runs
+  bool is_receiving_ = false;  // from the first `Next` until `Close`
+  std::uint64_t number_ = 0;   // number of messages, over all runs
   std::uint64_t duplicates_ = 0;
   std::deque<Open> open_;
   std::int64_t open_bytes_ = 0;

@@ -1,15 +1,28 @@
-# Consumers against the server's messaging core. checker.h lists what must hold.
-sluice_executable(sluice_consumer_sim
-  SOURCES checker.cc connection.cc main.cc process.cc scenario.cc service.cc
+# Consumers and the sink's Pub/Sub source against the server's messaging core. checker.h and source_main.cc list what
+# must hold.
+sluice_library(sluice_subscriber_sim
+  SOURCES connection.cc scenario.cc service.cc
   DEPS sluice_consumer_testing CLI11::CLI11)
-target_include_directories(sluice_consumer_sim PRIVATE
+target_include_directories(sluice_subscriber_sim PUBLIC
   "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/consumer/src" "${PROJECT_SOURCE_DIR}/lib/gcp/src")
 
-add_test(NAME consumer_simulation COMMAND sluice_consumer_sim --seeds 500)
-set_tests_properties(consumer_simulation PROPERTIES TIMEOUT 600 LABELS "simulation")
-add_test(NAME consumer_simulation_soak
-  COMMAND sh -c "exec $<TARGET_FILE:sluice_consumer_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
-set_tests_properties(consumer_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+sluice_executable(sluice_consumer_sim SOURCES checker.cc main.cc process.cc DEPS sluice_subscriber_sim)
+sluice_executable(sluice_source_sim SOURCES source_main.cc DEPS sluice_subscriber_sim sluice_task_sink)
+sluice_test_code(sluice_source_sim)
+
+foreach(name consumer source)
+  add_test(NAME ${name}_simulation COMMAND sluice_${name}_sim --seeds 500)
+  set_tests_properties(${name}_simulation PROPERTIES TIMEOUT 600 LABELS "simulation")
+  add_test(NAME ${name}_simulation_soak
+    COMMAND sh -c "exec $<TARGET_FILE:sluice_${name}_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
+  set_tests_properties(${name}_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+endforeach()
+
+foreach(rule hoard skip-drain)
+  add_test(NAME source_simulation_notices_${rule} COMMAND sluice_source_sim --seeds 500 --sabotage ${rule})
+  set_tests_properties(source_simulation_notices_${rule} PROPERTIES
+    TIMEOUT 600 LABELS "simulation" PASS_REGULAR_EXPRESSION "has lost attempts")
+endforeach()
 
 # Each rule must be noticed by the check that is meant for it.
 foreach(run "hoard;has lost attempts" "skip-drain;has lost attempts" "no-dead-letter-subscription;is lost"

@@ -38,15 +38,18 @@ class Operator {
 
   RunReport Run() {
     world_.Trace("{}", scenario_.ToString());
-    CreateResources();
+    // Consumers with enough permissions add the dead letter topic and the policy.
+    service_.CreateResources(/*has_dead_letters=*/scenario_.is_restricted);
     for (int i = 0; i < scenario_.consumers; ++i) Start();
     for (std::size_t i = 0; i < scenario_.messages.size(); ++i) {
-      world_.At(World::kStart + scenario_.messages[i].published_after, [this, i] { Publish(i); });
+      world_.At(World::kStart + scenario_.messages[i].published_after,
+                [this, i] { service_.Publish(i); });
     }
     for (int i = 0; i < scenario_.restarts; ++i) world_.At(SomeTime(), [this] { Restart(); });
     for (int i = 0; i < scenario_.faults; ++i) world_.At(SomeTime(), [this] { Disturb(); });
-    RunFor(std::max(scenario_.period, scenario_.messages.back().published_after) + kStep);
-    while (service_.Stats().backlog > 0 && world_.now() < World::kStart + kRunMax) RunFor(kStep);
+    world_.RunFor(std::max(scenario_.period, scenario_.messages.back().published_after) + kStep);
+    while (service_.Stats().backlog > 0 && world_.now() < World::kStart + kRunMax)
+      world_.RunFor(kStep);
     if (service_.Stats().backlog > 0) checker_.Fail("the backlog was not drained");
     End();
     checker_.CheckEnd();
@@ -59,49 +62,6 @@ class Operator {
   static constexpr Duration kRunMax = absl::Hours(24);
 
   Time SomeTime() { return World::kStart + world_.random.UpTo(scenario_.period); }
-  void RunFor(Duration span) {
-    const Time end = world_.now() + span;
-    while (world_.loop.RunOne(end)) {
-    }
-  }
-
-  // Consumers with enough permissions add the dead letter topic and the policy.
-  void CreateResources() {
-    const auto create = [this](const pubsub::Subscription& subscription) {
-      pubsub::Topic topic;
-      topic.set_name(subscription.topic());
-      const bool is_created = service_.Ask([&](consumer::LocalService& local) {
-        return local.CreateTopic(topic).ok() && local.CreateSubscription(subscription).ok();
-      });
-      SLUICE_CHECK(is_created, "the resources are valid");
-    };
-    pubsub::Subscription worker;
-    worker.set_name(kSubscription);
-    worker.set_topic(kTopic);
-    worker.set_enable_message_ordering(scenario_.is_ordered);
-    worker.set_enable_exactly_once_delivery(scenario_.is_exactly_once);
-    if (scenario_.is_restricted) {
-      pubsub::Subscription dead;
-      dead.set_name(kDeadLetterSubscription);
-      dead.set_topic(kDeadLetterTopic);
-      create(dead);
-      worker.mutable_dead_letter_policy()->set_dead_letter_topic(kDeadLetterTopic);
-      worker.mutable_dead_letter_policy()->set_max_delivery_attempts(kAttemptsMax);
-    }
-    create(worker);
-  }
-
-  void Publish(std::size_t number) {
-    pubsub::PublishRequest request;
-    request.set_topic(kTopic);
-    pubsub::PubsubMessage& message = *request.add_messages();
-    message.set_data(std::to_string(number));
-    message.set_ordering_key(scenario_.messages[number].key);
-    const bool is_published =
-        service_.Ask([&](consumer::LocalService& local) { return local.Publish(request).ok(); });
-    SLUICE_CHECK(is_published, "the message is valid");
-  }
-
   void Start() {
     if (has_ended_) return;
     processes_.emplace_back(&world_, &service_, &checker_, static_cast<int>(processes_.size()));
@@ -156,7 +116,7 @@ class Operator {
     has_ended_ = true;
     while (Process* const process = SomeProcess()) process->Stop([] {});
     service_.End();
-    RunFor(absl::Hours(1));
+    world_.RunFor(absl::Hours(1));
   }
 
   World world_;

@@ -61,6 +61,43 @@ Service::Service(World* world)
     : world_(*world), local_(world->now()), name_(*SubscriptionName::Parse(kSubscription)) {}
 Service::~Service() = default;
 
+pubsub::Subscription Service::CreateResources(bool has_dead_letters) {
+  const auto create = [this](const pubsub::Subscription& subscription) {
+    pubsub::Topic topic;
+    topic.set_name(subscription.topic());
+    const bool is_created = Ask([&](consumer::LocalService& local) {
+      return local.CreateTopic(topic).ok() && local.CreateSubscription(subscription).ok();
+    });
+    SLUICE_CHECK(is_created, "the resources are valid");
+  };
+  pubsub::Subscription worker;
+  worker.set_name(kSubscription);
+  worker.set_topic(kTopic);
+  worker.set_enable_message_ordering(world_.scenario.is_ordered);
+  worker.set_enable_exactly_once_delivery(world_.scenario.is_exactly_once);
+  if (has_dead_letters) {
+    pubsub::Subscription dead;
+    dead.set_name(kDeadLetterSubscription);
+    dead.set_topic(kDeadLetterTopic);
+    create(dead);
+    worker.mutable_dead_letter_policy()->set_dead_letter_topic(kDeadLetterTopic);
+    worker.mutable_dead_letter_policy()->set_max_delivery_attempts(kAttemptsMax);
+  }
+  create(worker);
+  return worker;
+}
+
+void Service::Publish(std::size_t number) {
+  pubsub::PublishRequest request;
+  request.set_topic(kTopic);
+  pubsub::PubsubMessage& message = *request.add_messages();
+  message.set_data(std::to_string(number));
+  message.set_ordering_key(world_.scenario.messages[number].key);
+  const bool is_published =
+      Ask([&](consumer::LocalService& local) { return local.Publish(request).ok(); });
+  SLUICE_CHECK(is_published, "the message is valid");
+}
+
 void Service::CatchUp() {
   while (local_.now() < world_.now()) local_.MoveTo(std::min(local_.next_deadline(), world_.now()));
 }

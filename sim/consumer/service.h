@@ -43,6 +43,10 @@ class Service {
     return result;
   }
 
+  /// Creates the topic and the subscription of the scenario, and returns the subscription.
+  pubsub::Subscription CreateResources(bool has_dead_letters);
+  void Publish(std::size_t number);
+
   /// `sink` gets the responses until CloseStream.
   core::ReceiverId OpenStream(int process, core::StreamRequest request, Sink sink);
   void CloseStream(core::ReceiverId id);

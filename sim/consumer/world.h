@@ -36,6 +36,11 @@ class World {
   void At(Time when, Action action) {
     loop.At(when, [shared = std::make_shared<Action>(std::move(action))] { (*shared)(); });
   }
+  void RunFor(Duration span) {
+    const Time end = now() + span;
+    while (loop.RunOne(end)) {
+    }
+  }
   /// When something that is sent now arrives.
   [[nodiscard]] Time Arrival() { return now() + random.UpTo(scenario.latency_max); }
 

@@ -198,7 +198,7 @@ StatusOr<pubsub::PublishResponse> LocalService::Publish(const pubsub::PublishReq
   const auto& published = std::get<core::Published>(result);
   pubsub::PublishResponse response;
   for (std::size_t i = 0; i < published.count; ++i) {
-    response.add_message_ids(api::MessageId(published.first + i));
+    response.add_message_ids(api::MessageId(published.first_id + i));
   }
   return response;
 }
@@ -212,7 +212,7 @@ StatusOr<std::vector<pubsub::PubsubMessage>> LocalService::Published(
   if (log == ledger_.published.end()) return messages;
   for (const core::MessageBatch& batch : log->second) {
     for (core::MessageSequence at = batch.first; at <= batch.last(); ++at) {
-      api::EncodeMessage({.batch = batch, .token = {.sequence = at, .generation = 0}},
+      api::EncodeMessage({.batch = batch, .token = {.sequence = at, .generation = 0}, .id = at},
                          &messages.emplace_back());
     }
   }
