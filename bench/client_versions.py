@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The benchmark of bench/run for `sluice consume`, and for `sluice sink` with a file and with a subscription.
+
+With `--baseline BINARY`, both builds run each command in alternating order, each against a new server of this build.
+"""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import statistics
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any
+
+import sinks
+
+AT_LEAST = 0.9
+TO_QUEUE = ["--queue", "bench", "--http.url", sinks.TARGET]
+# A dead letter policy makes the clients limit what they lease, which is their slower path.
+RESOURCES = ["topics create jobs dead", "subscriptions create dead --topic dead",
+             "subscriptions create jobs --topic jobs --dead-letter-topic dead"]
+# The number of records and the command of each load.
+LOADS = {
+    "consume": (4_000, ["consume", "jobs", "--until-empty", "--", "true"]),
+    "sink from a file": (100_000, ["sink", "--from", "FILE", *TO_QUEUE]),
+    "sink from Pub/Sub": (100_000, ["sink", "--from", "pubsub:jobs", "--until-empty", *TO_QUEUE]),
+}
+
+
+def rate(b: Any, binary: pathlib.Path, count: int, words: list[str]) -> float:
+    """Returns the records per second, from the start of the command to its end."""
+    records = sinks.write_records(b, count, 1024)
+    server = b.server(sinks.paused(["bench"]))
+
+    def run(program: pathlib.Path, *arguments: str) -> None:
+        with records.open() as lines:
+            subprocess.run([program, *arguments], stdin=lines, capture_output=True, check=True,
+                           env={**os.environ, "SLUICE_SERVER": server.address})
+    try:
+        if "FILE" not in words:
+            for line in [*RESOURCES, "publish jobs -"]:
+                run(b.build / "sluice", *line.split())
+        begin = time.monotonic()
+        run(binary, *(str(records) if word == "FILE" else word for word in words))
+        return count / (time.monotonic() - begin)
+    finally:
+        server.stop()
+
+
+def compare(b: Any, judge: Callable[..., None]) -> None:
+    print("client-versions: the commands consume and sink with records of 1 KiB, beside another build")
+    builds = [("this", b.build / "sluice")]
+    if b.has_peer("another build", b.baseline):
+        builds.append(("baseline", b.baseline))
+    for name, (count, words) in LOADS.items():
+        ratios = []
+        for _ in range(b.pairs):
+            builds.reverse()
+            rates = {build: rate(b, binary, int(count * b.scale), words) for build, binary in builds}
+            print(f"    {name:18}", *(f"{build} {rates[build]:8.0f}/s " for build in sorted(rates)), flush=True)
+            if "baseline" in rates:
+                ratios.append(rates["this"] / rates["baseline"])
+        if ratios:
+            judge(f"{name}: rate / baseline", statistics.median(ratios), AT_LEAST, at_most=False)
