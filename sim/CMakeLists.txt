@@ -90,10 +90,10 @@ function(sluice_simulation_notices clients)
       TIMEOUT 300 LABELS "simulation")
   endforeach()
 endfunction()
-sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive)
+sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive hide-losses)
 sluice_simulation_notices(messages
   reply-before-sync store-before-sync drop-unflushed drop-payload ignore-filter ignore-order
-  ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts)
+  ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses)
 
 # The sink with a model of the task service (docs/adr/0011).
 if(NOT TARGET sluice_sink_staged)

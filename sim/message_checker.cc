@@ -47,9 +47,17 @@ void MessageChecker::PublishAnswered(TopicRecord& topic, const SentMessage& mess
   }
 }
 
+void MessageChecker::CheckPublicId(TopicRecord& topic, std::uint64_t sequence,
+                                   std::uint64_t public_id) {
+  if (topic.SetPublicId(sequence, public_id) && !public_ids_.insert(public_id).second) {
+    fail_(fmt::format("the public id {} was issued twice", public_id));
+  }
+}
+
 const TopicMessage* MessageChecker::Identify(TopicRecord& topic, const ReceivedMessage& message) {
   const bool is_new = !topic.messages().contains(message.id);
   const TopicMessage* known = topic.Received(message);
+  if (message.public_id != 0) CheckPublicId(topic, message.id, message.public_id);
   if (known == nullptr || !is_new) return known;
   MessagePublished(topic, *known);
   if (known->content.attributes.contains(kDeadLetterSource)) CheckDeadLetter(*known);

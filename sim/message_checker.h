@@ -11,6 +11,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ class MessageChecker {
 
   void PublishAnswered(TopicRecord& topic, const SentMessage& message, std::uint64_t id,
                        Time issued, Time now);
+  /// Checks that the id in the API is unique, never changes, and increases within its topic.
+  void CheckPublicId(TopicRecord& topic, std::uint64_t sequence, std::uint64_t public_id);
   /// The messages of one pull response, stream response or push.
   void Received(SubscriptionRecord& subscription, const std::vector<ReceivedMessage>& messages,
                 const Receiver& receiver, Time now);
@@ -67,6 +70,7 @@ class MessageChecker {
   const Duration answer_delay_;
   std::vector<std::unique_ptr<SubscriptionRecord>> subscriptions_;  // in order of creation
   std::map<std::string, Snapshot> snapshots_;
+  std::set<std::uint64_t> public_ids_;  // of all topics
 };
 
 }  // namespace sluice::sim

@@ -82,6 +82,7 @@ inline ReceivedMessage ToReceivedMessage(core::MessageSequence sequence,
 inline ReceivedMessage ToReceivedMessage(const core::DeliveredMessage& message) {
   ReceivedMessage received = ToReceivedMessage(message.token.sequence, message.batch);
   received.lease = message.token.generation;
+  received.public_id = message.id;
   received.attempt = message.attempt;
   return received;
 }

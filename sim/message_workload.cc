@@ -135,6 +135,7 @@ class MessageWorkload final : public Workload {
           for (std::size_t i = 0; i < messages.size(); ++i) {
             context_.checker.PublishAnswered(*record, messages[i], published.first + i, issued,
                                              world_.now());
+            context_.checker.CheckPublicId(*record, published.first + i, published.first_id + i);
           }
         });
   }

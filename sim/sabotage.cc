@@ -24,6 +24,7 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"store-before-sync", Sabotage::kStoreBeforeSync},
       {"drop-unflushed", Sabotage::kDropUnflushed},
       {"drop-payload", Sabotage::kDropPayload},
+      {"hide-losses", Sabotage::kHideLosses},
       {"any-predecessor", Sabotage::kAnyPredecessor},
       {"ignore-lease", Sabotage::kIgnoreLease},
       {"ignore-filter", Sabotage::kIgnoreFilter},

@@ -18,6 +18,7 @@ enum class Sabotage : std::uint8_t {
   kStoreBeforeSync,  // rule 1
   kDropUnflushed,    // rule 6: deletes segments that the store still needs
   kDropPayload,      // rule 6: deletes segments with retained messages
+  kHideLosses,       // rule 9
   // A cluster violates a rule of src/journal/README.md.
   kAnyPredecessor,
   kIgnoreLease,

@@ -104,7 +104,9 @@ Status SimServer::StartLane(const engine::Checkpoint& checkpoint) {
       std::make_unique<engine::Lane>(options_.lane, store_, static_cast<engine::LaneHost&>(*this));
   lane_->set_end_observer(receivers_.on_end);
   payload_from_ = log::kBeginning;
-  return lane_->Recover(checkpoint, log_->stats().end, ReadClock());
+  SLUICE_RETURN_IF_ERROR(lane_->Recover(checkpoint, log_->stats().end, ReadClock()));
+  accounts_.Open(*lane_);
+  return absl::OkStatus();
 }
 
 void SimServer::Kill(bool is_power_cut) {
@@ -176,6 +178,7 @@ void SimServer::FinishPush(core::PushId id, core::PushOutcome outcome) {
 void SimServer::Round() {
   if (is_exiting_) return;
   lane_->FinishRound(ReadClock());
+  if (lane_->is_idle()) accounts_.Check(*lane_);
   ArmTimer();
 }
 
@@ -288,6 +291,12 @@ void SimServer::StartAttempt(core::StartAttempt attempt) {
 }
 
 void SimServer::StartPush(core::StartPush push) { receivers_.on_push(std::move(push)); }
+
+void SimServer::OnWorkRemoved(const core::Removal& removal) {
+  const bool is_hidden = options_.sabotage == Sabotage::kHideLosses &&
+                         !core::DescribeRemoval(removal.cause).is_requested;
+  if (!is_hidden) accounts_.OnRemoved(removal);
+}
 
 void SimServer::TrimLogBefore(log::Position before) { payload_from_ = before; }
 

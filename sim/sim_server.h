@@ -21,6 +21,7 @@
 #include "sim/process.h"
 #include "sim/random.h"
 #include "sim/sabotage.h"
+#include "sim/work_accounts.h"
 #include "sluice/env/clock.h"
 #include "store/model_store.h"
 
@@ -126,6 +127,7 @@ class SimServer : private engine::LaneHost {
   void StartAttempt(core::StartAttempt attempt) override;
   void StartPush(core::StartPush push) override;
   void TrimLogBefore(log::Position before) override;
+  void OnWorkRemoved(const core::Removal& removal) override;
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
@@ -149,6 +151,7 @@ class SimServer : private engine::LaneHost {
   std::shared_ptr<log::Log> log_;
   std::unique_ptr<engine::Lane> lane_;
   std::deque<LoggedFrame> to_apply_;
+  WorkAccounts accounts_;
   log::Position payload_from_ = log::kBeginning;
   Duration clock_ahead_;
   Time timer_at_ = absl::InfiniteFuture();

@@ -44,6 +44,18 @@ const TopicMessage* TopicRecord::PublishAnswered(const SentMessage& message, std
   return Add({message, id, issued, now});
 }
 
+bool TopicRecord::SetPublicId(std::uint64_t sequence, std::uint64_t public_id) {
+  const auto [at, is_new] = public_ids_.emplace(sequence, public_id);
+  const bool is_in_order =
+      (at == public_ids_.begin() || std::prev(at)->second < public_id) &&
+      (std::next(at) == public_ids_.end() || std::next(at)->second > public_id);
+  if (at->second != public_id || !is_in_order) {
+    fail_(fmt::format("the public id of message {} of {} has changed or is out of order", sequence,
+                      name_));
+  }
+  return is_new;
+}
+
 const TopicMessage* TopicRecord::Received(const ReceivedMessage& received) {
   const SentMessage& content = received.content;
   const std::string what = fmt::format("message {} of {}", received.id, name_);

@@ -35,6 +35,7 @@ struct ReceivedMessage {
   std::uint64_t lease = 0;  // the generation in its acknowledgement id
   Time publish_time;
   std::int32_t attempt = 0;
+  std::uint64_t public_id = 0;  // the id in the API; zero if the message was only peeked
 };
 
 /// A message that is known to be in its topic.
@@ -58,6 +59,9 @@ class TopicRecord {
   /// Returns the published message, or null after reporting that it is not of this topic.
   const TopicMessage* Received(const ReceivedMessage& message);
 
+  /// Returns whether the message had no known public id before.
+  bool SetPublicId(std::uint64_t sequence, std::uint64_t public_id);
+
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::map<std::uint64_t, TopicMessage>& messages() const { return messages_; }
 
@@ -72,7 +76,8 @@ class TopicRecord {
   const std::string name_;
   const ReportFailure fail_;
   std::map<std::uint64_t, TopicMessage> messages_;  // by id
-  std::map<std::string, Time> pending_publishes_;   // time of the request, by data
+  std::map<std::uint64_t, std::uint64_t> public_ids_;
+  std::map<std::string, Time> pending_publishes_;  // time of the request, by data
   Duration retention_min_ = absl::InfiniteDuration();
   bool had_retention_ = false;
 };

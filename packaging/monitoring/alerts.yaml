@@ -48,6 +48,12 @@ groups:
         annotations:
           summary: "Dead letters on {{ $labels.instance }} were discarded ({{ $labels.event }}); see the limits.dead_letter settings"
 
+      - alert: SluiceMessagesDiscarded
+        expr: increase(sluice_work_removed_total{kind="message", requested="false"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages on {{ $labels.instance }} were discarded ({{ $labels.reason }}); the log event work_removed names the resource"
+
       - alert: SluiceTargetsFail
         expr: >
           sum by (instance) (rate(sluice_attempts_finished_total{result="failure"}[10m]))

@@ -34,6 +34,7 @@ class VirtualClock;
 namespace sluice::telemetry {
 class History;
 class Logger;
+class RemovalLog;
 }  // namespace sluice::telemetry
 namespace sluice::admin {
 class ClusterApi;
@@ -53,10 +54,11 @@ struct Dependencies {
   FaultInjector* faults = nullptr;             // null: fault injection is off
   /// Statistics of all parts except the engine, which GetMetrics queries itself.
   std::function<telemetry::MetricsInput()> collect_stats;
-  const telemetry::History* history = nullptr;  // null: none is kept
-  ResourceHistory* resource_history = nullptr;  // null: none is kept
-  env::Executor* worker = nullptr;              // renders responses
-  env::Executor* backup_worker = nullptr;       // may block: writes backups, and resets
+  const telemetry::History* history = nullptr;      // null: none is kept
+  ResourceHistory* resource_history = nullptr;      // null: none is kept
+  const telemetry::RemovalLog* removals = nullptr;  // null: none is kept
+  env::Executor* worker = nullptr;                  // renders responses
+  env::Executor* backup_worker = nullptr;           // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
   const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
   const ShardApi* shards = nullptr;     // null: the server is not a shard
@@ -75,7 +77,7 @@ struct Context {
 
   const Dependencies parts;
   MessageExplainer messages{*parts.engine, *parts.worker};
-  Overview overview{*parts.engine, *parts.worker};
+  Overview overview{*parts.engine, *parts.worker, parts.removals};
   IdleWaits waits{*parts.engine, *parts.worker};
   std::atomic<Phase> phase = Phase::kStarting;
   std::atomic<bool> is_space_low = false;

@@ -24,8 +24,8 @@ void MessageCall::Submit(engine::MessageCommand command,
             });
 }
 
-StatusOr<core::MessageSequence> ParseMessageId(std::string_view text) {
-  const auto id = ParseNumber<core::MessageSequence>(text);
+StatusOr<core::MessageId> ParseMessageId(std::string_view text) {
+  const auto id = ParseNumber<core::MessageId>(text);
   if (!id) return InvalidArgument("\"{}\" is not a message id, which is a decimal number", text);
   return *id;
 }
@@ -38,17 +38,24 @@ StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request) {
   return SubscriptionName::Parse(name->get<std::string>());
 }
 
-StatusOr<std::optional<core::MessageSequence>> AfterMember(const nlohmann::json& request) {
-  if (!request.contains("after")) return std::optional<core::MessageSequence>();
+StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request) {
+  if (!request.contains("after")) return std::optional<core::MessageId>();
   SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(request, "after"));
-  SLUICE_ASSIGN_OR_RETURN(const core::MessageSequence id, ParseMessageId(text));
+  SLUICE_ASSIGN_OR_RETURN(const core::MessageId id, ParseMessageId(text));
   return std::optional(id);
+}
+
+// A short number occurs in most ids of 19 digits, so a search has to name the whole id. The short
+// ids of earlier releases are still found by any part.
+static bool MatchesMessageId(const TextFilter& filter, const core::BatchedMessage& message) {
+  const std::string id = fmt::to_string(message.id);
+  return message.id == message.sequence ? filter.Matches(id) : filter.text() == id;
 }
 
 bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message) {
   const core::MessageView view = message.view();
-  bool is_found = filter.Matches(view.ordering_key()) ||
-                  filter.Matches(fmt::to_string(message.sequence)) || filter.Matches(view.data());
+  bool is_found = filter.Matches(view.ordering_key()) || MatchesMessageId(filter, message) ||
+                  filter.Matches(view.data());
   view.ForEachAttribute([&](std::string_view key, std::string_view value) {
     is_found = is_found || filter.Matches(fmt::format("{}={}", key, value));
   });

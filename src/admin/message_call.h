@@ -38,11 +38,11 @@ class MessageCall {
   env::Executor* worker_;
 };
 
-StatusOr<core::MessageSequence> ParseMessageId(std::string_view text);
+StatusOr<core::MessageId> ParseMessageId(std::string_view text);
 /// The member `subscription`, which is required.
 StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request);
 /// The member `after`.
-StatusOr<std::optional<core::MessageSequence>> AfterMember(const nlohmann::json& request);
+StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request);
 
 /// Whether the text is in its data, ordering key, id, or an attribute written as `KEY=VALUE`.
 [[nodiscard]] bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message);

@@ -29,7 +29,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
         call_(call),
         respond_(std::move(respond)) {}
 
-  void Read(core::MessageSequence after) {
+  void Read(core::MessageId after) {
     call_.Submit(engine::PeekMessages{name_, after, kMessagesPerStep},
                  [self = shared_from_this()](const MessageReply& reply) {
                    if (!reply.ok()) return self->respond_(ErrorResponse(reply.status()));
@@ -47,7 +47,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
 
   void OnPage(const core::MessagePage& page) {
     for (const core::MessageExplanation& each : page.messages) {
-      const core::BatchedMessage message{each.sequence, *each.batch};
+      const core::BatchedMessage message{each.sequence, *each.batch, each.id};
       if (count_read_ >= kGroupedMessagesMax || bytes_read_ >= kGroupedMessageBytesMax) {
         return Finish(false);
       }

@@ -39,7 +39,7 @@ class MessagePageRoom {
 
 /// The members that both calls have.
 struct MessageQuery {
-  std::optional<core::MessageSequence> after;
+  std::optional<core::MessageId> after;
   std::size_t page_size = 0;
   std::string filter;
 
@@ -61,7 +61,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
         call_(call),
         respond_(std::move(respond)) {}
 
-  void Read(core::MessageSequence after) {
+  void Read(core::MessageId after) {
     call_.Submit(engine::PeekMessages{name_, after, query_.step()},
                  [self = shared_from_this()](const MessageReply& reply) {
                    if (!reply.ok()) return self->respond_(ErrorResponse(reply.status()));
@@ -72,13 +72,13 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
  private:
   void OnPage(const core::MessagePage& page) {
     for (const core::MessageExplanation& each : page.messages) {
-      const core::BatchedMessage message{each.sequence, *each.batch};
+      const core::BatchedMessage message{each.sequence, *each.batch, each.id};
       if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
       if (MessageMatches(filter_, message)) {
         if (!room_.Take(message)) return Finish(last_read_);
         found_.push_back(MessageToJson(each, call_.now(), {ResponseAccess::kDenied, true}));
       }
-      last_read_ = each.sequence;
+      last_read_ = each.id;
       bytes_read_ += message.bytes();
     }
     // An empty page counts as full: the subscription's own filter has dropped its messages.
@@ -89,7 +89,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
     Read(page.next_after);
   }
 
-  void Finish(core::MessageSequence next_after) {
+  void Finish(core::MessageId next_after) {
     Json json = {{"messages", std::move(found_)}};
     if (next_after != 0) json["next_after"] = fmt::to_string(next_after);
     respond_(JsonResponse(200, json));
@@ -102,7 +102,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
   const TextFilter filter_{query_.filter};
   MessagePageRoom room_{query_.page_size};
   Json found_ = Json::array();
-  core::MessageSequence last_read_ = 0;
+  core::MessageId last_read_ = 0;
   std::size_t count_read_ = 0;
   std::size_t bytes_read_ = 0;
 };
@@ -127,7 +127,9 @@ Json TailToJson(core::TailPage page, const MessageQuery& query) {
   for (const core::BatchedMessage& message : page.messages) {
     if (!MessageMatches(filter, message)) continue;
     if (!room.Take(message)) {
-      if (!is_latest) page.next_after = message.sequence - 1;
+      if (is_latest) break;
+      page.next_after = message.id - 1;
+      page.remaining += page.messages.back().sequence - message.sequence + 1;
       break;
     }
     rows.push_back(ContentToJson(message));
@@ -136,6 +138,7 @@ Json TailToJson(core::TailPage page, const MessageQuery& query) {
   Json json = {{"messages", std::move(rows)},
                {"next_after", fmt::to_string(page.next_after)},
                {"last_id", fmt::to_string(page.topic_end)}};
+  if (page.remaining > 0) json["remaining"] = page.remaining;
   if (page.skipped > 0) json["skipped"] = page.skipped;
   return json;
 }

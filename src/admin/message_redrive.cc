@@ -39,7 +39,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
       if (const auto name = SourceOfLetter(letter.view())) {
         by_source_[*name].push_back(letter);
       } else {
-        tally().Refuse(letter.sequence, "no attributes name its original subscription");
+        tally().Refuse(letter.id, "no attributes name its original subscription");
       }
     }
     BeginSource();
@@ -75,7 +75,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
   }
 
   void RefuseRest(std::string_view text) {
-    for (const core::BatchedMessage& letter : letters()) tally().Refuse(letter.sequence, text);
+    for (const core::BatchedMessage& letter : letters()) tally().Refuse(letter.id, text);
     letters().clear();
     Send();
   }
@@ -107,7 +107,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
       return CheckSchema(*needs);
     }
     for (const core::RemovalOutcome outcome : std::get<core::RemovalReport>(*reply).outcomes) {
-      tally().Add(letters().front().sequence, outcome);
+      tally().Add(letters().front().id, outcome);
       letters().pop_front();
     }
     Send();
@@ -124,7 +124,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
       if (MatchesSchema(**accepted, letter.view().data())) {
         letters().push_back(std::move(letter));
       } else {
-        tally().Refuse(letter.sequence, "its data does not match the schema " + checked_.schema);
+        tally().Refuse(letter.id, "its data does not match the schema " + checked_.schema);
       }
     }
     Send();
@@ -141,7 +141,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
 
 }  // namespace
 
-void RemovalTally::Add(core::MessageSequence id, core::RemovalOutcome outcome) {
+void RemovalTally::Add(core::MessageId id, core::RemovalOutcome outcome) {
   switch (outcome) {
     case core::RemovalOutcome::kRemoved:
       ++removed;
@@ -155,7 +155,7 @@ void RemovalTally::Add(core::MessageSequence id, core::RemovalOutcome outcome) {
   }
 }
 
-void RemovalTally::Refuse(core::MessageSequence id, std::string_view text) {
+void RemovalTally::Refuse(core::MessageId id, std::string_view text) {
   if (++refused_count <= kListedMax) refused.push_back({id, std::string(text)});
 }
 

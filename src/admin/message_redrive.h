@@ -26,17 +26,17 @@ using PermissionCheck = std::function<bool(std::string_view permission, std::str
 struct RemovalTally {
   static constexpr std::size_t kListedMax = 1000;
   struct Refusal {
-    core::MessageSequence id = 0;
+    core::MessageId id = 0;
     std::string text;
   };
 
   std::size_t removed = 0;
-  std::vector<core::MessageSequence> not_found;  // the first kListedMax
-  std::vector<Refusal> refused;                  // the first kListedMax
+  std::vector<core::MessageId> not_found;  // the first kListedMax
+  std::vector<Refusal> refused;            // the first kListedMax
   std::size_t refused_count = 0;
 
-  void Add(core::MessageSequence id, core::RemovalOutcome outcome);
-  void Refuse(core::MessageSequence id, std::string_view text);
+  void Add(core::MessageId id, core::RemovalOutcome outcome);
+  void Refuse(core::MessageId id, std::string_view text);
 };
 
 struct RedriveContext {

@@ -60,10 +60,13 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
   }
 
   void Delete(const std::vector<core::BatchedMessage>& chosen) {
-    std::vector<core::MessageSequence> ids;
-    ids.reserve(chosen.size());
-    for (const core::BatchedMessage& message : chosen) ids.push_back(message.sequence);
-    call_.Submit(engine::DeleteMessages{selection_.subscription(), incarnation_, ids},
+    std::vector<core::MessageId> ids;
+    std::vector<core::MessageSequence> sequences;
+    for (const core::BatchedMessage& message : chosen) {
+      ids.push_back(message.id);
+      sequences.push_back(message.sequence);
+    }
+    call_.Submit(engine::DeleteMessages{selection_.subscription(), incarnation_, sequences},
                  [self = shared_from_this(), ids](const MessageReply& reply) {
                    if (!reply.ok()) return self->Fail(reply.status());
                    const auto& outcomes = std::get<core::RemovalReport>(*reply).outcomes;
@@ -81,13 +84,13 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
   }
 
   void Finish() {
-    for (const core::MessageSequence id : selection_.missing()) {
+    for (const core::MessageId id : selection_.missing()) {
       tally_.Add(id, core::RemovalOutcome::kNotFound);
     }
     std::ranges::sort(tally_.not_found);
     std::ranges::sort(tally_.refused, {}, &RemovalTally::Refusal::id);
     Json json = {{participle(), tally_.removed}, {"not_found", Json::array()}};
-    for (const core::MessageSequence id : tally_.not_found) {
+    for (const core::MessageId id : tally_.not_found) {
       json["not_found"].push_back(fmt::to_string(id));
     }
     if (is_redrive()) {

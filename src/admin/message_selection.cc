@@ -11,15 +11,14 @@
 namespace sluice::admin {
 namespace {
 
-StatusOr<std::set<core::MessageSequence>> ParseMessageIds(const nlohmann::json& list) {
+StatusOr<std::set<core::MessageId>> ParseMessageIds(const nlohmann::json& list) {
   const bool is_valid =
       list.is_array() && !list.empty() && list.size() <= kMessageIdsMax &&
       std::all_of(list.begin(), list.end(), [](const auto& each) { return each.is_string(); });
   if (!is_valid) return InvalidArgument("ids: must be a list of 1 to {} strings", kMessageIdsMax);
-  std::set<core::MessageSequence> ids;
+  std::set<core::MessageId> ids;
   for (const nlohmann::json& each : list) {
-    SLUICE_ASSIGN_OR_RETURN(const core::MessageSequence id,
-                            ParseMessageId(each.get<std::string>()));
+    SLUICE_ASSIGN_OR_RETURN(const core::MessageId id, ParseMessageId(each.get<std::string>()));
     ids.insert(id);
   }
   return ids;
@@ -56,7 +55,7 @@ std::optional<engine::PeekMessages> MessageSelection::NextRead() const {
   if (is_finished_) return std::nullopt;
   if (!ids_) return engine::PeekMessages{subscription_, after_, kMessagesPerStep};
   // From the first id to the last one that a step can reach.
-  const core::MessageSequence first = *ids_->begin();
+  const core::MessageId first = *ids_->begin();
   std::size_t count = 1;
   for (auto at = ids_->begin(); at != ids_->end() && *at - first < kMessagesPerStep; ++at) {
     count = *at - first + 1;
@@ -65,8 +64,8 @@ std::optional<engine::PeekMessages> MessageSelection::NextRead() const {
 }
 
 bool MessageSelection::Selects(const core::BatchedMessage& message) const {
-  if (message.sequence > *end_) return false;
-  if (ids_) return ids_->contains(message.sequence);
+  if (message.id > *end_) return false;
+  if (ids_) return ids_->contains(message.id);
   return (!source_ || SourceOfLetter(message.view()) == source_) &&
          MessageMatches(filter_, message);
 }
@@ -75,13 +74,13 @@ std::vector<core::BatchedMessage> MessageSelection::Choose(const core::MessagePa
   if (!end_) end_ = page.topic_end;
   std::vector<core::BatchedMessage> chosen;
   for (const core::MessageExplanation& each : page.messages) {
-    core::BatchedMessage message{each.sequence, *each.batch};
+    core::BatchedMessage message{each.sequence, *each.batch, each.id};
     if (Selects(message)) chosen.push_back(std::move(message));
   }
   after_ = page.next_after;
   is_finished_ = after_ == 0 || after_ >= *end_;
   if (!ids_) return chosen;
-  for (const core::BatchedMessage& message : chosen) ids_->erase(message.sequence);
+  for (const core::BatchedMessage& message : chosen) ids_->erase(message.id);
   const auto passed = is_finished_ ? ids_->end() : ids_->upper_bound(after_);
   missing_.insert(ids_->begin(), passed);
   ids_->erase(ids_->begin(), passed);

@@ -32,20 +32,20 @@ class MessageSelection {
   /// the first page are never selected, so a redrive ends even if its messages fail again.
   std::vector<core::BatchedMessage> Choose(const core::MessagePage& page);
   /// The ids of the request that the pages so far have passed without having them.
-  [[nodiscard]] const std::set<core::MessageSequence>& missing() const { return missing_; }
+  [[nodiscard]] const std::set<core::MessageId>& missing() const { return missing_; }
 
  private:
   [[nodiscard]] bool Selects(const core::BatchedMessage& message) const;
 
   SubscriptionName subscription_;
-  std::optional<std::set<core::MessageSequence>> ids_;  // that are still to be read
+  std::optional<std::set<core::MessageId>> ids_;  // that are still to be read
   std::optional<SubscriptionName> source_;
   TextFilter filter_;
 
-  core::MessageSequence after_ = 0;
-  std::optional<core::MessageSequence> end_;  // of the topic, at the first page
+  core::MessageId after_ = 0;
+  std::optional<core::MessageId> end_;  // of the topic, at the first page
   bool is_finished_ = false;
-  std::set<core::MessageSequence> missing_;
+  std::set<core::MessageId> missing_;
 };
 
 }  // namespace sluice::admin

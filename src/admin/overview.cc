@@ -28,6 +28,7 @@ using engine::NamedStats;
 constexpr std::string_view kKinds = "queues|subscriptions";
 constexpr std::string_view kOrders = "name|backlog|oldest|rate|dead_letters|status";
 constexpr std::size_t kProjectsMax = 1000;
+constexpr std::size_t kLossesListedMax = 20;
 constexpr std::size_t kSourcesMax = 10;  // subscriptions whose dead letters one row holds
 
 const std::string& ProjectOf(const NamedStats& row) { return row.name.location.project; }
@@ -117,6 +118,25 @@ Json HeadToJson(const OverviewRequest& request, Selection<Row>& selection, Time 
   const std::size_t end = request.offset + selection.page.size();
   if (end < selection.count) json["next_page_token"] = std::to_string(end);
   return json;
+}
+
+Json LossesToJson(const OverviewRequest& request, const telemetry::RemovalLog& removals) {
+  const std::string prefix = request.project.empty() ? "" : "projects/" + request.project + "/";
+  Json losses = Json::array();
+  for (const auto& [removal, last_time] : removals.RecentLosses()) {
+    const core::RemovalDescription cause = core::DescribeRemoval(removal.cause);
+    const bool is_of_queue =
+        cause.kind == core::WorkKind::kTask || cause.kind == core::WorkKind::kDeadLetter;
+    if (is_of_queue != (request.kind == RowKind::kQueues) || !removal.resource.starts_with(prefix))
+      continue;
+    losses.push_back({{"resource", removal.resource},
+                      {"kind", cause.kind_name()},
+                      {"reason", cause.reason},
+                      {"count", removal.count},
+                      {"last_time", TimeText(last_time)}});
+    if (losses.size() == kLossesListedMax) break;
+  }
+  return losses;
 }
 
 /// Names of the subscriptions that send dead letters to each topic.
@@ -223,6 +243,7 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
         return true;
       });
   Json json = HeadToJson(request, selection, engine_.now());
+  if (removals_ != nullptr) json["losses"] = LossesToJson(request, *removals_);
   json["tasks"] = sum.task_count;
   json["in_flight"] = sum.in_flight;
   json["executed_last_minute"] = sum.executed_last_minute;
@@ -265,6 +286,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
         return true;
       });
   Json json = HeadToJson(request, selection, engine_.now());
+  if (removals_ != nullptr) json["losses"] = LossesToJson(request, *removals_);
   json["backlog"] = backlog;
   json["leased"] = leased;
 

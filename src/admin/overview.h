@@ -23,6 +23,7 @@
 #include "admin/json_response.h"
 #include "admin/stats_scan.h"
 #include "admin/text_filter.h"
+#include "telemetry/removal_log.h"
 
 namespace sluice::admin {
 
@@ -50,8 +51,13 @@ struct OverviewRequest {
 
 class Overview {
  public:
-  Overview(engine::Engine& engine, env::Executor& worker)
-      : engine_(engine), worker_(worker), queues_(engine, worker), subscriptions_(engine, worker) {}
+  Overview(engine::Engine& engine, env::Executor& worker,
+           const telemetry::RemovalLog* removals = nullptr)
+      : engine_(engine),
+        worker_(worker),
+        removals_(removals),
+        queues_(engine, worker),
+        subscriptions_(engine, worker) {}
 
   void Show(std::string_view body, const Respond& respond,
             ResponseAccess responses = ResponseAccess::kDenied, bool has_ranks = false);
@@ -66,6 +72,7 @@ class Overview {
 
   engine::Engine& engine_;
   env::Executor& worker_;
+  const telemetry::RemovalLog* const removals_;
   StatsScan<engine::NamedStats> queues_;
   StatsScan<core::SubscriptionStats> subscriptions_;
 };

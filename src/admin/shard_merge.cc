@@ -71,7 +71,7 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token) {
 
 Json MergeOverviews(const ShardResponses& responses, const std::string& kind, std::size_t page_size,
                     ShardOffsets offsets) {
-  Json merged = {{"projects", AllProjects(responses)}};
+  Json merged = {{"projects", AllProjects(responses)}, {"losses", Json::array()}};
   std::multimap<std::pair<std::uint64_t, std::string>, Json> rows;
   for (const auto& [shard, body] : responses.bodies) {
     merged["now"] = body.value("now", "");
@@ -79,6 +79,7 @@ Json MergeOverviews(const ShardResponses& responses, const std::string& kind, st
       if (!total.is_number_unsigned()) continue;
       merged[member] = merged.value(member, std::uint64_t{0}) + total.get<std::uint64_t>();
     }
+    for (const Json& loss : body.value("losses", Json::array())) merged["losses"].push_back(loss);
     for (Json row : body.value(kind, Json::array())) {
       row["shard"] = shard;
       auto key = SortKeyOf(row);

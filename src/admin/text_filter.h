@@ -20,6 +20,7 @@ class TextFilter {
   explicit TextFilter(std::string text) : text_(std::move(text)) {}
 
   [[nodiscard]] bool empty() const { return text_.empty(); }
+  [[nodiscard]] const std::string& text() const { return text_; }
   [[nodiscard]] bool Matches(std::string_view text) const {
     return text_.empty() || std::search(text.begin(), text.end(), text_.begin(), text_.end(),
                                         [](unsigned char a, unsigned char b) {

@@ -17,7 +17,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr std::string_view kDeadMessageRow = "{:<12} {:<28} {:>8} {:<20} {}";
+constexpr std::string_view kDeadMessageRow = "{:<19} {:<28} {:>8} {:<20} {}";
 constexpr std::string_view kSourceRow = "{:>8}  {:<28} {}";
 
 std::string CheckMessageId(const std::string& text) {

@@ -105,7 +105,7 @@ StatusOr<std::vector<std::string>> ReadMessageFiles(const std::vector<std::strin
 
 void PrintMessage(const Json& received) {
   const Json message = received.value("message", Json::object());
-  PrintLine("{:<10} {}{}", message.value("messageId", ""), DataText(message.value("data", "")),
+  PrintLine("{:<19} {}{}", message.value("messageId", ""), DataText(message.value("data", "")),
             AttributesText(message));
 }
 

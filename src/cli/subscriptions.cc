@@ -59,14 +59,14 @@ constexpr SettingFlag kSubscriptionFlags[] = {
 };
 
 void PrintPeeked(const Json& message) {
-  PrintLine("{:<10} {:<28} {}{}", message.value("message_id", ""),
+  PrintLine("{:<19} {:<28} {}{}", message.value("message_id", ""),
             message.value("publish_time", ""), DataPreview(message.value("data", "")),
             AttributesText(message));
   if (message.contains("ordering_key")) {
-    PrintLine("{:<10} key {}", "", message.value("ordering_key", ""));
+    PrintLine("{:<19} key {}", "", message.value("ordering_key", ""));
   }
   for (const Json& wait : message.value("waits", Json::array())) {
-    PrintLine("{:<10} {}", "", wait.value("text", ""));
+    PrintLine("{:<19} {}", "", wait.value("text", ""));
   }
 }
 

@@ -31,7 +31,7 @@ void PrintTailPage(const Json& page, bool is_json, std::uint64_t* left) {
       continue;
     }
     const std::string key = message.value("ordering_key", "");
-    PrintLine("{:<10} {:<28} {}{}{}", message.value("message_id", ""),
+    PrintLine("{:<19} {:<28} {}{}{}", message.value("message_id", ""),
               message.value("publish_time", ""), DataText(message.value("data", "")),
               AttributesText(message), key.empty() ? "" : fmt::format("  (key {})", key));
   }

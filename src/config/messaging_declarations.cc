@@ -161,6 +161,15 @@ class MessagingApplier {
     Count(name, &report_.updated, updated.status());
   }
 
+  void ExemptFromExpiration(const std::vector<SubscriptionDeclaration>& subscriptions) {
+    engine::ExemptFromExpiration command;
+    for (const SubscriptionDeclaration& each : subscriptions) {
+      if (!each.has_expiration_policy) command.names.push_back(each.name);
+    }
+    const Status status = AskEngine<std::monostate>(engine_, std::move(command)).status();
+    if (!status.ok()) Count("the expiration of declared subscriptions", nullptr, status);
+  }
+
   MessagingReport Take() { return std::move(report_); }
 
  private:
@@ -214,6 +223,7 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
   }
   SubscriptionDeclaration declared;
   declared.has_ack_deadline = subscription.ack_deadline_seconds() != 0;
+  declared.has_expiration_policy = subscription.has_expiration_policy();
   SLUICE_ASSIGN_OR_RETURN(declared.name,
                           api::ReadName<SubscriptionName>(subscription.name(), "name"));
   SLUICE_ASSIGN_OR_RETURN(declared.topic, api::ReadName<TopicName>(subscription.topic(), "topic"));
@@ -224,6 +234,7 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
 
 MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::Engine& engine) {
   MessagingApplier applier(engine);
+  applier.ExemptFromExpiration(declared.subscriptions);
   // Topics name schemas, subscriptions name topics.
   for (const SchemaDeclaration& schema : declared.schemas) applier.Apply(schema);
   for (const TopicDeclaration& topic : declared.topics) applier.Apply(topic);

@@ -37,6 +37,7 @@ struct SubscriptionDeclaration {
   core::SubscriptionConfig config;
   bool is_partial = false;  // it states at most an acknowledgement deadline and a push endpoint
   bool has_ack_deadline = false;
+  bool has_expiration_policy = false;  // without one, it does not expire while it is declared
 };
 
 // Parse the JSON of a resource. Its name and its references to other resources may be short.

@@ -9,6 +9,7 @@
 #include "base/value_text.h"
 #include "config/engine_call.h"
 #include "config/queue_settings.h"
+#include "config/target_changes.h"
 #include "core/tasks/target_config.h"
 
 namespace sluice::config {
@@ -60,12 +61,7 @@ void DropSameTargets(const QueueDeclaration& declaration, const core::QueueTarge
     return;
   }
   // If they cannot be merged, the engine refuses the update with the reason.
-  if (!wanted.ok() || wanted->http() != current.http()) {
-    work->change.details.emplace_back("http_target changed");
-  }
-  if (!wanted.ok() || wanted->app_engine() != current.app_engine()) {
-    work->change.details.emplace_back("app_engine_routing_override changed");
-  }
+  work->change.details.push_back(wanted.ok() ? DescribeTargetChanges(current, *wanted) : "");
 }
 
 /// The necessary update, if any. Adds its changes to `work`.

@@ -66,7 +66,7 @@ TEST(QueueApply, DeclaredZerosAndTargetsAreAppliedOnce) {
   EXPECT_THAT(ApplyQueues(config, engine).changes, IsEmpty());
   const ApplyReport report = ApplyQueues(Declared("    http_target: {}\n"), engine);
   ASSERT_EQ(report.changes.size(), 1u);
-  EXPECT_THAT(report.changes[0].details, ElementsAre("http_target changed"));
+  EXPECT_THAT(report.changes[0].details, ElementsAre("http_target.host shop.example -> unset"));
   EXPECT_EQ(stored().targets.app_engine().service, "worker");
 }
 

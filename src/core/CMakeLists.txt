@@ -2,6 +2,8 @@ set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_core
   SOURCES
     cold_read.cc
+    id_map.cc
+    removal.cc
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
@@ -86,6 +88,7 @@ sluice_test_library(sluice_core_testing
 
 sluice_test(core_test
   SOURCES
+    id_map_test.cc
     messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc

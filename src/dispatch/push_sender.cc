@@ -25,9 +25,7 @@ std::string TimeText(Time time) {
   return absl::FormatTime("%Y-%m-%d%ET%H:%M:%E*SZ", time, absl::UTCTimeZone());
 }
 
-std::string IdOf(const core::StartPush& push) {
-  return fmt::format("{}", push.message.token.sequence);
-}
+std::string IdOf(const core::StartPush& push) { return fmt::format("{}", push.message.id); }
 
 std::string WrappedBody(const core::StartPush& push) {
   const core::MessageView view = push.message.view();

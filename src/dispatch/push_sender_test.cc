@@ -27,6 +27,7 @@ class PushSenderTest : public testing::Test {
     push_.timeout = absl::Seconds(30);
     SetAttributes({{"a", "1"}, {"not a header", "x"}});
     push_.message.token = {7, 1};
+    push_.message.id = 7;
     push_.message.attempt = 3;
   }
 

@@ -4,7 +4,7 @@ sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_in
 sluice_library(sluice_engine
   SOURCES
     backup.cc checkpoint.cc committer.cc engine_time.cc frame.cc frame_pacer.cc inbox.cc lane.cc lane_thread.cc
-    log_floor.cc message_cache.cc message_lane.cc message_ledger.cc message_reads.cc message_records.cc
+    id_blocks.cc log_floor.cc message_cache.cc message_lane.cc message_ledger.cc message_reads.cc message_records.cc
     message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reads.cc
     recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc
     task_records.cc task_repair.cc threaded_engine.cc
@@ -16,7 +16,7 @@ sluice_test(engine_test
   SOURCES
     backup_test.cc cluster_node_test.cc crash_rules_test.cc engine_time_test.cc frame_pacer_test.cc inbox_test.cc
     lane_test.cc message_cache_test.cc message_lane_test.cc message_records_test.cc outbox_test.cc overlay_test.cc store_ledger_test.cc
-    repair_test.cc task_records_test.cc
+    id_blocks_test.cc repair_test.cc task_records_test.cc
   DEPS sluice_engine sluice_env_sim)
 
 # The whole engine on real files and the real store.

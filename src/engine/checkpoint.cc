@@ -5,6 +5,8 @@
 
 namespace sluice::engine {
 
+static std::uint8_t CheckpointVersion(bool has_next_id) { return has_next_id ? 2 : 1; }
+
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, Checkpoint> checkpoint) {
   c.Time(checkpoint.time);
@@ -14,6 +16,7 @@ static void Fields(Codec& c, FieldRef<Codec, Checkpoint> checkpoint) {
   c.U64(checkpoint.generated_id_key);
   c.Varint(checkpoint.epoch);
   c.Varint(checkpoint.next_message_incarnation);
+  if (c.version() >= 2) c.Varint(checkpoint.next_id);
 }
 
 template <typename Codec>
@@ -23,18 +26,22 @@ static void Fields(Codec& c, FieldRef<Codec, Meta> meta) {
 }
 
 void PutCheckpoint(ByteWriter& w, const Checkpoint& checkpoint) {
-  RecordEncoder encoder(w);
+  RecordEncoder encoder(w, CheckpointVersion(checkpoint.next_id != 0));
   Fields(encoder, checkpoint);
 }
 
-Checkpoint GetCheckpoint(ByteReader& r) {
+Checkpoint GetCheckpoint(ByteReader& r, bool has_next_id) {
   Checkpoint checkpoint;
-  RecordDecoder decoder(r);
+  RecordDecoder decoder(r, CheckpointVersion(has_next_id));
   Fields(decoder, checkpoint);
   return checkpoint;
 }
 
-std::string EncodeMeta(const Meta& meta) { return EncodeRecord(meta); }
-StatusOr<Meta> DecodeMeta(std::string_view value) { return DecodeRecord<Meta>("meta", value); }
+std::string EncodeMeta(const Meta& meta) {
+  return EncodeRecord(meta, 0, CheckpointVersion(meta.checkpoint.next_id != 0));
+}
+StatusOr<Meta> DecodeMeta(std::string_view value) {
+  return DecodeRecord<Meta>("meta", value, CheckpointVersion(/*has_next_id=*/true));
+}
 
 }  // namespace sluice::engine

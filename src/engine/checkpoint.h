@@ -30,6 +30,9 @@ struct Checkpoint {
   std::uint64_t epoch = 0;
   /// Of topics, subscriptions and their deliveries; apart from those of queues.
   core::Incarnation next_message_incarnation = 1;
+  /// No id block has used this number or a greater one. Zero means that there are no id blocks, and
+  /// that the checkpoint is written in the format of earlier releases.
+  std::uint64_t next_id = 0;
 };
 
 /// The record under store::kMetaKey.
@@ -39,7 +42,7 @@ struct Meta {
 };
 
 void PutCheckpoint(ByteWriter& w, const Checkpoint& checkpoint);
-[[nodiscard]] Checkpoint GetCheckpoint(ByteReader& r);
+[[nodiscard]] Checkpoint GetCheckpoint(ByteReader& r, bool has_next_id);
 
 [[nodiscard]] std::string EncodeMeta(const Meta& meta);
 [[nodiscard]] StatusOr<Meta> DecodeMeta(std::string_view value);

@@ -15,7 +15,8 @@ namespace sluice::engine {
 
 inline constexpr std::uint32_t kFormatWithTraces = 2;
 inline constexpr std::uint32_t kFormatWithResponses = 4;
-static_assert(kFormatWithResponses == journal::kFormatNewest);
+inline constexpr std::uint32_t kFormatWithIdBlocks = 5;  // see Lane::BeginIdsIfAllowed
+static_assert(kFormatWithIdBlocks == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.
 inline void FitToFormat(std::uint32_t format, Command* command) {

@@ -90,9 +90,10 @@ class EngineListener {
   /// The clock is ahead of the engine's time, or behind it when negative (docs/adr/0017). Zero:
   /// they agree again.
   virtual void OnClockSkew(Duration clock_ahead) = 0;
-  /// These two may be called very often.
+  /// These three may be called very often.
   virtual void OnTaskGaveUp(const core::TaskGaveUp& task) = 0;
   virtual void OnPushFailed(const core::FailedPush& push) = 0;
+  virtual void OnWorkRemoved(const core::Removal& removal) = 0;
 };
 
 /// Counts since the process started, and current levels. Each number is exact, but they need not
@@ -130,7 +131,7 @@ class Engine {
     PushDispatcher* push_dispatcher = nullptr;  // null: pushes fail at once
     EngineListener* listener = nullptr;         // may be null
     std::vector<std::string> backup_files;      // further files that a backup copies
-    std::uint64_t random_seed = 0;              // for the generated_id_key of a new data directory
+    std::uint64_t random_seed = 0;              // for ids; differs in every process
   };
 
   /// Recovers and starts the threads; ready to serve when it returns.

@@ -14,8 +14,10 @@ namespace {
 
 // Before each batch: first sequence u64, time i64, size u32.
 constexpr std::size_t kBatchHeaderBytes = 20;
-// A position in the journal, followed by a frame of version 1.
+// A position in the journal, followed by a frame of version 1 or 3.
 constexpr std::uint8_t kReplicatedFrameVersion = 2;
+// As version 1, with Checkpoint::next_id.
+constexpr std::uint8_t kFrameVersionWithIds = 3;
 
 std::uint64_t PayloadBytesOf(const TopicMessages& messages) {
   std::uint64_t bytes = 0;
@@ -80,7 +82,8 @@ StatusOr<LogLocation> DecodeLogLocation(std::string_view value) {
 std::string EncodeFrame(const Frame& frame, std::vector<LogLocation>* locations) {
   std::size_t bytes = frame.batch.bytes().size() + 128;
   for (const TopicMessages& messages : frame.messages) bytes += PayloadBytesOf(messages) + 64;
-  std::string out = BeginRecord();
+  std::string out =
+      BeginRecord(frame.checkpoint.next_id != 0 ? kFrameVersionWithIds : kRecordVersion);
   out.reserve(bytes);
   ByteWriter w(&out);
   PutCheckpoint(w, frame.checkpoint);
@@ -106,14 +109,15 @@ std::string WithJournalPosition(std::string_view position, std::string_view payl
 
 StatusOr<DecodedFrame> DecodeFrame(std::string_view payload) {
   ByteReader r(payload);
-  SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version,
-                          ReadRecordVersion(r, "frame", kReplicatedFrameVersion));
+  SLUICE_ASSIGN_OR_RETURN(std::uint8_t version,
+                          ReadRecordVersion(r, "frame", kFrameVersionWithIds));
   DecodedFrame frame;
   if (version == kReplicatedFrameVersion) {
     frame.journal_position = r.Bytes();
-    SLUICE_RETURN_IF_ERROR(CheckRecordVersion(r, "frame"));
+    SLUICE_ASSIGN_OR_RETURN(version, ReadRecordVersion(r, "frame", kFrameVersionWithIds));
+    if (version == kReplicatedFrameVersion) return DataLoss("a frame has two journal positions");
   }
-  frame.checkpoint = GetCheckpoint(r);
+  frame.checkpoint = GetCheckpoint(r, version == kFrameVersionWithIds);
   frame.batch_bytes = r.Bytes();
   while (r.ok() && !r.rest().empty()) {
     DecodedFrame::Messages messages;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "engine/cluster_format.h"
+#include "engine/id_blocks.h"
 #include "engine/is_one_of.h"
 #include "store/keys.h"
 
@@ -51,7 +53,24 @@ Status Lane::Recover(const Checkpoint& checkpoint, log::Position log_end,
   RequestFrame();
   SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint, log_end));
   messages_.AddDowntime(time_.TakeDowntime());
+  closed_sequence_ = tasks_.machine().next_sequence();
+  if (checkpoint.next_id != 0) BeginIds(checkpoint.next_id, clock);
+  BeginIdsIfAllowed(clock);
   return absl::OkStatus();
+}
+
+void Lane::BeginIdsIfAllowed(const env::ClockReading& clock) {
+  if (!has_id_blocks() && host_.format() >= kFormatWithIdBlocks) BeginIds(0, clock);
+}
+
+void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock) {
+  const std::uint64_t first = FirstIdOfProcess({.stored_next_id = stored_next_id,
+                                                .data_key = generated_id_key_,
+                                                .clock = clock.wall,
+                                                .is_clock_virtual = options_.is_time_virtual,
+                                                .random = options_.random_seed});
+  tasks_.BeginIds(first);
+  messages_.BeginIds(first);
 }
 
 void Lane::Observe(const env::ClockReading& clock) {
@@ -74,6 +93,7 @@ std::size_t Lane::frame_bytes_left() const {
 
 void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock) {
   Observe(clock);
+  BeginIdsIfAllowed(clock);
   ++command_count_;
   if (Status status; IsRefusedForSpace(command, &status)) {
     outbox_.AddReply(std::move(done), std::move(status));
@@ -143,18 +163,27 @@ void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
 }
 
 void Lane::CloseFrame() {
+  const core::TaskMachine& tasks = tasks_.machine();
+  if (has_id_blocks() && tasks.next_sequence() != closed_sequence_) {
+    WriteIdBlock(kTaskIdOwner, tasks.id_numbers().blocks().back(), &overlay_);
+  }
+  closed_sequence_ = tasks.next_sequence();
   closed_ = overlay_.open_frame();
   host_.Commit(Frame{closed_, CheckpointNow(), overlay_.CloseFrame(), messages_.CloseFrame()});
 }
 
 Checkpoint Lane::CheckpointNow() const {
+  const std::uint64_t next_id =
+      std::max(messages_.machine().next_id(),
+               tasks_.machine().id_numbers().IdOf(tasks_.machine().next_sequence()));
   return {.time = time_.now(),
           .next_incarnation = tasks_.machine().next_incarnation(),
           .next_sequence = tasks_.machine().next_sequence(),
           .tombstone_floor = tasks_.machine().tombstone_floor(),
           .generated_id_key = generated_id_key_,
           .epoch = epoch_,
-          .next_message_incarnation = messages_.next_incarnation()};
+          .next_message_incarnation = messages_.next_incarnation(),
+          .next_id = has_id_blocks() ? next_id : 0};
 }
 
 void Lane::OnCommitted(FrameNumber frame, log::Position position) {
@@ -191,6 +220,19 @@ void Lane::StopDispatch() {
   tasks_.StopDispatch();
   messages_.HoldPushes();
   RequestFrame();  // its checkpoint says when the server stopped
+}
+
+core::WorkBalance Lane::Balance(core::WorkKind kind) const {
+  if (kind == core::WorkKind::kMessage) return messages_.machine().Balance();
+  const core::DeadLetterStats& dead_letters = dead_letter_stats();
+  if (kind == core::WorkKind::kDeadLetter) {
+    return {.accepted = dead_letters.kept,
+            .waiting = tasks_.machine().CountDeadLetters(),
+            .completed = dead_letters.redriven};
+  }
+  return {.accepted = task_stats().tasks_created + dead_letters.redriven,
+          .waiting = tasks_.machine().CountTasks(),
+          .completed = task_stats().tasks_ended[static_cast<std::size_t>(core::TaskEnd::kDone)]};
 }
 
 bool Lane::is_idle() const {

@@ -51,6 +51,7 @@ struct LaneOptions {
   std::size_t overlay_bytes_max = 256u << 20;
   /// The clock is moved by hand, and never wrong.
   bool is_time_virtual = false;
+  std::uint64_t random_seed = 0;
 };
 
 class Lane {
@@ -130,6 +131,8 @@ class Lane {
   [[nodiscard]] const core::DeadLetterStats& dead_letter_stats() const {
     return tasks_.machine().dead_letter_stats();
   }
+  /// Requires: `kind` is not kTopicMessage, since such messages wait in no backlog.
+  [[nodiscard]] core::WorkBalance Balance(core::WorkKind kind) const;
   /// The engine's time.
   [[nodiscard]] Time now() const { return time_.now(); }
   [[nodiscard]] const EngineTime& time() const { return time_; }
@@ -137,6 +140,10 @@ class Lane {
  private:
   /// Brings the engine's time up to date; the first step of every call that gets a clock.
   void Observe(const env::ClockReading& clock);
+  /// Begins the id blocks of this process, as soon as the cluster's format has them.
+  void BeginIdsIfAllowed(const env::ClockReading& clock);
+  void BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock);
+  [[nodiscard]] bool has_id_blocks() const { return messages_.machine().next_id() != 0; }
   bool IsRefusedForSpace(const Command& command, Status* status) const;
   [[nodiscard]] Checkpoint CheckpointNow() const;
 
@@ -153,6 +160,7 @@ class Lane {
 
   std::uint64_t generated_id_key_ = 0;
   std::uint64_t epoch_ = 0;
+  core::Sequence closed_sequence_ = 0;  // the next task sequence when the last frame was closed
   bool is_space_low_ = false;
 
   FrameNumber closed_ = 0;     // last frame handed to Commit

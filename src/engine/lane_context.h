@@ -17,6 +17,13 @@ struct LaneContext {
   PendingReads& reads;
   Outbox& outbox;
   LaneHost& host;
+
+  /// Takes the removals, and reports them to the host once they are durable.
+  void Report(core::Removals* removals) const {
+    for (core::Removal& removal : removals->Take()) {
+      outbox.AddAction([&to = host, removal = std::move(removal)] { to.OnWorkRemoved(removal); });
+    }
+  }
 };
 
 }  // namespace sluice::engine

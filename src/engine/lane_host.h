@@ -8,6 +8,7 @@
 #include "engine/frame.h"
 #include "engine/message_reads.h"
 #include "engine/reads.h"
+#include "journal/member_options.h"
 #include "log/log.h"
 
 namespace sluice::engine {
@@ -31,6 +32,8 @@ class LaneHost {
   /// False while another node may have taken over: nothing leaves the lane, not even the reply to a
   /// read. The host starts a round when it becomes true again. `passed`: as in env::ClockReading.
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
+  /// The newest cluster format that the lane may write. It can rise while the lane runs.
+  [[nodiscard]] virtual std::uint32_t format() const { return journal::kFormatNewest; }
 
   // Notifications for the operator; nothing depends on them.
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& /*letters*/) {}
@@ -38,6 +41,7 @@ class LaneHost {
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& /*expired*/) {}
   virtual void OnTaskGaveUp(const core::TaskGaveUp& /*task*/) {}
   virtual void OnPushFailed(const core::FailedPush& /*push*/) {}
+  virtual void OnWorkRemoved(const core::Removal& /*removal*/) {}
 };
 
 }  // namespace sluice::engine

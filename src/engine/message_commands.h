@@ -87,6 +87,10 @@ struct DeleteSubscription {
 struct DetachSubscription {
   SubscriptionName name;
 };
+/// As core::MessageMachine::ExemptFromExpiration. Returns nothing.
+struct ExemptFromExpiration {
+  std::vector<SubscriptionName> names;
+};
 
 // --- Deliveries ---
 /// Waits up to `wait` for the first message; zero: does not wait.
@@ -238,18 +242,18 @@ struct CollectMessageStats {
 /// As core::MessageMachine::Peek.
 struct PeekMessages {
   SubscriptionName name;
-  core::MessageSequence after = 0;
+  core::MessageId after = 0;
   std::size_t count_max = 0;
 };
 /// As core::MessageMachine::Tail.
 struct TailMessages {
   TopicName name;
-  std::optional<core::MessageSequence> after;
+  std::optional<core::MessageId> after;
   std::size_t count_max = 0;
 };
 struct ExplainSubscription {
   SubscriptionName name;
-  std::optional<core::MessageSequence> message;  // also about this one
+  std::optional<core::MessageId> message;  // also about this one
 };
 struct ExplainTopic {
   TopicName name;
@@ -257,15 +261,17 @@ struct ExplainTopic {
 /// As core::MessageMachine::ResourceNames.
 struct ListResourceNames {};
 
-using AnyMessageCommand = std::variant<
-    CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic, ListTopicSubscriptions,
-    ListTopicSnapshots, Publish, CreateSubscription, UpdateSubscription, GetSubscription,
-    ListSubscriptions, DeleteSubscription, DetachSubscription, Pull, Acknowledge,
-    ModifyAckDeadlines, ReturnMessages, OpenStream, SetStreamLease, StreamWritten, CloseStream,
-    Seek, CreateSnapshot, UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
-    GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision, DeleteSchema,
-    GetMessagePolicy, SetMessagePolicy, CollectMessageStats, PeekMessages, ExplainSubscription,
-    ExplainTopic, TailMessages, RedriveMessages, DeleteMessages, ListResourceNames>;
+using AnyMessageCommand =
+    std::variant<CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic,
+                 ListTopicSubscriptions, ListTopicSnapshots, Publish, CreateSubscription,
+                 UpdateSubscription, GetSubscription, ListSubscriptions, DeleteSubscription,
+                 DetachSubscription, Pull, Acknowledge, ModifyAckDeadlines, ReturnMessages,
+                 OpenStream, SetStreamLease, StreamWritten, CloseStream, Seek, CreateSnapshot,
+                 UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
+                 GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision,
+                 DeleteSchema, GetMessagePolicy, SetMessagePolicy, CollectMessageStats,
+                 PeekMessages, ExplainSubscription, ExplainTopic, TailMessages, RedriveMessages,
+                 DeleteMessages, ListResourceNames, ExemptFromExpiration>;
 struct MessageCommand : AnyMessageCommand {
   using AnyMessageCommand::AnyMessageCommand;
   MessageCommand(const MessageCommand&);

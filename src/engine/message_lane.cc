@@ -105,6 +105,10 @@ class MessageLane::CommandRunner {
   OptionalReply operator()(const DeleteSubscription& c) {
     return ToMessageReply(m_.DeleteSubscription(c.name));
   }
+  OptionalReply operator()(const ExemptFromExpiration& c) {
+    m_.ExemptFromExpiration(c.names);
+    return ToMessageReply(absl::OkStatus());
+  }
   OptionalReply operator()(const DetachSubscription& c) {
     return ToMessageReply(m_.DetachSubscription(c.name));
   }
@@ -281,6 +285,7 @@ void MessageLane::DrainEffects() {
   Notify(effects_.unread_dead_letters, &LaneHost::OnUnreadDeadLetters);
   Notify(effects_.expired, &LaneHost::OnSubscriptionExpired);
   Notify(effects_.failed_pushes, &LaneHost::OnPushFailed);
+  context_.Report(&effects_.removals);
   for (const core::ReleasePayload& release : std::exchange(effects_.releases, {})) {
     // The log may lose them only once it is durable that nobody needs them.
     context_.outbox.AddAction([this, release] { log_floor_.Release(release); });
@@ -375,7 +380,7 @@ void MessageLane::OnLoaded(const core::LoadMessages& load, const MessagesFound& 
     // Damage, or a file that cannot be opened at the moment. Only subscriptions that need these
     // messages wait. Only an operator may give the messages up, by a seek.
     unreadable_.emplace_back(now() + kUnreadableRetry, load);
-    return ReportUnreadable({load.topic, load.sequence, found.failure});
+    return ReportUnreadable({load.topic, machine_.IdOf(load.topic, load.sequence), found.failure});
   }
   // Every message that is not in memory is in the store, except those that were lost with a
   // damaged part of the log.
@@ -389,8 +394,8 @@ void MessageLane::SkipLost(core::Incarnation topic, core::SequenceRange lost) {
   // A long range is found message by message, and reported once.
   const std::pair before{topic, lost.first - 1};
   if (std::exchange(lost_through_, {topic, lost.last}) == before) return;
-  ReportUnreadable(
-      {topic, lost.first, DataLoss("a loss of the log that was accepted took it"), true});
+  ReportUnreadable({topic, machine_.IdOf(topic, lost.first),
+                    DataLoss("a loss of the log that was accepted took it"), true});
 }
 
 void MessageLane::ReportUnreadable(UnreadableMessages messages) {

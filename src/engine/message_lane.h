@@ -49,12 +49,14 @@ class MessageLane {
   void EndWaitingPulls();
   void HoldPushes() { machine_.HoldPushes(); }
   void StartPushes() { machine_.StartPushes(now()); }
+  void BeginIds(core::MessageId first) { machine_.BeginIds(first); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
   void AddDowntime(Duration downtime) { machine_.AddDowntime(downtime); }
 
   [[nodiscard]] Time NextDeadline() const;
   [[nodiscard]] core::Incarnation next_incarnation() const { return machine_.next_incarnation(); }
   [[nodiscard]] std::size_t open_frame_bytes() const { return ledger_.open_frame_bytes(); }
+  [[nodiscard]] const core::MessageMachine& machine() const { return machine_; }
   [[nodiscard]] const MessageStats& stats() const { return stats_; }
 
  private:

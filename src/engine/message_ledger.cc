@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "engine/id_blocks.h"
 #include "engine/message_records.h"
 #include "store/keys.h"
 
@@ -30,6 +31,8 @@ const core::TopicExtent* StoreMessageLedger::FindExtent(core::Incarnation topic)
 void StoreMessageLedger::EraseExtent(core::Incarnation topic) {
   extents_.erase(topic);
   last_appended_.erase(topic);
+  current_id_blocks_.erase(topic);
+  overlay_.DeleteRange(store::IncarnationRange(Family::kIdBlock, topic));
   overlay_.Delete(store::IncarnationKey(Family::kExtent, topic));
   overlay_.DeleteRange(store::IncarnationRange(Family::kMessages, topic));
   cache_.EraseTopic(topic);
@@ -40,6 +43,15 @@ void StoreMessageLedger::EraseExtent(core::Incarnation topic) {
   open_.erase(open_.begin() + static_cast<std::ptrdiff_t>(open->second));
   open_index_.clear();
   for (std::size_t i = 0; i < open_.size(); ++i) open_index_[open_[i].topic] = i;
+}
+
+void StoreMessageLedger::PutIdBlock(core::Incarnation topic, const core::IdBlock& block) {
+  current_id_blocks_[topic] = block;
+  WriteIdBlock(topic, block, &overlay_);
+}
+
+void StoreMessageLedger::EraseIdBlock(core::Incarnation topic, const core::IdBlock& block) {
+  overlay_.Delete(store::SequenceKey(Family::kIdBlock, topic, block.first_sequence));
 }
 
 void StoreMessageLedger::PutSubscription(const core::Subscription& subscription) {
@@ -97,7 +109,11 @@ void StoreMessageLedger::EraseDelivery(core::Incarnation delivery) {
 
 void StoreMessageLedger::Append(core::Incarnation topic, const core::MessageBatch& batch) {
   const auto [at, is_new] = open_index_.try_emplace(topic, open_.size());
-  if (is_new) open_.push_back({topic, {}});
+  if (is_new) {
+    open_.push_back({topic, {}});
+    const auto ids = current_id_blocks_.find(topic);
+    if (ids != current_id_blocks_.end()) WriteIdBlock(topic, ids->second, &overlay_);
+  }
   open_[at->second].batches.push_back(batch);
   open_bytes_ += batch.payload->bytes().size();
   last_appended_[topic] = batch.last();

@@ -26,6 +26,8 @@ class StoreMessageLedger final : public core::MessageLedger {
   void EraseTopic(const TopicName& name) override;
   void PutExtent(core::Incarnation topic, const core::TopicExtent& extent) override;
   void EraseExtent(core::Incarnation topic) override;
+  void PutIdBlock(core::Incarnation topic, const core::IdBlock& block) override;
+  void EraseIdBlock(core::Incarnation topic, const core::IdBlock& block) override;
   void PutSubscription(const core::Subscription& subscription) override;
   void EraseSubscription(const SubscriptionName& name) override;
   void PutSnapshot(const core::Snapshot& snapshot) override;
@@ -73,6 +75,7 @@ class StoreMessageLedger final : public core::MessageLedger {
   std::size_t open_bytes_ = 0;
   absl::flat_hash_map<core::Incarnation, core::TopicExtent> extents_;
   absl::flat_hash_map<core::Incarnation, core::MessageSequence> last_appended_;
+  absl::flat_hash_map<core::Incarnation, core::IdBlock> current_id_blocks_;
 };
 
 }  // namespace sluice::engine

@@ -42,7 +42,7 @@ using MessageRead =
 /// operator accepted, and subscriptions continue after them.
 struct UnreadableMessages {
   core::Incarnation topic = 0;
-  core::MessageSequence first = 0;
+  core::MessageId first = 0;
   Status reason;
   bool is_lost = false;
 };

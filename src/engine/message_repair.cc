@@ -164,6 +164,8 @@ class MessageRepair {
       // Nobody can read its messages, and their locations would keep log segments from deletion.
       ++extents_;
       SLUICE_RETURN_IF_ERROR(changes_.Delete(key));
+      SLUICE_RETURN_IF_ERROR(
+          changes_.DeleteRange(store::IncarnationRange(Family::kIdBlock, incarnation)));
       return changes_.DeleteRange(store::IncarnationRange(Family::kMessages, incarnation));
     }
     if (topic.extent && topic.extent->end >= topic.last) return absl::OkStatus();

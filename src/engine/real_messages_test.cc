@@ -185,6 +185,8 @@ TEST_F(RealMessages, ABacklogOnDiskIsExplainedWithItsAge) {
   Open();
   const Time before = clock_.Now();
   Publish({"one", "two"});
+  const core::MessageId last =
+      Get<core::TopicExplanation>(Call(*engine_, ExplainTopic{kTopic})).last_id;
   Restart();  // no message is in memory now
   const auto stats =
       Get<std::vector<core::SubscriptionStats>>(Call(*engine_, CollectMessageStats{}));
@@ -192,7 +194,8 @@ TEST_F(RealMessages, ABacklogOnDiskIsExplainedWithItsAge) {
   ASSERT_TRUE(stats[0].oldest_unacked.has_value());
   EXPECT_GE(*stats[0].oldest_unacked, FloorToMicros(before));
   EXPECT_LE(*stats[0].oldest_unacked, clock_.Now());
-  const auto why = Get<core::SubscriptionExplanation>(Call(*engine_, ExplainSubscription{kSub, 2}));
+  const auto why =
+      Get<core::SubscriptionExplanation>(Call(*engine_, ExplainSubscription{kSub, last}));
   EXPECT_EQ(why.stats.oldest_unacked, stats[0].oldest_unacked);
   ASSERT_TRUE(why.message && why.message->batch);
   EXPECT_EQ(why.message->batch->At(2).data(), "two");

@@ -57,9 +57,6 @@ inline StatusOr<std::uint8_t> ReadRecordVersion(ByteReader& r, std::string_view 
   return FailedPrecondition("{} record has format version {}; this build reads version{} {}", kind,
                             version, last == 1 ? "" : "s up to", last);
 }
-inline Status CheckRecordVersion(ByteReader& r, std::string_view kind) {
-  return ReadRecordVersion(r, kind).status();
-}
 
 inline Status CheckDone(const ByteReader& r, std::string_view kind) {
   if (r.done()) return absl::OkStatus();

@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "engine/id_blocks.h"
 #include "engine/message_records.h"
 #include "engine/scan_family.h"
 #include "store/keys.h"
@@ -72,6 +73,10 @@ Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
         ledger->RestoreExtent(topic, extent);
         machine->RestoreExtent(topic, extent);
         return absl::OkStatus();
+      }));
+  SLUICE_RETURN_IF_ERROR(
+      ReadIdBlocks(store, [&](core::Incarnation owner, const core::IdBlock& block) {
+        if (ledger->FindExtent(owner) != nullptr) machine->RestoreIdBlock(owner, block);
       }));
   SLUICE_RETURN_IF_ERROR(RestoreResources(store, machine));
   return RestoreDeliveries(store, machine);

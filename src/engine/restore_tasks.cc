@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/id_blocks.h"
 #include "engine/scan_family.h"
 #include "engine/task_records.h"
 #include "store/keys.h"
@@ -34,6 +35,10 @@ Status RestoreTasks(const store::Store& store, const Checkpoint& checkpoint, Tim
                     core::TaskMachine* machine) {
   machine->RestoreCounters(checkpoint.next_incarnation, checkpoint.next_sequence);
   machine->RestoreGeneratedIdKey(checkpoint.generated_id_key);
+  SLUICE_RETURN_IF_ERROR(
+      ReadIdBlocks(store, [&](core::Incarnation owner, const core::IdBlock& block) {
+        if (owner == kTaskIdOwner) machine->AddIdBlock(block);
+      }));
   machine->RestoreTombstoneFloor(checkpoint.tombstone_floor);
   SLUICE_RETURN_IF_ERROR(
       ScanFamily(store, Family::kQueue, [&](std::string_view, std::string_view value) {

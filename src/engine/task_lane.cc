@@ -247,10 +247,11 @@ void TaskLane::DrainEffects() {
   }
   effects_.attempts.clear();
   for (const core::TaskEnded& ended : effects_.ended) {
-    ++stats_.tasks_ended[static_cast<std::size_t>(ended.end)];
+    stats_.tasks_ended[static_cast<std::size_t>(ended.end)] += ended.count;
     if (end_observer_) end_observer_(ended);
   }
   effects_.ended.clear();
+  context_.Report(&effects_.removals);
   for (core::TaskGaveUp& task : std::exchange(effects_.gave_up, {})) {
     context_.outbox.AddAction(
         [&host = context_.host, task = std::move(task)] { host.OnTaskGaveUp(task); });

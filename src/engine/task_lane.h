@@ -42,6 +42,7 @@ class TaskLane {
     is_stopping_ = true;
   }
 
+  void BeginIds(std::uint64_t first) { machine_.AddIdBlock({machine_.next_sequence(), first}); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
   void set_end_observer(EndObserver observer) { end_observer_ = std::move(observer); }
 

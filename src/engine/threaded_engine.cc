@@ -38,8 +38,9 @@ bool IsOfSubscriber(const Command& command) {
   return message != nullptr && IsOneOf<Pull, OpenStream, Acknowledge, ModifyAckDeadlines>(*message);
 }
 
-LaneOptions LaneOptionsOf(const Options& options) {
+LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   LaneOptions lane;
+  lane.random_seed = random_seed;
   lane.limits = options.limits;
   lane.message_limits = options.message_limits;
   lane.task_cache_bytes = options.task_cache_bytes;
@@ -73,7 +74,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
         push_dispatcher_(dependencies.push_dispatcher),
         listener_(dependencies.listener),
         inbox_(options.inbox_commands_max, options.inbox_bytes_max),
-        lane_(LaneOptionsOf(options), *store_, *this),
+        lane_(LaneOptionsOf(options, dependencies.random_seed), *store_, *this),
         lane_thread_(inbox_, lane_, clock_, listener_, PacerOf(options, replication)) {}
 
   ~ThreadedEngine() override { Stop(absl::ZeroDuration()); }
@@ -192,6 +193,14 @@ class ThreadedEngine final : public Engine, private LaneHost {
   bool HasLease(Duration passed) const override {
     return replication_ == nullptr || replication_->HasLease(passed);
   }
+  std::uint32_t format() const override {
+    return replication_ == nullptr ? journal::kFormatNewest : replication_->format();
+  }
+
+  void OnWorkRemoved(const core::Removal& removal) override {
+    if (listener_ != nullptr) listener_->OnWorkRemoved(removal);
+  }
+
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override {
     if (listener_ != nullptr) listener_->OnUnreadDeadLetters(letters);
   }

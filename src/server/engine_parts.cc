@@ -200,7 +200,8 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
 }
 
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
-  context.readiness = objects.Make<Readiness>(*context.host.log, *context.log_writer);
+  context.readiness =
+      objects.Make<Readiness>(*context.host.log, *context.log_writer, *context.clock);
   context.engine_dependencies->dispatcher =
       objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
   return std::nullopt;

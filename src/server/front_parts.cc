@@ -57,6 +57,7 @@ listener::PortServerOptions PortOptionsOf(const Context& context) {
 /// Uses parts that start after the admin API, which refuses requests until the server is ready.
 telemetry::MetricsInput CollectStats(const Context& context) {
   telemetry::MetricsInput input;
+  input.removals = context.readiness->removals().totals();
   input.dispatch = context.dispatcher->stats();
   input.connections = context.port->stats();
   if (context.access != nullptr) input.refusals = context.access->stats();
@@ -156,6 +157,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.collect_stats = [&context] { return CollectStats(context); };
   api.history = context.history;
   api.resource_history = context.resource_history;
+  api.removals = &context.readiness->removals();
   api.worker = context.worker;
   api.backup_worker = context.backup_worker;
   api.log = context.host.log;

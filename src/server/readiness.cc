@@ -139,6 +139,7 @@ void Readiness::EndWarnings() {
   tasks_.Stop();
   expiries_.Stop();
   pushes_.Stop();
+  removals_.Stop();
 }
 
 }  // namespace sluice::server

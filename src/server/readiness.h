@@ -13,6 +13,7 @@
 #include "listener/port_server.h"
 #include "sluice/env/mutex.h"
 #include "telemetry/logging.h"
+#include "telemetry/removal_log.h"
 #include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
@@ -20,12 +21,15 @@ namespace sluice::server {
 class Readiness final : public engine::EngineListener {
  public:
   /// `writer` writes the log lines, which may block.
-  Readiness(telemetry::Logger& log, env::Executor& writer)
+  Readiness(telemetry::Logger& log, env::Executor& writer, const env::Clock& clock)
       : log_(log),
         writer_(writer),
         tasks_("tasks_gave_up", "queue", &log, &writer),
         expiries_("tasks_expired", "queue", &log, &writer),
-        pushes_("pushes_failed", "subscription", &log, &writer) {}
+        pushes_("pushes_failed", "subscription", &log, &writer),
+        removals_(&log, &writer, &clock) {}
+
+  [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
 
   /// The server is ready. From now on `http` and `net` report its state.
   void Begin(admin::HttpApi* http, listener::PortServer* net);
@@ -47,6 +51,7 @@ class Readiness final : public engine::EngineListener {
   void OnClockSkew(Duration clock_ahead) override;
   void OnTaskGaveUp(const core::TaskGaveUp& task) override;
   void OnPushFailed(const core::FailedPush& push) override;
+  void OnWorkRemoved(const core::Removal& removal) override { removals_.Record(removal); }
 
  private:
   void Update() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -56,6 +61,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter tasks_;
   telemetry::WarningLimiter expiries_;
   telemetry::WarningLimiter pushes_;
+  telemetry::RemovalLog removals_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_active_ ABSL_GUARDED_BY(mutex_) = true;

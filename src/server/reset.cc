@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "config/engine_call.h"
 #include "config/messaging_declarations.h"
 #include "config/queue_apply.h"
 #include "server/memory_engine.h"
@@ -11,10 +12,37 @@
 
 namespace sluice::server {
 
+namespace {
+
+/// Lists the work that a reset would remove now.
+StatusOr<core::Removals> RemovalsOfReset(engine::Engine& engine) {
+  using enum core::RemovalCause;
+  SLUICE_ASSIGN_OR_RETURN(const engine::Result queues, config::Call(engine, engine::CollectStats{},
+                                                                    config::kDeclarationWaitMax));
+  SLUICE_ASSIGN_OR_RETURN(
+      const engine::Result subscriptions,
+      config::Call(engine, engine::MessageCommand(engine::CollectMessageStats{}),
+                   config::kDeclarationWaitMax));
+  core::Removals removals;
+  for (const auto& queue : std::get<std::vector<engine::NamedStats>>(queues)) {
+    removals.Add(kTaskReset, queue.name.ToString(), queue.stats.task_count);
+    removals.Add(kDeadLetterReset, queue.name.ToString(), queue.stats.dead_letter_count);
+  }
+  for (const auto& subscription : std::get<std::vector<core::SubscriptionStats>>(
+           std::get<engine::MessageResult>(subscriptions))) {
+    removals.Add(kMessageReset, subscription.name.ToString(), subscription.backlog);
+  }
+  return removals;
+}
+
+}  // namespace
+
 StatusOr<std::vector<std::string>> ResetServer(Context& context) {
   const env::MutexLock lock(context.declarations_mutex);
   // First, so that no call which a rule delays reaches the new engine.
   if (context.faults != nullptr) context.faults->Reset();
+  // A full inbox refuses the statistics, which must not prevent the reset.
+  core::Removals removed = RemovalsOfReset(*context.memory_engine).value_or(core::Removals());
   std::vector<std::string> failures;
   SLUICE_RETURN_IF_ERROR(context.memory_engine->Reset([&](engine::Engine& empty) {
     const config::Config declared = OwnDeclarations(context);
@@ -22,7 +50,9 @@ StatusOr<std::vector<std::string>> ResetServer(Context& context) {
     config::MessagingReport messaging = config::ApplyMessaging(declared.messaging, empty);
     for (std::string& failure : messaging.failures) failures.push_back(std::move(failure));
     if (context.access != nullptr) context.access->ForgetResources();
+    context.readiness->removals().ForgetLosses();
   }));
+  for (const core::Removal& removal : removed.Take()) context.readiness->OnWorkRemoved(removal);
   context.host.log->Info("reset");
   for (const std::string& failure : failures) {
     context.host.log->Error("resource_refused", {{"reason", failure}});

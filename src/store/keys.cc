@@ -247,6 +247,7 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
     case Family::kDelivery:
     case Family::kDone:
     case Family::kExtent:
+    case Family::kIdBlock:
     case Family::kMessages:
     case Family::kName:
     case Family::kProgress:

@@ -24,6 +24,7 @@ enum class Family : char {
   kCounters = 'C',      // incarnation: counters of a queue
   kDeadLetter = 'D',    // incarnation, sequence: a task that used up its attempts
   kExtent = 'E',        // incarnation: first and last message of a topic
+  kIdBlock = 'G',       // incarnation, first sequence: the first id of a block
   kDeadHead = 'H',      // incarnation, sequence: the summary of a dead letter
   kMessages = 'I',      // incarnation, last sequence: the location of messages in the log
   kCluster = 'J',       // name: a value that owners share; no name: the position in the journal

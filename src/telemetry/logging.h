@@ -69,10 +69,9 @@ class Logger {
   void Info(std::string_view event, Fields fields = {}) { Log(LogLevel::kInfo, event, fields); }
   void Warn(std::string_view event, Fields fields = {}) { Log(LogLevel::kWarn, event, fields); }
   void Error(std::string_view event, Fields fields = {}) { Log(LogLevel::kError, event, fields); }
-
- private:
   void Log(LogLevel level, std::string_view event, Fields fields);
 
+ private:
   const LogFormat format_;
   const env::Clock& clock_;
   std::unique_ptr<spdlog::logger> out_;

@@ -38,6 +38,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 while new work is refused because the disk is nearly full."},
       {"sluice_clock_ahead_seconds", kGauge, "seconds", "",
        "How far the clock is ahead of the server's time; negative if it is behind."},
+      {"sluice_work_removed_total", kCounter, "items", "kind, reason, requested",
+       "Tasks, dead letters and messages that were removed without being completed."},
 
       // Tasks and their attempts.
       {"sluice_tasks_created_total", kCounter, "tasks", "", "Tasks created."},

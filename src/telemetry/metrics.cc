@@ -59,6 +59,17 @@ void AddDeadLetters(const core::DeadLetterStats& totals, Page* page) {
   set("deleted", totals.deleted);
 }
 
+// Every series exists from the start, because Prometheus sees no increase in a new one.
+void AddRemovals(const core::RemovalCounts& counts, Page* page) {
+  for (std::size_t i = 0; i < counts.size(); ++i) {
+    const auto cause = core::DescribeRemoval(static_cast<core::RemovalCause>(i));
+    page->Set("sluice_work_removed_total", counts[i],
+              {{"kind", std::string(cause.kind_name())},
+               {"reason", std::string(cause.reason)},
+               {"requested", cause.is_requested ? "true" : "false"}});
+  }
+}
+
 void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
   std::sort(queues->begin(), queues->end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -219,6 +230,7 @@ std::string RenderMetrics(MetricsInput input) {
   }
   if (input.cluster.has_value()) AddCluster(*input.cluster, &page);
   if (input.shards.has_value()) AddShards(*input.shards, &page);
+  AddRemovals(input.removals, &page);
   AddDispatch(input.dispatch, &page);
   AddConnections(input.connections, &page);
   AddRpcs(input, &page);

@@ -55,6 +55,7 @@ struct MetricsInput {
   engine::EngineMetrics engine;
   std::vector<engine::NamedStats> queues;
   std::vector<core::SubscriptionStats> subscriptions;  // in name order
+  core::RemovalCounts removals = {};
   dispatch::DispatchStats dispatch;
   listener::ListenerStats connections;
   front::RefusalStats refusals;

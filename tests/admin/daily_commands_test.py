@@ -231,7 +231,7 @@ class DailyCommands(unittest.TestCase):
     def test_a_tail_follows_a_topic_and_consumes_nothing(self):
         self.sluice("topics", "create", "top")
         self.sluice("subscriptions", "create", "sub", "--topic", "top")
-        self.sluice("publish", "top", "stored")
+        first_id = self.sluice("publish", "top", "stored").strip()
         with subprocess.Popen([str(BINARY), "topics", "tail", "top", "--server", self.server.address, "--project", self.project],
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as tail:
             end_with_the_test(tail)
@@ -243,7 +243,7 @@ class DailyCommands(unittest.TestCase):
                 tail.terminate()
         self.assertEqual(tail.returncode, 0)
         self.assertEqual(len(self.objects("topics", "tail", "top", "--no-follow", "--search", "LIVE")), 1)
-        self.assertEqual(self.objects("topics", "tail", "top", "--after", "0", "--limit", "1")[0]["message_id"], "1")
+        self.assertEqual(self.objects("topics", "tail", "top", "--after", "0", "--limit", "1")[0]["message_id"], first_id)
         self.assertEqual(self.data(self.objects("pull", "sub")), ["stored", "live"])
 
     def test_flags_override_the_environment(self):

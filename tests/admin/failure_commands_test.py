@@ -158,9 +158,9 @@ class FailureCommands(unittest.TestCase):
     def test_failed_pushes_are_explained(self):
         self.sluice("topics create orders")
         self.sluice(f"subscriptions create billing --topic orders --push-endpoint {self.target.url}")
-        self.sluice("publish orders hello")
-        self.wait_for(f"message 1  HTTP 422: {WORDS}", "explain subscriptions/billing")
-        self.assertIn("data: hello", self.sluice("explain subscriptions/billing 1"))
+        message_id = self.sluice("publish orders hello").strip()
+        self.wait_for(f"message {message_id}  HTTP 422: {WORDS}", "explain subscriptions/billing")
+        self.assertIn("data: hello", self.sluice(f"explain subscriptions/billing {message_id}"))
         self.wait_for(" FAILING ", "subscriptions list")
 
     def test_commands_work_with_few_permissions_and_say_which_credentials_are_missing(self):

@@ -49,12 +49,13 @@ class Explain(PubsubTest):
 
     def test_peek_shows_the_backlog_and_leases_nothing(self):
         self.new_pair(filter="attributes:wanted")
+        ids = []
         for i in range(30):
-            self.publish({"data": f"m{i}".encode(), "attributes": {"wanted": ""} if i % 2 else {"x": ""}})
+            ids += self.publish({"data": f"m{i}".encode(), "attributes": {"wanted": ""} if i % 2 else {"x": ""}})
         shown = self.run_sluice("subscriptions", "peek", self.subscription, "--max", "12", "--json")
         messages = [json.loads(line) for line in shown.splitlines()]
-        self.assertEqual([each["message_id"] for each in messages], [str(i) for i in range(2, 26, 2)])
-        self.assertIn("m29", self.run_sluice("subscriptions", "peek", self.subscription, "--after", "28"))
+        self.assertEqual([each["message_id"] for each in messages], ids[1:25:2])
+        self.assertIn("m29", self.run_sluice("subscriptions", "peek", self.subscription, "--after", ids[27]))
         self.assertEqual(len(self.pull_until(15)), 15)
         self.assertEqual(self.of_subscription("redelivered_total"), 0)
 
@@ -82,13 +83,13 @@ class Explain(PubsubTest):
         wait_until(lambda: re.search(f"dead_letters_unread.*{self.subscription}", self.server.output()),
                    SOON, self.server.output)
         self.assertIn("DEAD_LETTERS_UNREAD", self.run_sluice("explain", self.subscription))
-        self.publish("m")
+        [message_id] = self.publish("m")
         for _ in range(5):
             self.nack(self.pull_until(1))
         wait_until(lambda: self.of_subscription("dead_lettered_unread_total") == 1, SOON,
                    lambda: "the message was not counted")
         self.assertEqual(self.of_subscription("redelivered_total"), 4)
-        self.assertIn("DEAD_LETTERED", self.run_sluice("explain", self.subscription, "1"))
+        self.assertIn("DEAD_LETTERED", self.run_sluice("explain", self.subscription, message_id))
 
     def test_a_failing_endpoint_is_reported_with_its_status(self):
         target = Target(lambda request: 418)

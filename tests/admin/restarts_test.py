@@ -53,6 +53,22 @@ class Declarations(CommandTest):
         wait_until(lambda: len(self.rows("subscriptions", "list")) < 2, SOON, self.server.output)
         self.assertEqual(self.show("subscriptions", "dead")["pushConfig"], {})
 
+    def test_a_declared_subscription_expires_only_after_its_declaration_is_removed(self):
+        self.serve("--virtual-time")
+        self.subscription([])
+        topics = {"topics": [{"name": "dead"}]}
+        config = self.write("sluice.yaml", json.dumps({**topics, "subscriptions": [{"name": "dead", "topic": "dead"}]}))
+        self.serve("--virtual-time", "--config", config, "--topics", "jobs:flagged")
+
+        def remaining_after_expiry_of(name):
+            self.call("POST", "/admin/v1/time:advance", {"by": "40d"})
+            self.wait_for(f"subscription_expired subscription=projects/local/subscriptions/{name}", "data.out")
+            return [row["name"].split("/")[-1] for row in self.rows("subscriptions", "list")]
+        self.assertEqual(remaining_after_expiry_of("jobs"), ["dead", "flagged"])
+        self.reload({"topics": [{"name": "dead"}, {"name": "marker"}]})
+        self.wait_for("topics/marker", "data.out")
+        self.assertEqual(remaining_after_expiry_of("dead"), ["flagged"])
+
     def test_an_expired_task_is_kept_and_logged(self):
         self.serve("--virtual-time")
         self.paused_queue("mail")

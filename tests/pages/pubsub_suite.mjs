@@ -56,6 +56,15 @@ test('a topic and a subscription are created, edited, purged, replayed and delet
   assert.equal(await tab.link('events').count(), 0);
 });
 
+test('the overview lists messages that no subscription received', async () => {
+  await data.addTopic('unheard');
+  await data.publish('unheard', [{data: base64('one')}, {data: base64('two')}]);
+  const tab = await open('#/?project=shop');
+  await tab.row('unheard').getByText('2 messages').waitFor();
+  await tab.row('unheard').getByText('The topic had no subscription').waitFor();
+  await tab.checkAccessibility();
+});
+
 test('the tail and the backlog show and search messages, and consume nothing', async (t) => {
   await data.addTopic('news');
   await data.addSubscription('reader', 'news');
@@ -64,7 +73,7 @@ test('the tail and the backlog show and search messages, and consume nothing', a
   await tab.press('Publish');
   await tab.submit('Publish', {'Data': HOSTILE, 'Attributes': 'kind: new', 'Ordering key': '<b>key</b>'});
   await tab.row('<b>key</b>').getByText(HOSTILE_SHOWN).waitFor();
-  await tab.press('1');
+  await tab.press(/^\d{19}$/);
   await data.publish('news', [{data: base64('{"word":"needle"}')}, {data: base64([255, 0])}]);
   await tab.row('Binary, 2 bytes').waitFor();
   await tab.checkAccessibility();
@@ -103,13 +112,13 @@ test('a failing push names its message, the key that it blocks, and the response
   responses.set('push', () => ({status: 500, body: '{"error":"no carrier"}'}));
   await data.addTopic('parcels');
   await data.addSubscription('shipping', 'parcels', {enableMessageOrdering: true, pushConfig: {pushEndpoint: `${target.url}/push`}});
-  await data.publish('parcels', ['first', 'second'].map((text) => ({data: base64(text), orderingKey: 'customer-7', attributes: {a: 'b'}})));
+  const [firstId] = await data.publish('parcels', ['first', 'second'].map((text) => ({data: base64(text), orderingKey: 'customer-7', attributes: {a: 'b'}})));
   await data.until(data.subscription('shipping'), ({failing_message: failing}) => failing?.blocked);
   const tab = await open(pageOf('subscription', data.subscription('shipping'), '&tab=receivers'));
   await tab.heading('A failing message blocks its ordering key');
   await tab.says('ordering key "customer-7"');
   await tab.says('HTTP 500: {"error":"no carrier"}');
-  await tab.follow('Show message 1');
+  await tab.follow(`Show message ${firstId}`);
   await tab.heading('Responses');
   await tab.page.locator('details[open]').getByText('"no carrier"').first().waitFor();
   await tab.checkAccessibility();

@@ -246,7 +246,8 @@ def use_messages(api, expected):
     for name in ("plain", "once", "replayed"):
         got = api.pull_all(subscription_name(name), 60)
         assert len(got) == 60, (name, len(got))
-        done = [each for each in got if int(each.message.message_id) % 5 == 2]
+        first_id = min(int(each.message.message_id) for each in got)
+        done = [each for each in got if (int(each.message.message_id) - first_id) % 5 == 1]
         ack(subscription=subscription_name(name), ack_ids=[each.ack_id for each in done])
         if name == "once":
             expected["used_once"] = [each.ack_id for each in done[:2]]
@@ -259,7 +260,7 @@ def use_messages(api, expected):
     name = subscription_name("retrying")
     for attempt in range(5):
         got = api.pull_all(name, 60 if attempt < 3 else 4, 3)[:60 if attempt < 3 else None]
-        chosen = got if attempt < 3 else [each for each in got if int(each.message.message_id) <= 4]
+        chosen = got if attempt < 3 else [each for each in got if int(each.message.message_id) < first_id + 4]
         api.subscriber.modify_ack_deadline(subscription=name, ack_ids=[each.ack_id for each in chosen], ack_deadline_seconds=0)
         api.advance(by="601s" if attempt < 4 else "1s")
     api.publisher.detach_subscription(request={"subscription": subscription_name("detached")})

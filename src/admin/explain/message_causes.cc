@@ -33,7 +33,7 @@ bool HasFailingMessage(const core::SubscriptionExplanation& e) {
 bool ArePushesFailing(const core::SubscriptionExplanation& e) {
   if (!e.resource.config.push || !e.push_failure || e.stats.backlog == 0) return false;
   return e.pushes_failed_in_row > 0 ||
-         (HasFailingMessage(e) && e.push_failure->message == e.failing->sequence);
+         (HasFailingMessage(e) && e.push_failure->message == e.failing->id);
 }
 
 std::string_view SubscriptionStatusOf(const core::SubscriptionExplanation& e) {
@@ -56,19 +56,19 @@ std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
 
 void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Json* explanation) {
   const core::FailingMessage& failing = *e.failing;
-  Json json = {{"id", fmt::to_string(failing.sequence)},
+  Json json = {{"id", fmt::to_string(failing.id)},
                {"failures", failing.failures},
                {"blocked", failing.blocked}};
   const bool shows_key = may_peek && !failing.ordering_key.empty();
   if (shows_key) json["ordering_key"] = failing.ordering_key;
   (*explanation)["failing_message"] = std::move(json);
   AddCauseWarning("MESSAGE_FAILING",
-                  fmt::format("message {} has failed {} times; {}", failing.sequence,
-                              failing.failures, FateOfFailingMessage(e)),
+                  fmt::format("message {} has failed {} times; {}", failing.id, failing.failures,
+                              FateOfFailingMessage(e)),
                   explanation);
   if (failing.blocked == 0) return;
   AddCauseWarning("KEY_BLOCKED",
-                  fmt::format("message {} blocks at least {} of {}", failing.sequence,
+                  fmt::format("message {} blocks at least {} of {}", failing.id,
                               Counted(failing.blocked, "message"),
                               shows_key ? fmt::format("ordering key \"{}\"", failing.ordering_key)
                                         : "its ordering key"),
@@ -115,7 +115,7 @@ void AddUnsubscribed(const core::UnsubscribedMessages& messages, Json* explanati
   AddCauseWarning("NO_SUBSCRIPTION",
                   fmt::format("it received {} while it had no subscription, most recently message "
                               "{} at {}",
-                              Counted(messages.count, "message"), messages.latest.last,
+                              Counted(messages.count, "message"), messages.last_id,
                               TimeText(messages.last_time)),
                   explanation);
 }

@@ -17,7 +17,7 @@ namespace {
 using Json = nlohmann::json;
 
 Json EnvelopeToJson(const core::BatchedMessage& message) {
-  Json json = {{"message_id", fmt::to_string(message.sequence)},
+  Json json = {{"message_id", fmt::to_string(message.id)},
                {"publish_time", TimeText(message.batch.publish_time)}};
   const std::string_view key = message.view().ordering_key();
   if (!key.empty()) json["ordering_key"] = std::string(key);
@@ -37,9 +37,9 @@ Json ContentToJson(const core::BatchedMessage& message) {
 }
 
 Json MessageToJson(const core::MessageExplanation& message, Time now, MessageAccess access) {
-  Json json = {{"message_id", fmt::to_string(message.sequence)}};
+  Json json = {{"message_id", fmt::to_string(message.id)}};
   if (message.batch) {
-    const core::BatchedMessage stored{message.sequence, *message.batch};
+    const core::BatchedMessage stored{message.sequence, *message.batch, message.id};
     json = access.may_peek ? ContentToJson(stored) : EnvelopeToJson(stored);
   }
   json["failures"] = message.failures;

@@ -96,7 +96,8 @@ Json TopicToJson(const core::TopicExplanation& e, Time now) {
   }
   if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &json);
   if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
-  if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept);
+  if (e.end > 0) json["last_message_id"] = fmt::to_string(e.last_id);
+  if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept_id);
   if (e.subscriptions > 0) {
     json["summary"] = e.subscriptions == 1
                           ? "1 subscription receives its messages"

@@ -111,7 +111,7 @@ std::shared_ptr<const core::MessagePayload> StoredMessages(
   return writer.Take();
 }
 
-std::string MessageId(core::MessageSequence sequence) { return fmt::format_int(sequence).str(); }
+std::string MessageId(core::MessageId id) { return fmt::format_int(id).str(); }
 
 void EncodeMessage(const core::DeliveredMessage& message, pubsub::PubsubMessage* out) {
   const core::MessageView view = message.view();
@@ -119,7 +119,7 @@ void EncodeMessage(const core::DeliveredMessage& message, pubsub::PubsubMessage*
   view.ForEachAttribute([out](std::string_view key, std::string_view value) {
     (*out->mutable_attributes())[std::string(key)] = std::string(value);
   });
-  out->set_message_id(MessageId(message.token.sequence));
+  out->set_message_id(MessageId(message.id));
   EncodeTime(message.batch.publish_time, out->mutable_publish_time());
   if (!view.ordering_key().empty()) {
     out->set_ordering_key(view.ordering_key().data(), view.ordering_key().size());

@@ -37,7 +37,7 @@ std::shared_ptr<const core::MessagePayload> StoredMessages(
     const core::AcceptedSchema& stamp, const std::vector<std::string>& revisions);
 
 /// The message id in the API.
-[[nodiscard]] std::string MessageId(core::MessageSequence sequence);
+[[nodiscard]] std::string MessageId(core::MessageId id);
 
 void EncodeMessage(const core::DeliveredMessage& message, pubsub::PubsubMessage* out);
 void EncodeReceived(const AckIdSealer& ids, core::Incarnation subscription,

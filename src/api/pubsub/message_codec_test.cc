@@ -108,7 +108,8 @@ core::DeliveredMessage DeliveredOf(std::shared_ptr<const core::MessagePayload> p
            .publish_time = absl::FromUnixMicros(1'700'000'000'123'456),
            .payload = std::move(payload)},
           {.sequence = 41 + index, .generation = 9},
-          3};
+          3,
+          41 + index};
 }
 
 TEST(StoredMessages, RoundTrip) {

@@ -116,7 +116,7 @@ void PutMessages(Wire& wire, const AckIdSealer* ids, const core::PulledMessages&
       EncodeTime(encoded_time, &publish_time);
     }
     const core::MessageView view = message.view();
-    const fmt::format_int id(message.token.sequence);
+    const fmt::format_int id(message.id);
     wire.Nested(StreamingPullResponse::kReceivedMessagesFieldNumber, [&](auto& received) {
       received.Bytes(ReceivedMessage::kAckIdFieldNumber, {ack_id.data(), ack_id.size()});
       received.Nested(ReceivedMessage::kMessageFieldNumber, [&](auto& fields) {

@@ -97,6 +97,7 @@ struct MessageBatch {
 struct BatchedMessage {
   MessageSequence sequence = 0;
   MessageBatch batch;
+  MessageId id = 0;
 
   [[nodiscard]] MessageView view() const { return batch.At(sequence); }
   [[nodiscard]] std::size_t bytes() const { return batch.payload->SizeOf(sequence - batch.first); }

@@ -47,7 +47,7 @@ std::optional<FailingMessage> FindFailingMessage(MessageState& s, const Subscrip
   const auto worst = sub.machine->FindWorstMessage();
   if (!worst) return std::nullopt;
   FailingMessage failing{worst->sequence, worst->failures, std::string(worst->ordering_key),
-                         worst->held_behind};
+                         worst->held_behind, sub.topic.ids.IdOf(worst->sequence)};
   if (!failing.ordering_key.empty()) failing.blocked += CountFreshOfKey(s, sub, failing);
   return failing;
 }
@@ -75,7 +75,7 @@ Status SampleFilter(MessageState& s, SubscriptionState& sub) {
 }
 
 std::vector<PushFailure> LatestPushFailures(const MessageState& s, const SubscriptionState& sub,
-                                            std::optional<MessageSequence> message) {
+                                            std::optional<MessageId> message) {
   std::vector<PushFailure> failures;
   const auto* recent = s.push_failures.Find(sub.resource.incarnation);
   if (recent == nullptr) return failures;

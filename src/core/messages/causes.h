@@ -21,6 +21,6 @@ Status SampleFilter(MessageState& s, SubscriptionState& sub);
 /// Latest first. `message`: only those of this one.
 [[nodiscard]] std::vector<PushFailure> LatestPushFailures(const MessageState& s,
                                                           const SubscriptionState& sub,
-                                                          std::optional<MessageSequence> message);
+                                                          std::optional<MessageId> message);
 
 }  // namespace sluice::core

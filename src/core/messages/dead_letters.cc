@@ -44,7 +44,7 @@ DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::in
   const MessageSequence copy =
       AppendMessages(state, *target->second,
                      Forwarded(batch->At(sequence), batch->publish_time, resource.name, attempts));
-  recent_dead_letters.emplace_back(sequence, copy);
+  recent_dead_letters.emplace_back(sequence, target->second->ids.IdOf(copy));
   if (recent_dead_letters.size() > kRecentDeadLettersMax) recent_dead_letters.pop_front();
   return DeadLetterResult::kForwarded;
 }

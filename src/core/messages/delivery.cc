@@ -54,7 +54,8 @@ bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, std:
   if (messages.empty()) messages.reserve(deliveries.size());
   for (const Delivery& delivery : deliveries) {
     messages.push_back({*sub.Batch(delivery.token.sequence), delivery.token,
-                        sub.resource.config.dead_letters ? delivery.attempt : 0});
+                        sub.resource.config.dead_letters ? delivery.attempt : 0,
+                        sub.topic.ids.IdOf(delivery.token.sequence)});
   }
   RecordUse(s, sub);
   if (!receiver.is_stream) {

@@ -54,6 +54,7 @@ struct DeliveredMessage {
   MessageBatch batch;  // that holds it
   LeaseToken token;
   std::int32_t attempt = 0;  // 1 + failures; zero: the subscription has no dead letters
+  MessageId id = 0;
 
   [[nodiscard]] MessageView view() const { return batch.At(token.sequence); }
 };

@@ -11,6 +11,7 @@
 
 #include "core/kept_response.h"
 #include "core/messages/delivery_types.h"
+#include "core/removal.h"
 #include "sluice/status.h"
 
 namespace sluice::core {
@@ -119,6 +120,7 @@ struct MessageEffects {
   std::vector<UnreadDeadLetters> unread_dead_letters;
   std::vector<SubscriptionExpired> expired;
   std::vector<FailedPush> failed_pushes;
+  Removals removals;
 };
 
 }  // namespace sluice::core

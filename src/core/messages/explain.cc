@@ -28,7 +28,7 @@ SubscriptionStats StatsOf(const MessageState& s, const SubscriptionState& sub) {
   stats.topic = sub.resource.topic;
   if (const auto& policy = sub.resource.config.dead_letters)
     stats.dead_letter_topic = policy->topic;
-  stats.backlog = machine.topic_end() - machine.done().CountBelow(machine.topic_end() + 1);
+  stats.backlog = machine.backlog();
   stats.leased = machine.leased_count();
   stats.held = machine.held_count();
   const MessageSequence oldest = machine.done().NextMissing(1);
@@ -133,12 +133,14 @@ MessageWait LastWait(const SubscriptionState& sub, const MessageExplanation& mes
   return {MessageReason::kDone};
 }
 
-void ExplainHeld(const MessageState& s, const SubscriptionMachine::MessageLocation& location,
+void ExplainHeld(const MessageState& s, const IdMap& ids,
+                 const SubscriptionMachine::MessageLocation& location,
                  MessageExplanation* message) {
   const auto wait = [message](MessageReason reason, std::optional<Time> until,
                               std::uint64_t other = 0) {
     message->waits.push_back({reason, until, other});
   };
+  const MessageId behind = ids.IdOf(location.behind);
   switch (location.place) {
     case MessagePlace::kLeased:
       wait(MessageReason::kLeased, location.until);
@@ -148,7 +150,7 @@ void ExplainHeld(const MessageState& s, const SubscriptionMachine::MessageLocati
       }
       break;
     case MessagePlace::kAcknowledged:
-      wait(MessageReason::kKept, std::nullopt, location.behind);
+      wait(MessageReason::kKept, std::nullopt, behind);
       break;
     case MessagePlace::kWaiting:
       if (location.is_dead_letter_pending) {
@@ -156,7 +158,7 @@ void ExplainHeld(const MessageState& s, const SubscriptionMachine::MessageLocati
       } else if (location.until > s.now) {
         wait(MessageReason::kRetried, location.until);
       }
-      if (location.behind != 0) wait(MessageReason::kBehindKey, std::nullopt, location.behind);
+      if (behind != 0) wait(MessageReason::kBehindKey, std::nullopt, behind);
       break;
     case MessagePlace::kDone:
     case MessagePlace::kFresh:
@@ -169,6 +171,7 @@ StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& 
                                             MessageSequence sequence, std::uint64_t ahead) {
   MessageExplanation message;
   message.sequence = sequence;
+  message.id = sub.topic.ids.IdOf(sequence);
   if (IsStored(sub.topic, sequence)) {
     const MessageBatch* batch = s.ledger.FindBatch(sub.topic.incarnation, sequence);
     if (batch == nullptr) {
@@ -195,7 +198,7 @@ StatusOr<MessageExplanation> ExplainMessage(MessageState& s, SubscriptionState& 
   if (message.batch->publish_time + retention <= s.now) {
     message.waits.push_back({MessageReason::kExpired});
   }
-  ExplainHeld(s, location, &message);
+  ExplainHeld(s, sub.topic.ids, location, &message);
   if (location.place == MessagePlace::kFresh && ahead > 0) {
     message.waits.push_back({MessageReason::kBehind, std::nullopt, ahead});
   }
@@ -224,24 +227,26 @@ std::vector<SubscriptionStats> MessageMachine::Stats(const std::optional<Subscri
   return found;
 }
 
-StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, MessageSequence after,
+StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, MessageId after,
                                            std::size_t count_max, Time now) {
   MessageState& s = *state_;
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindSubscription(s, name));
   MessagePage page;
   page.subscription = sub->resource.incarnation;
-  page.topic_end = sub->machine->topic_end();
+  const IdMap& ids = sub->topic.ids;
+  page.topic_end = ids.IdOf(sub->machine->topic_end());
   if (after >= page.topic_end) return page;
-  MessageSequence at = after;
-  std::uint64_t ahead = CountAhead(*sub, after + 1);
+  const MessageSequence start = ids.SequenceAtOrBefore(after);
+  MessageSequence at = start;
+  std::uint64_t ahead = CountAhead(*sub, start + 1);
   for (int i = 0; i < kPeekScanMax && page.messages.size() < count_max; ++i) {
     const MessageSequence next = sub->machine->done().NextMissing(at + 1);
     if (next > sub->machine->topic_end()) return page;
     StatusOr<MessageExplanation> message = ExplainMessage(s, *sub, next, ahead++);
     if (!message.ok()) {
       // Returns what was read so far, so that it is not read again.
-      if (at == after) return message.status();
+      if (at == start) return message.status();
       break;
     }
     at = next;
@@ -250,24 +255,25 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
         (message->waits.empty() || message->waits.front().reason != MessageReason::kFiltered);
     if (is_wanted) page.messages.push_back(*std::move(message));
   }
-  page.next_after = at;
+  page.next_after = ids.IdOf(at);
   return page;
 }
 
 StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName& name,
-                                                          std::optional<MessageSequence> message,
+                                                          std::optional<MessageId> message,
                                                           Time now) {
   MessageState& s = *state_;
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindSubscription(s, name));
   SubscriptionExplanation e;
   if (message) {
-    if (*message == 0 || *message > sub->topic.extent.end) {
+    const auto sequence = sub->topic.ids.Find(*message, sub->topic.extent.end);
+    if (!sequence) {
       return NotFound("the topic of subscription \"{}\" has no message {}; its last one is {}",
-                      name.ToString(), *message, sub->topic.extent.end);
+                      name.ToString(), *message, sub->topic.ids.IdOf(sub->topic.extent.end));
     }
     SLUICE_ASSIGN_OR_RETURN(e.message,
-                            ExplainMessage(s, *sub, *message, CountAhead(*sub, *message)));
+                            ExplainMessage(s, *sub, *sequence, CountAhead(*sub, *sequence)));
     e.message->push_failures = LatestPushFailures(s, *sub, message);
   }
   SLUICE_RETURN_IF_ERROR(SampleFilter(s, *sub));
@@ -296,7 +302,7 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
     e.is_dead_letter_topic_gone = topic == s.topics.end();
     if (topic != s.topics.end()) e.dead_letter_subscriptions = topic->second->readers.size();
   }
-  if (e.message && IsDeliverable(sub->machine->Locate(*message), *e.message)) {
+  if (e.message && IsDeliverable(sub->machine->Locate(e.message->sequence), *e.message)) {
     e.message->waits.insert(e.message->waits.end(), e.waits.begin(), e.waits.end());
   }
   return e;
@@ -327,9 +333,12 @@ StatusOr<TopicExplanation> MessageMachine::ExplainTopic(const TopicName& name) c
   e.end = topic->extent.end;
   e.end_time = topic->extent.end_time;
   e.first_kept = topic->extent.first_kept;
+  e.last_id = topic->ids.IdOf(e.end);
+  e.first_kept_id = topic->ids.IdOf(e.first_kept);
   e.subscriptions = topic->readers.size();
   e.snapshots = topic->snapshots;
   e.unsubscribed = topic->unsubscribed;
+  e.unsubscribed.last_id = topic->ids.IdOf(e.unsubscribed.latest.last);
   return e;
 }
 

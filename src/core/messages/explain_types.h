@@ -36,7 +36,7 @@ struct MessageWait {
     // Of a message that the subscription is done with.
     kDone,          // acknowledged, or skipped by a seek, or older than the subscription
     kFiltered,      // does not match the filter
-    kDeadLettered,  // forwarded; `other` is its sequence in the dead letter topic
+    kDeadLettered,  // forwarded; `other` is its id in the dead letter topic
     kNotStored,     // no longer on disk
     // Of a message that is not done.
     kExpired,     // older than the retention; about to be dropped
@@ -70,11 +70,12 @@ struct ReceiverStats {
 struct PushFailure {
   Time time;
   PushOutcome outcome;
-  MessageSequence message = 0;
+  MessageId message = 0;
 };
 
 struct MessageExplanation {
   MessageSequence sequence = 0;
+  MessageId id = 0;
   std::optional<MessageBatch> batch;       // that holds it; nothing: no longer stored
   std::int32_t failures = 0;               // nacks and expired leases
   std::optional<ReceiverStats> holder;     // an open stream that has it leased
@@ -112,6 +113,7 @@ struct FailingMessage {
   std::int32_t failures = 0;
   std::string ordering_key;   // empty: none, or the subscription is not ordered
   std::uint64_t blocked = 0;  // later messages of its key, as far as they are known
+  MessageId id = 0;
 };
 
 /// What a filter has decided since the process started. Each message counts once.
@@ -129,6 +131,7 @@ struct UnsubscribedMessages {
   std::uint64_t count = 0;
   SequenceRange latest;  // the last consecutive ones
   Time last_time;
+  MessageId last_id = 0;
 };
 
 struct SubscriptionExplanation {
@@ -161,6 +164,8 @@ struct TopicExplanation {
   MessageSequence end = 0;            // of the last message; zero: none yet
   Time end_time;
   MessageSequence first_kept = 1;
+  MessageId first_kept_id = 0;
+  MessageId last_id = 0;
   std::size_t subscriptions = 0;
   std::size_t snapshots = 0;
   UnsubscribedMessages unsubscribed;
@@ -169,17 +174,18 @@ struct TopicExplanation {
 /// Result of MessageMachine::Peek.
 struct MessagePage {
   std::vector<MessageExplanation> messages;
-  MessageSequence next_after = 0;  // zero: the backlog ends here
+  MessageId next_after = 0;  // zero: the backlog ends here
   Incarnation subscription = 0;
-  MessageSequence topic_end = 0;
+  MessageId topic_end = 0;
 };
 
 /// Result of MessageMachine::Tail.
 struct TailPage {
   std::vector<BatchedMessage> messages;
-  MessageSequence next_after = 0;
-  MessageSequence topic_end = 0;
-  std::uint64_t skipped = 0;  // up to `next_after`: neither stored nor in memory
+  MessageId next_after = 0;
+  MessageId topic_end = 0;
+  std::uint64_t skipped = 0;    // up to `next_after`: neither stored nor in memory
+  std::uint64_t remaining = 0;  // messages after `next_after`
 };
 
 }  // namespace sluice::core

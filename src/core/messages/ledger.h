@@ -9,6 +9,7 @@
 
 #include <string_view>
 
+#include "core/id_map.h"
 #include "core/messages/batch.h"
 #include "core/messages/delivery_types.h"
 #include "core/messages/resources.h"
@@ -32,8 +33,11 @@ class MessageLedger {
   virtual void PutTopic(const Topic& topic) = 0;
   virtual void EraseTopic(const TopicName& name) = 0;
   virtual void PutExtent(Incarnation topic, const TopicExtent& extent) = 0;
-  /// Erases every message of the incarnation, too.
+  /// Erases every message and id block of the incarnation, too.
   virtual void EraseExtent(Incarnation topic) = 0;
+  /// Messages that are appended to the topic from now on belong to this block.
+  virtual void PutIdBlock(Incarnation topic, const IdBlock& block) = 0;
+  virtual void EraseIdBlock(Incarnation topic, const IdBlock& block) = 0;
   virtual void PutSubscription(const Subscription& subscription) = 0;
   virtual void EraseSubscription(const SubscriptionName& name) = 0;
   virtual void PutSnapshot(const Snapshot& snapshot) = 0;

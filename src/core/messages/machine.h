@@ -52,6 +52,7 @@ class MessageMachine {
   /// `life` counts the starts of a process on this data, from 1: it keeps lease generations unique.
   void RestoreCounters(Incarnation next_incarnation, std::uint64_t life);
   void RestoreExtent(Incarnation topic, const TopicExtent& extent);
+  void RestoreIdBlock(Incarnation topic, const IdBlock& block);
   void RestoreTopic(const Topic& topic);
   void RestoreSchema(const Schema& schema);
   void RestoreSnapshot(const Snapshot& snapshot);
@@ -64,6 +65,12 @@ class MessageMachine {
 
   /// The engine records it in every frame; never decreases.
   [[nodiscard]] Incarnation next_incarnation() const;
+  /// Gives new messages ids from `first` on. Until this is called, their ids are their sequences.
+  void BeginIds(MessageId first);
+  /// The lowest id that no topic has reserved; zero before BeginIds.
+  [[nodiscard]] MessageId next_id() const;
+  /// Requires: the topic's messages are stored.
+  [[nodiscard]] MessageId IdOf(Incarnation topic, MessageSequence sequence) const;
 
   // --- Topics ---
   /// Errors: ALREADY_EXISTS; NOT_FOUND for the schema or a revision; INVALID_ARGUMENT for a
@@ -102,6 +109,8 @@ class MessageMachine {
   Status DeleteSubscription(const SubscriptionName& name);
   /// Drops the backlog and the leases. Errors: NOT_FOUND.
   Status DetachSubscription(const SubscriptionName& name);
+  /// These subscriptions do not expire, whatever their settings. Replaces the previous list.
+  void ExemptFromExpiration(std::span<const SubscriptionName> names);
 
   // --- Deliveries. Errors: NOT_FOUND; FAILED_PRECONDITION when detached. ---
   /// The response is a DeliverMessages for the returned receiver, at the latest after `wait`; for
@@ -201,19 +210,20 @@ class MessageMachine {
       std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
   /// Reads messages of the backlog after `after`, leased ones included, and changes nothing. A page
   /// that is short or empty may still not be the last. May return ColdRead().
-  StatusOr<MessagePage> Peek(const SubscriptionName& name, MessageSequence after,
-                             std::size_t count_max, Time now);
+  StatusOr<MessagePage> Peek(const SubscriptionName& name, MessageId after, std::size_t count_max,
+                             Time now);
   /// Reads the messages of a topic after `after`, or else its latest ones. For a while after each
   /// call, new messages stay in memory even if no subscription needs them. May return ColdRead().
-  StatusOr<TailPage> Tail(const TopicName& name, std::optional<MessageSequence> after,
+  StatusOr<TailPage> Tail(const TopicName& name, std::optional<MessageId> after,
                           std::size_t count_max, Time now);
   /// `message`: explains this one, too. May return ColdRead().
   StatusOr<SubscriptionExplanation> Explain(const SubscriptionName& name,
-                                            std::optional<MessageSequence> message, Time now);
+                                            std::optional<MessageId> message, Time now);
   StatusOr<TopicExplanation> ExplainTopic(const TopicName& name) const;
   /// The names of all topics, subscriptions, snapshots and schemas, in all projects, and of the
   /// deleted topics to which subscriptions still send their dead letters.
   [[nodiscard]] std::vector<std::string> ResourceNames() const;
+  [[nodiscard]] WorkBalance Balance() const;
 
  private:
   std::unique_ptr<MessageState> state_;

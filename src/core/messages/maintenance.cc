@@ -23,18 +23,19 @@ void ExpireSubscriptions(MessageState& s) {
     const std::optional<Duration>& ttl = sub->resource.config.expiration;
     if (!sub->receivers.empty()) RecordUse(s, *sub);  // in use, even without messages
     if (!ttl) continue;
+    // The exemption is not stored. Recording a use protects the subscription at the next start, and
+    // gives it its full time once it is no longer exempt.
+    if (s.exempt_from_expiration.contains(name)) RecordUse(s, *sub);
     // The last use is known to the hour, and counts from the end of that hour.
     if (sub->resource.last_active + absl::Hours(1) + *ttl <= s.sure_now()) {
       expired.push_back(sub.get());
     }
   }
   for (SubscriptionState* sub : expired) {
-    const SubscriptionMachine& machine = *sub->machine;
-    const MessageSequence end = machine.topic_end();
     s.effects.expired.push_back({.name = sub->resource.name,
                                  .ttl = *sub->resource.config.expiration,
-                                 .backlog = end - machine.done().CountBelow(end + 1)});
-    EraseSubscription(s, *sub);
+                                 .backlog = sub->machine->backlog()});
+    EraseSubscription(s, *sub, RemovalCause::kMessageSubscriptionExpired);
   }
 }
 

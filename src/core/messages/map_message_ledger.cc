@@ -20,8 +20,19 @@ void MapMessageLedger::PutExtent(Incarnation topic, const TopicExtent& extent) {
   extents_[topic] = extent;
 }
 void MapMessageLedger::EraseExtent(Incarnation topic) {
+  ids_.erase(topic);
   SLUICE_CHECK(extents_.erase(topic) == 1, "an erased extent was recorded");
   batches_.erase(topic);
+}
+
+void MapMessageLedger::PutIdBlock(Incarnation topic, const IdBlock& block) {
+  ids_[topic].Add(block);
+}
+
+void MapMessageLedger::EraseIdBlock(Incarnation topic, const IdBlock& block) {
+  IdMap& ids = ids_.at(topic);
+  SLUICE_CHECK(ids.blocks().front().first_id == block.first_id, "only the oldest block is erased");
+  ids.RemoveOldest();
 }
 
 void MapMessageLedger::PutSubscription(const Subscription& subscription) {

@@ -35,6 +35,8 @@ class MapMessageLedger : public MessageLedger {
   void EraseTopic(const TopicName& name) override;
   void PutExtent(Incarnation topic, const TopicExtent& extent) override;
   void EraseExtent(Incarnation topic) override;
+  void PutIdBlock(Incarnation topic, const IdBlock& block) override;
+  void EraseIdBlock(Incarnation topic, const IdBlock& block) override;
   void PutSubscription(const Subscription& subscription) override;
   void EraseSubscription(const SubscriptionName& name) override;
   void PutSnapshot(const Snapshot& snapshot) override;
@@ -65,6 +67,7 @@ class MapMessageLedger : public MessageLedger {
 
   [[nodiscard]] const std::map<TopicName, Topic>& topics() const { return topics_; }
   [[nodiscard]] const std::map<Incarnation, TopicExtent>& extents() const { return extents_; }
+  [[nodiscard]] const std::map<Incarnation, IdMap>& ids() const { return ids_; }
   [[nodiscard]] const std::map<SubscriptionName, Subscription>& subscriptions() const {
     return subscriptions_;
   }
@@ -80,6 +83,7 @@ class MapMessageLedger : public MessageLedger {
 
   std::map<TopicName, Topic> topics_;
   std::map<Incarnation, TopicExtent> extents_;
+  std::map<Incarnation, IdMap> ids_;
   std::map<SubscriptionName, Subscription> subscriptions_;
   std::map<SnapshotName, Snapshot> snapshots_;
   std::map<std::string, Schema> schemas_;

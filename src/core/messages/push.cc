@@ -50,7 +50,8 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
     s.effects.pushes.push_back(
         {id, sub.resource.name, *sub.resource.config.push,
          DeliveredMessage{*sub.Batch(token.sequence), token,
-                          sub.resource.config.dead_letters ? deliveries.front().attempt : 0},
+                          sub.resource.config.dead_letters ? deliveries.front().attempt : 0,
+                          sub.topic.ids.IdOf(token.sequence)},
          timeout});
   }
 }
@@ -100,7 +101,7 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   } else {
     state.machine->ModifyDeadline(push.token, absl::ZeroDuration(), s.now);
     state.window.OnFailure(s.now, !state.resource.config.retry);
-    RememberPushFailure(s, state, {s.now, outcome, push.token.sequence});
+    RememberPushFailure(s, state, {s.now, outcome, state.topic.ids.IdOf(push.token.sequence)});
     if (const auto& target = state.resource.config.push) {
       s.effects.failed_pushes.push_back({state.resource.name, target->endpoint, outcome});
     }

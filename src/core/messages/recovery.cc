@@ -30,6 +30,10 @@ void MessageMachine::RestoreExtent(Incarnation topic, const TopicExtent& extent)
   state_->topics_by_incarnation[topic] = std::move(state);
 }
 
+void MessageMachine::RestoreIdBlock(Incarnation topic, const IdBlock& block) {
+  state_->topics_by_incarnation.at(topic)->ids.Add(block);
+}
+
 void MessageMachine::RestoreTopic(const Topic& topic) {
   TopicState& state = *state_->topics_by_incarnation.at(topic.incarnation);
   state.topic = topic;

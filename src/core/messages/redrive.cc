@@ -74,7 +74,7 @@ void AppendFor(MessageState& s, SubscriptionState& source,
   const MessageSequence first = AppendMessages(s, source.topic, std::move(messages));
   for (const auto& [incarnation, reader] : source.topic.readers) {
     if (reader == &source) continue;
-    reader->machine->Drop({first, first + count - 1});
+    s.balance.accepted -= reader->machine->Drop({first, first + count - 1});
     reader->redriven_to_others += count;
   }
 }
@@ -106,6 +106,7 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
   }
   if (removed.empty()) return report;
   AppendFor(s, *source, originals.Take());
+  s.balance.completed += removed.size();
   RemoveFromBacklog(s, *holder, removed);
   return report;
 }
@@ -125,6 +126,7 @@ StatusOr<RemovalReport> MessageMachine::DeleteMessages(const SubscriptionName& n
     report.outcomes.push_back(is_found ? RemovalOutcome::kRemoved : RemovalOutcome::kNotFound);
     if (is_found) removed.push_back(sequence);
   }
+  holder->CountRemoval(RemovalCause::kMessageDeleted, removed.size());
   RemoveFromBacklog(s, *holder, removed);
   return report;
 }

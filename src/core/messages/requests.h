@@ -31,6 +31,7 @@ struct AcceptedSchema {
 struct Published {
   MessageSequence first = 0;
   std::size_t count = 0;
+  MessageId first_id = 0;  // the ids of one publish are consecutive
 };
 
 /// Nothing was published: check the messages against these revisions and publish again.

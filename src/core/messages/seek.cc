@@ -25,7 +25,7 @@ void RestartDelivery(const MessageState& s, SubscriptionState& sub, const Sequen
   resource.sought_at = s.now;
   resource.retained_from = std::min(resource.retained_from, done.NextMissing(1));
   sub.earlier_messages = std::min(sub.earlier_messages, done.NextMissing(1) - 1);
-  sub.BeginDelivery(done.Ranges());
+  sub.BeginDelivery(done.Ranges(), RemovalCause::kMessageSkipped);
 }
 
 void ApplySeek(MessageState& s, SubscriptionState& sub, MessageSequence first) {
@@ -83,6 +83,7 @@ bool MessageMachine::TimeFound(const FindByTime& answered, std::optional<Message
     TopicState& t = *topic->second;
     t.is_retention_query_open = false;
     t.retention_checked = std::max(t.retention_checked, query.time);
+    CountUnreadRemoval(s, t, first, RemovalCause::kMessageNoSubscription);
     t.retained_from = std::max(t.retained_from, first);
     return false;
   }
@@ -99,7 +100,7 @@ bool MessageMachine::TimeFound(const FindByTime& answered, std::optional<Message
   sub.retention_checked = std::max(sub.retention_checked, query.time);
   sub.resource.retained_from = std::max(sub.resource.retained_from, first);
   if (first > 1 && sub.machine->done().NextMissing(1) < first) {
-    sub.machine->Drop({1, first - 1});
+    sub.CountRemoval(RemovalCause::kMessageExpired, sub.machine->Drop({1, first - 1}));
     MarkDue(s, sub);
   }
   return false;

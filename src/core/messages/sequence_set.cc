@@ -18,9 +18,11 @@ SequenceRange SequenceSet::Add(SequenceRange range) {
   while (at != last_by_first_.end() && at->first - 1 <= range.last) {
     range.first = std::min(range.first, at->first);
     range.last = std::max(range.last, at->second);
+    size_ -= at->second - at->first + 1;
     at = last_by_first_.erase(at);
   }
   last_by_first_.emplace(range.first, range.last);
+  size_ += range.last - range.first + 1;
   return range;
 }
 

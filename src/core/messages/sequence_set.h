@@ -17,6 +17,9 @@ namespace sluice::core {
 /// that is created again starts at 1.
 using MessageSequence = std::uint64_t;
 
+/// What clients see instead of the sequence (core/id_map.h). Ids increase within a topic.
+using MessageId = std::uint64_t;
+
 /// Includes both ends.
 struct SequenceRange {
   MessageSequence first = 0;
@@ -37,9 +40,11 @@ class SequenceSet {
   /// In ascending order; no two touch.
   [[nodiscard]] std::vector<SequenceRange> Ranges() const;
   [[nodiscard]] std::size_t range_count() const { return last_by_first_.size(); }
+  [[nodiscard]] std::uint64_t size() const { return size_; }
 
  private:
   absl::btree_map<MessageSequence, MessageSequence> last_by_first_;
+  std::uint64_t size_ = 0;
 };
 
 }  // namespace sluice::core

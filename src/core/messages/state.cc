@@ -38,7 +38,11 @@ DeliveryConfig SubscriptionState::ConfigForDelivery() const {
   return config;
 }
 
-void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done) {
+void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause) {
+  SequenceSet ever_done = machine->done();
+  for (const SequenceRange& range : done) ever_done.Add(range);
+  CountRemoval(cause, ever_done.size() - machine->done().size());
+  state.balance.completed += machine->completed_count();
   earlier_stats = stats();
   const LeaseGeneration generation = machine->next_generation();
   journal.EraseAll();
@@ -50,6 +54,7 @@ void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done) {
     journal.PutDone(range);
   }
   machine->SetTopicEnd(topic.extent.end);
+  state.balance.accepted += ever_done.size() - machine->done().size();  // these are replayed
   recent_dead_letters.clear();
   state.ledger.PutSubscription(resource);
   for (Receiver* receiver : receivers) {
@@ -57,6 +62,10 @@ void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done) {
     receiver->outstanding_bytes = 0;
   }
   MarkDue(state, *this);
+}
+
+void SubscriptionState::CountRemoval(RemovalCause cause, std::uint64_t count) {
+  state.effects.removals.Add(cause, full_name, count);
 }
 
 SubscriptionMachine::Stats SubscriptionState::stats() const {
@@ -98,6 +107,7 @@ MessageSource::Answer SubscriptionState::Find(MessageSequence sequence, std::str
   *ordering_key = message.ordering_key();
   const bool is_wanted = IsWanted(message);
   NoteFiltering(sequence, message, is_wanted);
+  if (!is_wanted) CountRemoval(RemovalCause::kMessageFiltered, 1);
   return is_wanted ? Answer::kFound : Answer::kUnwanted;
 }
 

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -43,6 +44,10 @@ class SubscriptionState;
 struct TopicState {
   Incarnation incarnation = 0;
   TopicExtent extent;
+  IdMap ids;
+  /// The size and the unused rest of the newest id block, if this process has reserved it.
+  std::uint64_t id_block_size = 0;
+  std::uint64_t ids_left = 0;
   std::optional<Topic> topic;                         // nothing: deleted
   std::map<Incarnation, SubscriptionState*> readers;  // attached subscriptions
   /// Detached subscriptions still name the topic, but receive nothing and retain no message.
@@ -96,7 +101,9 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   SubscriptionState(MessageState& s, Subscription subscription, TopicState& topic);
 
   /// Restarts delivery with only these ranges done, under a new Subscription::delivery.
-  void BeginDelivery(std::span<const SequenceRange> done);
+  /// Messages that leave the backlog by this are counted under `cause`.
+  void BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause);
+  void CountRemoval(RemovalCause cause, std::uint64_t count);
   [[nodiscard]] DeliveryConfig ConfigForDelivery() const;
   [[nodiscard]] DeliveryProperties properties() const {
     return {resource.config.is_exactly_once, resource.config.is_ordered};
@@ -124,6 +131,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 
   MessageState& state;
   Subscription resource;
+  const std::string full_name = resource.name.ToString();
   TopicState& topic;
   MessageFilter filter;
   DeliveryJournal journal;
@@ -152,8 +160,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   /// Explanations wait no longer than this for a backlog on disk that the filter has not seen.
   std::optional<Time> filter_load_until;
 
-  /// Messages recently forwarded to the dead letter topic, with their sequences there.
-  std::deque<std::pair<MessageSequence, MessageSequence>> recent_dead_letters;
+  /// Messages recently forwarded to the dead letter topic, with their ids there.
+  std::deque<std::pair<MessageSequence, MessageId>> recent_dead_letters;
   std::uint64_t dead_lettered_by_clients = 0;  // published there by a consumer
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
@@ -195,6 +203,10 @@ struct MessageState {
   MessageEffects& effects;
 
   Incarnation next_incarnation = 1;
+  MessageId next_id = 0;  // of the next id block; while it is zero, sequences serve as ids
+  /// Omits the backlogs and completions of the current machines, which Balance adds.
+  WorkBalance balance;
+  std::set<SubscriptionName> exempt_from_expiration;
   LeaseGeneration first_generation = 1;  // of this process
   ReceiverId next_receiver = 1;
   std::uint64_t next_query = 1;

@@ -34,6 +34,7 @@ std::vector<AckOutcome> SubscriptionMachine::Acknowledge(std::span<const LeaseTo
       Unlink(*entry);
       EraseHeld(*entry);
       ++stats_.acknowledged;
+      ++completed_count_;
       outcomes[i] = AckOutcome::kDone;
     } else {
       record_run();
@@ -125,6 +126,7 @@ void SubscriptionMachine::MarkDone(MessageSequence sequence) {
   Unlink(entry);
   EraseHeld(entry);
   records_.PutDone(done_.Add({sequence, sequence}));
+  ++completed_count_;
   if (key == keys_.end()) return;
   key->second.window.OnDone();
   ReleaseKey(key);
@@ -137,6 +139,7 @@ void SubscriptionMachine::ReleaseKey(Keys::iterator key) {
     if (held_.find(first)->second.place != Place::kAcked) return;
     out.erase(out.begin());
     held_.erase(first);
+    if (!done_.Contains(first)) ++completed_count_;  // otherwise Drop has counted it
     records_.PutDone(done_.Add({first, first}));
     key->second.window.OnDone();
   }

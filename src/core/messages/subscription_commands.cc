@@ -35,7 +35,9 @@ Status CheckDeadLetterTopic(const MessageState& s, const SubscriptionConfig& con
 
 }  // namespace
 
-void EraseSubscription(MessageState& s, SubscriptionState& sub) {
+void EraseSubscription(MessageState& s, SubscriptionState& sub, RemovalCause cause) {
+  sub.CountRemoval(cause, sub.machine->backlog());
+  s.balance.completed += sub.machine->completed_count();
   const SubscriptionName name = sub.resource.name;
   EndReceivers(s, sub, Missing(name.ToString(), "the subscription was deleted"));
   sub.journal.EraseAll();
@@ -142,8 +144,12 @@ std::vector<Subscription> MessageMachine::ListSubscriptions(std::string_view pro
 
 Status MessageMachine::DeleteSubscription(const SubscriptionName& name) {
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindSubscription(*state_, name));
-  EraseSubscription(*state_, *sub);
+  EraseSubscription(*state_, *sub, RemovalCause::kMessageSubscriptionDeleted);
   return absl::OkStatus();
+}
+
+void MessageMachine::ExemptFromExpiration(std::span<const SubscriptionName> names) {
+  state_->exempt_from_expiration = {names.begin(), names.end()};
 }
 
 Status MessageMachine::DetachSubscription(const SubscriptionName& name) {
@@ -154,7 +160,7 @@ Status MessageMachine::DetachSubscription(const SubscriptionName& name) {
   sub->resource.is_detached = true;
   std::vector<SequenceRange> everything;
   if (sub->topic.extent.end > 0) everything.push_back({1, sub->topic.extent.end});
-  sub->BeginDelivery(everything);
+  sub->BeginDelivery(everything, RemovalCause::kMessageDetached);
   DetachFromTopic(s, *sub);
   sub->topic.detached[sub->resource.incarnation] = sub;
   return absl::OkStatus();

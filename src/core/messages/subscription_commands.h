@@ -8,6 +8,6 @@
 namespace sluice::core {
 
 /// Deletes the subscription with its receivers and records.
-void EraseSubscription(MessageState& s, SubscriptionState& subscription);
+void EraseSubscription(MessageState& s, SubscriptionState& sub, RemovalCause cause);
 
 }  // namespace sluice::core

@@ -121,9 +121,9 @@ Time SubscriptionMachine::NextDeadline(Time now) const {
   return next;
 }
 
-void SubscriptionMachine::Drop(SequenceRange range) {
+std::uint64_t SubscriptionMachine::Drop(SequenceRange range) {
   SLUICE_CHECK(range.last <= topic_end_, "a message that was not published");
-  if (range.first > range.last) return;
+  if (range.first > range.last) return 0;
   std::vector<MessageSequence> dropped;
   if (range.last - range.first < held_.size()) {
     for (MessageSequence each = range.first; each <= range.last; ++each) dropped.push_back(each);
@@ -133,7 +133,9 @@ void SubscriptionMachine::Drop(SequenceRange range) {
     }
     std::sort(dropped.begin(), dropped.end());  // effects must not depend on a hash map's order
   }
+  const std::uint64_t done_before = done_.size();
   records_.PutDone(done_.Add(range));
+  const std::uint64_t count = done_.size() - done_before;
   for (const MessageSequence sequence : dropped) {
     const auto found = held_.find(sequence);
     if (found == held_.end()) continue;  // not held, or released with an earlier one of its key
@@ -142,6 +144,7 @@ void SubscriptionMachine::Drop(SequenceRange range) {
     EraseHeld(*found);
     if (key != keys_.end()) ReleaseKey(key);
   }
+  return count;
 }
 
 // --- For explanations ---

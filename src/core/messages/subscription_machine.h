@@ -124,7 +124,8 @@ class SubscriptionMachine {
   /// once. False: as for ModifyDeadline.
   bool Return(const LeaseToken& token, Time now);
   /// Marks the range done, leased messages included: they expired, were lost, or were removed.
-  void Drop(SequenceRange range);
+  /// Returns how many of them were not done before.
+  std::uint64_t Drop(SequenceRange range);
 
   /// Extends all leases by `pause`, in which the process stood still, and to at least `grace` from
   /// `now`.
@@ -183,6 +184,9 @@ class SubscriptionMachine {
     std::uint64_t dead_lettered = 0;
   };
   [[nodiscard]] const Stats& stats() const { return stats_; }
+  [[nodiscard]] std::uint64_t backlog() const { return topic_end_ - done_.size(); }
+  /// The messages that an acknowledgement or the dead letter policy has taken out of the backlog.
+  [[nodiscard]] std::uint64_t completed_count() const { return completed_count_; }
 
  private:
   enum class Place : std::uint8_t { kLeased, kAcked, kWaiting };  // kAcked: early, and kept
@@ -303,6 +307,7 @@ class SubscriptionMachine {
   /// Unacknowledged messages that have failed, by their negated failures: the worst is first.
   absl::btree_set<std::pair<std::int32_t, MessageSequence>> failing_;
   Stats stats_;
+  std::uint64_t completed_count_ = 0;
 };
 
 }  // namespace sluice::core

@@ -35,7 +35,7 @@ MessageSequence NextAvailable(const MessageState& s, const TopicState& topic,
 
 }  // namespace
 
-StatusOr<TailPage> MessageMachine::Tail(const TopicName& name, std::optional<MessageSequence> after,
+StatusOr<TailPage> MessageMachine::Tail(const TopicName& name, std::optional<MessageId> after,
                                         std::size_t count_max, Time now) {
   MessageState& s = *state_;
   s.Observe(now);
@@ -43,16 +43,16 @@ StatusOr<TailPage> MessageMachine::Tail(const TopicName& name, std::optional<Mes
   topic->tailed_until = s.now + kTailLife;
   const MessageSequence end = topic->extent.end;
   TailPage page;
-  page.topic_end = end;
+  page.topic_end = topic->ids.IdOf(end);
   // A position after the end is one in a deleted topic of this name.
-  page.next_after =
-      after && *after <= end
-          ? *after
+  MessageSequence position =
+      after && *after <= page.topic_end
+          ? topic->ids.SequenceAtOrBefore(*after)
           : NextAvailable(s, *topic, end - std::min<MessageSequence>(end, count_max) + 1) - 1;
-  while (page.next_after < end && page.messages.size() < count_max) {
-    const MessageSequence next = NextAvailable(s, *topic, page.next_after + 1);
-    page.skipped += next - 1 - page.next_after;
-    page.next_after = next - 1;
+  while (position < end && page.messages.size() < count_max) {
+    const MessageSequence next = NextAvailable(s, *topic, position + 1);
+    page.skipped += next - 1 - position;
+    position = next - 1;
     if (next > end) break;
     const MessageBatch* batch = FindInTail(s, *topic, next);
     if (batch == nullptr) batch = s.ledger.FindBatch(topic->incarnation, next);
@@ -61,9 +61,11 @@ StatusOr<TailPage> MessageMachine::Tail(const TopicName& name, std::optional<Mes
       RequestLoad(s, *topic, next);
       return ColdRead();
     }
-    page.messages.push_back({next, *batch});
-    page.next_after = next;
+    page.messages.push_back({next, *batch, topic->ids.IdOf(next)});
+    position = next;
   }
+  page.next_after = topic->ids.IdOf(position);
+  page.remaining = end - position;
   return page;
 }
 

@@ -104,6 +104,7 @@ std::vector<Topic> MessageMachine::ListTopics(std::string_view project, std::str
 Status MessageMachine::DeleteTopic(const TopicName& name) {
   MessageState& s = *state_;
   SLUICE_ASSIGN_OR_RETURN(TopicState * topic, FindTopic(s, name));
+  CountUnreadRemoval(s, *topic, topic->extent.end + 1, RemovalCause::kMessageTopicDeleted);
   s.topics.erase(name);
   topic->topic.reset();
   s.ledger.EraseTopic(name);

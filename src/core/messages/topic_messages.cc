@@ -11,6 +11,30 @@
 namespace sluice::core {
 namespace {
 
+constexpr std::uint64_t kIdBlockSizeMin = 4096;
+// Some blocks outlive their messages, so that the id of a finished message can still be explained.
+constexpr std::size_t kIdBlocksKeptMin = 64;
+
+// Assigns consecutive ids to the next `count` messages. Each block is twice as large as the
+// previous one, so that even a busy topic has few of them.
+void ReserveIds(MessageState& s, TopicState& topic, std::uint64_t count) {
+  if (s.next_id == 0) return;
+  if (topic.ids_left < count) {
+    topic.id_block_size = std::max({kIdBlockSizeMin, 2 * topic.id_block_size, count});
+    topic.ids_left = topic.id_block_size;
+    topic.ids.Add({.first_sequence = topic.extent.end + 1, .first_id = s.next_id});
+    s.next_id += topic.id_block_size;
+    const std::vector<IdBlock>& blocks = topic.ids.blocks();
+    s.ledger.PutIdBlock(topic.incarnation, blocks.back());
+    while (blocks.size() > kIdBlocksKeptMin &&
+           blocks[1].first_sequence <= topic.extent.first_kept) {
+      s.ledger.EraseIdBlock(topic.incarnation, blocks.front());
+      topic.ids.RemoveOldest();
+    }
+  }
+  topic.ids_left -= count;
+}
+
 void CountUnsubscribed(SequenceRange range, Time now, UnsubscribedMessages* messages) {
   if (messages->count == 0 || messages->latest.last + 1 != range.first) {
     messages->latest.first = range.first;
@@ -54,6 +78,12 @@ MessageSequence AppendMessages(MessageState& s, TopicState& topic,
   const bool is_kept =
       !topic.readers.empty() || topic.snapshots > 0 || TopicRetention(s, topic).has_value();
   const bool is_empty = extent.first_kept == first;
+  ReserveIds(s, topic, payload->count());
+  s.balance.accepted += payload->count() * topic.readers.size();
+  if (topic.readers.empty() && !TopicRetention(s, topic)) {
+    s.effects.removals.Add(RemovalCause::kMessageNoSubscription, topic.topic->name.ToString(),
+                           payload->count());
+  }
   extent.end += payload->count();
   extent.end_time = s.now;
   if (topic.readers.empty()) CountUnsubscribed({first, extent.end}, s.now, &topic.unsubscribed);
@@ -74,6 +104,13 @@ MessageSequence AppendMessages(MessageState& s, TopicState& topic,
     MarkDue(s, *reader);
   }
   return first;
+}
+
+void CountUnreadRemoval(MessageState& s, const TopicState& topic, MessageSequence end,
+                        RemovalCause cause) {
+  const MessageSequence first = std::max(topic.retained_from, topic.extent.first_kept);
+  if (!topic.readers.empty() || !TopicRetention(s, topic) || end <= first) return;
+  s.effects.removals.Add(cause, topic.topic->name.ToString(), end - first);
 }
 
 void EraseTopicIfUnused(MessageState& s, TopicState& topic) {
@@ -114,7 +151,8 @@ StatusOr<std::variant<Published, SchemaCheckNeeded>> MessageMachine::Publish(
   if (needs) return *std::move(needs);
   const std::size_t count = messages->count();
   CountPublishedDeadLetters(s, name, *messages);
-  return Published{AppendMessages(s, *topic, std::move(messages)), count};
+  const MessageSequence first = AppendMessages(s, *topic, std::move(messages));
+  return Published{first, count, topic->ids.IdOf(first)};
 }
 
 void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
@@ -145,7 +183,9 @@ void MessageMachine::MessagesLost(Incarnation topic, SequenceRange lost, Time no
   const auto found = s.topics_by_incarnation.find(topic);
   if (found == s.topics_by_incarnation.end()) return;
   if (lost.first <= lost.last) found->second->lost.Add(lost);
-  for (const auto& [incarnation, sub] : found->second->readers) sub->machine->Drop(lost);
+  for (const auto& [incarnation, sub] : found->second->readers) {
+    sub->CountRemoval(RemovalCause::kMessageLost, sub->machine->Drop(lost));
+  }
 }
 
 }  // namespace sluice::core

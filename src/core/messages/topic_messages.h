@@ -27,4 +27,9 @@ std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& 
 /// Erases the messages of a deleted topic once no subscription or snapshot needs them.
 void EraseTopicIfUnused(MessageState& s, TopicState& topic);
 
+/// Counts the messages before `end` that only the topic's retention has kept, because the topic has
+/// no subscription.
+void CountUnreadRemoval(MessageState& s, const TopicState& topic, MessageSequence end,
+                        RemovalCause cause);
+
 }  // namespace sluice::core

@@ -190,6 +190,8 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
     EraseDeadLetter(state, queue->incarnation(), sequence);
   }
   state.dead_letters.stats.deleted += step.deleted.size();
+  state.effects.removals.Add(RemovalCause::kDeadLetterDeleted, name.ToString(),
+                             step.deleted.size());
   return step;
 }
 

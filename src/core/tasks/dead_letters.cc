@@ -26,6 +26,10 @@ bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead&
              state.limits.dead_letter_bytes_max;
 }
 
+void CountRemoval(MachineState& state, Incarnation queue, RemovalCause cause) {
+  state.effects.removals.Add(cause, state.catalogue.Find(queue)->queue.name.ToString());
+}
+
 /// Returns whether the letter is stored.
 bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, TaskEnd end) {
   const TaskLimits& limits = state.limits;
@@ -37,11 +41,13 @@ bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, Tas
   ++index.stats.kept;
   if (head.bytes > limits.dead_letter_bytes_max) {
     ++index.stats.evicted;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
     return false;
   }
   while (!HasRoom(state, queue, head)) {
     EraseDeadLetter(state, queue, index.Find(queue)->by_end.begin()->second);
     ++index.stats.evicted;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
   }
   state.ledger.PutDeadLetter(queue, letter, head);
   index.Insert(queue, letter.task.body->sequence, head);
@@ -68,6 +74,9 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
        .end = end,
        .is_kept = is_kept});
   if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
+  CountRemoval(
+      state, queue.incarnation(),
+      end == TaskEnd::kExpired ? RemovalCause::kTaskExpired : RemovalCause::kTaskExhausted);
   EndTask(state, queue, task, end, now);
 }
 
@@ -82,6 +91,7 @@ void ExpireDeadLetters(MachineState& state, Time now) {
     const Incarnation queue = state.dead_letters.Oldest()->second;
     EraseDeadLetter(state, queue, state.dead_letters.Find(queue)->by_end.begin()->second);
     ++state.dead_letters.stats.expired;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterExpired);
   }
 }
 

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "core/removal.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
@@ -78,6 +79,7 @@ struct TaskEnded {
   Incarnation queue = 0;
   Sequence sequence = 0;
   TaskEnd end = TaskEnd::kDone;
+  std::uint64_t count = 1;
 };
 
 /// The attempts of a task are exhausted, or the task has expired. For logs; needs no answer.
@@ -101,6 +103,7 @@ struct Effects {
   std::vector<FindTombstones> tombstone_queries;
   std::vector<TaskEnded> ended;
   std::vector<TaskGaveUp> gave_up;
+  Removals removals;
 
   void Clear() {
     attempts.clear();
@@ -111,6 +114,7 @@ struct Effects {
     tombstone_queries.clear();
     ended.clear();
     gave_up.clear();
+    removals = {};
   }
 };
 

@@ -49,6 +49,8 @@ void TaskMachine::RestoreCounters(Incarnation next_incarnation, Sequence next_se
 
 void TaskMachine::RestoreGeneratedIdKey(std::uint64_t key) { impl_->state.id_key = key; }
 
+void TaskMachine::AddIdBlock(const IdBlock& block) { impl_->state.id_numbers.Add(block); }
+
 void TaskMachine::RestoreQueue(const Queue& queue, const QueueCounters& counters, Time now) {
   core::RestoreQueue(impl_->state, queue, counters, impl_->Tick(now));
 }
@@ -82,6 +84,25 @@ void TaskMachine::Start(Time now) {
 
 Incarnation TaskMachine::next_incarnation() const { return impl_->state.next_incarnation; }
 Sequence TaskMachine::next_sequence() const { return impl_->state.next_sequence; }
+
+const IdMap& TaskMachine::id_numbers() const { return impl_->state.id_numbers; }
+
+std::uint64_t TaskMachine::CountTasks() const {
+  std::uint64_t count = 0;
+  for (const auto& [name, queue] : impl_->state.catalogue.by_name())
+    count += queue->counters.task_count;
+  return count;
+}
+
+std::uint64_t TaskMachine::CountDeadLetters() const {
+  std::uint64_t count = 0;
+  for (const auto& [name, queue] : impl_->state.catalogue.by_name()) {
+    const auto* letters = impl_->state.dead_letters.Find(queue->incarnation());
+    if (letters != nullptr) count += letters->heads.size();
+  }
+  return count;
+}
+
 Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor(); }
 
 // --- Queues ---

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "core/clock_doubt.h"
+#include "core/id_map.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/ledger.h"
 #include "core/tasks/model.h"
@@ -42,6 +43,9 @@ class TaskMachine {
   // --- Recovery: before any command, in any order. Buckets start empty. ---
   void RestoreCounters(Incarnation next_incarnation, Sequence next_sequence);
   void RestoreGeneratedIdKey(std::uint64_t key);
+  /// Adds a stored block of id numbers, in ascending order. The engine also calls this later, to
+  /// begin the block of this process at next_sequence().
+  void AddIdBlock(const IdBlock& block);
   void RestoreQueue(const Queue& queue, const QueueCounters& counters, Time now);
   void RestoreQueueReservation(const QueueName& name, Time until);
   /// After its queue.
@@ -55,6 +59,10 @@ class TaskMachine {
   /// The engine stores them in every frame. They never decrease.
   [[nodiscard]] Incarnation next_incarnation() const;
   [[nodiscard]] Sequence next_sequence() const;
+  [[nodiscard]] const IdMap& id_numbers() const;
+  /// The totals of all queues.
+  [[nodiscard]] std::uint64_t CountTasks() const;
+  [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
   // --- Queues ---

@@ -15,10 +15,10 @@ constexpr int kOperationsExpiredPerAdvance = 256;
 
 /// An id in the form of a UUID. Ids are unique because the digits include a generated task id; its
 /// keys are those of incarnations that no queue has.
-std::string GeneratedOperationId(Sequence sequence, std::uint64_t data_key) {
+std::string GeneratedOperationId(std::uint64_t number, std::uint64_t data_key) {
   const std::string digits =
-      GeneratedTaskId(sequence, QueueIdKey(data_key, 0)) +
-      GeneratedTaskId(sequence, QueueIdKey(data_key, std::numeric_limits<Incarnation>::max()));
+      GeneratedTaskId(number, QueueIdKey(data_key, 0)) +
+      GeneratedTaskId(number, QueueIdKey(data_key, std::numeric_limits<Incarnation>::max()));
   const std::string_view d = digits;
   return fmt::format("{}-{}-4{}-8{}-{}", d.substr(0, 8), d.substr(8, 4), d.substr(12, 3),
                      d.substr(15, 3), d.substr(18, 12));
@@ -45,7 +45,8 @@ StatusOr<std::optional<Operation>> FindOperation(const MachineState& state,
 Operation StoreOperation(MachineState& state, Operation operation, Time now) {
   const TaskLimits& limits = state.limits;
   while (operation.operation_id.empty() || state.operations.Contains(operation.name())) {
-    operation.operation_id = GeneratedOperationId(state.next_sequence++, state.id_key);
+    operation.operation_id =
+        GeneratedOperationId(state.id_numbers.IdOf(state.next_sequence++), state.id_key);
   }
   operation.start_time = std::min(FloorToMicros(operation.start_time), now);
   operation.end_time = now;

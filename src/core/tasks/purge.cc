@@ -52,6 +52,8 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
   queue.queue.purged_through = state.next_sequence - 1;
   state.ledger.PutQueue(queue.queue);
 
+  state.effects.removals.Add(RemovalCause::kTaskPurged, queue.queue.name.ToString(),
+                             queue.counters.task_count);
   queue.counters.task_count = 0;
   queue.in_flight_tasks.clear();
   queue.in_flight_keys.clear();

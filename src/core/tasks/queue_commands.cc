@@ -31,11 +31,19 @@ void AddEmptyQueue(MachineState& state, const Queue& queue, Time now) {
   SaveCounters(state, added);
 }
 
-void RemoveQueue(MachineState& state, QueueRuntime& queue) {
+void RemoveQueue(MachineState& state, QueueRuntime& queue, RemovalCause of_tasks,
+                 RemovalCause of_dead_letters) {
+  const std::string name = queue.queue.name.ToString();
+  state.effects.removals.Add(of_tasks, name, queue.counters.task_count);
+  if (const auto* letters = state.dead_letters.Find(queue.incarnation())) {
+    state.effects.removals.Add(of_dead_letters, name, letters->heads.size());
+  }
   state.ledger.EraseQueue(queue.queue);
   if (queue.counters.task_count > 0) {
-    state.effects.ended.push_back(
-        TaskEnded{.queue = queue.incarnation(), .sequence = 0, .end = TaskEnd::kQueueDeleted});
+    state.effects.ended.push_back(TaskEnded{.queue = queue.incarnation(),
+                                            .sequence = 0,
+                                            .end = TaskEnd::kQueueDeleted,
+                                            .count = queue.counters.task_count});
   }
   state.dead_letters.EraseQueue(queue.incarnation());
   state.scheduler.Remove(queue.incarnation(), &queue.scheduler_entry);
@@ -114,7 +122,8 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
     if (state.deleted_queues.size() == kDeletedQueuesMax) state.deleted_queues.pop_front();
     state.deleted_queues.emplace_back(name, now);
   }
-  RemoveQueue(state, *queue);
+  RemoveQueue(state, *queue, RemovalCause::kTaskQueueDeleted,
+              RemovalCause::kDeadLetterQueueDeleted);
   return absl::OkStatus();
 }
 
@@ -138,7 +147,7 @@ StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now)
     Queue empty = queue->queue;
     empty.incarnation = state.next_incarnation++;
     empty.purge_time = now;
-    RemoveQueue(state, *queue);
+    RemoveQueue(state, *queue, RemovalCause::kTaskPurged, RemovalCause::kDeadLetterPurged);
     AddEmptyQueue(state, empty, now);
     return empty;
   }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/clock_doubt.h"
+#include "core/id_map.h"
 #include "core/tasks/catalogue.h"
 #include "core/tasks/dead_letter_index.h"
 #include "core/tasks/effects.h"
@@ -37,6 +38,7 @@ struct MachineState {
   Incarnation next_incarnation = 1;
   Sequence next_sequence = 1;
   std::uint64_t id_key = 0;
+  IdMap id_numbers;  // from the sequence of a task to the number that its generated id encodes
   Time now = absl::InfinitePast();  // the latest of all calls
   ClockDoubt doubt;
   Duration doubt_at_start;  // the part of `doubt` from before Start

@@ -97,6 +97,7 @@ StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now
 Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTask(state, name, now));
   EndTask(state, *found.queue, found.task, TaskEnd::kDeleted, now);
+  state.effects.removals.Add(RemovalCause::kTaskDeleted, name.queue.ToString());
   UpdateTimer(state, *found.queue);
   return absl::OkStatus();
 }

@@ -74,12 +74,12 @@ std::uint64_t QueueIdKey(std::uint64_t data_key, Incarnation queue) {
   return Mix(data_key ^ Mix(queue));
 }
 
-std::string GeneratedTaskId(Sequence sequence, std::uint64_t key) {
-  SLUICE_CHECK(sequence > 0 && sequence < kIdCount, "sequence out of range");
+std::string GeneratedTaskId(std::uint64_t number, std::uint64_t key) {
+  SLUICE_CHECK(number > 0 && number < kIdCount, "number out of range");
   const Permutation permutation(key);
   // Cycle walking: repeated until the result is in range, which keeps the map one to one on a range
   // that is not a power of two. About two steps on average.
-  std::uint64_t x = sequence;
+  std::uint64_t x = number;
   do {
     x = permutation.Forward(x);
   } while (x >= kIdCount);
@@ -92,7 +92,7 @@ std::string GeneratedTaskId(Sequence sequence, std::uint64_t key) {
   return id;
 }
 
-std::optional<Sequence> SequenceOfGeneratedId(std::string_view task_id, std::uint64_t key) {
+std::optional<std::uint64_t> NumberOfGeneratedId(std::string_view task_id, std::uint64_t key) {
   if (task_id.size() != kGeneratedIdLength || task_id[0] == '0') return std::nullopt;
   std::uint64_t number = 0;
   for (const char c : task_id) {

@@ -2,9 +2,9 @@
 #pragma once
 
 // Generated ids for tasks without a name: 19 decimal digits that look random and never repeat. An
-// id is the task's sequence, permuted with a key of the data directory, so it needs no entry in the
-// name index (docs/format/store.md). Each queue has its own permutation, so that an id can be used
-// as a name in another queue.
+// id is the number that core/id_map.h assigns to the task's sequence, permuted with a key of the
+// data directory, so it needs no entry in the name index (docs/format/store.md). Each queue has its
+// own permutation, so that an id can be used as a name in another queue.
 //
 // Pure functions; any thread.
 
@@ -22,11 +22,11 @@ inline constexpr std::size_t kGeneratedIdLength = 19;
 /// The key for the ids of a queue.
 [[nodiscard]] std::uint64_t QueueIdKey(std::uint64_t data_key, Incarnation queue);
 
-/// Requires: 0 < sequence < 9 * 10^18.
-[[nodiscard]] std::string GeneratedTaskId(Sequence sequence, std::uint64_t key);
+/// Requires: 0 < number < 9 * 10^18.
+[[nodiscard]] std::string GeneratedTaskId(std::uint64_t number, std::uint64_t key);
 
-/// The sequence of a generated id; nothing if `task_id` does not have that form.
-[[nodiscard]] std::optional<Sequence> SequenceOfGeneratedId(std::string_view task_id,
-                                                            std::uint64_t key);
+/// The number that a generated id encodes; nothing if `task_id` does not have that form.
+[[nodiscard]] std::optional<std::uint64_t> NumberOfGeneratedId(std::string_view task_id,
+                                                               std::uint64_t key);
 
 }  // namespace sluice::core

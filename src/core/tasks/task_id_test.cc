@@ -17,7 +17,7 @@ TEST(TaskId, HasNineteenDigitsAndEncodesItsSequence) {
     const std::string id = GeneratedTaskId(sequence, kKey);
     ASSERT_EQ(id.size(), kGeneratedIdLength);
     ASSERT_NE(id[0], '0');
-    ASSERT_EQ(SequenceOfGeneratedId(id, kKey), sequence);
+    ASSERT_EQ(NumberOfGeneratedId(id, kKey), sequence);
   }
 }
 
@@ -30,13 +30,13 @@ TEST(TaskId, AHundredThousandIdsAreAllDifferent) {
 
 TEST(TaskId, HoldsAtTheEndsOfItsRange) {
   for (const Sequence sequence : {Sequence{1}, Sequence{2}, kLastSequence - 1, kLastSequence}) {
-    EXPECT_EQ(SequenceOfGeneratedId(GeneratedTaskId(sequence, kKey), kKey), sequence);
+    EXPECT_EQ(NumberOfGeneratedId(GeneratedTaskId(sequence, kKey), kKey), sequence);
   }
 }
 
 TEST(TaskId, EveryIdOfTheFormBelongsToExactlyOneSequence) {
   for (const char* id : {"1000000000000000000", "9999999999999999999", "5555555555555555555"}) {
-    const auto sequence = SequenceOfGeneratedId(id, kKey);
+    const auto sequence = NumberOfGeneratedId(id, kKey);
     ASSERT_TRUE(sequence.has_value());
     EXPECT_EQ(GeneratedTaskId(*sequence, kKey), id);
   }
@@ -46,7 +46,7 @@ TEST(TaskId, OtherStringsAreNotGeneratedIds) {
   for (const char* id :
        {"", "1", "0123456789012345678", "123456789012345678", "12345678901234567890",
         "123456789012345678a", "-234567890123456789", "my-task"}) {
-    EXPECT_EQ(SequenceOfGeneratedId(id, kKey), std::nullopt) << id;
+    EXPECT_EQ(NumberOfGeneratedId(id, kKey), std::nullopt) << id;
   }
 }
 
@@ -65,7 +65,7 @@ TEST(TaskId, NeighboursLookUnrelated) {
 
 TEST(TaskId, EachQueueHasItsOwnPermutation) {
   const std::string id = GeneratedTaskId(1, QueueIdKey(kKey, 1));
-  const auto elsewhere = SequenceOfGeneratedId(id, QueueIdKey(kKey, 2));
+  const auto elsewhere = NumberOfGeneratedId(id, QueueIdKey(kKey, 2));
   ASSERT_TRUE(elsewhere.has_value());
   EXPECT_GT(*elsewhere, 1'000'000'000'000u);
 }

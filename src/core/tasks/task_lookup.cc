@@ -26,10 +26,10 @@ Status NameTaken(const QueueRuntime& queue, std::string_view task_id, std::strin
   return AlreadyExists("task {}/tasks/{} {}", queue.queue.name.ToString(), task_id, why);
 }
 
-/// Whether a user may have chosen the generated id of `sequence` as a name.
-bool MayBeLookalike(const QueueRuntime& queue, Sequence sequence) {
-  const Sequence floor = queue.counters.lookalike_floor;
-  return floor != 0 && sequence >= floor;
+/// Whether a user may have chosen the generated id of `number` as a name.
+bool MayBeLookalike(const QueueRuntime& queue, std::uint64_t number) {
+  const std::uint64_t floor = queue.counters.lookalike_floor;
+  return floor != 0 && number >= floor;
 }
 
 /// The live task with this sequence and id.
@@ -52,11 +52,12 @@ Lookup FindLive(const MachineState& state, const QueueRuntime& queue, Sequence s
 StatusOr<FreeName> FindFreeUserName(const MachineState& state, const QueueRuntime& queue,
                                     std::string_view task_id) {
   FreeName name{.task_id = std::string(task_id), .sequence = state.next_sequence};
-  if (const auto sequence = SequenceOfGeneratedId(task_id, IdKey(state, queue))) {
-    if (*sequence < state.next_sequence) {
+  if (const auto number = NumberOfGeneratedId(task_id, IdKey(state, queue))) {
+    if (state.id_numbers.Find(*number, state.next_sequence - 1)) {
       return NameTaken(queue, task_id, "has an id that the service generated before");
     }
-    name.lookalike = *sequence;
+    // A number between two blocks is never generated.
+    if (*number >= state.id_numbers.IdOf(state.next_sequence)) name.lookalike = *number;
   }
   NameEntry entry;
   switch (state.ledger.FindName(queue.incarnation(), task_id, &entry)) {
@@ -97,13 +98,14 @@ StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Ti
   SLUICE_ASSIGN_OR_RETURN(found.queue, FindQueue(state, name.queue));
   const QueueRuntime& queue = *found.queue;
 
-  const auto sequence = SequenceOfGeneratedId(name.task_id, IdKey(state, queue));
-  const bool was_generated = sequence.has_value() && *sequence < state.next_sequence;
+  const std::uint64_t number = NumberOfGeneratedId(name.task_id, IdKey(state, queue)).value_or(0);
+  const auto sequence = state.id_numbers.Find(number, state.next_sequence - 1);
+  const bool was_generated = sequence.has_value();
   if (was_generated) {
     const Lookup lookup = FindLive(state, queue, *sequence, name.task_id, now, &found.task);
     if (lookup == Lookup::kFound) return found;
     if (lookup == Lookup::kCold) return ColdRead();
-    if (!MayBeLookalike(queue, *sequence)) return NoLongerExists(queue, name.task_id);
+    if (!MayBeLookalike(queue, number)) return NoLongerExists(queue, name.task_id);
   }
 
   NameEntry entry;
@@ -130,8 +132,9 @@ StatusOr<FreeName> FindFreeName(const MachineState& state, const QueueRuntime& q
   const std::uint64_t key = IdKey(state, queue);
   FreeName name{.is_generated = true, .sequence = state.next_sequence};
   for (;; ++name.sequence) {
-    name.task_id = GeneratedTaskId(name.sequence, key);
-    if (!MayBeLookalike(queue, name.sequence)) return name;
+    const std::uint64_t number = state.id_numbers.IdOf(name.sequence);
+    name.task_id = GeneratedTaskId(number, key);
+    if (!MayBeLookalike(queue, number)) return name;
     NameEntry entry;
     const Lookup lookup = state.ledger.FindName(queue.incarnation(), name.task_id, &entry);
     if (lookup == Lookup::kCold) return ColdRead();

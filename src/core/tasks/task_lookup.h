@@ -4,10 +4,10 @@
 // Finds tasks by name, and free names for new tasks. Names that users choose are in the name index;
 // a generated id encodes its sequence and needs no index (task_id.h).
 //
-// A user may choose a name that has the form of a generated id. If its sequence was used already,
-// the name is taken permanently. Otherwise the name is indexed, and the queue's lookalike_floor is
-// the lowest such sequence: from there on, generated ids are checked against the index and skipped
-// if taken. In practice these sequences are too high to be reached.
+// A user may choose a name that has the form of a generated id. If that id was issued already, the
+// name is taken permanently. Otherwise the name is indexed. The queue's lookalike_floor is the
+// lowest future id number that such a name encodes: from there on, generated ids are checked
+// against the index and skipped if taken.
 //
 // Threading: one thread. Failure: ColdRead(), with the state unchanged.
 
@@ -35,7 +35,7 @@ struct FreeName {
   bool is_generated = false;
   Sequence sequence = 0;                       // for the new task
   std::optional<NameEntry> expired_tombstone;  // to be replaced
-  Sequence lookalike = 0;  // the later sequence that the name encodes; zero: none
+  std::uint64_t lookalike = 0;  // the future id number that the name encodes; zero: none
 };
 /// `task_id`: empty to generate an id. Errors: ALREADY_EXISTS.
 StatusOr<FreeName> FindFreeName(const MachineState& state, const QueueRuntime& queue,

@@ -139,7 +139,7 @@ void PublisherService::CheckAndSend(const Context& context, const TopicName& top
     if (const auto* published = std::get_if<core::Published>(&outcome)) {
       response.mutable_message_ids()->Reserve(static_cast<int>(published->count));
       for (std::size_t i = 0; i < published->count; ++i) {
-        response.add_message_ids(api::MessageId(published->first + i));
+        response.add_message_ids(api::MessageId(published->first_id + i));
       }
       return End(next_context);
     }

@@ -219,7 +219,7 @@ function inTopic(name, id) {
     section: 'topics',
     async load() {
       const topic = await explain(name);
-      if (!/^[1-9]\d*$/.test(id) || Number(id) > topic.messages_published)
+      if (!/^[1-9]\d*$/.test(id) || BigInt(id) > BigInt(topic.last_message_id ?? topic.messages_published))
         throw new Problem(`${idOf(name)} has no message ${id}.`, 404);
       list = await explainSubscriptions(name, pager, `/messages/${id}`);
       if (message.data === undefined) {
@@ -229,7 +229,7 @@ function inTopic(name, id) {
         message =
           known ??
           rows(
-            (await optional(query('messages:tail', {topic: name, after: String(Number(id) - 1), page_size: 1}))).messages,
+            (await optional(query('messages:tail', {topic: name, after: String(BigInt(id) - 1n), page_size: 1}))).messages,
           ).find((each) => each.message_id === id) ??
           {};
       }

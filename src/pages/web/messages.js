@@ -140,18 +140,21 @@ export class Tail {
           ));
       if (page.refusal || this.isPaused) return;
       this.add(page, filter);
-      if (Number(this.after) >= Number(this.last.last_id)) return;
+      if (BigInt(this.after) >= BigInt(this.last.last_id)) return;
     }
     // The tail stays live when the topic is faster than it.
-    const excess = Math.max(0, Number(this.last.last_id) - Number(this.after) - TAIL_ROWS_MAX);
-    this.after = String(Number(this.after) + excess);
+    // Ids exceed the precision of a Number. They also have gaps, except on servers that omit `remaining`.
+    const last = BigInt(this.last.last_id);
+    const excess = (this.last.remaining ?? Number(last - BigInt(this.after))) - TAIL_ROWS_MAX;
+    if (excess <= 0) return;
+    this.after = String(last - BigInt(TAIL_ROWS_MAX));
     this.skipped += excess;
   }
 
   /** @param {Json} page @param {string} filter */
   add(page, filter) {
-    // A topic that was created again counts from the start.
-    const isReplaced = Number(page.last_id) < Number(this.after);
+    // A topic that was created again has no last id until its first message.
+    const isReplaced = BigInt(page.last_id) < BigInt(this.after);
     if (filter !== this.filter || isReplaced) Object.assign(this, {filter, messages: [], skipped: 0});
     this.messages = [...rows(page.messages).reverse(), ...this.messages].filter(
       (message, i) => i < TAIL_ROWS_MAX || this.open.has(message.message_id),

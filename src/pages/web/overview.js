@@ -8,6 +8,7 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {listTopics} from './lists.js';
 import {address} from './live.js';
+import {lossesCard} from './losses.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session} from './session.js';
@@ -98,6 +99,9 @@ class Overview {
   view() {
     if (this.isEmpty) return welcome();
     const {queues, subscriptions, attention} = this;
+    const losses = [queues.losses, subscriptions.losses].flatMap(rows);
+    // Exhausted tasks need attention only for as long as their dead letters exist.
+    const isFine = !this.isPartial && losses.every((loss) => loss.reason === 'exhausted');
     /** @param {string} page @param {number} n */
     const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
     return [
@@ -118,7 +122,8 @@ class Overview {
             attention.length > ATTENTION_MAX && h('span', {class: 'soft'}, `The first ${ATTENTION_MAX}`),
             h('ul', {class: 'attention'}, attention.slice(0, ATTENTION_MAX).map(attentionItem)),
           )
-        : !this.isPartial && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+        : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+      losses.length > 0 && lossesCard(losses, queues.now),
       session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
       card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),
       card(

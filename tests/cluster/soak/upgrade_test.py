@@ -13,7 +13,8 @@ import unittest
 
 from cluster_case import QUEUE, ClusterCase, NodeClients
 
-PREVIOUS, PREVIOUS_FORMAT = "c7461c8", 2
+PREVIOUS, PREVIOUS_FORMAT = "64691f4", 4
+TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
@@ -82,13 +83,23 @@ class UpgradeTest(ClusterCase):
         for node in (*self.cluster.standbys(), self.cluster.owner()):
             self.restart(node, new)
         self.assertEqual(self.cluster.status()["format"], PREVIOUS_FORMAT)
+        clients = NodeClients(self.cluster.owner())
+        clients.publisher.create_topic(name=TOPIC)
+        clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
+        self.assertEqual(clients.publisher.publish(topic=TOPIC, messages=[{"data": b"old"}]).message_ids, ["1"])
         self.assertEqual(self.command("raise-format").returncode, 0)
+        [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
+        self.assertEqual(len(new_id), 19)
         self.hand_over(self.cluster.standbys()[0])
+        clients = NodeClients(self.cluster.owner())
+        self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], ["1", new_id])
+        for task in clients.tasks.list_tasks(parent=QUEUE):
+            self.assertEqual(clients.tasks.get_task(name=task.name).name, task.name)
 
         late = self.cluster.standbys()[0]
         late.stop()
         self.binary = old
-        self.assert_refused(late, f"reads formats up to {PREVIOUS_FORMAT}")
+        self.assert_refused(late, "format version 2; this build reads version 1")
         self.cluster.start()
         self.check_every_node()
 

@@ -37,6 +37,9 @@ void MessageMachineHarness::Restart() {
   machine_ = std::make_unique<MessageMachine>(limits_, ledger_, effects_);
   machine_->RestoreCounters(next_incarnation_, ++life_);
   for (const auto& [topic, extent] : ledger_.extents()) machine_->RestoreExtent(topic, extent);
+  for (const auto& [topic, ids] : ledger_.ids()) {
+    for (const IdBlock& block : ids.blocks()) machine_->RestoreIdBlock(topic, block);
+  }
   for (const auto& [name, topic] : ledger_.topics()) machine_->RestoreTopic(topic);
   for (const auto& [name, schema] : ledger_.schemas()) machine_->RestoreSchema(schema);
   for (const auto& [name, snapshot] : ledger_.snapshots()) machine_->RestoreSnapshot(snapshot);

@@ -29,7 +29,7 @@ inline core::PulledMessages Delivered(const std::vector<std::string_view>& data,
   const core::MessageBatch batch{1, absl::UnixEpoch(), writer.Take()};
   core::PulledMessages delivered{kSubscriptionOfDelivered, properties, {}};
   for (std::size_t i = 0; i < data.size(); ++i) {
-    delivered.messages.push_back({batch, {batch.first + i, 1}, 0});
+    delivered.messages.push_back({batch, {batch.first + i, 1}, 0, batch.first + i});
   }
   return delivered;
 }

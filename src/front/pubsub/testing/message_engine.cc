@@ -158,6 +158,10 @@ struct MessageEngine::Runner {
     return ToReply(m.Explain(c.name, c.message, now));
   }
   Answer operator()(const engine::ExplainTopic& c) { return ToReply(m.ExplainTopic(c.name)); }
+  Answer operator()(const engine::ExemptFromExpiration& c) {
+    m.ExemptFromExpiration(c.names);
+    return ToReply(absl::OkStatus());
+  }
   Answer operator()(const engine::ListResourceNames& /*command*/) {
     return Reply(engine::Result(engine::MessageResult(m.ResourceNames())));
   }

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// All the ways in which a task, a dead letter or a message leaves the server without having been
+// completed. Metrics, log events and the console's overview are derived from this list, and the
+// simulator checks that no work leaves in any other way.
+//
+// Plain values; any thread.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace sluice::core {
+
+/// A message counts once for each subscription that was to receive it. kTopicMessage stands for the
+/// messages of a topic that has no subscription.
+enum class WorkKind : std::uint8_t { kTask, kDeadLetter, kMessage, kTopicMessage };
+
+enum class RemovalCause : std::uint8_t {
+  kTaskDeleted,
+  kTaskPurged,
+  kTaskQueueDeleted,
+  kTaskReset,
+  kTaskExhausted,
+  kTaskExpired,
+  kDeadLetterDeleted,
+  kDeadLetterPurged,
+  kDeadLetterQueueDeleted,
+  kDeadLetterReset,
+  kDeadLetterEvicted,
+  kDeadLetterExpired,
+  kMessageDeleted,
+  kMessageSkipped,
+  kMessageFiltered,
+  kMessageDetached,
+  kMessageSubscriptionDeleted,
+  kMessageReset,
+  kMessageExpired,
+  kMessageSubscriptionExpired,
+  kMessageLost,
+  kMessageTopicDeleted,
+  kMessageNoSubscription,
+};
+inline constexpr std::size_t kRemovalCauseCount =
+    static_cast<std::size_t>(RemovalCause::kMessageNoSubscription) + 1;
+using RemovalCounts = std::array<std::uint64_t, kRemovalCauseCount>;
+
+struct RemovalDescription {
+  WorkKind kind = WorkKind::kTask;
+  std::string_view reason;
+  bool is_requested = false;  // by a call, or by the filter of a subscription
+
+  [[nodiscard]] std::string_view kind_name() const;
+};
+[[nodiscard]] RemovalDescription DescribeRemoval(RemovalCause cause);
+
+struct Removal {
+  RemovalCause cause = RemovalCause::kTaskDeleted;
+  std::string resource;  // the full name of a queue, subscription or topic
+  std::uint64_t count = 0;
+};
+
+/// Adds up removals by resource and cause.
+class Removals {
+ public:
+  void Add(RemovalCause cause, std::string_view resource, std::uint64_t count = 1);
+  /// Returns the sums and resets them.
+  std::vector<Removal> Take();
+
+ private:
+  std::map<std::string, RemovalCounts, std::less<>> counts_;
+};
+
+/// The other terms of the equation accepted = waiting + completed + removed, for one kind of work.
+/// `accepted` and `completed` count from the start of the process. Work that is redriven or
+/// forwarded to a dead letter topic is completed in one place and accepted in another.
+struct WorkBalance {
+  std::uint64_t accepted = 0;
+  std::uint64_t waiting = 0;
+  std::uint64_t completed = 0;
+};
+
+}  // namespace sluice::core
