@@ -243,6 +243,15 @@ class FmtJoin(unittest.TestCase):
         self.assertEqual(findings(files, "fmt-join"),
                          ["src/log/a.cc:1: uses fmt::join without including <fmt/ranges.h> [fmt-join]"])
 
+    def test_command_groups_do_not_include_each_other(self):
+        files = {"src/cli/work/a.cc": '#include "cli/common/a.h"\n#include "cli/remote/a.h"\n',
+                 "src/cli/main.cc": '#include "cli/remote/a.h"\n'}
+        self.assertEqual(findings(files, "command-modules"),
+                         ["src/cli/work/a.cc:2: cli/work may not include cli/remote/a.h [command-modules]"])
+
+    def test_the_internals_of_protobuf_are_refused(self):
+        self.assertEqual(len(findings({"src/log/a.cc": "using google::protobuf::internal::X;\n"}, "private-api")), 1)
+
 
 if __name__ == "__main__":
     unittest.main()

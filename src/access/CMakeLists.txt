@@ -1,8 +1,4 @@
 # Who may do what: decisions without I/O.
-if(SLUICE_CORE_ONLY)
-  return()
-endif()
-
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
 sluice_library(sluice_access

@@ -13,7 +13,7 @@ sluice_library(sluice_admin
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
     idle_waits.cc issuer_api.cc json_response.cc overview.cc resource_history.cc resource_history_samples.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
     explain/response.cc
-    explain/message_causes.cc explain/message_json.cc message_call.cc message_groups.cc message_handlers.cc
+    explain/message_causes.cc explain/message_details.cc message_call.cc message_groups.cc message_handlers.cc
     message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
     shard_api.cc shard_calls.cc shard_keys.cc shard_merge.cc shard_wait.cc
   DEPS
@@ -27,6 +27,6 @@ sluice_test(admin_test
     issuer_api_test.cc overview_test.cc resource_history_test.cc routes_test.cc task_list_test.cc
     explain/response_test.cc
     message_calls_test.cc shard_merge_test.cc
-    ${config_tests} ${telemetry_tests}
+    ${config_tests} ${responses_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

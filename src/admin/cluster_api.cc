@@ -31,17 +31,20 @@ std::string_view NameOfState(Standby::State state) {
   return "ABSENT";
 }
 
-Json NodeToJson(const NodeInfo& node, std::string_view state, std::int64_t offset) {
-  return {{"address", node.address},
-          {"state", state},
-          {"version", node.version},
-          {"format_max", node.format_max},
-          {"offset", offset}};
+responses::ClusterNode ClusterNodeOf(const NodeInfo& node, std::string_view state,
+                                     std::int64_t offset) {
+  responses::ClusterNode result;
+  result.address = node.address;
+  result.state = state;
+  result.version = node.version;
+  result.format_max = node.format_max;
+  result.offset = offset;
+  return result;
 }
 
-HttpResponse ViewWithProblem(Json view, const Status& problem) {
-  if (!problem.ok()) view["problem"] = Message(problem);
-  return JsonResponse(200, view);
+HttpResponse ViewWithProblem(responses::Cluster view, const Status& problem) {
+  if (!problem.ok()) view.problem = Message(problem);
+  return OkResponse(view);
 }
 
 }  // namespace
@@ -78,18 +81,25 @@ telemetry::ClusterStats ClusterApi::stats() const {
   return stats;
 }
 
-Json ClusterApi::OwnView() const {
+responses::Cluster ClusterApi::OwnView() const {
   const engine::ClusterView view = parts_.node->view();
   const NodeInfo& self = parts_.router->link().self();
-  Json nodes = Json::array({NodeToJson(self, view.is_owner ? "OWNER" : "STANDBY", view.offset)});
+  std::vector<responses::ClusterNode> nodes(
+      {ClusterNodeOf(self, view.is_owner ? "OWNER" : "STANDBY", view.offset)});
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
-    nodes.push_back(NodeToJson(standby.node, NameOfState(state), standby.offset));
-    if (state != Standby::State::kAbsent) nodes.back()["behind"] = standby.behind_records;
+    nodes.push_back(ClusterNodeOf(standby.node, NameOfState(state), standby.offset));
+    if (state != Standby::State::kAbsent) nodes.back().behind = standby.behind_records;
   }
-  return {{"name", parts_.name},   {"owner", view.owner},     {"epoch", view.epoch},
-          {"format", view.format}, {"view_of", self.address}, {"nodes", std::move(nodes)}};
+  responses::Cluster result;
+  result.name = parts_.name;
+  result.owner = view.owner;
+  result.epoch = view.epoch;
+  result.format = view.format;
+  result.view_of = self.address;
+  result.nodes = std::move(nodes);
+  return result;
 }
 
 void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) const {
@@ -121,7 +131,7 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
 void ClusterApi::HandOver(std::string_view body, const Respond& respond) const {
   StatusOr<std::string> successor = SuccessorIn(body);
   if (!successor.ok()) return respond(ErrorResponse(successor.status()));
-  respond(JsonResponse(200, {{"epoch", parts_.node->view().epoch}}));
+  respond(OkResponse(responses::HandOver{parts_.node->view().epoch}));
   parts_.hand_over(*std::move(successor));
 }
 
@@ -147,7 +157,7 @@ void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker,
   if (!format.ok()) return respond(ErrorResponse(format.status()));
   worker.Post([this, format = *format, respond] {
     const Status status = parts_.node->RaiseFormat(format);
-    respond(status.ok() ? JsonResponse(200, {{"format", format}}) : ErrorResponse(status));
+    respond(status.ok() ? OkResponse(responses::RaisedFormat{format}) : ErrorResponse(status));
   });
 }
 

@@ -7,7 +7,6 @@
 // Failure: errors are JSON responses.
 
 #include <functional>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "admin/json_response.h"
 #include "env/executor.h"
 #include "net/http.h"
+#include "responses/server.h"
 #include "sluice/status.h"
 #include "telemetry/metrics.h"
 
@@ -54,7 +54,7 @@ class ClusterApi {
   void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
 
  private:
-  [[nodiscard]] nlohmann::json OwnView() const;
+  [[nodiscard]] responses::Cluster OwnView() const;
   StatusOr<std::string> SuccessorIn(std::string_view body) const;
   StatusOr<std::uint32_t> FormatIn(std::string_view body) const;
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -18,8 +17,6 @@
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 struct CauseGroup {
   std::uint64_t count = 0;
@@ -72,22 +69,23 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
     const AttemptFailure failure = FailureOf(example);
     const std::string cause = failure.CauseKey(request_.responses);
     const CauseGroup& group = groups_[cause];
-    Json row = {
-        {"cause", cause},
-        {"text", failure.Describe(request_.responses)},
-        {"count", group.count},
-        {"first_end_time", TimeText(group.first_end_time)},
-        {"last_end_time", TimeText(group.last_end_time)},
-        {"example", LetterToJson(request_.queue, example, /*is_full=*/false, request_.responses)}};
-    if (failure.http_status != 0) row["http_status"] = failure.http_status;
+    responses::DeadLetterGroup row{
+        .cause = cause,
+        .text = failure.Describe(request_.responses),
+        .count = group.count,
+        .first_end_time = TimeText(group.first_end_time),
+        .last_end_time = TimeText(group.last_end_time),
+        .example =
+            DeadLetterResponse(request_.queue, example, /*is_full=*/false, request_.responses)};
+    if (failure.http_status != 0) row.http_status = failure.http_status;
     rows_.push_back(std::move(row));
     shown_count_ += group.count;
   }
 
   void Finish() {
-    Json json = {{"count", count_}, {"groups", std::move(rows_)}};
-    if (shown_count_ < count_) json["other_count"] = count_ - shown_count_;
-    respond_(JsonResponse(200, json));
+    responses::DeadLetterGroups result{.count = count_, .groups = std::move(rows_)};
+    if (shown_count_ < count_) result.other_count = count_ - shown_count_;
+    respond_(OkResponse(result));
   }
 
   void Scan(core::DeadLetterSelection selection,
@@ -114,7 +112,7 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
   absl::flat_hash_map<std::string, CauseGroup> groups_;  // by cause
   std::uint64_t count_ = 0;
   std::uint64_t shown_count_ = 0;  // of the groups in rows_
-  Json rows_ = Json::array();
+  std::vector<responses::DeadLetterGroup> rows_;
 };
 
 }  // namespace

@@ -33,8 +33,9 @@ constexpr std::size_t kNamesReportedMax = 1000;
 // A page ends when its rows have this much JSON.
 constexpr std::size_t kLetterPageBytesMax = std::size_t{4} << 20;
 
-Json IdsToJson(const std::vector<core::Sequence>& sequences) {
-  Json ids = Json::array();
+std::vector<std::string> IdTexts(const std::vector<core::Sequence>& sequences) {
+  std::vector<std::string> ids;
+  ids.reserve(sequences.size());
   for (const core::Sequence sequence : sequences) ids.push_back(std::to_string(sequence));
   return ids;
 }
@@ -48,9 +49,12 @@ class MissingLetters {
   void Found(core::Sequence sequence) { std::erase(sequences_, sequence); }
   void Found(const std::string& task_id) { tasks_.erase(task_id); }
 
-  void Report(const DeadLetterRequest& request, Json* response) const {
-    if (!request.selection.sequences.empty()) (*response)["not_found"] = IdsToJson(sequences_);
-    if (!request.tasks.empty()) (*response)["not_found"] = tasks_;
+  /// Returns nullopt if the request names no ids.
+  [[nodiscard]] std::optional<std::vector<std::string>> Ids(
+      const DeadLetterRequest& request) const {
+    if (!request.tasks.empty()) return std::vector<std::string>(tasks_.begin(), tasks_.end());
+    if (!request.selection.sequences.empty()) return IdTexts(sequences_);
+    return std::nullopt;
   }
 
  private:
@@ -72,26 +76,28 @@ class LetterPage {
         rows_.size() >= request_.selection.count_max || bytes_ >= kLetterPageBytesMax;
     has_more_ = is_full && request_.selection.sequences.empty();
     if (has_more_) return false;
-    rows_.push_back(LetterToJson(request_.queue, letter, request_.is_full, request_.responses));
-    bytes_ += rows_.back().dump(-1, ' ', false, Json::error_handler_t::replace).size();
+    rows_.push_back(
+        DeadLetterResponse(request_.queue, letter, request_.is_full, request_.responses));
+    bytes_ +=
+        responses::ToJson(rows_.back()).dump(-1, ' ', false, Json::error_handler_t::replace).size();
     last_ = {letter.end_time, letter.task.body->sequence};
     missing_.Found(letter.task.body->sequence);
     missing_.Found(letter.task.body->task_id);
     return true;
   }
 
-  Json Take() {
-    Json json = {{"dead_letters", std::move(rows_)}};
-    if (has_more_) json["next_page_token"] = PageTokenOf(last_);
+  responses::DeadLetterPage Take() {
+    responses::DeadLetterPage page{std::move(rows_)};
+    if (has_more_) page.next_page_token = PageTokenOf(last_);
     // Other pages may have what this one lacks.
-    if (!has_more_ && !request_.selection.after) missing_.Report(request_, &json);
-    return json;
+    if (!has_more_ && !request_.selection.after) page.not_found = missing_.Ids(request_);
+    return page;
   }
 
  private:
   const DeadLetterRequest request_;
   MissingLetters missing_;
-  Json rows_ = Json::array();
+  std::vector<responses::DeadLetter> rows_;
   std::size_t bytes_ = 0;
   core::DeadLetterCursor last_;
   bool has_more_ = false;
@@ -109,7 +115,7 @@ void ListLetters(DeadLetterRequest request, engine::Engine& engine, env::Executo
       std::move(first), engine, worker,
       [page](const core::DeadLetter& letter) { return page->Add(letter); },
       [page, respond](const Status& status) {
-        respond(status.ok() ? JsonResponse(200, page->Take()) : ErrorResponse(status));
+        respond(status.ok() ? OkResponse(page->Take()) : ErrorResponse(status));
       });
 }
 
@@ -132,7 +138,7 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
 
   void Step() {
     task_ids_.clear();
-    const bool needs_names = request_.verb == Verb::kDelete && tasks_.size() < kNamesReportedMax;
+    const bool needs_names = request_.verb == Verb::kDelete && deleted_.size() < kNamesReportedMax;
     if (request_.selects_by_content() || needs_names) {
       return Submit(engine::ListDeadLetters{request_.queue, next_}, &LetterChange::OnRead);
     }
@@ -161,7 +167,8 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
     done_count_ += step.sent.size() + step.deleted.size();
     for (const core::DeadLetterStep::Sent& sent : step.sent) {
       Found(sent.sequence);
-      Report({{"id", std::to_string(sent.sequence)}, {"name", FullName(sent.new_id)}});
+      if (redriven_.size() == kNamesReportedMax) continue;
+      redriven_.push_back({std::to_string(sent.sequence), FullName(sent.new_id)});
     }
     for (const core::Sequence sequence : step.taken) {
       Found(sequence);
@@ -169,7 +176,8 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
     }
     for (const core::Sequence sequence : step.deleted) {
       Found(sequence);
-      if (task_ids_.contains(sequence)) Report(FullName(task_ids_[sequence]));
+      if (deleted_.size() == kNamesReportedMax || !task_ids_.contains(sequence)) continue;
+      deleted_.push_back(FullName(task_ids_[sequence]));
     }
     Continue();
   }
@@ -182,17 +190,16 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
 
   void Continue() {
     if (next_.after) return Step();
-    Json json = Json::object();
     if (request_.verb == Verb::kRedrive) {
-      json["redriven"] = done_count_;
-      json["name_taken"] = IdsToJson(taken_);
-      json["tasks"] = std::move(tasks_);
-    } else {
-      json["deleted"] = done_count_;
-      json["deleted_tasks"] = std::move(tasks_);
+      return respond_(
+          OkResponse(responses::DeadLettersRedriven{.redriven = done_count_,
+                                                    .name_taken = IdTexts(taken_),
+                                                    .tasks = std::move(redriven_),
+                                                    .not_found = missing_.Ids(request_)}));
     }
-    missing_.Report(request_, &json);
-    respond_(JsonResponse(200, json));
+    respond_(OkResponse(responses::DeadLettersDeleted{.deleted = done_count_,
+                                                      .deleted_tasks = std::move(deleted_),
+                                                      .not_found = missing_.Ids(request_)}));
   }
 
   void Fail(const Status& status) {
@@ -205,10 +212,6 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
   void Found(core::Sequence sequence) {
     missing_.Found(sequence);
     if (task_ids_.contains(sequence)) missing_.Found(task_ids_[sequence]);
-  }
-
-  void Report(Json task) {
-    if (tasks_.size() < kNamesReportedMax) tasks_.push_back(std::move(task));
   }
 
   [[nodiscard]] std::string FullName(const std::string& task_id) const {
@@ -237,7 +240,8 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
   MissingLetters missing_;
   std::uint64_t done_count_ = 0;
   std::vector<core::Sequence> taken_;
-  Json tasks_ = Json::array();  // redriven or deleted
+  std::vector<responses::RedrivenTask> redriven_;
+  std::vector<std::string> deleted_;
 };
 
 }  // namespace

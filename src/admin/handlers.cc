@@ -26,7 +26,6 @@
 #include "admin/whoami.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
-#include "front/sharding/shard_router.h"
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
 
@@ -58,11 +57,6 @@ Response FaultsAreOff() {
 Response NotInCluster() {
   return ErrorResponse(
       FailedPrecondition("this server is not part of a cluster: it has no --journal"));
-}
-
-/// Whether the request comes from a client, and so needs the responses of all shards.
-bool IsForAllShards(const Context& api, const Request& request) {
-  return api.parts.shards != nullptr && !front::sharding::IsFromShard(request);
 }
 
 StatusOr<std::string> BackupDirectory(const Request& request) {
@@ -132,7 +126,6 @@ void GetCaller(Context& api, const Request& request, const Respond& respond) {
   if (caller == nullptr && !api.parts.is_open_to_all) {
     return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
   }
-  if (IsForAllShards(api, request)) return api.parts.shards->ShowCaller(request, respond);
   ShowCaller(caller, api.overview, respond);
 }
 
@@ -155,7 +148,7 @@ Response GetHealth(Context& api, const Request& /*request*/) {
     if (const Status status = api.parts.shards->CheckReady(); !status.ok())
       return ErrorResponse(status);
   }
-  if (!api.is_space_low) return JsonResponse(200, {{"status", "ready"}});
+  if (!api.is_space_low) return OkResponse(responses::ServerStatus{"ready"});
   return ErrorResponse(
       Unavailable("the disk of the data directory is nearly full: new work is refused until "
                   "space is free; acknowledgements, deletes and deliveries continue"));
@@ -188,10 +181,8 @@ void GetResourceHistory(Context& api, const Request& request, const Respond& res
   api.parts.resource_history->Show(request.body, respond);
 }
 
-void GetHistory(Context& api, const Request& request, const Respond& respond) {
-  if (api.parts.history == nullptr) return respond(NoSuchPath(request));
-  if (IsForAllShards(api, request)) return api.parts.shards->ShowHistory(request, respond);
-  respond(JsonResponse(200, api.parts.history->ToJson()));
+Response GetHistory(Context& api, const Request& request) {
+  return api.parts.history == nullptr ? NoSuchPath(request) : OkResponse(api.parts.history->Read());
 }
 
 // --- Queues, tasks and messages ---
@@ -216,7 +207,6 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
 }
 
 void GetOverview(Context& api, const Request& request, const Respond& respond) {
-  if (IsForAllShards(api, request)) return api.parts.shards->ShowOverview(request, respond);
   api.overview.Show(request.body, respond, ResponseAccessByBody(api, request, "project"),
                     /*has_ranks=*/api.parts.shards != nullptr);
 }
@@ -243,17 +233,15 @@ Response GetTime(Context& api, const Request& /*request*/) {
   return ShowTime(*api.parts.clock, api.parts.virtual_clock != nullptr);
 }
 
-void AdvanceClock(Context& api, const Request& request, const Respond& respond) {
-  if (IsForAllShards(api, request)) return api.parts.shards->Broadcast(request, respond);
-  respond(AdvanceTime(api.parts.virtual_clock, request.body));
+Response AdvanceClock(Context& api, const Request& request) {
+  return AdvanceTime(api.parts.virtual_clock, request.body);
 }
 
 Response ListFaults(Context& api, const Request& /*request*/) {
   if (api.parts.faults == nullptr) return FaultsAreOff();
-  Json rules = Json::array();
-  for (const FaultRule& rule : api.parts.faults->List()) rules.push_back(FaultRuleToJson(rule));
-  return JsonResponse(
-      200, {{"faults", std::move(rules)}, {"calls_held", api.parts.faults->held_count()}});
+  std::vector<responses::Fault> rules;
+  for (const FaultRule& rule : api.parts.faults->List()) rules.push_back(FaultResponse(rule));
+  return OkResponse(responses::Faults{std::move(rules), api.parts.faults->held_count()});
 }
 
 Response AddFault(Context& api, const Request& request) {
@@ -266,7 +254,7 @@ Response AddFault(Context& api, const Request& request) {
   if (api.parts.log != nullptr) {
     api.parts.log->Warn("fault_rule_added", {{"id", rule->id}, {"method", rule->method}});
   }
-  return JsonResponse(200, FaultRuleToJson(*rule));
+  return OkResponse(FaultResponse(*rule));
 }
 
 Response RemoveFault(Context& api, const Request& request) {
@@ -275,12 +263,12 @@ Response RemoveFault(Context& api, const Request& request) {
   const auto id = ParseNumber<std::uint64_t>(text);
   if (!id) return ErrorResponse(InvalidArgument("\"{}\" is not the id of a fault rule", text));
   const Status status = api.parts.faults->Remove(*id);
-  return status.ok() ? JsonResponse(200, {{"removed", 1}}) : ErrorResponse(status);
+  return status.ok() ? OkResponse(responses::RemovedFaults{1}) : ErrorResponse(status);
 }
 
 Response RemoveAllFaults(Context& api, const Request& /*request*/) {
   if (api.parts.faults == nullptr) return FaultsAreOff();
-  return JsonResponse(200, {{"removed", api.parts.faults->RemoveAll()}});
+  return OkResponse(responses::RemovedFaults{api.parts.faults->RemoveAll()});
 }
 
 void AddQueueFault(Context& api, const Request& request, const Respond& respond) {
@@ -301,9 +289,6 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
 // --- Waiting, reset and shutdown ---
 
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder) {
-  if (IsForAllShards(api, request)) {
-    return api.parts.shards->WaitUntilIdle(request, std::move(responder));
-  }
   api.waits.Begin(request.body, std::move(responder),
                   ResponseAccessByBody(api, request, "project"));
 }
@@ -314,9 +299,9 @@ void ResetData(Context& api, const Request& request, const Respond& respond) {
   api.parts.backup_worker->Post([&api, respond] {
     const StatusOr<std::vector<std::string>> failures = api.parts.reset();
     if (!failures.ok()) return respond(ErrorResponse(failures.status()));
-    Json body = {{"status", "reset"}};
-    if (!failures->empty()) body["not_created"] = *failures;
-    respond(JsonResponse(200, body));
+    responses::ServerStatus body{"reset"};
+    if (!failures->empty()) body.not_created = *failures;
+    respond(OkResponse(body));
   });
 }
 
@@ -324,7 +309,7 @@ void ShutDown(Context& api, const Request& request, const Respond& respond) {
   const Status allowed = CheckEmulatorCall(api, request, api.parts.request_stop != nullptr);
   if (!allowed.ok()) return respond(ErrorResponse(allowed));
   if (api.parts.log != nullptr) api.parts.log->Info("shutdown_requested", {{"peer", request.peer}});
-  respond(JsonResponse(200, {{"status", "stopping"}}));
+  respond(OkResponse(responses::ServerStatus{"stopping"}));
   api.parts.request_stop();
 }
 
@@ -346,7 +331,7 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond) {
         api.parts.log->Error("backup_failed", {{"dir", dir}, {"reason", Message(status)}});
       }
     }
-    respond(status.ok() ? JsonResponse(200, {{"dir", dir}}) : ErrorResponse(status));
+    respond(status.ok() ? OkResponse(responses::Backup{dir}) : ErrorResponse(status));
   });
 }
 

@@ -12,6 +12,7 @@
 #include "admin/delivery_guard.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"
+#include "front/sharding/shard_router.h"
 #include "telemetry/logging.h"
 
 namespace sluice::admin {
@@ -71,8 +72,22 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder responder) {
   const RouteMatch match = MatchRoute(request);
   std::optional<HttpResponse> response = CheckRequest(context_, request, match);
   if (!response.has_value()) {
+    const ShardApi* const shards = context_.parts.shards;
+    if (shards != nullptr && !front::sharding::IsFromShard(request)) {
+      if (const auto* merging = std::get_if<ShardApi::Merging>(&match.route->across_shards)) {
+        return Defer(std::bind_front(*merging, shards, std::cref(request)), /*is_exempt=*/false,
+                     std::move(responder));
+      }
+      if (const auto* waiting = std::get_if<ShardApi::Waiting>(&match.route->across_shards)) {
+        return std::invoke(*waiting, shards, request, std::move(responder));
+      }
+    }
     if (const auto* deferred = std::get_if<handlers::Deferred>(&match.route->handler)) {
-      return Defer(*deferred, request, std::move(responder));
+      // A node without its lease reports metrics without the engine, however many requests wait.
+      const bool is_exempt =
+          *deferred == &handlers::GetMetrics && !handlers::CheckNodeReady(context_).ok();
+      return Defer(std::bind_front(*deferred, std::ref(context_), std::cref(request)), is_exempt,
+                   std::move(responder));
     }
     if (const auto* waiting = std::get_if<handlers::Waiting>(&match.route->handler)) {
       return (*waiting)(context_, request, std::move(responder));
@@ -88,24 +103,14 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder responder) {
   responder.Send(*std::move(response));
 }
 
-void HttpApi::Defer(handlers::Deferred handler, const HttpRequest& request,
+void HttpApi::Defer(const std::function<void(const Respond&)>& handle, bool is_exempt,
                     net::HttpResponder responder) {
   const auto shared = std::make_shared<net::HttpResponder>(std::move(responder));
   const Respond respond = [this, shared](HttpResponse response) {
     open_.fetch_sub(1);
     shared->Send(std::move(response));
   };
-  const auto is_exempt = [&] {
-    // Without shards, these respond at once. The requests in flight may be waiting for the clock.
-    if (handler == &handlers::GetHistory || handler == &handlers::AdvanceClock) {
-      return context_.parts.shards == nullptr;
-    }
-    // A node without its lease reports metrics without the engine, however many requests wait.
-    return handler == &handlers::GetMetrics && !handlers::CheckNodeReady(context_).ok();
-  };
-  if (open_.fetch_add(1) < kAdminRequestsOpenMax || is_exempt()) {
-    return handler(context_, request, respond);
-  }
+  if (open_.fetch_add(1) < kAdminRequestsOpenMax || is_exempt) return handle(respond);
   respond(ErrorResponse(
       ResourceExhausted("{} admin requests are in flight, the maximum", kAdminRequestsOpenMax)));
 }

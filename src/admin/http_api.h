@@ -8,6 +8,7 @@
 // callbacks, also those on the engine's lane. Failure: errors are JSON responses.
 
 #include <atomic>
+#include <functional>
 #include <string_view>
 #include <utility>
 
@@ -45,7 +46,7 @@ class HttpApi final : public net::HttpHandler {
   void SetSpaceLow(bool is_low) { context_.is_space_low = is_low; }
 
  private:
-  void Defer(handlers::Deferred handler, const net::HttpRequest& request,
+  void Defer(const std::function<void(const Respond&)>& handle, bool is_exempt,
              net::HttpResponder responder);
 
   handlers::Context context_;

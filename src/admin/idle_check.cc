@@ -213,25 +213,23 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
 
   void OnExplanations(const Replies& replies) {
     const Time now = checker_.engine_.now();
-    Json report = Report(false);
+    responses::IdleReport report;
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // deleted meanwhile
       if (i < busy_queues_.size()) {
-        report["queues"].push_back(QueueToJson(std::get<core::Queue>(*replies[i]),
-                                               busy_queues_[i].stats, now, query_->responses));
+        report.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]),
+                                              busy_queues_[i].stats, now, query_->responses));
         continue;
       }
-      Json row = SubscriptionToJson(MessageResultIn<core::SubscriptionExplanation>(replies[i]), now,
-                                    query_->responses);
-      row.erase("receivers");
-      report["subscriptions"].push_back(std::move(row));
+      responses::Subscription row = SubscriptionResponse(
+          MessageResultIn<core::SubscriptionExplanation>(replies[i]), now, query_->responses);
+      row.receivers.reset();
+      report.subscriptions.push_back(std::move(row));
     }
     done_(report);
   }
 
-  static Json Report(bool is_idle) {
-    return {{"idle", is_idle}, {"queues", Json::array()}, {"subscriptions", Json::array()}};
-  }
+  static responses::IdleReport Report(bool is_idle) { return {.idle = is_idle}; }
 
   static engine::Command ExplanationOf(const SubscriptionName& name) {
     return engine::MessageCommand(engine::ExplainSubscription{name, std::nullopt});

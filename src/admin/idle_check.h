@@ -13,7 +13,6 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
 #include <set>
 #include <string>
 #include <string_view>
@@ -24,6 +23,7 @@
 #include "base/names.h"
 #include "engine/engine.h"
 #include "env/executor.h"
+#include "responses/overview.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -52,8 +52,7 @@ struct IdleQuery {
 
 class IdleChecker {
  public:
-  /// Gets {"idle": ..., "queues": [...], "subscriptions": [...]}.
-  using Done = std::function<void(const StatusOr<nlohmann::json>&)>;
+  using Done = std::function<void(const StatusOr<responses::IdleReport>&)>;
 
   IdleChecker(engine::Engine& engine, env::Executor& worker) : engine_(engine), worker_(worker) {}
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
@@ -67,20 +66,20 @@ void IdleWaits::Check(const Wait& wait) {
   }
   const Duration began = RealTimeSince(wait.start);
   const bool is_last = began >= wait.query->timeout;
-  checker_.Check(
-      wait.query, is_last, [this, wait, began, is_last](const StatusOr<nlohmann::json>& report) {
-        // A full inbox is a sign of work.
-        if (!report.ok() && (is_last || !absl::IsResourceExhausted(report.status()))) {
-          return End(wait.id, ErrorResponse(report.status()));
-        }
-        if (report.ok() && (is_last || report->value("idle", false))) {
-          return End(wait.id, JsonResponse(200, *report));
-        }
-        const Duration waited = RealTimeSince(wait.start);
-        timer_.PostAfter(
-            std::min(IdlePollDelay(waited, waited - began), wait.query->timeout - waited),
-            [this, wait] { Check(wait); });
-      });
+  checker_.Check(wait.query, is_last,
+                 [this, wait, began, is_last](const StatusOr<responses::IdleReport>& report) {
+                   // A full inbox is a sign of work.
+                   if (!report.ok() && (is_last || !absl::IsResourceExhausted(report.status()))) {
+                     return End(wait.id, ErrorResponse(report.status()));
+                   }
+                   if (report.ok() && (is_last || report->idle)) {
+                     return End(wait.id, OkResponse(*report));
+                   }
+                   const Duration waited = RealTimeSince(wait.start);
+                   timer_.PostAfter(std::min(IdlePollDelay(waited, waited - began),
+                                             wait.query->timeout - waited),
+                                    [this, wait] { Check(wait); });
+                 });
 }
 
 void IdleWaits::EndOverdue() {

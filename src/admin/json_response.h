@@ -16,6 +16,7 @@
 
 #include "access/route_rule.h"
 #include "net/http.h"
+#include "responses/json.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -27,6 +28,10 @@ inline constexpr int kAdminBodyDepthMax = 32;
 using Respond = std::function<void(net::HttpResponse)>;
 
 [[nodiscard]] net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
+template <responses::Response T>
+[[nodiscard]] net::HttpResponse OkResponse(const T& body) {
+  return JsonResponse(200, responses::ToJson(body));
+}
 /// The status code determines HTTP status and name.
 [[nodiscard]] net::HttpResponse ErrorResponse(const Status& status);
 [[nodiscard]] net::HttpResponse NoSuchPath(const net::HttpRequest& request);

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "admin/explain/message_json.h"
+#include "admin/explain/message_details.h"
 #include "admin/message_reading.h"
 #include "base/value_text.h"
 
@@ -42,7 +42,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
     std::uint64_t count = 0;
     Time first_time;
     Time last_time;
-    Json example;
+    responses::Message example;
   };
 
   void OnPage(const core::MessagePage& page) {
@@ -73,7 +73,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
     group.first_time = message.batch.publish_time;
     const bool has_room = example_bytes_ + message.bytes() <= kPeekBytesMax;
     if (has_room) example_bytes_ += message.bytes();
-    group.example = MessageToJson(explanation, call_.now(), {ResponseAccess::kDenied, has_room});
+    group.example = MessageResponse(explanation, call_.now(), {ResponseAccess::kDenied, has_room});
     return true;
   }
 
@@ -82,19 +82,18 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
     std::ranges::stable_sort(
         sorted, [](const auto& a, const auto& b) { return a.second.count > b.second.count; });
     std::uint64_t count = 0;
-    Json list = Json::array();
+    std::vector<responses::MessageGroup> list;
     for (auto& [source, group] : sorted) {
       count += group.count;
-      list.push_back({{"source", source},
-                      {"text", source.empty() ? "no attributes name an original subscription"
-                                              : "not acknowledged by " + source},
-                      {"count", group.count},
-                      {"first_publish_time", TimeText(group.first_time)},
-                      {"last_publish_time", TimeText(group.last_time)},
-                      {"example", std::move(group.example)}});
+      list.push_back({.source = source,
+                      .text = source.empty() ? "no attributes name an original subscription"
+                                             : "not acknowledged by " + source,
+                      .count = group.count,
+                      .first_publish_time = TimeText(group.first_time),
+                      .last_publish_time = TimeText(group.last_time),
+                      .example = std::move(group.example)});
     }
-    respond_(JsonResponse(
-        200, {{"count", count}, {"is_complete", is_complete}, {"groups", std::move(list)}}));
+    respond_(OkResponse(responses::MessageGroups{count, is_complete, std::move(list)}));
   }
 
   const SubscriptionName name_;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <variant>
 
-#include "admin/explain/message_json.h"
+#include "admin/explain/message_details.h"
 
 namespace sluice::admin {
 namespace {
@@ -76,7 +76,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
       if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
       if (MessageMatches(filter_, message)) {
         if (!room_.Take(message)) return Finish(last_read_);
-        found_.push_back(MessageToJson(each, call_.now(), {ResponseAccess::kDenied, true}));
+        found_.push_back(MessageResponse(each, call_.now(), {ResponseAccess::kDenied, true}));
       }
       last_read_ = each.id;
       bytes_read_ += message.bytes();
@@ -90,9 +90,9 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
   }
 
   void Finish(core::MessageId next_after) {
-    Json json = {{"messages", std::move(found_)}};
-    if (next_after != 0) json["next_after"] = fmt::to_string(next_after);
-    respond_(JsonResponse(200, json));
+    responses::MessagePage page{std::move(found_)};
+    if (next_after != 0) page.next_after = fmt::to_string(next_after);
+    respond_(OkResponse(page));
   }
 
   const SubscriptionName name_;
@@ -101,7 +101,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
   const Respond respond_;
   const TextFilter filter_{query_.filter};
   MessagePageRoom room_{query_.page_size};
-  Json found_ = Json::array();
+  std::vector<responses::Message> found_;
   core::MessageId last_read_ = 0;
   std::size_t count_read_ = 0;
   std::size_t bytes_read_ = 0;
@@ -117,13 +117,13 @@ Status StartPeek(std::string_view body, const MessageCall& call, const Respond& 
   return absl::OkStatus();
 }
 
-Json TailToJson(core::TailPage page, const MessageQuery& query) {
+responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query) {
   // Without a position, the page is filled from its end.
   const bool is_latest = !query.after;
   if (is_latest) std::ranges::reverse(page.messages);
   const TextFilter filter(query.filter);
   MessagePageRoom room(query.page_size);
-  Json rows = Json::array();
+  std::vector<responses::Message> rows;
   for (const core::BatchedMessage& message : page.messages) {
     if (!MessageMatches(filter, message)) continue;
     if (!room.Take(message)) {
@@ -132,15 +132,16 @@ Json TailToJson(core::TailPage page, const MessageQuery& query) {
       page.remaining += page.messages.back().sequence - message.sequence + 1;
       break;
     }
-    rows.push_back(ContentToJson(message));
+    rows.push_back(MessageContent(message));
   }
   if (is_latest) std::reverse(rows.begin(), rows.end());
-  Json json = {{"messages", std::move(rows)},
-               {"next_after", fmt::to_string(page.next_after)},
-               {"last_id", fmt::to_string(page.topic_end)}};
-  if (page.remaining > 0) json["remaining"] = page.remaining;
-  if (page.skipped > 0) json["skipped"] = page.skipped;
-  return json;
+  responses::TailPage result;
+  result.messages = std::move(rows);
+  result.next_after = fmt::to_string(page.next_after);
+  result.last_id = fmt::to_string(page.topic_end);
+  if (page.remaining > 0) result.remaining = page.remaining;
+  if (page.skipped > 0) result.skipped = page.skipped;
+  return result;
 }
 
 Status StartTail(std::string_view body, const MessageCall& call, const Respond& respond) {
@@ -153,7 +154,7 @@ Status StartTail(std::string_view body, const MessageCall& call, const Respond& 
   call.Submit(engine::TailMessages{std::move(name), query.after, query.step()},
               [query, respond](const MessageReply& reply) {
                 if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-                respond(JsonResponse(200, TailToJson(std::get<core::TailPage>(*reply), query)));
+                respond(OkResponse(TailResponse(std::get<core::TailPage>(*reply), query)));
               });
   return absl::OkStatus();
 }

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -14,11 +13,10 @@
 #include "admin/explain/message_causes.h"
 #include "admin/message_selection.h"
 #include "base/counted.h"
+#include "responses/messages.h"
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
  public:
@@ -89,18 +87,16 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
     }
     std::ranges::sort(tally_.not_found);
     std::ranges::sort(tally_.refused, {}, &RemovalTally::Refusal::id);
-    Json json = {{participle(), tally_.removed}, {"not_found", Json::array()}};
-    for (const core::MessageId id : tally_.not_found) {
-      json["not_found"].push_back(fmt::to_string(id));
+    std::vector<std::string> not_found;
+    not_found.reserve(tally_.not_found.size());
+    for (const core::MessageId id : tally_.not_found) not_found.push_back(fmt::to_string(id));
+    if (!is_redrive())
+      return respond_(OkResponse(responses::MessagesDeleted{tally_.removed, std::move(not_found)}));
+    responses::MessagesRedriven result{tally_.removed, std::move(not_found), tally_.refused_count};
+    for (const RemovalTally::Refusal& each : tally_.refused) {
+      result.refused.push_back({fmt::to_string(each.id), each.text});
     }
-    if (is_redrive()) {
-      json["refused_count"] = tally_.refused_count;
-      json["refused"] = Json::array();
-      for (const RemovalTally::Refusal& each : tally_.refused) {
-        json["refused"].push_back({{"id", fmt::to_string(each.id)}, {"text", each.text}});
-      }
-    }
-    respond_(JsonResponse(200, json));
+    respond_(OkResponse(result));
   }
 
   MessageSelection selection_;

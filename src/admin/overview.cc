@@ -15,6 +15,7 @@
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "responses/overview.h"
 
 namespace sluice::admin {
 namespace {
@@ -73,9 +74,9 @@ Rank RankOf(Order order, const SubscriptionStats& row, Time /*now*/) {
 template <typename Row>
 struct Selection {
   std::vector<const Row*> page;
-  std::vector<Json> additions;  // members to add to each row of the page
+  std::vector<Rank> ranks;  // of the page, if the request asks for them
   std::size_t count = 0;
-  Json projects = Json::array();
+  std::vector<std::string> projects;
 };
 
 template <typename Row, typename Visit>
@@ -104,49 +105,60 @@ Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& ro
                     wanted.end());
   for (std::size_t i = begin; i < end; ++i) {
     selection.page.push_back(wanted[i].second);
-    selection.additions.push_back(
-        request.has_ranks ? Json{{"rank", wanted[i].first}, {"position", i}} : Json::object());
+    if (request.has_ranks) selection.ranks.push_back(wanted[i].first);
   }
   return selection;
 }
 
-template <typename Row>
-Json HeadToJson(const OverviewRequest& request, Selection<Row>& selection, Time now) {
-  Json json = {{"now", TimeText(now)},
-               {"count", selection.count},
-               {"projects", std::move(selection.projects)}};
-  const std::size_t end = request.offset + selection.page.size();
-  if (end < selection.count) json["next_page_token"] = std::to_string(end);
-  return json;
-}
-
-Json LossesToJson(const OverviewRequest& request, const telemetry::RemovalLog& removals) {
+std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
+                                      const telemetry::RemovalLog& removals) {
   const std::string prefix = request.project.empty() ? "" : "projects/" + request.project + "/";
-  Json losses = Json::array();
+  std::vector<responses::Loss> losses;
   for (const auto& [removal, last_time] : removals.RecentLosses()) {
     const core::RemovalDescription cause = core::DescribeRemoval(removal.cause);
     const bool is_of_queue =
         cause.kind == core::WorkKind::kTask || cause.kind == core::WorkKind::kDeadLetter;
     if (is_of_queue != (request.kind == RowKind::kQueues) || !removal.resource.starts_with(prefix))
       continue;
-    losses.push_back({{"resource", removal.resource},
-                      {"kind", cause.kind_name()},
-                      {"reason", cause.reason},
-                      {"count", removal.count},
-                      {"last_time", TimeText(last_time)}});
+    losses.push_back({.resource = removal.resource,
+                      .kind = std::string(cause.kind_name()),
+                      .reason = std::string(cause.reason),
+                      .count = removal.count,
+                      .last_time = TimeText(last_time)});
     if (losses.size() == kLossesListedMax) break;
   }
   return losses;
 }
 
+/// Sets the fields that both kinds of overview have.
+template <typename Row, typename Page>
+void SetHead(const OverviewRequest& request, Selection<Row>& selection, Time now,
+             const telemetry::RemovalLog* removals, Page* page) {
+  page->now = TimeText(now);
+  page->count = selection.count;
+  page->projects = std::move(selection.projects);
+  page->losses =
+      removals == nullptr ? std::vector<responses::Loss>() : LossesOf(request, *removals);
+  const std::size_t end = request.offset + selection.page.size();
+  if (end < selection.count) page->next_page_token = std::to_string(end);
+}
+
+template <typename Row>
+void SetRank(const OverviewRequest& request, const std::vector<Rank>& ranks, std::size_t index,
+             Row* row) {
+  if (!request.has_ranks) return;
+  row->rank = ranks[index];
+  row->position = request.offset + index;
+}
+
 /// Names of the subscriptions that send dead letters to each topic.
-using Sources = std::map<TopicName, Json>;
+using Sources = std::map<TopicName, std::vector<std::string>>;
 
 Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
   Sources sources;
   for (const SubscriptionStats& row : rows) {
     if (!row.dead_letter_topic) continue;
-    Json& names = sources.try_emplace(*row.dead_letter_topic, Json::array()).first->second;
+    std::vector<std::string>& names = sources[*row.dead_letter_topic];
     if (names.size() < kSourcesMax) names.push_back(row.name.ToString());
   }
   return sources;
@@ -232,23 +244,17 @@ void Overview::ListProjects(
 
 void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
                           const Respond& respond) {
-  core::QueueStats sum;
+  responses::QueueOverview page;
   Selection<NamedStats> selection =
       Select(request, rows, engine_.now(), [&](const NamedStats& row) {
         if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
-        sum.task_count += row.stats.task_count;
-        sum.in_flight += row.stats.in_flight;
-        sum.executed_last_minute += row.stats.executed_last_minute;
-        sum.dead_letter_count += row.stats.dead_letter_count;
+        page.tasks += row.stats.task_count;
+        page.in_flight += row.stats.in_flight;
+        page.executed_last_minute += row.stats.executed_last_minute;
+        page.dead_letters += row.stats.dead_letter_count;
         return true;
       });
-  Json json = HeadToJson(request, selection, engine_.now());
-  if (removals_ != nullptr) json["losses"] = LossesToJson(request, *removals_);
-  json["tasks"] = sum.task_count;
-  json["in_flight"] = sum.in_flight;
-  json["executed_last_minute"] = sum.executed_last_minute;
-  json["dead_letters"] = sum.dead_letter_count;
-
+  SetHead(request, selection, engine_.now(), removals_, &page);
   std::vector<engine::Command> commands;
   std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {
@@ -256,63 +262,57 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
     stats.push_back(row->stats);
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, json = std::move(json), stats = std::move(stats),
-             additions = std::move(selection.additions), responses = request.responses,
+            [this, request, page = std::move(page), stats = std::move(stats),
+             ranks = std::move(selection.ranks),
              respond](const std::vector<engine::Reply>& replies) mutable {
-              json["queues"] = Json::array();
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
-                json["queues"].push_back(QueueToJson(std::get<core::Queue>(*replies[i]), stats[i],
-                                                     engine_.now(), responses));
-                json["queues"].back().update(additions[i]);
+                page.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]), stats[i],
+                                                    engine_.now(), request.responses));
+                SetRank(request, ranks, i, &page.queues.back());
               }
-              respond(JsonResponse(200, json));
+              respond(OkResponse(page));
             });
 }
 
 void Overview::ShowSubscriptions(const OverviewRequest& request,
                                  const std::vector<SubscriptionStats>& rows,
                                  const Respond& respond) {
-  const Sources sources = DeadLetterSources(rows);
-  std::uint64_t backlog = 0;
-  std::uint64_t leased = 0;
+  Sources sources = DeadLetterSources(rows);
+  responses::SubscriptionOverview page;
   Selection<SubscriptionStats> selection =
       Select(request, rows, engine_.now(), [&](const SubscriptionStats& row) {
         if (request.has_dead_letters && (row.backlog == 0 || !sources.contains(row.topic))) {
           return false;
         }
-        backlog += row.backlog;
-        leased += row.leased;
+        page.backlog += row.backlog;
+        page.leased += row.leased;
         return true;
       });
-  Json json = HeadToJson(request, selection, engine_.now());
-  if (removals_ != nullptr) json["losses"] = LossesToJson(request, *removals_);
-  json["backlog"] = backlog;
-  json["leased"] = leased;
-
+  SetHead(request, selection, engine_.now(), removals_, &page);
   std::vector<engine::Command> commands;
-  for (std::size_t i = 0; i < selection.page.size(); ++i) {
-    const SubscriptionStats& row = *selection.page[i];
-    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row.name, {}}));
-    const auto source = sources.find(row.topic);
-    if (source != sources.end()) selection.additions[i]["dead_letters_of"] = source->second;
+  commands.reserve(selection.page.size());
+  for (const SubscriptionStats* row : selection.page) {
+    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
   }
-  SubmitAll(
-      engine_, worker_, std::move(commands),
-      [this, json = std::move(json), additions = std::move(selection.additions),
-       responses = request.responses, respond](const std::vector<engine::Reply>& replies) mutable {
-        json["subscriptions"] = Json::array();
-        for (std::size_t i = 0; i < replies.size(); ++i) {
-          if (!replies[i].ok()) continue;  // deleted meanwhile
-          Json row = SubscriptionToJson(
-              std::get<core::SubscriptionExplanation>(std::get<engine::MessageResult>(*replies[i])),
-              engine_.now(), responses);
-          row.erase("receivers");
-          row.update(additions[i]);
-          json["subscriptions"].push_back(std::move(row));
-        }
-        respond(JsonResponse(200, json));
-      });
+  SubmitAll(engine_, worker_, std::move(commands),
+            [this, request, page = std::move(page), sources = std::move(sources),
+             ranks = std::move(selection.ranks),
+             respond](const std::vector<engine::Reply>& replies) mutable {
+              for (std::size_t i = 0; i < replies.size(); ++i) {
+                if (!replies[i].ok()) continue;  // deleted meanwhile
+                const auto& explanation = std::get<core::SubscriptionExplanation>(
+                    std::get<engine::MessageResult>(*replies[i]));
+                responses::Subscription row =
+                    SubscriptionResponse(explanation, engine_.now(), request.responses);
+                row.receivers.reset();
+                const auto source = sources.find(explanation.resource.topic);
+                if (source != sources.end()) row.dead_letters_of = source->second;
+                SetRank(request, ranks, i, &row);
+                page.subscriptions.push_back(std::move(row));
+              }
+              respond(OkResponse(page));
+            });
 }
 
 }  // namespace sluice::admin

@@ -11,6 +11,7 @@
 
 #include "admin/submit_all.h"
 #include "base/value_text.h"
+#include "responses/overview.h"
 
 namespace sluice::admin {
 namespace {
@@ -45,42 +46,42 @@ SampleTable::Row SampleOf(const core::SubscriptionStats& stats) {
 }
 
 /// The latency of the step between two points, in seconds, or null.
-using StepLatency = nlohmann::json (*)(const ResourceChart::Point&, const ResourceChart::Point&);
+using StepLatency = std::optional<double> (*)(const ResourceChart::Point&,
+                                              const ResourceChart::Point&);
 
-nlohmann::json MeanOfAttempts(const ResourceChart::Point& from, const ResourceChart::Point& to) {
+std::optional<double> MeanOfAttempts(const ResourceChart::Point& from,
+                                     const ResourceChart::Point& to) {
   const std::uint64_t attempts = CountBetween(from.sample.succeeded + from.sample.failed,
                                               to.sample.succeeded + to.sample.failed);
-  if (attempts == 0) return nullptr;
+  if (attempts == 0) return std::nullopt;
   const std::int64_t micros = to.sample.micros - from.sample.micros;
   return absl::ToDoubleSeconds(absl::Microseconds(micros / static_cast<std::int64_t>(attempts)));
 }
 
-nlohmann::json AgeOfOldest(const ResourceChart::Point& /*from*/, const ResourceChart::Point& to) {
-  if (to.sample.micros == 0) return nullptr;
+std::optional<double> AgeOfOldest(const ResourceChart::Point& /*from*/,
+                                  const ResourceChart::Point& to) {
+  if (to.sample.micros == 0) return std::nullopt;
   return std::max(0.0, absl::ToDoubleSeconds(to.engine_time - FromMicros(to.sample.micros)));
 }
 
 net::HttpResponse ChartResponse(const ResourceChart& chart, StepLatency latency) {
-  nlohmann::json series;
-  for (const char* name : {"backlog", "succeeded", "failed", "created", "latency_seconds"}) {
-    series[name] = nlohmann::json::array();
-  }
+  responses::ResourceSeries series;
   for (std::size_t i = 1; i < chart.points.size(); ++i) {
     const ResourceSample& from = chart.points[i - 1].sample;
     const ResourceSample& to = chart.points[i].sample;
-    series["backlog"].push_back(to.backlog);
-    series["succeeded"].push_back(CountBetween(from.succeeded, to.succeeded));
-    series["failed"].push_back(CountBetween(from.failed, to.failed));
-    series["created"].push_back(CountBetween(from.created, to.created));
-    series["latency_seconds"].push_back(latency(chart.points[i - 1], chart.points[i]));
+    series.backlog.push_back(to.backlog);
+    series.succeeded.push_back(CountBetween(from.succeeded, to.succeeded));
+    series.failed.push_back(CountBetween(from.failed, to.failed));
+    series.created.push_back(CountBetween(from.created, to.created));
+    series.latency_seconds.push_back(latency(chart.points[i - 1], chart.points[i]));
   }
-  nlohmann::json json = {{"end_time", TimeText(chart.end_time)},
-                         {"step_seconds", absl::ToInt64Seconds(chart.step)},
-                         {"series", std::move(series)}};
+  responses::ResourceHistory history{.end_time = TimeText(chart.end_time),
+                                     .step_seconds = absl::ToInt64Seconds(chart.step),
+                                     .series = std::move(series)};
   if (chart.drain) {
-    json["drain_seconds"] = absl::ToInt64Seconds(absl::Ceil(*chart.drain, absl::Seconds(1)));
+    history.drain_seconds = absl::ToInt64Seconds(absl::Ceil(*chart.drain, absl::Seconds(1)));
   }
-  return JsonResponse(200, json);
+  return OkResponse(history);
 }
 
 struct HistoryRequest {

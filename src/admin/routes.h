@@ -13,6 +13,7 @@
 
 #include "access/route_rule.h"
 #include "admin/handlers.h"
+#include "admin/shard_api.h"
 
 namespace sluice::admin {
 
@@ -30,6 +31,9 @@ struct Route {
   std::variant<std::monostate, handlers::Immediate, handlers::Deferred, handlers::Waiting> handler =
       {};
   int flags = kNone;
+  /// If this is set, a shard passes a client's request to it instead of the handler. It asks all
+  /// shards, on each of which the handler responds.
+  std::variant<std::monostate, ShardApi::Merging, ShardApi::Waiting> across_shards = {};
 
   [[nodiscard]] bool has(Flags flag) const { return (flags & flag) != 0; }
 };

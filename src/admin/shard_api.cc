@@ -16,27 +16,31 @@ namespace {
 using Json = nlohmann::json;
 using shards::NodeReport;
 
-Json NodeReportToJson(const NodeReport& report) {
-  Json node = {{"address", report.address}, {"state", "STANDBY"}};
+responses::ShardNode ShardNodeOf(const NodeReport& report) {
+  responses::ShardNode node;
+  node.address = report.address;
+  node.state = "STANDBY";
   if (!report.status.ok()) {
-    node["state"] = "UNREACHABLE";
-    node["problem"] = Message(report.status);
+    node.state = "UNREACHABLE";
+    node.problem = Message(report.status);
   } else if (report.state != nullptr) {
-    node["state"] = report.state->has_resources() ? "SERVING" : "WAITING";
-    node["version"] = report.state->list.version;
-    node["confirmed"] = report.state->is_confirmed;
-    if (!report.refusal.empty()) node["problem"] = report.refusal;
+    node.state = report.state->has_resources() ? "SERVING" : "WAITING";
+    node.version = report.state->list.version;
+    node.confirmed = report.state->is_confirmed;
+    if (!report.refusal.empty()) node.problem = report.refusal;
   }
   return node;
 }
 
-/// `merged()` with the shards that it lacks, or the reason why there is nothing to merge.
-net::HttpResponse PartialResponse(const ShardResponses& responses,
-                                  const std::function<Json()>& merged) {
-  if (responses.refusal || responses.bodies.empty()) return responses.FirstFailure().value();
-  Json body = merged();
-  if (!responses.unavailable.empty()) body["unavailable_shards"] = responses.unavailable;
-  return JsonResponse(200, body);
+/// The merged response with the shards that it lacks, or the reason why there is nothing to merge.
+template <typename T, typename Merge>
+net::HttpResponse PartialResponse(const ShardResponses& all, const Merge& merge) {
+  if (all.refusal || all.bodies.empty()) return all.FirstFailure().value();
+  StatusOr<ByShard<T>> parsed = all.Parse<T>();
+  if (!parsed.ok()) return ErrorResponse(parsed.status());
+  T merged = merge(*parsed);
+  if (!all.unavailable.empty()) merged.unavailable_shards = all.unavailable;
+  return OkResponse(merged);
 }
 
 }  // namespace
@@ -70,22 +74,22 @@ telemetry::ShardStats ShardApi::stats() const {
 net::HttpResponse ShardApi::Show() const {
   const shards::StatePtr state = ownership_.state();
   const std::vector<NodeReport> reports = calls_.links->Reports();
-  Json list = Json::array();
+  std::vector<responses::Shard> list;
   for (const shards::Shard& shard : state->list.shards) {
-    Json entry = {{"name", shard.name}, {"resources", Json::array()}, {"nodes", Json::array()}};
-    for (const auto& pattern : shard.resources) entry["resources"].push_back(pattern.text());
-    if (&shard == &state->list.shards.back()) entry["resources"].push_back("*");
+    responses::Shard entry{.name = shard.name};
+    for (const auto& pattern : shard.resources) entry.resources.emplace_back(pattern.text());
+    if (&shard == &state->list.shards.back()) entry.resources.emplace_back("*");
     for (const NodeReport& report : reports) {
-      if (report.shard == shard.name) entry["nodes"].push_back(NodeReportToJson(report));
+      if (report.shard == shard.name) entry.nodes.push_back(ShardNodeOf(report));
     }
     const Status agreement = shards::CheckAgreement(*state, shard.name, reports);
-    if (!agreement.ok()) entry["problem"] = Message(agreement);
+    if (!agreement.ok()) entry.problem = Message(agreement);
     list.push_back(std::move(entry));
   }
-  return JsonResponse(200, {{"view_of", state->shard},
-                            {"version", state->list.version},
-                            {"confirmed", state->is_confirmed},
-                            {"shards", std::move(list)}});
+  return OkResponse(responses::Shards{.view_of = state->shard,
+                                      .version = state->list.version,
+                                      .confirmed = state->is_confirmed,
+                                      .shards = std::move(list)});
 }
 
 void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& respond) const {
@@ -117,19 +121,20 @@ void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& resp
               [respond, is_queues, query = *parsed, offsets = *offsets](const ShardResponses& all) {
                 const std::optional<net::HttpResponse> failure = all.FirstFailure();
                 if (failure && !query.allows_partial) return respond(*failure);
-                respond(PartialResponse(all, [&] {
-                  return MergeOverviews(all, is_queues ? "queues" : "subscriptions",
-                                        query.page_size, offsets);
-                }));
+                const auto merge = [&](const auto& pages) {
+                  return MergeOverviews(pages, query.page_size, offsets);
+                };
+                respond(is_queues ? PartialResponse<responses::QueueOverview>(all, merge)
+                                  : PartialResponse<responses::SubscriptionOverview>(all, merge));
               });
 }
 
+template <typename T>
 void ShardApi::MergeAvailable(const net::HttpRequest& request, const Respond& respond,
-                              Json (*merge)(const ShardResponses&)) const {
-  calls_.Send(SameRequestTo(ownership_.state()->list.Names(), request), kShardRequestTimeout,
-              [respond, merge](const ShardResponses& all) {
-                respond(PartialResponse(all, [&] { return merge(all); }));
-              });
+                              T (*merge)(const ByShard<T>&)) const {
+  calls_.Send(
+      SameRequestTo(ownership_.state()->list.Names(), request), kShardRequestTimeout,
+      [respond, merge](const ShardResponses& all) { respond(PartialResponse<T>(all, merge)); });
 }
 
 void ShardApi::ShowCaller(const net::HttpRequest& request, const Respond& respond) const {

@@ -30,6 +30,9 @@ inline constexpr std::string_view kShardsPath = "/admin/v1/shards";
 
 class ShardApi {
  public:
+  using Merging = void (ShardApi::*)(const net::HttpRequest&, const Respond&) const;
+  using Waiting = void (ShardApi::*)(const net::HttpRequest&, net::HttpResponder) const;
+
   ShardApi(const shards::Ownership* ownership, const front::sharding::ShardRouter* router,
            ShardCalls calls)
       : ownership_(*ownership), router_(*router), calls_(calls) {}
@@ -50,8 +53,9 @@ class ShardApi {
 
  private:
   /// Asks all shards, and responds with `merge` of the responses of those that are available.
+  template <typename T>
   void MergeAvailable(const net::HttpRequest& request, const Respond& respond,
-                      nlohmann::json (*merge)(const ShardResponses&)) const;
+                      T (*merge)(const ByShard<T>&)) const;
 
   const shards::Ownership& ownership_;
   const front::sharding::ShardRouter& router_;

@@ -18,7 +18,7 @@ ShardResponses SortResponses(const std::vector<std::string>& shards, HttpGather:
   ShardResponses sorted;
   for (std::size_t i = 0; i < shards.size(); ++i) {
     const auto add_unavailable = [&](std::string_view reason) {
-      sorted.unavailable.push_back({{"name", shards[i]}, {"reason", reason}});
+      sorted.unavailable.push_back({shards[i], std::string(reason)});
     };
     if (!results[i].ok()) {
       add_unavailable(Message(results[i].status()));
@@ -41,7 +41,7 @@ ShardResponses SortResponses(const std::vector<std::string>& shards, HttpGather:
 
 std::optional<net::HttpResponse> ShardResponses::FirstFailure() const {
   if (refusal || unavailable.empty()) return refusal;
-  return ErrorResponse(Unavailable("{}", unavailable.front().value("reason", "")));
+  return ErrorResponse(Unavailable("{}", unavailable.front().reason));
 }
 
 std::vector<std::shared_ptr<net::GrpcClientCall>> ShardCalls::Send(

@@ -17,6 +17,8 @@
 #include "env/executor.h"
 #include "front/sharding/shard_links.h"
 #include "net/http.h"
+#include "responses/json.h"
+#include "responses/server.h"
 #include "sluice/time.h"
 
 namespace sluice::admin {
@@ -24,12 +26,27 @@ namespace sluice::admin {
 /// Longer than a takeover, for which a request waits at a standby.
 inline constexpr Duration kShardRequestTimeout = absl::Seconds(6);
 
+template <typename T>
+using ByShard = std::map<std::string, T>;
+
 struct ShardResponses {
   /// The response if the call needs every shard and one has failed.
   [[nodiscard]] std::optional<net::HttpResponse> FirstFailure() const;
 
-  std::map<std::string, nlohmann::json> bodies;          // of status 200, by shard
-  nlohmann::json unavailable = nlohmann::json::array();  // {"name", "reason"} for each
+  /// Errors: INTERNAL if a body lacks a required field of T.
+  template <responses::Response T>
+  StatusOr<ByShard<T>> Parse() const {
+    ByShard<T> parsed;
+    for (const auto& [shard, body] : bodies) {
+      StatusOr<T> response = responses::FromJson<T>(body);
+      if (!response.ok()) return Internal("shard {}: {}", shard, Message(response.status()));
+      parsed.emplace(shard, *std::move(response));
+    }
+    return parsed;
+  }
+
+  std::map<std::string, nlohmann::json> bodies;  // of status 200, by shard
+  std::vector<responses::UnavailableShard> unavailable;
   std::optional<net::HttpResponse> refusal =
       std::nullopt;  // any other; 404 only if all of them are
 };

@@ -17,21 +17,18 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
-
-Json AllProjects(const ShardResponses& responses) {
+std::vector<std::string> AllProjects(const auto& bodies) {
   std::set<std::string> projects;
-  for (const auto& [shard, body] : responses.bodies) {
-    projects.merge(body.value("projects", std::set<std::string>()));
-  }
-  return projects;
+  for (const auto& [shard, body] : bodies)
+    projects.insert(body.projects.begin(), body.projects.end());
+  return {projects.begin(), projects.end()};
 }
 
 /// The order of one server: by rank, then by the segments of the name.
-std::pair<std::uint64_t, std::string> SortKeyOf(const Json& row) {
-  std::string name = row.value("name", "");
+std::pair<std::uint64_t, std::string> SortKeyOf(const auto& row) {
+  std::string name = row.name;
   std::ranges::replace(name, '/', '\0');
-  return {row.value("rank", std::uint64_t{0}), std::move(name)};
+  return {row.rank.value_or(0), std::move(name)};
 }
 
 std::string ShardOffsetsText(const ShardOffsets& offsets) {
@@ -41,9 +38,9 @@ std::string ShardOffsetsText(const ShardOffsets& offsets) {
 }
 
 /// Adds `points`, oldest first, to `sums`, newest first, whose steps are `scale` times as long.
-void AddPoints(const Json& points, double scale, std::vector<double>* sums) {
+void AddPoints(const std::vector<std::uint64_t>& points, double scale, std::vector<double>* sums) {
   for (std::size_t age = 0; age < points.size(); ++age) {
-    const auto count = points[points.size() - 1 - age].get<double>();
+    const auto count = static_cast<double>(points[points.size() - 1 - age]);
     const auto index = static_cast<std::size_t>(static_cast<double>(age) / scale);
     const double share =
         std::min(1.0, static_cast<double>(index + 1) * scale - static_cast<double>(age));
@@ -51,6 +48,33 @@ void AddPoints(const Json& points, double scale, std::vector<double>* sums) {
     (*sums)[index] += count * share;
     if (share < 1) (*sums)[index + 1] += count * (1 - share);
   }
+}
+
+/// Merges everything except the totals that depend on the kind of overview.
+template <typename Page, typename Row>
+Page MergePages(const ByShard<Page>& pages, std::vector<Row> Page::* rows, std::size_t page_size,
+                ShardOffsets offsets) {
+  Page merged;
+  merged.projects = AllProjects(pages);
+  auto& losses = merged.losses.emplace();
+  std::multimap<std::pair<std::uint64_t, std::string>, Row> sorted;
+  for (const auto& [shard, page] : pages) {
+    merged.now = page.now;
+    merged.count += page.count;
+    if (page.losses) losses.insert(losses.end(), page.losses->begin(), page.losses->end());
+    for (const Row& row : page.*rows) sorted.emplace(SortKeyOf(row), row)->second.shard = shard;
+  }
+  for (auto& [key, row] : sorted) {
+    if ((merged.*rows).size() == page_size) break;
+    offsets[*row.shard] = row.position.value_or(0) + 1;
+    row.rank.reset();
+    row.position.reset();
+    (merged.*rows).push_back(std::move(row));
+  }
+  const bool has_more = std::ranges::any_of(
+      pages, [&offsets](const auto& each) { return offsets[each.first] < each.second.count; });
+  if (has_more) merged.next_page_token = ShardOffsetsText(offsets);
+  return merged;
 }
 
 }  // namespace
@@ -69,75 +93,68 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token) {
   return offsets;
 }
 
-Json MergeOverviews(const ShardResponses& responses, const std::string& kind, std::size_t page_size,
-                    ShardOffsets offsets) {
-  Json merged = {{"projects", AllProjects(responses)}, {"losses", Json::array()}};
-  std::multimap<std::pair<std::uint64_t, std::string>, Json> rows;
-  for (const auto& [shard, body] : responses.bodies) {
-    merged["now"] = body.value("now", "");
-    for (const auto& [member, total] : body.items()) {
-      if (!total.is_number_unsigned()) continue;
-      merged[member] = merged.value(member, std::uint64_t{0}) + total.get<std::uint64_t>();
-    }
-    for (const Json& loss : body.value("losses", Json::array())) merged["losses"].push_back(loss);
-    for (Json row : body.value(kind, Json::array())) {
-      row["shard"] = shard;
-      auto key = SortKeyOf(row);
-      rows.emplace(std::move(key), std::move(row));
-    }
+responses::QueueOverview MergeOverviews(const ByShard<responses::QueueOverview>& pages,
+                                        std::size_t page_size, const ShardOffsets& offsets) {
+  auto merged = MergePages(pages, &responses::QueueOverview::queues, page_size, offsets);
+  for (const auto& [shard, page] : pages) {
+    merged.tasks += page.tasks;
+    merged.in_flight += page.in_flight;
+    merged.executed_last_minute += page.executed_last_minute;
+    merged.dead_letters += page.dead_letters;
   }
-  Json& page = merged[kind] = Json::array();
-  for (auto& [key, row] : rows) {
-    if (page.size() == page_size) break;
-    offsets[row.value("shard", "")] = row.value("position", std::size_t{0}) + 1;
-    row.erase("rank");
-    row.erase("position");
-    page.push_back(std::move(row));
-  }
-  const bool has_more = std::ranges::any_of(responses.bodies, [&offsets](const auto& each) {
-    return offsets[each.first] < each.second.value("count", std::size_t{0});
-  });
-  if (has_more) merged["next_page_token"] = ShardOffsetsText(offsets);
   return merged;
 }
 
-Json MergeCallers(const ShardResponses& responses) {
-  Json merged = responses.bodies.begin()->second;
-  merged["projects"] = AllProjects(responses);
+responses::SubscriptionOverview MergeOverviews(
+    const ByShard<responses::SubscriptionOverview>& pages, std::size_t page_size,
+    const ShardOffsets& offsets) {
+  auto merged =
+      MergePages(pages, &responses::SubscriptionOverview::subscriptions, page_size, offsets);
+  for (const auto& [shard, page] : pages) {
+    merged.backlog += page.backlog;
+    merged.leased += page.leased;
+  }
   return merged;
 }
 
-Json MergeHistories(const ShardResponses& responses) {
-  const auto step_of = [](const Json& body) { return body.value("step_seconds", 1); };
-  int step = 1;
-  for (const auto& [shard, body] : responses.bodies) step = std::max(step, step_of(body));
-  Json merged = {{"step_seconds", step}, {"series", Json::object()}};
+responses::Caller MergeCallers(const ByShard<responses::Caller>& callers) {
+  responses::Caller merged = callers.begin()->second;
+  merged.projects = AllProjects(callers);
+  return merged;
+}
+
+responses::ServerHistory MergeHistories(const ByShard<responses::ServerHistory>& histories) {
+  responses::ServerHistory merged{.step_seconds = 1};
+  for (const auto& [shard, history] : histories) {
+    merged.step_seconds = std::max(merged.step_seconds, history.step_seconds);
+  }
   std::map<std::string, std::vector<double>> sums;
-  for (const auto& [shard, body] : responses.bodies) {
-    if (body.contains("end_time")) merged["end_time"] = body["end_time"];
-    const Json series = body.value("series", Json::object());
-    for (const auto& [name, points] : series.items()) {
-      AddPoints(points, static_cast<double>(step) / step_of(body), &sums[name]);
-    }
+  for (const auto& [shard, history] : histories) {
+    if (history.end_time) merged.end_time = history.end_time;
+    const double scale =
+        static_cast<double>(merged.step_seconds) / static_cast<double>(history.step_seconds);
+    for (const auto& [name, points] : history.series) AddPoints(points, scale, &sums[name]);
   }
   for (const auto& [name, newest_first] : sums) {
-    Json& points = merged["series"][name] = Json::array();
+    std::vector<std::uint64_t>& points = merged.series[name];
     for (auto sum = newest_first.rbegin(); sum != newest_first.rend(); ++sum) {
-      points.push_back(std::llround(*sum));
+      points.push_back(static_cast<std::uint64_t>(std::llround(*sum)));
     }
   }
   return merged;
 }
 
-Json MergeIdleReports(const ShardResponses& responses) {
-  Json merged = {{"idle", true}, {"queues", Json::array()}, {"subscriptions", Json::array()}};
-  for (const auto& [shard, body] : responses.bodies) {
-    if (!body.value("idle", false)) merged["idle"] = false;
-    for (const char* const kind : {"queues", "subscriptions"}) {
-      for (const Json& row : body.value(kind, Json::array())) {
-        if (merged[kind].size() < kBusyListedMax) merged[kind].push_back(row);
-      }
+responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& reports) {
+  const auto append = [](const auto& rows, auto* all) {
+    for (const auto& row : rows) {
+      if (all->size() < kBusyListedMax) all->push_back(row);
     }
+  };
+  responses::IdleReport merged{.idle = true};
+  for (const auto& [shard, report] : reports) {
+    merged.idle = merged.idle && report.idle;
+    append(report.queues, &merged.queues);
+    append(report.subscriptions, &merged.subscriptions);
   }
   return merged;
 }

@@ -7,11 +7,11 @@
 
 #include <cstddef>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 
 #include "admin/shard_calls.h"
+#include "responses/overview.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -21,14 +21,17 @@ using ShardOffsets = std::map<std::string, std::size_t>;
 /// Errors: INVALID_ARGUMENT.
 StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
 
-/// `responses` are pages with ranks (OverviewRequest::has_ranks) that begin at `offsets`. `kind` is
-/// the member with the rows.
-[[nodiscard]] nlohmann::json MergeOverviews(const ShardResponses& responses,
-                                            const std::string& kind, std::size_t page_size,
-                                            ShardOffsets offsets);
-[[nodiscard]] nlohmann::json MergeCallers(const ShardResponses& responses);
+/// The pages have ranks (OverviewRequest::has_ranks), and begin at `offsets`.
+[[nodiscard]] responses::QueueOverview MergeOverviews(
+    const ByShard<responses::QueueOverview>& pages, std::size_t page_size,
+    const ShardOffsets& offsets);
+[[nodiscard]] responses::SubscriptionOverview MergeOverviews(
+    const ByShard<responses::SubscriptionOverview>& pages, std::size_t page_size,
+    const ShardOffsets& offsets);
+[[nodiscard]] responses::Caller MergeCallers(const ByShard<responses::Caller>& callers);
 /// Adds the series, aligned at their ends, in the longest step of any shard.
-[[nodiscard]] nlohmann::json MergeHistories(const ShardResponses& responses);
-[[nodiscard]] nlohmann::json MergeIdleReports(const ShardResponses& responses);
+[[nodiscard]] responses::ServerHistory MergeHistories(
+    const ByShard<responses::ServerHistory>& histories);
+[[nodiscard]] responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& reports);
 
 }  // namespace sluice::admin

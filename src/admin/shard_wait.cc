@@ -85,15 +85,17 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
       responses.refusal.reset();
     }
     if (auto failure = responses.FirstFailure()) return responder_.Send(*std::move(failure));
-    const Json report = MergeIdleReports(responses);
-    const bool is_idle = report.value("idle", false);
+    const auto reports = responses.Parse<responses::IdleReport>();
+    if (!reports.ok()) return responder_.Send(ErrorResponse(reports.status()));
+    const responses::IdleReport report = MergeIdleReports(*reports);
+    const bool is_idle = report.idle;
     const Duration left = absl::FromChrono(end_ - std::chrono::steady_clock::now());
     if (is_idle && !is_second_check && bodies_.size() > 1) {
       Ask(absl::ZeroDuration(), /*is_second_check=*/true);
     } else if (!is_idle && is_second_check && left > absl::ZeroDuration()) {
       Ask(left, /*is_second_check=*/false);
     } else {
-      responder_.Send(JsonResponse(200, report));
+      responder_.Send(OkResponse(report));
     }
   }
 

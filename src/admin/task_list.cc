@@ -26,20 +26,21 @@ bool IsSelected(const TaskListRequest& request, const core::Task& task, Time now
          request.filter.Matches(task.body->request.url);
 }
 
-Json CompletedPage(const TaskListRequest& request, const std::vector<core::CompletedTask>& tasks,
-                   Time now) {
-  Json json = {{"now", TimeText(now)}, {"tasks", Json::array()}};
+responses::TaskPage CompletedPage(const TaskListRequest& request,
+                                  const std::vector<core::CompletedTask>& tasks, Time now) {
+  responses::TaskPage result;
+  result.now = TimeText(now);
   std::size_t position = 0;  // among those that match
   for (const core::CompletedTask& task : tasks) {
     if (!request.filter.Matches(task.task_id) && !request.filter.Matches(task.url)) continue;
-    if (json["tasks"].size() == request.page_size) {
-      json["next_page_token"] = std::to_string(position);
+    if (result.tasks.size() == request.page_size) {
+      result.next_page_token = std::to_string(position);
       break;
     }
     if (position++ < request.after) continue;
-    json["tasks"].push_back(CompletedTaskToJson(request.queue, task));
+    result.tasks.push_back(CompletedTaskResponse(request.queue, task));
   }
-  return json;
+  return result;
 }
 
 void ListCompleted(const TaskListRequest& request, engine::Engine& engine, env::Executor& worker,
@@ -48,7 +49,7 @@ void ListCompleted(const TaskListRequest& request, engine::Engine& engine, env::
             [&engine, request, respond](const std::vector<engine::Reply>& replies) {
               if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
               const auto& tasks = std::get<std::vector<core::CompletedTask>>(*replies[0]);
-              respond(JsonResponse(200, CompletedPage(request, tasks, engine.now())));
+              respond(OkResponse(CompletedPage(request, tasks, engine.now())));
             });
 }
 
@@ -98,22 +99,22 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
     for (const TaskName& name : names_) commands.emplace_back(engine::ExplainTask{name});
     SubmitAll(engine_, worker_, std::move(commands),
               [self = shared_from_this()](const std::vector<engine::Reply>& replies) {
-                self->respond_(JsonResponse(200, self->ToJson(replies)));
+                self->respond_(OkResponse(self->PageOf(replies)));
               });
   }
 
-  [[nodiscard]] Json ToJson(const std::vector<engine::Reply>& replies) const {
+  [[nodiscard]] responses::TaskPage PageOf(const std::vector<engine::Reply>& replies) const {
     const Time now = engine_.now();
-    Json json = {{"now", TimeText(now)}, {"tasks", Json::array()}};
+    responses::TaskPage page{.now = TimeText(now)};
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // it ended meanwhile
-      Json row = ExplanationToJson(names_[i], std::get<core::Explanation>(*replies[i]), now,
-                                   request_.responses);
-      row.erase("now");
-      json["tasks"].push_back(std::move(row));
+      responses::Task row = TaskResponse(names_[i], std::get<core::Explanation>(*replies[i]), now,
+                                         request_.responses);
+      row.now.reset();
+      page.tasks.push_back(std::move(row));
     }
-    if (request_.after != 0) json["next_page_token"] = std::to_string(request_.after);
-    return json;
+    if (request_.after != 0) page.next_page_token = std::to_string(request_.after);
+    return page;
   }
 
   TaskListRequest request_;

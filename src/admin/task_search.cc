@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -35,8 +34,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
   void OnLiveTask(const engine::Reply& reply) {
     if (reply.ok()) {
       const auto& found = std::get<core::Explanation>(*reply);
-      return respond_(
-          JsonResponse(200, ExplanationToJson(name_, found, engine_.now(), responses_)));
+      return respond_(OkResponse(TaskResponse(name_, found, engine_.now(), responses_)));
     }
     if (!absl::IsNotFound(reply.status())) return respond_(ErrorResponse(reply.status()));
     not_found_ = reply.status();
@@ -71,12 +69,12 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     }
     const Time now = engine_.now();
     if (letter_) {
-      return respond_(JsonResponse(200, ExplainDeadLetter(name_.queue, *letter_, now, responses_)));
+      return respond_(OkResponse(ExplainDeadLetter(name_.queue, *letter_, now, responses_)));
     }
     if (!completed_) return respond_(ErrorResponse(not_found_));
-    nlohmann::json json = CompletedTaskToJson(name_.queue, *completed_);
-    json["now"] = TimeText(now);
-    respond_(JsonResponse(200, json));
+    responses::Task task = CompletedTaskResponse(name_.queue, *completed_);
+    task.now = TimeText(now);
+    respond_(OkResponse(task));
   }
 
   void Submit(engine::Command command, void (TaskSearch::*next)(const engine::Reply&)) {

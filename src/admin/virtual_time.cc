@@ -6,6 +6,7 @@
 
 #include "admin/json_response.h"
 #include "base/value_text.h"
+#include "responses/test_controls.h"
 
 namespace sluice::admin {
 namespace {
@@ -47,7 +48,7 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
 }  // namespace
 
 net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
-  return JsonResponse(200, {{"now", TimeText(clock.Now())}, {"virtual", is_virtual}});
+  return OkResponse(responses::ServerTime{TimeText(clock.Now()), is_virtual});
 }
 
 net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
@@ -65,8 +66,7 @@ net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
   } else {
     clock->Advance(move->by);
   }
-  return JsonResponse(200,
-                      {{"now", TimeText(clock->Now())}, {"advanced_by", DurationText(move->by)}});
+  return OkResponse(responses::AdvancedTime{TimeText(clock->Now()), DurationText(move->by)});
 }
 
 }  // namespace sluice::admin

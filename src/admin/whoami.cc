@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/whoami.h"
 
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 
 #include "access/permission.h"
 #include "access/policy.h"
+#include "responses/server.h"
 
 namespace sluice::admin {
 namespace {
 
 constexpr access::Permission kMaySeeOverview("sluice.resources.overview");
 
-nlohmann::json CallerToJson(const access::Caller* caller, const std::set<std::string>& existing) {
+responses::Caller CallerResponse(const access::Caller* caller,
+                                 const std::set<std::string>& existing) {
   access::Grants::Projects projects;
   if (caller != nullptr) projects = caller->grants.projects();
   for (const std::string& id : existing) {
@@ -22,13 +23,14 @@ nlohmann::json CallerToJson(const access::Caller* caller, const std::set<std::st
       projects.ids.insert(id);
     }
   }
-  nlohmann::json json = {{"access_control", caller != nullptr},
-                         {"all_projects", caller == nullptr || projects.is_all},
-                         {"projects", projects.ids}};
+  responses::Caller result;
+  result.access_control = caller != nullptr;
+  result.all_projects = caller == nullptr || projects.is_all;
+  result.projects.assign(projects.ids.begin(), projects.ids.end());
   if (caller != nullptr && !caller->identity.is_anonymous()) {
-    json["identity"] = caller->identity.member;
+    result.identity = caller->identity.member;
   }
-  return json;
+  return result;
 }
 
 }  // namespace
@@ -36,11 +38,11 @@ nlohmann::json CallerToJson(const access::Caller* caller, const std::set<std::st
 void ShowCaller(const access::CallerPtr& caller, Overview& overview, const Respond& respond) {
   // Reading all statistics is not for callers without a role that may.
   if (caller != nullptr && !caller->grants.AllowSomewhere(kMaySeeOverview)) {
-    return respond(JsonResponse(200, CallerToJson(caller.get(), {})));
+    return respond(OkResponse(CallerResponse(caller.get(), {})));
   }
   overview.ListProjects([caller, respond](const StatusOr<std::set<std::string>>& existing) {
     if (!existing.ok()) return respond(ErrorResponse(existing.status()));
-    respond(JsonResponse(200, CallerToJson(caller.get(), *existing)));
+    respond(OkResponse(CallerResponse(caller.get(), *existing)));
   });
 }
 

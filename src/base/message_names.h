@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/resource_kinds.h"
 #include "sluice/status.h"
 
 namespace sluice {
@@ -31,20 +32,24 @@ struct ProjectResourceName {
 };
 
 struct TopicCollection {
-  static constexpr std::string_view kName = "topics";
-  static constexpr std::string_view kNoun = "topic id";
+  static constexpr ResourceKind kKind = ResourceKindOf("topics");
+  static constexpr std::string_view kName = kKind.collection();
+  static constexpr std::string_view kNoun = kKind.id_noun;
 };
 struct SubscriptionCollection {
-  static constexpr std::string_view kName = "subscriptions";
-  static constexpr std::string_view kNoun = "subscription id";
+  static constexpr ResourceKind kKind = ResourceKindOf("subscriptions");
+  static constexpr std::string_view kName = kKind.collection();
+  static constexpr std::string_view kNoun = kKind.id_noun;
 };
 struct SnapshotCollection {
-  static constexpr std::string_view kName = "snapshots";
-  static constexpr std::string_view kNoun = "snapshot id";
+  static constexpr ResourceKind kKind = ResourceKindOf("snapshots");
+  static constexpr std::string_view kName = kKind.collection();
+  static constexpr std::string_view kNoun = kKind.id_noun;
 };
 struct SchemaCollection {
-  static constexpr std::string_view kName = "schemas";
-  static constexpr std::string_view kNoun = "schema id";
+  static constexpr ResourceKind kKind = ResourceKindOf("schemas");
+  static constexpr std::string_view kName = kKind.collection();
+  static constexpr std::string_view kNoun = kKind.id_noun;
 };
 
 using TopicName = ProjectResourceName<TopicCollection>;

@@ -4,11 +4,13 @@
 #include <array>
 
 #include "base/name_pattern.h"
+#include "base/resource_kinds.h"
 
 namespace sluice {
 namespace {
 
-constexpr IdRule kQueueRule{"queues", "queue id", "-", kQueueIdLengthMax};
+constexpr ResourceKind kQueueKind = ResourceKindOf("queues");
+constexpr IdRule kQueueRule{kQueueKind.collection(), kQueueKind.id_noun, "-", kQueueIdLengthMax};
 constexpr IdRule kTaskRule{"tasks", "task id", "-_", kTaskIdLengthMax};
 
 }  // namespace

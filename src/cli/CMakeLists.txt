@@ -14,60 +14,24 @@ add_custom_target(sluice_commit
   BYPRODUCTS "${commit_source}"
   VERBATIM)
 
-# Everything but main, so that tests can use it.
+# Everything but main, so that tests can use it. The modules share one target, because each further translation unit
+# would compile CLI11 again. tools/tidy keeps them apart.
 sluice_library(sluice_cli
   SOURCES
-    admin_client.cc
-    admin_listing.cc
-    backup.cc
-    client_token.cc
-    cluster.cc
-    shards.cc
-    command_line.cc
-    consume.cc
-    consume_watch.cc
-    dead_letter_choice.cc
-    dead_letters.cc
-    dead_message_store.cc
-    dead_messages.cc
-    display.cc
-    explain.cc
-    failure_flags.cc
-    group_watchdog.cc
-    input_data.cc
-    input_lines.cc
-    messages.cc
-    program.cc
-    program_check.cc
-    queues.cc
-    resources.cc
-    run_report.cc
-    serve.cc
-    setting_flags.cc
-    short_names.cc
-    signals.cc
-    sink.cc
-    startup_message.cc
-    status_line.cc
-    subscriptions.cc
-    suggestion.cc
-    task_listing.cc
-    tasks.cc
-    token.cc
-    token_file.cc
-    topic_tail.cc
-    topics.cc
-    wait.cc
-    work.cc
-    work_command.cc
-    work_delete.cc
-    work_dispatch.cc
-    work_dispatcher.cc
-    work_events.cc
-    work_queue.cc
-    work_receive.cc
-    work_report.cc
-    work_run.cc
+    command_line.cc suggestion.cc
+    common/client_token.cc common/display.cc common/flags.cc common/input_data.cc common/input_lines.cc common/output.cc
+      common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
+    programs/failure_flags.cc programs/group_watchdog.cc programs/program.cc programs/program_check.cc
+      programs/run_report.cc
+    remote/admin_client.cc remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
+      remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
+      remote/public_api.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
+      remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
+    consume/consume.cc consume/consume_watch.cc
+    work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc
+      work/work_events.cc work/work_queue.cc work/work_receive.cc work/work_report.cc work/work_run.cc
+    sink/sink.cc
+    serve/serve.cc serve/startup_message.cc serve/token.cc serve/token_file.cc
     "${commit_source}"
   DEPS
     sluice_server sluice_consumer sluice_task_sink
@@ -103,9 +67,10 @@ endif()
 
 sluice_test(cli_test
   SOURCES
-    admin_client_test.cc client_token_test.cc dead_letter_choice_test.cc display_test.cc
-    consume_watch_test.cc
-    program_test.cc short_names_test.cc startup_message_test.cc suggestion_test.cc token_file_test.cc
+    common/client_token_test.cc common/display_test.cc common/server_url_test.cc common/short_names_test.cc
+    consume/consume_test.cc consume/consume_watch_test.cc
+    programs/program_test.cc remote/dead_letter_choice_test.cc remote/failure_text_test.cc
+    serve/startup_message_test.cc serve/token_file_test.cc suggestion_test.cc
   DEPS sluice_cli sluice_env_sim)
 
 # Starts the real binary on ephemeral ports.

@@ -18,27 +18,29 @@
 
 #include "absl/synchronization/mutex.h"
 #include "base/printable.h"
-#include "cli/backup.h"
-#include "cli/cluster.h"
-#include "cli/consume.h"
-#include "cli/dead_letters.h"
-#include "cli/exit_code.h"
-#include "cli/explain.h"
-#include "cli/messages.h"
-#include "cli/queues.h"
-#include "cli/resources.h"
-#include "cli/serve.h"
-#include "cli/shards.h"
-#include "cli/short_names.h"
-#include "cli/sink.h"
-#include "cli/subscriptions.h"
+#include "cli/common/exit_code.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "cli/common/short_names.h"
+#include "cli/consume/consume.h"
+#include "cli/remote/admin_client.h"
+#include "cli/remote/backup.h"
+#include "cli/remote/cluster.h"
+#include "cli/remote/dead_letters.h"
+#include "cli/remote/explain.h"
+#include "cli/remote/messages.h"
+#include "cli/remote/queues.h"
+#include "cli/remote/shards.h"
+#include "cli/remote/subscriptions.h"
+#include "cli/remote/tasks.h"
+#include "cli/remote/topics.h"
+#include "cli/remote/wait.h"
+#include "cli/serve/serve.h"
+#include "cli/serve/token.h"
+#include "cli/sink/sink.h"
 #include "cli/suggestion.h"
-#include "cli/tasks.h"
-#include "cli/token.h"
-#include "cli/topics.h"
 #include "cli/version.h"
-#include "cli/wait.h"
-#include "cli/work.h"
+#include "cli/work/work.h"
 #include "config/option_table.h"
 
 namespace sluice::cli {
@@ -244,6 +246,9 @@ int RunCommandLine(int argc, char** argv) {
     code = result.ok() ? *result : Fail(result.status());
   } catch (const std::system_error& error) {  // from fmt::print
     return FailOutput(error.code());
+  } catch (
+      const nlohmann::json::type_error& error) {  // a nested field of one of Google's resources
+    code = Fail(NotSluice("the other side", error.what()));
   }
   if (std::fflush(stdout) != 0) return FailOutput({errno, std::generic_category()});
   return static_cast<int>(code);

@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/admin_client.h"
-#include "cli/exit_code.h"
+#include "cli/common/exit_code.h"
+#include "cli/remote/admin_client.h"
 #include "cli/testing/process.h"
 
 namespace sluice::cli {
@@ -210,7 +210,7 @@ TEST_F(SmokeTest, InMemoryLeavesNothingOnDisk) {
   const std::string address = run.WaitReady();
   EXPECT_THAT(run.output(), HasSubstr("nothing survives"));
   EXPECT_EQ(StatusOf(address, "/admin/v1/faults"), 200);
-  const auto time = CallAdmin({address, "/admin/v1/time:advance", R"({"by": "10d"})"});
+  const auto time = CallForJson({address, "/admin/v1/time:advance", R"({"by": "10d"})"});
   ASSERT_TRUE(time.ok()) << time.status();
   EXPECT_EQ((*time)["advanced_by"], "10d");
   run.Signal(SIGTERM);

@@ -27,19 +27,20 @@ std::string Show(const Number& value) {
 /// Calls `visit(name, declared, current)` for each setting of a queue.
 template <class Patch, class Visit>
 void ForEachSetting(Patch& patch, const core::QueueConfig& current, const Visit& visit) {
-  visit("max_dispatches_per_second", patch.max_dispatches_per_second,
-        current.rate.max_dispatches_per_second);
-  visit("max_burst_size", patch.max_burst_size, current.rate.max_burst_size);
-  visit("max_concurrent_dispatches", patch.max_concurrent_dispatches,
-        current.rate.max_concurrent_dispatches);
-  visit("max_attempts", patch.max_attempts, current.retry.max_attempts);
-  visit("max_retry_duration", patch.max_retry_duration, current.retry.max_retry_duration);
-  visit("min_backoff", patch.min_backoff, current.retry.min_backoff);
-  visit("max_backoff", patch.max_backoff, current.retry.max_backoff);
-  visit("max_doublings", patch.max_doublings, current.retry.max_doublings);
-  visit("log_sampling_ratio", patch.log_sampling_ratio, current.log_sampling_ratio);
-  visit("task_ttl", patch.task_ttl, current.task_ttl);
-  visit("tombstone_ttl", patch.tombstone_ttl, current.tombstone_ttl);
+  // This binding stops compiling when a setting is added. The targets are compared as a whole.
+  auto& [rate, burst, concurrency, attempts, retry_duration, min_backoff, max_backoff, doublings,
+         sampling_ratio, task_ttl, tombstone_ttl, targets] = patch;
+  visit("max_dispatches_per_second", rate, current.rate.max_dispatches_per_second);
+  visit("max_burst_size", burst, current.rate.max_burst_size);
+  visit("max_concurrent_dispatches", concurrency, current.rate.max_concurrent_dispatches);
+  visit("max_attempts", attempts, current.retry.max_attempts);
+  visit("max_retry_duration", retry_duration, current.retry.max_retry_duration);
+  visit("min_backoff", min_backoff, current.retry.min_backoff);
+  visit("max_backoff", max_backoff, current.retry.max_backoff);
+  visit("max_doublings", doublings, current.retry.max_doublings);
+  visit("log_sampling_ratio", sampling_ratio, current.log_sampling_ratio);
+  visit("task_ttl", task_ttl, current.task_ttl);
+  visit("tombstone_ttl", tombstone_ttl, current.tombstone_ttl);
 }
 
 /// A declared queue that is being applied.

@@ -103,7 +103,6 @@ TEST_F(PushSenderTest, MetadataAreSentAsHeadersIfValid) {
   EXPECT_EQ(request.Header("a"), "1");
 }
 
-// With its own Content-Length, a message could end early and continue as another request.
 TEST_F(PushSenderTest, ThePublishersTraceIsPropagated) {
   const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
   SetAttributes({{"googclient_traceparent", trace}});
@@ -114,6 +113,7 @@ TEST_F(PushSenderTest, ThePublishersTraceIsPropagated) {
   EXPECT_EQ(target_->requests().at(1).CountHeader("traceparent"), 0u);
 }
 
+// With its own Content-Length, a message could end early and continue as another request.
 TEST_F(PushSenderTest, AttributesCannotSetFramingOrHostHeaders) {
   push_.target.is_unwrapped = true;
   push_.target.writes_metadata = true;

@@ -8,7 +8,7 @@ sluice_test(journal_test
   SOURCES chain_test.cc member_test.cc record_test.cc
   DEPS sluice_journal)
 
-if(SLUICE_CORE_ONLY)
+if(NOT TARGET sluice_kafka OR NOT TARGET sluice_postgres)  # SLUICE_AREAS can omit them
   return()
 endif()
 
@@ -27,4 +27,11 @@ sluice_test(journal_rules_test
 # Through the driver, tests/cluster/journal_test.py tests both journals with real servers.
 if(SLUICE_TESTS)
   sluice_executable(journal_driver SOURCES journal_driver.cc DEPS sluice_journal_kafka sluice_journal_postgres)
+endif()
+if(SLUICE_TESTS AND SLUICE_SANITIZE STREQUAL "thread")
+  add_test(NAME postgres_journal
+    COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" -m unittest -v journal_test.PostgresJournalTest
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/cluster")
+  set_tests_properties(postgres_journal PROPERTIES TIMEOUT 600 ENVIRONMENT
+    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;SLUICE_JOURNAL_DRIVER=$<TARGET_FILE:journal_driver>")
 endif()

@@ -1,8 +1,5 @@
 # Clients of a Kafka topic, for the journal of a cluster and for `sluice sink`.
 sluice_library(sluice_kafka_names SOURCES names.cc DEPS sluice_base absl::strings)
-if(SLUICE_CORE_ONLY)
-  return()
-endif()
 
 find_path(SLUICE_RDKAFKA_INCLUDE librdkafka/rdkafka.h REQUIRED)  # only the header: see library.h
 sluice_library(sluice_kafka

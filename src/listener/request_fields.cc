@@ -2,16 +2,16 @@
 #include "listener/request_fields.h"
 
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <cstdint>
+
+#include "listener/wire_tags.h"
 
 namespace sluice::listener {
 namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
 // Subtracts the number of fields from `left`. Returns false if the rest of the message was not
@@ -19,14 +19,13 @@ using google::protobuf::io::CodedInputStream;
 bool TakeFields(const Descriptor& type, CodedInputStream* in, int* left) {
   while (const std::uint32_t tag = in->ReadTag()) {
     if (--*left < 0) return false;
-    const auto wire_type = WireFormatLite::GetTagWireType(tag);
+    const auto wire_type = WireTypeOfTag(tag);
     // No supported message has groups, and their fields could not be counted.
-    if (wire_type == WireFormatLite::WIRETYPE_START_GROUP) return false;
-    const FieldDescriptor* const field =
-        type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
-    if (wire_type != WireFormatLite::WIRETYPE_LENGTH_DELIMITED || field == nullptr ||
+    if (wire_type == WireType::kStartGroup) return false;
+    const FieldDescriptor* const field = type.FindFieldByNumber(FieldNumberOfTag(tag));
+    if (wire_type != WireType::kLengthDelimited || field == nullptr ||
         field->type() != FieldDescriptor::TYPE_MESSAGE) {
-      if (!WireFormatLite::SkipField(in, tag)) return false;
+      if (!SkipValue(in, tag)) return false;
       continue;
     }
     int bytes = 0;

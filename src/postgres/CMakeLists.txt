@@ -1,7 +1,3 @@
-if(SLUICE_CORE_ONLY)
-  return()
-endif()
-
 find_path(SLUICE_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # only the header: see library.h
 sluice_library(sluice_postgres
   SOURCES connection.cc library.cc login.cc url.cc

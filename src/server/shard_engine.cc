@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/shard_engine.h"
 
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -8,6 +9,31 @@
 
 namespace sluice::server {
 namespace {
+
+template <class Type, class... Others>
+constexpr bool kIsAnyOf = (std::is_same_v<Type, Others> || ...);
+
+/// The commands that neither create a resource nor store a reference to one. A new command does not
+/// compile until it is listed here or handled by CommandInspector.
+template <class Command>
+concept NeedsNoGuard = kIsAnyOf<
+    Command, engine::GetQueue, engine::ListQueues, engine::DeleteQueue, engine::PauseQueue,
+    engine::ResumeQueue, engine::DisableQueue, engine::PurgeQueue, engine::SetAccessPolicy,
+    engine::CreateTask, engine::CreateTasks, engine::RecordOperation, engine::GetOperation,
+    engine::GetTask, engine::DeleteTask, engine::RunTask, engine::ExplainTask, engine::ListTasks,
+    engine::ListCompletedTasks, engine::ListDeadLetters, engine::RedriveDeadLetters,
+    engine::DeleteDeadLetters, engine::CollectStats, engine::GetTopic, engine::ListTopics,
+    engine::DeleteTopic, engine::ListTopicSubscriptions, engine::ListTopicSnapshots,
+    engine::Publish, engine::GetSubscription, engine::ListSubscriptions, engine::DeleteSubscription,
+    engine::DetachSubscription, engine::Pull, engine::Acknowledge, engine::ModifyAckDeadlines,
+    engine::ReturnMessages, engine::OpenStream, engine::SetStreamLease, engine::StreamWritten,
+    engine::CloseStream, engine::UpdateSnapshot, engine::GetSnapshot, engine::ListSnapshots,
+    engine::DeleteSnapshot, engine::GetSchema, engine::ListSchemas, engine::CommitSchema,
+    engine::RollbackSchema, engine::DeleteSchemaRevision, engine::DeleteSchema,
+    engine::GetMessagePolicy, engine::SetMessagePolicy, engine::CollectMessageStats,
+    engine::PeekMessages, engine::ExplainSubscription, engine::ExplainTopic, engine::TailMessages,
+    engine::RedriveMessages, engine::DeleteMessages, engine::ListResourceNames,
+    engine::ExemptFromExpiration>;
 
 /// Checks the references of a command. Returns the name that it may create, or an empty one.
 class CommandInspector {
@@ -43,7 +69,7 @@ class CommandInspector {
   }
   Created operator()(engine::UpdateTopic& c) const { return CheckLater(c); }
   Created operator()(engine::UpdateSubscription& c) const { return CheckLater(c); }
-  Created operator()(auto& /*other*/) const { return ""; }
+  Created operator()(NeedsNoGuard auto& /*command*/) const { return ""; }
 
  private:
   Status CheckReference(const auto& name, std::string_view role, const auto& target) const {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shards/ownership.h"
 
+#include "shards/resource_name.h"
+
 namespace sluice::shards {
 
 StatePtr Ownership::state() const {
@@ -15,6 +17,10 @@ void Ownership::Set(StatePtr state) {
 }
 
 Status Ownership::BeginCreation(const std::string& resource) {
+  if (ResourceIn(resource).empty()) {
+    return absl::InternalError(resource +
+                               " cannot be placed on a shard, because its kind is unknown");
+  }
   const env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckServed(*state_, resource));
   if (releasing_ && releasing_->HomeOf(resource).name != state_->shard) {

@@ -35,7 +35,8 @@ class Ownership {
   [[nodiscard]] bool is_active() const { return is_active_; }
   void Activate() { is_active_ = true; }
 
-  /// Errors: those of CheckServed. After OK, EndCreation must follow once the engine has replied.
+  /// Errors: those of CheckServed, and INTERNAL for an unknown kind of resource.
+  /// After OK, EndCreation must follow once the engine has replied.
   Status BeginCreation(const std::string& resource);
   void EndCreation(const std::string& resource);
   /// Until Set, refuses to create what `next` gives to other shards. Returns the creations in

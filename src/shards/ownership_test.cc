@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <latch>
+#include <thread>
+
 #include "shards/testing.h"
 
 namespace sluice::shards {
@@ -17,6 +20,7 @@ TEST(Ownership, AReleaseSeesCreationsInFlightAndRefusesLaterOnes) {
   const auto confirmed = std::make_shared<const ShardState>(
       ShardState{.shard = "main", .list = alone, .is_confirmed = true});
   ownership.Set(confirmed);
+  EXPECT_TRUE(absl::IsInternal(ownership.BeginCreation("projects/a/widgets/new")));
   ASSERT_TRUE(ownership.BeginCreation("projects/a/topics/done").ok());
   ownership.EndCreation("projects/a/topics/done");
   ASSERT_TRUE(ownership.BeginCreation("projects/a/topics/open").ok());
@@ -29,6 +33,26 @@ TEST(Ownership, AReleaseSeesCreationsInFlightAndRefusesLaterOnes) {
 
   ownership.Set(confirmed);  // the list was refused
   EXPECT_TRUE(ownership.BeginCreation("projects/a/topics/late").ok());
+}
+
+TEST(Ownership, AConcurrentCreationIsEitherRefusedOrSeenByTheRelease) {
+  const ShardList alone = MakeList(1, {{"main", {}}});
+  const ShardList next = MakeList(2, {{"a", {"projects/a"}}, {"main", {}}});
+  for (int round = 0; round < 200; ++round) {
+    Ownership ownership("main", alone);
+    ownership.Set(std::make_shared<const ShardState>(
+        ShardState{.shard = "main", .list = alone, .is_confirmed = true}));
+    std::latch start(2);
+    bool is_created = false;
+    std::thread creator([&] {
+      start.arrive_and_wait();
+      is_created = ownership.BeginCreation("projects/a/topics/new").ok();
+    });
+    start.arrive_and_wait();
+    const bool is_seen = !ownership.BeginRelease(next).empty();
+    creator.join();
+    ASSERT_EQ(is_seen, is_created);
+  }
 }
 
 }  // namespace

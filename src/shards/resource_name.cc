@@ -4,11 +4,13 @@
 #include <cstddef>
 
 #include "access/resource_pattern.h"
+#include "base/resource_kinds.h"
 
 namespace sluice::shards {
 
 std::string_view ResourceIn(std::string_view name) {
-  for (std::string_view form : kResourceForms) {
+  for (const ResourceKind& kind : kResourceKinds) {
+    std::string_view form = kind.form;
     std::string_view rest = name;
     std::string_view segment;
     bool is_match = true;

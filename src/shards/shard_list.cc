@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/message_names.h"
 #include "base/names.h"
+#include "base/resource_kinds.h"
 #include "shards/resource_name.h"
 
 namespace sluice::shards {
@@ -58,8 +59,8 @@ const Shard& ShardList::HomeOf(std::string_view resource) const {
 std::vector<std::string> ShardList::HomesBelow(std::string_view parent) const {
   // For each kind of resource, the names below the parent that no shard has taken in full.
   std::vector<std::string> open;
-  for (const std::string_view form : kResourceForms) {
-    if (std::optional<std::string> names = Narrowed(form, parent)) open.push_back(*names);
+  for (const ResourceKind& kind : kResourceKinds) {
+    if (std::optional<std::string> names = Narrowed(kind.form, parent)) open.push_back(*names);
   }
   const auto overlaps = [](std::string_view names, std::string_view pattern) {
     while (!pattern.empty()) {
@@ -109,7 +110,8 @@ std::vector<std::string> ShardList::Names() const {
 
 Status ShardList::CheckNextPattern(const ResourcePattern& pattern) const {
   const Shard* earlier = nullptr;
-  for (const std::string_view form : kResourceForms) {
+  for (const ResourceKind& kind : kResourceKinds) {
+    const std::string_view form = kind.form;
     const std::optional<std::string> names = Narrowed(form, pattern.text());
     if (!names || !HasValidName(*names)) continue;
     // Only a wildcard matches a wildcard, so a pattern that covers this text covers all its names.

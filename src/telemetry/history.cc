@@ -2,7 +2,6 @@
 #include "telemetry/history.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <string_view>
 
 #include "base/value_text.h"
@@ -48,7 +47,7 @@ void History::Sample() {
   oldest_ = (oldest_ + 1) % ring_.size();
 }
 
-nlohmann::json History::ToJson() const {
+responses::ServerHistory History::Read() const {
   const env::MutexLock lock(mutex_);
   const std::size_t intervals = ring_.empty() ? 0 : ring_.size() - 1;
   const std::size_t step = std::max<std::size_t>(
@@ -56,18 +55,17 @@ nlohmann::json History::ToJson() const {
   const auto at = [this](std::size_t i) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return &ring_[(oldest_ + i) % ring_.size()];
   };
-  nlohmann::json json = {{"step_seconds", absl::ToInt64Seconds(kHistoryInterval) * step},
-                         {"series", nlohmann::json::object()}};
-  if (!ring_.empty()) json["end_time"] = TimeText(at(intervals)->time);
+  responses::ServerHistory history;
+  history.step_seconds = absl::ToInt64Seconds(kHistoryInterval * step);
+  if (!ring_.empty()) history.end_time = TimeText(at(intervals)->time);
   for (std::size_t s = 0; s < kSeriesCount; ++s) {
-    auto points = nlohmann::json::array();
+    auto& points = history.series[std::string(AllSeries()[s].name)];
     // Whole points only, which end with the newest sample.
     for (std::size_t i = intervals % step; i + step <= intervals; i += step) {
       points.push_back(at(i + step)->counts[s] - at(i)->counts[s]);
     }
-    json["series"][std::string(AllSeries()[s].name)] = std::move(points);
   }
-  return json;
+  return history;
 }
 
 }  // namespace sluice::telemetry

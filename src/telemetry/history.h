@@ -10,11 +10,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <vector>
 
 #include "engine/engine.h"
 #include "env/thread_pool.h"
+#include "responses/server.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
@@ -38,7 +38,7 @@ class History {
   /// Takes the first sample, and another one after each interval.
   void Start();
   void Sample();
-  [[nodiscard]] nlohmann::json ToJson() const;
+  [[nodiscard]] responses::ServerHistory Read() const;
 
  private:
   static constexpr std::size_t kSeriesCount = 7;

@@ -9,6 +9,7 @@
 
 #include "engine/testing/fake_engine.h"
 #include "env/virtual_clock.h"
+#include "responses/json.h"
 
 namespace sluice::telemetry {
 namespace {
@@ -27,7 +28,7 @@ class HistoryTest : public ::testing::Test {
     history_.Sample();
   }
   [[nodiscard]] Counts Created() const {
-    return history_.ToJson()["series"]["tasks_created"].get<Counts>();
+    return responses::ToJson(history_.Read())["series"]["tasks_created"].get<Counts>();
   }
 
   env::VirtualClock clock_{absl::UnixEpoch()};
@@ -44,13 +45,13 @@ TEST_F(HistoryTest, HasTheCountsOfEachInterval) {
   Pass(0);
   Pass(7);
   EXPECT_THAT(Created(), ElementsAre(3, 0, 7));
-  EXPECT_EQ(history_.ToJson()["step_seconds"], 10);
-  EXPECT_EQ(history_.ToJson()["end_time"], "1970-01-01T00:00:30Z");
+  EXPECT_EQ(responses::ToJson(history_.Read())["step_seconds"], 10);
+  EXPECT_EQ(responses::ToJson(history_.Read())["end_time"], "1970-01-01T00:00:30Z");
 }
 
 TEST_F(HistoryTest, KeepsTheLastHoursInABoundedNumberOfPoints) {
   for (std::size_t i = 0; i < kHistorySamplesMax + 500; ++i) Pass(1);
-  const nlohmann::json json = history_.ToJson();
+  const nlohmann::json json = responses::ToJson(history_.Read());
   const auto created = json["series"]["tasks_created"].get<Counts>();
   EXPECT_EQ(json["step_seconds"], 60);
   EXPECT_THAT(created, SizeIs(kHistorySamplesMax / 6 - 1));

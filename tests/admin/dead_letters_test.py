@@ -184,7 +184,26 @@ class DeadLetters(unittest.TestCase):
             self.assertIn("has no dead letter", self.sluice("delete", QUEUE, "--id", ids["a"], *more, code=1))
         self.assertEqual([l["name"][-1] for l in self.letters()], ["b"])
 
-    def test_a_name_in_use_stays_in_the_letters(self):
+    def test_a_dead_letter_whose_name_is_in_use_is_kept(self):
+        self.server.stop()
+        folder = pathlib.Path(self.scratch.name)
+        self.server = Server(BINARY, folder / "data", "--config", str(folder / "config.yaml"), "--virtual-time").start()
+        self.create("a")
+
+        def advance(duration):
+            urllib.request.urlopen(urllib.request.Request(
+                f"http://{self.server.address}/admin/v1/time:advance", json.dumps({"by": duration}).encode(),
+                {"Content-Type": "application/json"})).close()
+        wait_until(lambda: advance("1s") or self.letters(), 30, lambda: "the task is not a dead letter")
+        (letter,) = self.letters()
+        self.client().pause_queue(name=QUEUE)
+        advance("2h")  # The name is no longer reserved.
+        self.create("a")
+        status, response = self.call("redrive", {"queue": QUEUE, "ids": [letter["id"]]})
+        self.assertEqual((status, response["redriven"], response["name_taken"]), (200, 0, [letter["id"]]))
+        self.assertEqual([each["id"] for each in self.letters()], [letter["id"]])
+
+    def test_a_dead_letter_is_redriven_only_once(self):
         self.kill_tasks("a")
         (letter,) = self.letters()
         self.client().pause_queue(name=QUEUE)

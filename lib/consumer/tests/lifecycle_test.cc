@@ -6,6 +6,7 @@
 #include <latch>
 
 #include "consumer_fixture.h"
+#include "net/testing/socket_client.h"
 
 namespace sluice::consumer {
 namespace {
@@ -78,11 +79,10 @@ TEST_F(LifecycleTest, StopHandlesWhatIsHeldAndTakesNothingMore) {
   ASSERT_TRUE(consumer_->Start().ok());
   Settle();
   for (const char* data : {"a", "b", "c"}) Publish(data);
-  while (broker_->Deliveries("worker").size() < 23) {
-  }
+  EXPECT_TRUE(net::testing::WaitUntil([&] { return broker_->Deliveries("worker").size() >= 23; }));
   consumer_->Stop();
-  while (consumer_->state() != Consumer::State::kStopping) {
-  }
+  EXPECT_TRUE(
+      net::testing::WaitUntil([&] { return consumer_->state() == Consumer::State::kStopping; }));
   release.count_down();
   ASSERT_TRUE(consumer_->Wait().ok());
   Publish("d");

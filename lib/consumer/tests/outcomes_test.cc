@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "consumer_fixture.h"
+#include "net/testing/socket_client.h"
 #include "sluice/consumer/json.h"
 
 namespace sluice::consumer {
@@ -265,8 +266,9 @@ TEST_F(OutcomesTest, ReplyIsPublishedBeforeTheMessageIsAcknowledged) {
                     {.reply = "replies"});
   ASSERT_TRUE(consumer_->Start().ok());
   Publish("a");  // there is no such topic yet: the message stays
-  while (consumer_->Metrics().find(Problems("reply_failed") + " 0") != std::string::npos) {
-  }
+  EXPECT_TRUE(net::testing::WaitUntil([&] {
+    return consumer_->Metrics().find(Problems("reply_failed") + " 0") == std::string::npos;
+  }));
   pubsub::Topic topic;
   topic.set_name("projects/local/topics/replies");
   ASSERT_TRUE(broker_->CreateTopic(topic).ok());

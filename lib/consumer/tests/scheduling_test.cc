@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "consumer_fixture.h"
+#include "net/testing/socket_client.h"
 #include "sluice/consumer/future.h"
 
 namespace sluice::consumer {
@@ -170,8 +171,7 @@ TEST_F(SchedulingTest, FastHandlersGetMessagesAheadUpToTheLimit) {
   ASSERT_TRUE(consumer_->Start().ok());
   Settle();
   for (int i = 0; i < 30; ++i) Publish("slow");
-  while (broker_->Deliveries("worker").size() < 40) {
-  }
+  EXPECT_TRUE(net::testing::WaitUntil([&] { return broker_->Deliveries("worker").size() >= 40; }));
   EXPECT_THAT(broker_->Deliveries("worker"), SizeIs(40));
   release.count_down();
   Settle();
@@ -250,8 +250,7 @@ TEST_F(SchedulingTest, MessageOfAHandlerThatTakesTooLongIsReturned) {
                     {.timeout = absl::Seconds(30), .backoff = absl::Minutes(1)});
   ASSERT_TRUE(consumer_->Start().ok());
   Publish("slow");
-  while (calls == 0) {
-  }
+  EXPECT_TRUE(net::testing::WaitUntil([&] { return calls > 0; }));
   broker_->Advance(absl::Seconds(31));
   Settle();
   EXPECT_THAT(seen_.all(), ElementsAre("slow"));
@@ -288,8 +287,7 @@ TEST_F(SchedulingTest, CoroutineKeepsItsWorkerButNoThreadWhileItWaits) {
                     {.workers = 3});
   ASSERT_TRUE(consumer_->Start().ok());
   for (const char* data : {"a", "b", "c"}) Publish(data);
-  while (started < 3) {
-  }
+  EXPECT_TRUE(net::testing::WaitUntil([&] { return started >= 3; }));
   EXPECT_THAT(seen_.all(), IsEmpty());
   for (Promise<int>& each : waiting) each.Set(7);
   Settle();

@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
@@ -16,13 +15,12 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
-
 /// A single failure is routine: a receiver stopped, or its lease expired.
 constexpr std::int32_t kRepeatedFailuresMin = 2;
 
-void AddCauseWarning(std::string_view reason, const std::string& text, Json* explanation) {
-  (*explanation)["warnings"].push_back({{"reason", reason}, {"text", Printable(text)}});
+void AddCauseWarning(std::string_view reason, const std::string& text,
+                     responses::Subscription* explanation) {
+  explanation->warnings.push_back({std::string(reason), Printable(text)});
 }
 
 bool HasFailingMessage(const core::SubscriptionExplanation& e) {
@@ -54,14 +52,13 @@ std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
   return fmt::format("it becomes a dead letter after {} attempts", policy->delivery_attempts_max);
 }
 
-void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek, Json* explanation) {
+void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
+                       responses::Subscription* explanation) {
   const core::FailingMessage& failing = *e.failing;
-  Json json = {{"id", fmt::to_string(failing.id)},
-               {"failures", failing.failures},
-               {"blocked", failing.blocked}};
+  explanation->failing_message = {
+      .id = fmt::to_string(failing.id), .failures = failing.failures, .blocked = failing.blocked};
   const bool shows_key = may_peek && !failing.ordering_key.empty();
-  if (shows_key) json["ordering_key"] = failing.ordering_key;
-  (*explanation)["failing_message"] = std::move(json);
+  if (shows_key) explanation->failing_message->ordering_key = failing.ordering_key;
   AddCauseWarning("MESSAGE_FAILING",
                   fmt::format("message {} has failed {} times; {}", failing.id, failing.failures,
                               FateOfFailingMessage(e)),
@@ -87,8 +84,8 @@ std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool 
 }  // namespace
 
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
-                           Json* explanation) {
-  (*explanation)["status"] = SubscriptionStatusOf(e);
+                           responses::Subscription* explanation) {
+  explanation->status = SubscriptionStatusOf(e);
   if (e.resource.is_detached) return;
   if (ArePushesFailing(e)) {
     AddCauseWarning("PUSH_FAILING",
@@ -110,14 +107,14 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
   }
 }
 
-void AddUnsubscribed(const core::UnsubscribedMessages& messages, Json* explanation) {
-  (*explanation)["published_without_subscription"] = messages.count;
-  AddCauseWarning("NO_SUBSCRIPTION",
-                  fmt::format("it received {} while it had no subscription, most recently message "
-                              "{} at {}",
-                              Counted(messages.count, "message"), messages.last_id,
-                              TimeText(messages.last_time)),
-                  explanation);
+void AddUnsubscribed(const core::UnsubscribedMessages& messages, responses::Topic* explanation) {
+  explanation->published_without_subscription = messages.count;
+  explanation->warnings->push_back(
+      {"NO_SUBSCRIPTION",
+       fmt::format("it received {} while it had no subscription, most recently message "
+                   "{} at {}",
+                   Counted(messages.count, "message"), messages.last_id,
+                   TimeText(messages.last_time))});
 }
 
 }  // namespace sluice::admin

@@ -6,19 +6,19 @@
 // Pure functions; any thread.
 
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "admin/explain/message_json.h"
+#include "admin/explain/message_details.h"
 #include "core/messages/explain_types.h"
+#include "responses/messages.h"
 
 namespace sluice::admin {
 
 /// Sets `status` and `failing_message`, and appends to `warnings`.
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
-                           nlohmann::json* explanation);
+                           responses::Subscription* explanation);
 
 /// Sets `published_without_subscription`, and appends to `warnings`.
-void AddUnsubscribed(const core::UnsubscribedMessages& messages, nlohmann::json* explanation);
+void AddUnsubscribed(const core::UnsubscribedMessages& messages, responses::Topic* explanation);
 
 }  // namespace sluice::admin

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/messages.h"
 
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -13,8 +12,6 @@
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr std::string_view kMessagesPart = "/messages/";
 
@@ -29,27 +26,28 @@ std::string_view CollectionOf(std::string_view name) {
 }
 
 /// The configured and the effective retention.
-Json RetentionToJson(const std::optional<Duration>& asked,
-                     const std::optional<Duration>& effective) {
-  Json json = Json::object();
-  if (asked) json["asked"] = DurationText(*asked);
-  json["effective"] = DurationText(effective.value_or(absl::ZeroDuration()));
-  return json;
+responses::Retention RetentionOf(const std::optional<Duration>& asked,
+                                 const std::optional<Duration>& effective) {
+  responses::Retention result;
+  if (asked) result.asked = DurationText(*asked);
+  result.effective = DurationText(effective.value_or(absl::ZeroDuration()));
+  return result;
 }
 
-Json PushToJson(const core::SubscriptionExplanation& e, ResponseAccess access) {
-  Json json = {{"endpoint", e.resource.config.push->endpoint},
-               {"requests_open", e.pushes_open},
-               {"requests_allowed", e.pushes_allowed}};
-  if (e.push_failure) json["last_failure"] = PushFailureToJson(*e.push_failure, access);
-  return json;
+responses::PushState PushStateOf(const core::SubscriptionExplanation& e, ResponseAccess access) {
+  responses::PushState result;
+  result.endpoint = e.resource.config.push->endpoint;
+  result.requests_open = e.pushes_open;
+  result.requests_allowed = e.pushes_allowed;
+  if (e.push_failure) result.last_failure = FailedPushOf(*e.push_failure, access);
+  return result;
 }
 
 /// Probable errors in the configuration that are not a reason to wait.
-Json WarningsOf(const core::SubscriptionExplanation& e) {
-  Json warnings = Json::array();
+std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e) {
+  std::vector<responses::Reason> warnings;
   const auto warn = [&warnings](std::string_view reason, std::string text) {
-    warnings.push_back({{"reason", reason}, {"text", std::move(text)}});
+    warnings.push_back({std::string(reason), std::move(text)});
   };
   if (e.resource.is_topic_deleted && !e.resource.is_detached) {
     warn("TOPIC_DELETED", "its topic was deleted: it receives no new messages");
@@ -81,35 +79,35 @@ Json WarningsOf(const core::SubscriptionExplanation& e) {
   return warnings;
 }
 
-Json TopicToJson(const core::TopicExplanation& e, Time now) {
-  Json json = {{"name", e.resource.name.ToString()},
-               {"now", TimeText(now)},
-               {"retention", RetentionToJson(e.resource.config.retention, e.retention)},
-               {"subscriptions", e.subscriptions},
-               {"snapshots", e.snapshots},
-               {"messages_published", e.end}};
-  json["warnings"] = Json::array();
+responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
+  responses::Topic result;
+  result.name = e.resource.name.ToString();
+  result.now = TimeText(now);
+  result.retention = RetentionOf(e.resource.config.retention, e.retention);
+  result.subscriptions = e.subscriptions;
+  result.snapshots = e.snapshots;
+  result.messages_published = e.end;
+  result.warnings.emplace();
   if (api::HasIngestion(e.resource.config)) {
-    json["warnings"].push_back(
-        {{"reason", "INGESTION_INACTIVE"},
-         {"text", "its ingestion is inactive: it receives only published messages"}});
+    result.warnings->push_back(
+        {"INGESTION_INACTIVE", "its ingestion is inactive: it receives only published messages"});
   }
-  if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &json);
-  if (e.end > 0) json["last_publish_time"] = TimeText(e.end_time);
-  if (e.end > 0) json["last_message_id"] = fmt::to_string(e.last_id);
-  if (e.first_kept <= e.end) json["first_message_kept"] = fmt::format("{}", e.first_kept_id);
+  if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &result);
+  if (e.end > 0) result.last_publish_time = TimeText(e.end_time);
+  if (e.end > 0) result.last_message_id = fmt::to_string(e.last_id);
+  if (e.first_kept <= e.end) result.first_message_kept = fmt::format("{}", e.first_kept_id);
   if (e.subscriptions > 0) {
-    json["summary"] = e.subscriptions == 1
-                          ? "1 subscription receives its messages"
-                          : fmt::format("{} subscriptions receive its messages", e.subscriptions);
+    result.summary = e.subscriptions == 1
+                         ? "1 subscription receives its messages"
+                         : fmt::format("{} subscriptions receive its messages", e.subscriptions);
   } else if (e.retention) {
-    json["summary"] = fmt::format(
+    result.summary = fmt::format(
         "it has no subscription: messages are kept for {}, and a new subscription can seek to them",
         DurationText(*e.retention));
   } else {
-    json["summary"] = "it has no subscription and no retention: published messages are dropped";
+    result.summary = "it has no subscription and no retention: published messages are dropped";
   }
-  return json;
+  return result;
 }
 
 StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
@@ -132,44 +130,46 @@ StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
 
 }  // namespace
 
-Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now, ResponseAccess access) {
-  return SubscriptionToJson(e, now, MessageAccess{access, false});
+responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e, Time now,
+                                             ResponseAccess access) {
+  return SubscriptionResponse(e, now, MessageAccess{access, false});
 }
 
-Json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now, MessageAccess access) {
+responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e, Time now,
+                                             MessageAccess access) {
   const core::SubscriptionStats& stats = e.stats;
-  Json json = {{"name", e.resource.name.ToString()},
-               {"topic", e.resource.topic.ToString()},
-               {"now", TimeText(now)},
-               {"summary", SummaryOfWaits(e.waits, now)},
-               {"waits", MessageWaitsToJson(e.waits, now)},
-               {"warnings", WarningsOf(e)},
-               {"backlog", stats.backlog},
-               {"leased", stats.leased},
-               {"waiting", stats.held - stats.leased},
-               {"retention", RetentionToJson(e.resource.config.retention, e.retention)},
-               {"receiver_count", e.receiver_count},
-               {"receivers", Json::array()}};
-  json["since_start"] = {{"delivered", stats.delivered},
-                         {"acknowledged", stats.acknowledged},
-                         {"failed", stats.failed}};
-  if (stats.oldest_unacked) json["oldest_unacked_time"] = TimeText(*stats.oldest_unacked);
+  responses::Subscription result;
+  result.name = e.resource.name.ToString();
+  result.topic = e.resource.topic.ToString();
+  result.now = TimeText(now);
+  result.summary = SummaryOfWaits(e.waits, now);
+  result.waits = ReasonsOfWaits(e.waits, now);
+  result.warnings = WarningsOf(e);
+  result.backlog = stats.backlog;
+  result.leased = stats.leased;
+  result.waiting = stats.held - stats.leased;
+  result.retention = RetentionOf(e.resource.config.retention, e.retention);
+  result.receiver_count = e.receiver_count;
+  result.receivers.emplace();
+  result.since_start = {
+      .delivered = stats.delivered, .acknowledged = stats.acknowledged, .failed = stats.failed};
+  if (stats.oldest_unacked) result.oldest_unacked_time = TimeText(*stats.oldest_unacked);
   for (const core::ReceiverStats& receiver : e.receivers) {
-    json["receivers"].push_back(ReceiverToJson(receiver));
+    result.receivers->push_back(ReceiverResponse(receiver));
   }
-  if (e.resource.config.push) json["push"] = PushToJson(e, access.responses);
+  if (e.resource.config.push) result.push = PushStateOf(e, access.responses);
   if (const auto& policy = e.resource.config.dead_letters) {
-    json["dead_letters"] = {{"topic", policy->topic.ToString()},
-                            {"delivery_attempts_max", policy->delivery_attempts_max},
-                            {"subscriptions", e.dead_letter_subscriptions},
-                            {"sent", stats.dead_lettered}};
+    result.dead_letters = {.topic = policy->topic.ToString(),
+                           .delivery_attempts_max = policy->delivery_attempts_max,
+                           .subscriptions = e.dead_letter_subscriptions,
+                           .sent = stats.dead_lettered};
   }
   if (!e.push_failures.empty()) {
-    json["push_failures"] = PushFailuresToJson(e.push_failures, access.responses);
+    result.push_failures = FailedPushesOf(e.push_failures, access.responses);
   }
-  if (e.message) json["message"] = MessageToJson(*e.message, now, access);
-  AddSubscriptionCauses(e, access, &json);
-  return json;
+  if (e.message) result.message = MessageResponse(*e.message, now, access);
+  AddSubscriptionCauses(e, access, &result);
+  return result;
 }
 
 bool MessageExplainer::IsFor(std::string_view name) {
@@ -192,10 +192,10 @@ void MessageExplainer::Explain(std::string_view name, MessageAccess access,
   call_.Submit(*std::move(command), [this, access, respond](const MessageReply& reply) {
     if (!reply.ok()) return respond(ErrorResponse(reply.status()));
     if (const auto* topic = std::get_if<core::TopicExplanation>(&*reply)) {
-      return respond(JsonResponse(200, TopicToJson(*topic, call_.now())));
+      return respond(OkResponse(TopicResponse(*topic, call_.now())));
     }
     const auto& subscription = std::get<core::SubscriptionExplanation>(*reply);
-    respond(JsonResponse(200, SubscriptionToJson(subscription, call_.now(), access)));
+    respond(OkResponse(SubscriptionResponse(subscription, call_.now(), access)));
   });
 }
 

@@ -10,10 +10,9 @@
 // Threading: `respond` runs on the worker, or at once for an invalid request.
 // Ownership: engine and worker outlive the response. Failure: errors are JSON responses.
 
-#include <nlohmann/json_fwd.hpp>
 #include <string_view>
 
-#include "admin/explain/message_json.h"
+#include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
 #include "admin/json_response.h"
 #include "admin/message_call.h"
@@ -21,6 +20,7 @@
 #include "core/messages/explain_types.h"
 #include "engine/engine.h"
 #include "env/executor.h"
+#include "responses/messages.h"
 
 namespace sluice::admin {
 
@@ -42,10 +42,11 @@ class MessageExplainer {
   MessageCall call_;
 };
 
-[[nodiscard]] nlohmann::json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now,
-                                                MessageAccess access);
+[[nodiscard]] responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e,
+                                                           Time now, MessageAccess access);
 /// Without the content of messages.
-[[nodiscard]] nlohmann::json SubscriptionToJson(const core::SubscriptionExplanation& e, Time now,
-                                                ResponseAccess access = ResponseAccess::kDenied);
+[[nodiscard]] responses::Subscription SubscriptionResponse(
+    const core::SubscriptionExplanation& e, Time now,
+    ResponseAccess access = ResponseAccess::kDenied);
 
 }  // namespace sluice::admin

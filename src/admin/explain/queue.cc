@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,7 +21,6 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
 using Reason = core::Wait::Reason;
 
 // Tokens that accrued within this time are about to be used: they do not end the rate limit.
@@ -50,13 +48,6 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
   return waits;
 }
 
-void AddWait(std::string_view reason, std::string text, const std::optional<Time>& until,
-             Json* waits) {
-  Json wait = {{"reason", reason}, {"text", std::move(text)}};
-  if (until) wait["until"] = TimeText(*until);
-  waits->push_back(std::move(wait));
-}
-
 std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& stats) {
   if (stats.effective_rate <= 0) {
     return fmt::format(
@@ -69,58 +60,60 @@ std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& s
       stats.effective_rate, queue.config.rate.max_dispatches_per_second, kThrottleAdvice);
 }
 
-Json WaitsToJson(const core::Queue& queue, const core::QueueStats& stats, Time now) {
-  Json waits = Json::array();
+std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core::QueueStats& stats,
+                                            Time now) {
+  std::vector<responses::Reason> waits;
   const std::string name = queue.name.ToString();
   const auto add = [&](const core::Wait& wait) {
-    AddWait(NameOf(wait.reason),
-            wait.reason == Reason::kThrottled ? DescribeThrottle(queue, stats)
-                                              : DescribeWait(wait, name, now),
-            wait.until, &waits);
+    waits.push_back(MakeReason(NameOf(wait.reason),
+                               wait.reason == Reason::kThrottled ? DescribeThrottle(queue, stats)
+                                                                 : DescribeWait(wait, name, now),
+                               wait.until));
   };
   if (queue.state == core::QueueState::kPaused) add({Reason::kQueuePaused, std::nullopt});
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
   if (stats.task_count == 0) {
-    AddWait("NO_TASKS", "it has no tasks", std::nullopt, &waits);
+    waits.push_back(MakeReason("NO_TASKS", "it has no tasks"));
   } else if (stats.task_count <= static_cast<std::uint64_t>(stats.in_flight)) {
-    AddWait(NameOf(Reason::kInFlight), "all of its tasks are in flight", std::nullopt, &waits);
+    waits.push_back(MakeReason(NameOf(Reason::kInFlight), "all of its tasks are in flight"));
   } else if (stats.next_schedule_time && *stats.next_schedule_time > now) {
-    AddWait(NameOf(Reason::kScheduled),
-            fmt::format("its next task is due at {}", TimeAndDelay(stats.next_schedule_time, now)),
-            stats.next_schedule_time, &waits);
+    waits.push_back(MakeReason(
+        NameOf(Reason::kScheduled),
+        fmt::format("its next task is due at {}", TimeAndDelay(stats.next_schedule_time, now)),
+        stats.next_schedule_time));
   } else {
     for (const core::Wait& wait : WaitsOfDueTasks(queue.config, stats, now)) add(wait);
   }
   return waits;
 }
 
-Json QueueFailureToJson(const core::QueueFailure& failure, ResponseAccess responses) {
-  Json json = {{"task", failure.task_id},
-               {"time", TimeText(failure.attempt.end_time)},
-               {"message", failure.message},
-               {"text", FailureOf(failure).Describe(responses)}};
-  if (failure.attempt.http_status != 0) json["http_status"] = failure.attempt.http_status;
-  AddResponse(failure.attempt.response, responses, &json);
-  return json;
+responses::QueueFailure QueueFailureOf(const core::QueueFailure& failure,
+                                       ResponseAccess responses) {
+  responses::QueueFailure result;
+  result.task = failure.task_id;
+  result.time = TimeText(failure.attempt.end_time);
+  result.message = failure.message;
+  result.text = FailureOf(failure).Describe(responses);
+  if (failure.attempt.http_status != 0) result.http_status = failure.attempt.http_status;
+  result.response = TargetResponseOf(failure.attempt.response, responses);
+  return result;
 }
 
-bool IsThrottleWait(const Json& wait) { return wait["reason"] == "THROTTLED"; }
+bool IsThrottleWait(const responses::Reason& wait) { return wait.reason == "THROTTLED"; }
 
-/// `json`: the rest of the queue's explanation.
-std::string SummaryOfQueue(const Json& json, QueueStatus status,
+std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
                            const core::ActivityStats& activity) {
   std::vector<std::string> parts;
-  const std::string failure =
-      json.contains("last_failure") ? json["last_failure"]["text"].get<std::string>() : "";
+  const std::string failure = queue.last_failure ? queue.last_failure->text : "";
   if (status == QueueStatus::kFailing) {
     parts.push_back(activity.recent_attempts == 1
                         ? fmt::format("its last attempt failed ({})", failure)
                         : fmt::format("{} of its last {} attempts failed ({})",
                                       activity.recent_failures, activity.recent_attempts, failure));
   }
-  if (!json["waits"].empty()) parts.push_back(json["waits"][0]["text"].get<std::string>());
-  if (status != QueueStatus::kPaused && !json["warnings"].empty()) {
-    parts.push_back(json["warnings"][0]["text"].get<std::string>());
+  if (!queue.waits.empty()) parts.push_back(queue.waits.front().text);
+  if (status != QueueStatus::kPaused && !queue.warnings->empty()) {
+    parts.push_back(queue.warnings->front().text);
   }
   if (status == QueueStatus::kThrottled && !failure.empty()) {
     parts.push_back("last failure: " + failure);
@@ -133,36 +126,37 @@ std::string SummaryOfQueue(const Json& json, QueueStatus status,
 
 }  // namespace
 
-Json QueueToJson(const core::Queue& queue, const core::QueueStats& stats, Time now,
-                 ResponseAccess responses) {
+responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats& stats, Time now,
+                               ResponseAccess responses) {
   const QueueStatus status = StatusOfQueue(queue.state, stats, now);
-  Json json = {{"name", queue.name.ToString()},
-               {"state", config::StateName(queue.state)},
-               {"status", NameOf(status)},
-               {"now", TimeText(now)},
-               {"warnings", Json::array()},
-               {"waits", WaitsToJson(queue, stats, now)},
-               {"tasks", stats.task_count},
-               {"in_flight", stats.in_flight},
-               {"max_dispatches_per_second", queue.config.rate.max_dispatches_per_second},
-               {"max_concurrent_dispatches", queue.config.rate.max_concurrent_dispatches},
-               {"configured_rate", queue.config.rate.max_dispatches_per_second},
-               {"effective_rate", stats.effective_rate},
-               {"executed_last_minute", stats.executed_last_minute},
-               {"dead_letters", stats.dead_letter_count}};
+  responses::Queue result;
+  result.name = queue.name.ToString();
+  result.state = config::StateName(queue.state);
+  result.status = NameOf(status);
+  result.now = TimeText(now);
+  result.warnings.emplace();
+  result.waits = WaitsOfQueue(queue, stats, now);
+  result.tasks = stats.task_count;
+  result.in_flight = stats.in_flight;
+  result.max_dispatches_per_second = queue.config.rate.max_dispatches_per_second;
+  result.max_concurrent_dispatches = queue.config.rate.max_concurrent_dispatches;
+  result.configured_rate = queue.config.rate.max_dispatches_per_second;
+  result.effective_rate = stats.effective_rate;
+  result.executed_last_minute = stats.executed_last_minute;
+  result.dead_letters = stats.dead_letter_count;
   if (stats.next_schedule_time) {
-    json["next_schedule_time"] = TimeText(*stats.next_schedule_time);
+    result.next_schedule_time = TimeText(*stats.next_schedule_time);
   }
   if (stats.activity.last_failure != nullptr) {
-    json["last_failure"] = QueueFailureToJson(*stats.activity.last_failure, responses);
+    result.last_failure = QueueFailureOf(*stats.activity.last_failure, responses);
   }
   if (IsThrottled(stats) &&
-      std::none_of(json["waits"].begin(), json["waits"].end(), IsThrottleWait)) {
-    AddWait(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats), std::nullopt,
-            &json["warnings"]);
+      std::none_of(result.waits.begin(), result.waits.end(), IsThrottleWait)) {
+    result.warnings->push_back(
+        MakeReason(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats)));
   }
-  json["summary"] = SummaryOfQueue(json, status, stats.activity);
-  return json;
+  result.summary = SummaryOfQueue(result, status, stats.activity);
+  return result;
 }
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
@@ -175,7 +169,7 @@ void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& 
     const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
     // The queue was deleted between the two commands.
     if (stats.empty()) return respond(ErrorResponse(NotFound("queue {}", queue.name.ToString())));
-    respond(JsonResponse(200, QueueToJson(queue, stats.front().stats, engine.now(), responses)));
+    respond(OkResponse(QueueResponse(queue, stats.front().stats, engine.now(), responses)));
   };
   SubmitAll(engine, worker,
             Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}),

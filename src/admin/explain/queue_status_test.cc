@@ -36,7 +36,7 @@ class QueueStatusTest : public ::testing::Test {
     stats_.activity.recent_failures = failures;
   }
   std::string Member(const char* key, Duration later = absl::ZeroDuration()) const {
-    return QueueToJson(queue_, stats_, now_ + later)[key].get<std::string>();
+    return responses::ToJson(QueueResponse(queue_, stats_, now_ + later))[key].get<std::string>();
   }
 
   const Time now_ = absl::FromUnixSeconds(1896084000);

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <nlohmann/json.hpp>
 #include <string_view>
 
 #include "absl/strings/ascii.h"
@@ -44,27 +43,26 @@ std::string OneLine(std::string bytes, bool is_cut) {
 
 }  // namespace
 
-void AddResponse(const core::SharedResponse& response, ResponseAccess access,
-                 nlohmann::json* attempt) {
-  if (response == nullptr) return;
-  nlohmann::json& json = (*attempt)["response"];
+std::optional<responses::TargetResponse> TargetResponseOf(const core::SharedResponse& response,
+                                                          ResponseAccess access) {
+  if (response == nullptr) return std::nullopt;
+  responses::TargetResponse result;
   if (access == ResponseAccess::kDenied) {
-    json = {{"withheld", "PERMISSION"},
-            {"explanation", "reading responses requires the permission sluice.responses.get"}};
-    return;
+    result.withheld = "PERMISSION";
+    result.explanation = "reading responses requires the permission sluice.responses.get";
+  } else if (response->is_withheld) {
+    result.withheld = "PRIVATE_TARGET";
+    result.explanation =
+        "the target has a private address and any client may read this server; to keep its "
+        "responses, turn on access control or add the target to dispatch.allow";
+  } else {
+    result.body = absl::Base64Escape(response->body);
+    result.text = AsUtf8(response->body, response->is_truncated);
+    result.truncated = response->is_truncated;
+    if (!response->content_type.empty()) result.content_type = AsUtf8(response->content_type);
+    if (!response->location.empty()) result.location = AsUtf8(response->location);
   }
-  if (response->is_withheld) {
-    json = {{"withheld", "PRIVATE_TARGET"},
-            {"explanation",
-             "the target has a private address and any client may read this server; to keep its "
-             "responses, turn on access control or add the target to dispatch.allow"}};
-    return;
-  }
-  json = {{"body", absl::Base64Escape(response->body)},
-          {"text", AsUtf8(response->body, response->is_truncated)},
-          {"truncated", response->is_truncated}};
-  if (!response->content_type.empty()) json["content_type"] = AsUtf8(response->content_type);
-  if (!response->location.empty()) json["location"] = AsUtf8(response->location);
+  return result;
 }
 
 std::string ResponseExcerpt(const core::SharedResponse& response) {

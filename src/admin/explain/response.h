@@ -7,19 +7,19 @@
 // Pure functions.
 
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "core/kept_response.h"
+#include "responses/common.h"
 
 namespace sluice::admin {
 
 /// Whether the caller has the permission `sluice.responses.get` on the resource.
 enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };
 
-/// Sets the member `response` of `attempt`, unless `response` is null.
-void AddResponse(const core::SharedResponse& response, ResponseAccess access,
-                 nlohmann::json* attempt);
+/// Returns nullopt if `response` is null.
+[[nodiscard]] std::optional<responses::TargetResponse> TargetResponseOf(
+    const core::SharedResponse& response, ResponseAccess access);
 
 /// The start of the body on one line, for the server's log; empty if there is none.
 [[nodiscard]] std::string ResponseExcerpt(const core::SharedResponse& response);

@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "responses/json.h"
+
 namespace sluice::admin::response_test {
 namespace {
 
@@ -18,9 +20,7 @@ core::SharedResponse Kept(core::KeptResponse response) {
 }
 
 nlohmann::json JsonOf(const core::SharedResponse& response, ResponseAccess access) {
-  nlohmann::json attempt = nlohmann::json::object();
-  AddResponse(response, access, &attempt);
-  return attempt.value("response", nlohmann::json());
+  return responses::ToJson(TargetResponseOf(response, access));
 }
 
 TEST(KeptResponses, NothingOfAResponseIsShownWithoutThePermission) {

@@ -2,7 +2,6 @@
 #include "admin/explain/task.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "admin/explain/failure.h"
@@ -11,17 +10,17 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
 using Reason = core::Wait::Reason;
 
-Json AttemptToJson(const core::Attempt& attempt) {
-  Json json = {{"schedule_time", TimeText(attempt.schedule_time)},
-               {"dispatch_time", TimeText(attempt.dispatch_time)}};
+responses::LastAttempt LastAttemptOf(const core::Attempt& attempt) {
+  responses::LastAttempt result;
+  result.schedule_time = TimeText(attempt.schedule_time);
+  result.dispatch_time = TimeText(attempt.dispatch_time);
   if (attempt.response_time.has_value()) {
-    json["response_time"] = TimeText(*attempt.response_time);
-    json["response_status"] = {{"code", attempt.status.code}, {"message", attempt.status.message}};
+    result.response_time = TimeText(*attempt.response_time);
+    result.response_status = {attempt.status.code, attempt.status.message};
   }
-  return json;
+  return result;
 }
 
 /// `failure`: that of the last attempt, or empty.
@@ -31,24 +30,22 @@ std::string DescribeBackoff(const core::Wait& wait, const std::string& failure, 
 }
 
 void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanation, Time now,
-                        ResponseAccess responses, Json* json) {
+                        ResponseAccess responses, responses::Task* task) {
   const std::string queue = name.queue.ToString();
   const std::optional<AttemptFailure> last = LastFailureOf(explanation.task.progress);
   const std::string failure = last ? last->Describe(responses) : "";
-  Json waits = Json::array();
+  std::vector<responses::Reason>& waits = task->waits;
   for (const core::Wait& wait : explanation.waits) {
-    Json entry = {{"reason", NameOf(wait.reason)},
-                  {"text", wait.reason == Reason::kBackoff ? DescribeBackoff(wait, failure, now)
-                                                           : DescribeWait(wait, queue, now)}};
-    if (wait.until.has_value()) entry["until"] = TimeText(*wait.until);
-    waits.push_back(std::move(entry));
+    waits.push_back(MakeReason(NameOf(wait.reason),
+                               wait.reason == Reason::kBackoff ? DescribeBackoff(wait, failure, now)
+                                                               : DescribeWait(wait, queue, now),
+                               wait.until));
   }
-  std::string summary = waits.empty() ? "nothing blocks the task; it is about to be dispatched"
-                                      : waits[0]["text"].get<std::string>();
+  std::string summary =
+      waits.empty() ? "nothing blocks the task; it is about to be dispatched" : waits.front().text;
   const bool names_failure = !waits.empty() && explanation.waits[0].reason == Reason::kBackoff;
   if (!failure.empty() && !names_failure) summary += "; last failure: " + failure;
-  (*json)["waits"] = std::move(waits);
-  (*json)["summary"] = std::move(summary);
+  task->summary = std::move(summary);
 }
 
 }  // namespace
@@ -60,32 +57,35 @@ TaskState StateOf(const core::Task& task, Time now) {
   return progress.schedule_time > now ? TaskState::kScheduled : TaskState::kDue;
 }
 
-Json PastAttemptToJson(const core::PastAttempt& attempt) {
-  const double seconds = absl::ToDoubleSeconds(attempt.end_time - attempt.dispatch_time);
-  Json json = {{"dispatch_time", TimeText(attempt.dispatch_time)},
-               {"latency_seconds", seconds},
-               {"code", attempt.code}};
-  if (attempt.http_status != 0) json["http_status"] = attempt.http_status;
-  return json;
+responses::Reason MakeReason(std::string_view code, std::string text,
+                             const std::optional<Time>& until) {
+  responses::Reason reason{std::string(code), std::move(text)};
+  if (until) reason.until = TimeText(*until);
+  return reason;
 }
 
-Json PastAttemptsToJson(const std::vector<core::PastAttempt>& past, ResponseAccess responses) {
+std::vector<responses::FailedAttempt> FailedAttemptsOf(const std::vector<core::PastAttempt>& past,
+                                                       ResponseAccess responses) {
   const auto with_response = std::ranges::find_if(
       past, [](const core::PastAttempt& attempt) { return attempt.response != nullptr; });
-  Json attempts = Json::array();
+  std::vector<responses::FailedAttempt> attempts;
   for (std::size_t i = 0; i < past.size(); ++i) {
-    Json attempt = PastAttemptToJson(past[i]);
+    responses::FailedAttempt attempt;
+    attempt.dispatch_time = TimeText(past[i].dispatch_time);
+    attempt.latency_seconds = absl::ToDoubleSeconds(past[i].end_time - past[i].dispatch_time);
+    attempt.code = past[i].code;
+    if (past[i].http_status != 0) attempt.http_status = past[i].http_status;
     const core::SharedResponse& response = past[i].response;
     if (responses == ResponseAccess::kDenied) {
       // Which responses are still kept would show whether they were equal.
       if (past[i].http_status != 0 && with_response != past.end()) {
-        AddResponse(with_response->response, responses, &attempt);
+        attempt.response = TargetResponseOf(with_response->response, responses);
       }
     } else if (response != nullptr && i > 0 && i + kRepeatedResponsesShownMax < past.size() &&
                core::AreEqual(response, past[i - 1].response)) {
-      attempt["same_response"] = true;
+      attempt.same_response = true;
     } else {
-      AddResponse(response, responses, &attempt);
+      attempt.response = TargetResponseOf(response, responses);
     }
     attempts.push_back(std::move(attempt));
   }
@@ -165,31 +165,32 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
   return "";
 }
 
-Json ExplanationToJson(const TaskName& name, const core::Explanation& explanation, Time now,
-                       ResponseAccess responses) {
+responses::Task TaskResponse(const TaskName& name, const core::Explanation& explanation, Time now,
+                             ResponseAccess responses) {
   const core::TaskProgress& progress = explanation.task.progress;
   const auto state = static_cast<std::size_t>(StateOf(explanation.task, now));
-  Json json = {{"name", name.ToString()},
-               {"now", TimeText(now)},
-               {"schedule_time", TimeText(progress.schedule_time)},
-               {"dispatch_count", progress.dispatch_count},
-               {"response_count", progress.response_count},
-               {"state", ChoiceNames(kTaskStates)[state]},
-               {"attempts", PastAttemptsToJson(progress.past, responses)}};
+  responses::Task result;
+  result.name = name.ToString();
+  result.now = TimeText(now);
+  result.schedule_time = TimeText(progress.schedule_time);
+  result.dispatch_count = progress.dispatch_count;
+  result.response_count = progress.response_count;
+  result.state = ChoiceNames(kTaskStates)[state];
+  result.attempts = FailedAttemptsOf(progress.past, responses);
   if (explanation.task.body != nullptr) {
-    json["method"] = core::MethodName(explanation.task.body->request.method);
-    json["url"] = explanation.task.body->request.url;
-    json["create_time"] = TimeText(explanation.task.body->create_time);
-    json["dispatch_deadline"] = DurationText(explanation.task.body->dispatch_deadline);
+    result.method = core::MethodName(explanation.task.body->request.method);
+    result.url = explanation.task.body->request.url;
+    result.create_time = TimeText(explanation.task.body->create_time);
+    result.dispatch_deadline = DurationText(explanation.task.body->dispatch_deadline);
   }
   if (progress.first_dispatch_time.has_value()) {
-    json["first_dispatch_time"] = TimeText(*progress.first_dispatch_time);
+    result.first_dispatch_time = TimeText(*progress.first_dispatch_time);
   }
   if (progress.last_attempt.has_value()) {
-    json["last_attempt"] = AttemptToJson(*progress.last_attempt);
+    result.last_attempt = LastAttemptOf(*progress.last_attempt);
   }
-  AddWaitsAndSummary(name, explanation, now, responses, &json);
-  return json;
+  AddWaitsAndSummary(name, explanation, now, responses, &result);
+  return result;
 }
 
 }  // namespace sluice::admin

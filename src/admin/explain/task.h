@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +16,7 @@
 #include "admin/explain/response.h"
 #include "base/names.h"
 #include "core/tasks/types.h"
+#include "responses/tasks.h"
 #include "sluice/time.h"
 
 namespace sluice::admin {
@@ -38,15 +38,16 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 /// By the record alone. An attempt that a crash interrupted counts as in flight until the next one.
 [[nodiscard]] TaskState StateOf(const core::Task& task, Time now);
 
-[[nodiscard]] nlohmann::json ExplanationToJson(const TaskName& name,
-                                               const core::Explanation& explanation, Time now,
-                                               ResponseAccess responses = ResponseAccess::kDenied);
+[[nodiscard]] responses::Task TaskResponse(const TaskName& name,
+                                           const core::Explanation& explanation, Time now,
+                                           ResponseAccess responses = ResponseAccess::kDenied);
 
-/// A failed attempt with its status and latency.
-[[nodiscard]] nlohmann::json PastAttemptToJson(const core::PastAttempt& attempt);
-/// The same for a task's history, with the responses.
-[[nodiscard]] nlohmann::json PastAttemptsToJson(const std::vector<core::PastAttempt>& past,
-                                                ResponseAccess responses);
+/// The failed attempts of a task, with their responses.
+[[nodiscard]] std::vector<responses::FailedAttempt> FailedAttemptsOf(
+    const std::vector<core::PastAttempt>& past, ResponseAccess responses);
+
+[[nodiscard]] responses::Reason MakeReason(std::string_view code, std::string text,
+                                           const std::optional<Time>& until = std::nullopt);
 
 /// The reason's code in responses, such as `BACKOFF`.
 [[nodiscard]] std::string_view NameOf(core::Wait::Reason reason);

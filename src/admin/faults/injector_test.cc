@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "env/virtual_clock.h"
+#include "responses/json.h"
 
 namespace sluice::admin {
 namespace {
@@ -238,14 +239,15 @@ TEST(FaultRule, JsonIsParsedToTheSameRule) {
             "resource":"projects/p/locations/l/queues/q"})",
         R"({"method":"*","when":"before_commit","action":"fail","code":"INTERNAL",
             "message":"m","probability":0.5})"}) {
-    Json shown = FaultRuleToJson(Rule(json));
+    Json shown = responses::ToJson(FaultResponse(Rule(json)));
     const Json given = Json::parse(json);
     for (const auto& [member, value] : given.items()) {
       EXPECT_EQ(shown[member], value) << member;
     }
     shown.erase("id");
     shown.erase("hits");
-    EXPECT_EQ(FaultRuleToJson(FaultRuleFromJson(shown).value()), FaultRuleToJson(Rule(json)));
+    EXPECT_EQ(responses::ToJson(FaultResponse(FaultRuleFromJson(shown).value())),
+              responses::ToJson(FaultResponse(Rule(json))));
   }
 }
 

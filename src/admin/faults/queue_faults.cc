@@ -62,10 +62,10 @@ engine::Command QueueFault::Command() const {
 net::HttpResponse QueueFault::Finish(const engine::Reply& reply, FaultInjector& faults) const {
   if (!reply.ok()) return ErrorResponse(reply.status());
   if (kind == Kind::kDisabled) {
-    return JsonResponse(200, {{"queue", queue.ToString()}, {"state", "DISABLED"}});
+    return OkResponse(responses::DisabledQueue{queue.ToString(), "DISABLED"});
   }
   const StatusOr<FaultRule> rule = faults.Add(IdleRule(*this));
-  return rule.ok() ? JsonResponse(200, FaultRuleToJson(*rule)) : ErrorResponse(rule.status());
+  return rule.ok() ? OkResponse(FaultResponse(*rule)) : ErrorResponse(rule.status());
 }
 
 }  // namespace sluice::admin

@@ -189,24 +189,25 @@ StatusOr<FaultRule> FaultRuleFromJson(const Json& json) {
   return rule;
 }
 
-Json FaultRuleToJson(const FaultRule& rule) {
-  Json json = {{"id", rule.id},
-               {"method", rule.method},
-               {"when", NameIn(WhenNames(), rule.when)},
-               {"action", NameIn(ActionNames(), rule.action)},
-               {"probability", rule.probability},
-               {"hits", rule.hits}};
-  if (!rule.resource.empty()) json["resource"] = rule.resource;
-  if (rule.count.has_value()) json["count"] = *rule.count;
-  if (rule.lasts.has_value()) json["lasts"] = DurationText(*rule.lasts);
-  if (rule.ends_at.has_value()) json["ends_at"] = TimeText(*rule.ends_at);
+responses::Fault FaultResponse(const FaultRule& rule) {
+  responses::Fault result;
+  result.id = rule.id;
+  result.method = rule.method;
+  result.when = NameIn(WhenNames(), rule.when);
+  result.action = NameIn(ActionNames(), rule.action);
+  result.probability = rule.probability;
+  result.hits = rule.hits;
+  if (!rule.resource.empty()) result.resource = rule.resource;
+  if (rule.count.has_value()) result.count = *rule.count;
+  if (rule.lasts.has_value()) result.lasts = DurationText(*rule.lasts);
+  if (rule.ends_at.has_value()) result.ends_at = TimeText(*rule.ends_at);
   if (rule.action == FaultRule::Action::kFail) {
-    json["code"] = NameIn(CodeNames(), rule.code);
-    json["message"] = rule.message;
+    result.code = NameIn(CodeNames(), rule.code);
+    result.message = rule.message;
   } else {
-    json["duration"] = DurationText(rule.duration);
+    result.duration = DurationText(rule.duration);
   }
-  return json;
+  return result;
 }
 
 }  // namespace sluice::admin

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "responses/test_controls.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -59,6 +60,6 @@ struct FaultRule {
 
 /// Errors: INVALID_ARGUMENT naming the member, the value and what is allowed.
 StatusOr<FaultRule> FaultRuleFromJson(const nlohmann::json& json);
-[[nodiscard]] nlohmann::json FaultRuleToJson(const FaultRule& rule);
+[[nodiscard]] responses::Fault FaultResponse(const FaultRule& rule);
 
 }  // namespace sluice::admin

@@ -3,29 +3,28 @@
 
 #include <fmt/format.h>
 #include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include <cstddef>
 #include <cstdint>
 
+#include "base/resource_kinds.h"
+#include "listener/wire_tags.h"
 #include "shards/resource_name.h"
 
 namespace sluice::front::sharding {
 namespace {
 
 using google::protobuf::FieldDescriptor;
-using google::protobuf::internal::WireFormatLite;
 
 /// Sets `*value` to the string field `number`, or with `inner` to that field of the message field
 /// `number`. As in parsing, the last occurrence wins.
 void ReadString(std::string_view message, int number, int inner, std::string_view* value) {
   google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()),
                                             static_cast<int>(message.size()));
-  const std::uint32_t wanted =
-      WireFormatLite::MakeTag(number, WireFormatLite::WIRETYPE_LENGTH_DELIMITED);
+  const std::uint32_t wanted = listener::MakeTag(number, listener::WireType::kLengthDelimited);
   while (const std::uint32_t tag = in.ReadTag()) {
     if (tag != wanted) {
-      if (WireFormatLite::SkipField(&in, tag)) continue;
+      if (listener::SkipValue(&in, tag)) continue;
       return;
     }
     int size = 0;
@@ -45,8 +44,9 @@ void ReadString(std::string_view message, int number, int inner, std::string_vie
 
 RequestResource::RequestResource(const google::protobuf::Descriptor& type) {
   // A request's own name precedes its references: a Subscription has `name` and `topic`.
-  for (const char* const name :
-       {"name", "parent", "resource", "queue", "topic", "subscription", "snapshot"}) {
+  std::vector<std::string> names = {"name", "parent", "resource"};
+  for (const ResourceKind& kind : kResourceKinds) names.emplace_back(kind.field);
+  for (const std::string& name : names) {
     const FieldDescriptor* const field = type.FindFieldByName(name);
     if (field == nullptr) continue;
     const google::protobuf::Descriptor* const message = field->message_type();

@@ -12,6 +12,7 @@
 #include "front/sharding/request_resource.h"
 #include "net/grpc_function.h"
 #include "shards/resource_name.h"
+#include "shards/routing.h"
 
 namespace sluice::front::sharding {
 namespace {
@@ -223,20 +224,14 @@ bool ShardRouter::Admit(std::string_view path, net::GrpcCall* call) {
 
 StatusOr<std::optional<std::string>> ShardRouter::Locate(std::string_view resource,
                                                          bool is_from_shard) {
-  if (resource.empty()) return std::nullopt;  // any shard can respond, or report the invalid name
-  const bool is_standby = !parts_.ownership->is_active();
+  const shards::RoutedCall call{.resource = resource,
+                                .is_from_shard = is_from_shard,
+                                .is_on_standby = !parts_.ownership->is_active()};
   const shards::StatePtr state = parts_.ownership->state();
-  std::string home = state->list.HomeOf(resource).name;
-  const bool is_own = home == state->shard;
-  if (is_standby ? is_own || is_from_shard
-                 : is_own && (state->is_confirmed || state->Serves(resource))) {
-    return std::nullopt;
-  }
-  if (!is_from_shard && !state->is_confirmed) home = parts_.links->HomeOf(*state, resource);
-  if (is_standby && home == state->shard) return std::nullopt;
-  if (is_from_shard || home == state->shard) return shards::CheckServed(*state, resource);
-  ++forwarded_;
-  return home;
+  auto shard =
+      shards::RouteCall(*state, call, [&] { return parts_.links->HomeOf(*state, resource); });
+  if (shard.ok() && shard->has_value()) ++forwarded_;
+  return shard;
 }
 
 bool ShardRouter::Take(std::string_view name, net::HttpRequest& request,

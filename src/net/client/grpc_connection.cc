@@ -82,7 +82,12 @@ void GrpcConnection::OnEnd(Connection* connection) {
   if (!session_->closing_reason().empty()) {
     return End(fmt::format("{} closed the connection: {}", to_, session_->closing_reason()));
   }
-  if (!session_->is_ready()) return End(fmt::format("{} does not speak HTTP/2", to_));
+  if (!session_->is_ready()) {
+    return End(
+        fmt::format("{} does not speak HTTP/2: it expects TLS, or it is not a Sluice server or "
+                    "another gRPC service",
+                    to_));
+  }
   const Status& error = connection->error();
   End(fmt::format("the connection to {} was lost{}{}", to_, error.ok() ? "" : ": ",
                   Message(error)));

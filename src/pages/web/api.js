@@ -3,7 +3,19 @@
 
 import {Problem} from './text.js';
 
-/** @typedef {Record<string, any>} Json */
+/**
+ * The namespace `Admin` has the types of src/responses; see tools/response-types.
+ * @typedef {Record<string, any>} Json
+ * @typedef {Admin.QueueOverview & Admin.SubscriptionOverview} Overview
+ * @typedef {{
+ *   'overview': Overview, 'history': Admin.ResourceHistory, 'tasks:list': Admin.TaskPage,
+ *   'dead-letters:list': Admin.DeadLetterPage, 'dead-letters:groups': Admin.DeadLetterGroups,
+ *   'dead-letters:redrive': Admin.DeadLettersRedriven, 'dead-letters:delete': Admin.DeadLettersDeleted,
+ *   'messages:peek': Admin.MessagePage, 'messages:tail': Admin.TailPage, 'messages:groups': Admin.MessageGroups,
+ *   'messages:redrive': Admin.MessagesRedriven, 'messages:delete': Admin.MessagesDeleted,
+ * }} Responses
+ */
+/** @template T @typedef {T & {refusal?: string, isMissing?: boolean}} Optional */
 
 const TOKEN = 'sluice-token';
 const READ_TIMEOUT_MS = 30_000;
@@ -16,7 +28,7 @@ export const token = {
   clear: () => sessionStorage.removeItem(TOKEN),
 };
 
-/** @param {string} method @param {string} path @param {Json} [body] @param {number} [timeoutMs] @returns {Promise<Json>} */
+/** @param {string} method @param {string} path @param {Json} [body] @param {number} [timeoutMs] @returns {Promise<any>} */
 export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
   /** @type {Record<string, string>} */
   const headers = body ? {'Content-Type': 'application/json'} : {};
@@ -58,11 +70,12 @@ export const pubsubPath = (name) => `/v1/${pathOf(name)}`;
 
 /** @param {string} path */
 export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
-/** @param {string} path @param {Json} [body] */
+/** @param {string} path @param {Json} [body] @returns {Promise<Json>} */
 export const post = (path, body = {}) => call('POST', path, body);
-/** A call of the admin API that reads. Empty members are left out. @param {string} method @param {Json} body */
+/** A call of the admin API that reads. Empty members are left out.
+ * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
 export const query = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body), READ_TIMEOUT_MS);
-/** The shards that the last overview lacked, each with `name` and `reason`. @type {Json[]} */
+/** The shards that the last overview lacked. @type {Admin.UnavailableShard[]} */
 export let unavailableShards = [];
 /** Queues or subscriptions, of the shards that respond. @param {Json} body */
 export async function queryOverview(body) {
@@ -70,21 +83,33 @@ export async function queryOverview(body) {
   unavailableShards = rows(found.unavailable_shards);
   return found;
 }
-/** One that changes something. @param {string} method @param {Json} body */
-export const command = (method, body) => post(`/admin/v1/${method}`, withoutEmpty(body));
+/** One that changes something.
+ * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
+export const command = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body));
 /** @param {string} name of a task, queue, message, subscription or topic */
-export const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
+const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
+/** @type {(name: string) => Promise<Admin.Task>} */
+export const explainTask = explain;
+/** @type {(name: string) => Promise<Admin.Queue>} */
+export const explainQueue = explain;
+/** @type {(name: string) => Promise<Admin.Topic>} */
+export const explainTopic = explain;
+/** Also explains a message in a subscription. @type {(name: string) => Promise<Admin.Subscription>} */
+export const explainSubscription = explain;
+
+/** The placeholder for a response that has not been loaded yet. @template T @returns {T} */
+export const notLoaded = () => /** @type {T} */ ({});
 
 /** @param {Json} body */
 const withoutEmpty = (body) => Object.fromEntries(Object.entries(body).filter(([, value]) => value !== ''));
 
-/** A list of a response, which may be absent. @param {Json[] | undefined} list */
+/** A list of a response, which may be absent. @template T @param {T[] | undefined} list */
 export const rows = (list) => list ?? [];
 
 /** For a part of a page that the viewer may lack the permission for, or that may be gone: `{refusal}` in place of the error.
- * @param {Promise<Json>} response @returns {Promise<Json>} */
+ * @template T @param {Promise<T>} response @returns {Promise<Optional<T>>} */
 export const optional = (response) =>
-  response.catch((error) => {
+  /** @type {Promise<any>} */ (response).catch((error) => {
     if (error.status !== 403 && error.status !== 404) throw error;
     return {refusal: error.message, isMissing: error.status === 404};
   });

@@ -9,7 +9,8 @@ import {latency, sentence} from './text.js';
 import {ago, badge, button, card, clipped, facts} from './widgets.js';
 
 /**
- * @typedef {import('./api.js').Json} Json
+ * @typedef {Partial<Admin.FailedAttempt & Admin.FailedPush &
+ *   {title: string, more: Child, isSuccess: boolean, isInFlight: boolean}>} Attempt
  * @typedef {import('./dom.js').Child} Child
  */
 
@@ -17,7 +18,7 @@ import {ago, badge, button, card, clipped, facts} from './widgets.js';
 export const httpBadge = (status) =>
   h('span', {class: `http ${status && status < 300 ? 'good' : 'bad'}`}, status || 'No response');
 
-/** The words of the target, or else what went wrong. @param {Json} attempt */
+/** The words of the target, or else what went wrong. @param {Attempt} attempt */
 export function wordsOf(attempt) {
   const {response} = attempt;
   if (response?.text) return response.text.replace(/\s+/g, ' ');
@@ -25,18 +26,18 @@ export function wordsOf(attempt) {
   return attempt.http_status ? '' : (attempt.text ?? attempt.message ?? '').replace(/^[A-Z_]+\(\d+\): /, '');
 }
 
-/** A failed attempt on one line. @param {Json} attempt */
+/** A failed attempt on one line. @param {Attempt} attempt */
 export const failureText = (attempt) =>
   [attempt.http_status && `HTTP ${attempt.http_status}`, wordsOf(attempt)].filter(Boolean).join(': ');
 
-/** The same in a cell of a table. @param {Json | undefined} attempt */
+/** The same in a cell of a table. @param {Attempt | undefined} attempt */
 export const responseCell = (attempt) =>
   attempt ? h('span', {class: 'inline'}, httpBadge(attempt.http_status), wordsOf(attempt) && clipped(wordsOf(attempt))) : '–';
 
-/** The method and URL of a task in a cell. @param {Json} task */
+/** The method and URL of a task in a cell. @param {Admin.Task | Admin.DeadLetter} task */
 export const targetCell = ({method, url}) => clipped(`${method} ${url.replace(/^https?:\/\//, '')}`);
 
-/** @param {Json} attempt @param {string} now */
+/** @param {Attempt} attempt @param {string} now */
 function responseView(attempt, now) {
   const {response} = attempt;
   if (response?.withheld) return h('p', {class: 'note'}, icon('lock'), sentence(response.explanation, now));
@@ -66,7 +67,7 @@ function responseView(attempt, now) {
 }
 
 /** Attempts, the latest first. Each has a `title` and a `time`.
- * @param {Json[]} attempts @param {string} now @param {Child} otherwise */
+ * @param {Attempt[]} attempts @param {string} now @param {Child} otherwise */
 export function attemptsView(attempts, now, otherwise) {
   if (!attempts.length) return otherwise;
   return h(

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Charts over time, with axes. The pointer or the arrow keys select a moment in all charts of a row.
 
-import {get, optional, query} from './api.js';
+import {get, notLoaded, optional, query} from './api.js';
 import {Choice} from './controls.js';
 import {h} from './dom.js';
 import {cache, live} from './live.js';
 import {clock, compact, count, later, latency, rate, span} from './text.js';
 
 /**
- * @typedef {import('./api.js').Json} Json
  * @typedef {{value: (n: number) => string, tick: (n: number) => string, top: (most: number) => number}} Unit
  * `value` and `note` describe the present; without `value`, it is the last point.
  * @typedef {{title: string, points: (number | null)[], unit: Unit, tone: string, value?: string, note?: string}} Chart
@@ -67,9 +66,11 @@ function pathsOf(points, top) {
   return {line: drawn.map(({line}) => line).join(''), area: drawn.map(({line, close}) => line + close).join('')};
 }
 
+/** @typedef {Admin.ResourceHistory & Admin.ServerHistory} History */
+
 export class Charts {
-  /** @type {Json} */
-  history = {};
+  /** @type {import('./api.js').Optional<History>} */
+  history = notLoaded();
   /** The index of the selected point. @type {number | null} */
   selected = null;
   span = new Choice('Span', SPANS, () => live.refresh());
@@ -77,7 +78,7 @@ export class Charts {
   /** @param {string} [name] of a queue or subscription; none: the server */
   constructor(name) {
     this.name = name;
-    /** @type {ReturnType<typeof cache<Json>>} */
+    /** @type {ReturnType<typeof cache<import('./api.js').Optional<History>>>} */
     this.cached = cache(name === undefined ? SERVER_REFRESH_MS : REFRESH_MS);
   }
 

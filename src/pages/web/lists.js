@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages "Queues", "Subscriptions" and "Topics".
 
-import {explain, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
+import {explainTopic, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {cache} from './live.js';
@@ -37,7 +37,7 @@ function overviewList(noun, orders) {
   const search = new Search(`Find ${kind}`, 'Find by name', pager.restart);
   const order = new Choice('Order', orders, pager.restart);
   const rates = new DeliveryRates();
-  /** @type {Json} */
+  /** @type {import('./api.js').Overview} */
   let found;
   return {
     title,
@@ -126,7 +126,7 @@ export function topics() {
   const search = new Search('Find topics', 'Find by name', pager.restart);
   /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof listTopics>>>>} */
   const cached = cache(TOPICS_MS);
-  /** @type {Json[]} */
+  /** @type {import('./api.js').Optional<Admin.Topic>[]} */
   let shown;
   let total = '';
   return {
@@ -138,7 +138,7 @@ export function topics() {
       const matches = names.filter((name) => idOf(name).toLowerCase().includes(idOf(search.value).toLowerCase()));
       const end = Number(token) + TOPICS_PAGE_SIZE;
       shown = await Promise.all(
-        matches.slice(Number(token), end).map(async (name) => ({name, ...(await optional(explain(name)))})),
+        matches.slice(Number(token), end).map(async (name) => ({...(await optional(explainTopic(name))), name})),
       );
       total = counted(matches.length, 'topic') + (isComplete ? '' : ' so far. Choose a project to see all of its topics.');
       pager.loaded(token, end < matches.length ? String(end) : '');

@@ -39,7 +39,7 @@ export class LogIn {
       await identify();
       const {all_projects: seesAll, projects} = session.viewer ?? {};
       // The tab may remember the project of an earlier viewer.
-      if (!seesAll && projects.length && !projects.includes(session.project)) chooseProject(projects[0]);
+      if (!seesAll && projects?.length && !projects.includes(session.project)) chooseProject(projects[0]);
       this.onsuccess();
     } catch (error) {
       token.clear();

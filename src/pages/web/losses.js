@@ -5,8 +5,6 @@ import {h} from './dom.js';
 import {between, counted, idOf, placeOf} from './text.js';
 import {ago, card, link, table} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 /** @type {Record<string, string>} */
 const CAUSES = {
   'task exhausted': 'The last attempt failed',
@@ -19,14 +17,14 @@ const CAUSES = {
   'message no_subscription': 'The topic had no subscription',
 };
 
-/** @param {Json} loss */
+/** @param {Admin.Loss} loss */
 function resourceCell({resource, reason}) {
-  const kind = resource.split('/').at(-2).slice(0, -1);
+  const kind = resource.split('/').slice(-2)[0].slice(0, -1);
   const name = reason === 'subscription_expired' ? idOf(resource) : link(kind, resource);
   return [name, h('small', {}, `${kind} in ${placeOf(resource)}`)];
 }
 
-/** @param {Json[]} losses @param {string} now */
+/** @param {Admin.Loss[]} losses @param {string} now */
 export const lossesCard = (losses, now) =>
   card(
     'Not delivered',

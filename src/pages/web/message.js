@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Message: its content, and what happened to it in one subscription, or in each subscription of a topic.
 
-import {explain, get, optional, pubsubPath, query, rows} from './api.js';
+import {explainSubscription, explainTopic, get, notLoaded, optional, pubsubPath, query, rows} from './api.js';
 import {attemptsView, failureText, requestCard} from './attempts.js';
 import {Pager} from './controls.js';
 import {h} from './dom.js';
@@ -37,10 +37,10 @@ const STATES = {
   BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
 };
 
-/** @param {Json} message @returns {State} */
+/** @param {Admin.Message} message @returns {State} */
 const stateOf = (message) => STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
 
-/** @param {Json} message @param {string} now @param {[string, import('./dom.js').Child][]} more */
+/** @param {Admin.Message} message @param {string} now @param {[string, import('./dom.js').Child][]} more */
 const detailsCard = (message, now, more) =>
   card(
     'Details',
@@ -52,7 +52,7 @@ const detailsCard = (message, now, more) =>
     ]),
   );
 
-/** @param {Json} message */
+/** @param {Admin.Message} message */
 const contentCard = (message) =>
   card(
     'Content',
@@ -74,7 +74,7 @@ const contentCard = (message) =>
         ),
   );
 
-/** The request of a push, without its token. @param {Json} message @param {Json} settings of the subscription
+/** The request of a push, without its token. @param {Admin.Message} message @param {Json} settings of the subscription
  * @returns {import('./curl.js').Request} */
 function pushRequest({message_id: id, publish_time: time, ordering_key: key, attributes, data, failures}, settings) {
   const {pushEndpoint: url, noWrapper} = settings.pushConfig;
@@ -111,7 +111,7 @@ function pushRequest({message_id: id, publish_time: time, ordering_key: key, att
 /** @param {string} name of the subscription @param {string} id @returns {Page} */
 function inSubscription(name, id) {
   const title = `Message ${id}`;
-  /** @type {Json} */
+  /** @type {Admin.Subscription} */
   let subscription;
   /** @type {Json} */
   let settings;
@@ -128,7 +128,7 @@ function inSubscription(name, id) {
     title,
     section: 'subscriptions',
     async load() {
-      const found = await explain(`${name}/messages/${id}`);
+      const found = await explainSubscription(`${name}/messages/${id}`);
       settings = found.push ? await optional(get(pubsubPath(name))) : {};
       subscription = found;
     },
@@ -209,16 +209,16 @@ function inSubscription(name, id) {
 function inTopic(name, id) {
   const title = `Message ${id}`;
   const pager = new Pager();
-  /** @type {Json} */
-  let message = {};
-  /** @type {Json} */
+  /** @type {Admin.Message} */
+  let message = notLoaded();
+  /** @type {Awaited<ReturnType<typeof explainSubscriptions>>} */
   let list;
   let now = '';
   return {
     title,
     section: 'topics',
     async load() {
-      const topic = await explain(name);
+      const topic = await explainTopic(name);
       if (!/^[1-9]\d*$/.test(id) || BigInt(id) > BigInt(topic.last_message_id ?? topic.messages_published))
         throw new Problem(`${idOf(name)} has no message ${id}.`, 404);
       list = await explainSubscriptions(name, pager, `/messages/${id}`);
@@ -231,7 +231,7 @@ function inTopic(name, id) {
           rows(
             (await optional(query('messages:tail', {topic: name, after: String(BigInt(id) - 1n), page_size: 1}))).messages,
           ).find((each) => each.message_id === id) ??
-          {};
+          notLoaded();
       }
       now = topic.now;
     },

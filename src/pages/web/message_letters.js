@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of subscriptions: the backlog of a subscription of their dead letter topic.
 
-import {command, explain, get, post, pubsubPath, query, rows} from './api.js';
+import {command, explainSubscription, get, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
 import {address} from './live.js';
 import {preview} from './payload.js';
@@ -14,16 +14,16 @@ const PAGE_SIZE = 50;
 /** The start of the attributes that the server adds to a dead letter. */
 const SOURCE = 'CloudPubSubDeadLetterSource';
 
-/** The subscription in which a message failed; empty if it is not a dead letter. @param {Json} message */
+/** The subscription in which a message failed; empty if it is not a dead letter. @param {Admin.Message} message */
 export function sourceOf({attributes = {}}) {
   const id = attributes[`${SOURCE}Subscription`];
   return id ? `projects/${attributes[`${SOURCE}SubscriptionProject`]}/subscriptions/${id}` : '';
 }
 
-/** @param {Json} message */
+/** @param {Admin.Message} message */
 export const deliveriesOf = (message) => Number(message.attributes?.[`${SOURCE}DeliveryCount`] ?? 0);
 
-/** The attributes that the publisher gave. @param {Json} message */
+/** The attributes that the publisher gave. @param {Admin.Message} message */
 export const ownAttributes = (message) =>
   Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE)));
 
@@ -76,7 +76,7 @@ export const messageLetters = (subscription, then) => ({
     {title: 'Failed', style: 'n'},
   ],
   async state() {
-    const {backlog: total, now} = await explain(subscription);
+    const {backlog: total, now} = await explainSubscription(subscription);
     return {total, now};
   },
   async groups(filter) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists of messages that consume nothing: the backlog of a subscription, and the live tail of a topic.
 
-import {optional, query, rows} from './api.js';
+import {notLoaded, optional, query, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -13,15 +13,13 @@ import {publishCommand} from './welcome.js';
 import {waitOf} from './why.js';
 import {ago, button, clipped, empty, facts, messageLink, refused, table} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 const PAGE_SIZE = 50;
 const TAIL_ROWS_MAX = 100;
 /** Each reads a part of the new messages. */
 const TAIL_SEARCH_CALLS_MAX = 10;
 const HINT = 'Find in data, attributes, key or id';
 
-/** @param {Json} message */
+/** @param {Admin.Message} message */
 const attributesCell = (message) =>
   clipped(
     Object.entries(ownAttributes(message))
@@ -30,16 +28,16 @@ const attributesCell = (message) =>
   );
 
 /** A message that could be delivered now waits for what its subscription waits for.
- * @param {Json} message @param {Json} subscription @returns {Json} */
+ * @param {Admin.Message} message @param {Admin.Subscription} subscription @returns {Admin.Message} */
 export const explained = (message, subscription) => (message.waits.length ? message : {...message, waits: subscription.waits});
 
 export class Backlog {
   pager = new Pager();
   search = new Search('Find messages', HINT, this.pager.restart);
-  /** @type {Json} */
-  found = {};
+  /** @type {import('./api.js').Optional<Admin.MessagePage> & {filter: string, isSearching: unknown}} */
+  found = notLoaded();
 
-  /** @param {string} name @param {() => Json} subscription its latest explanation */
+  /** @param {string} name @param {() => Admin.Subscription} subscription its latest explanation */
   constructor(name, subscription) {
     this.name = name;
     this.subscription = subscription;
@@ -102,15 +100,15 @@ export class Backlog {
 }
 
 export class Tail {
-  /** The latest first. @type {Json[]} */
+  /** The latest first. @type {Admin.Message[]} */
   messages = [];
   /** The ids of the rows that show their details. @type {Set<string>} */
   open = new Set();
   after = '';
   skipped = 0;
   isPaused = false;
-  /** @type {Json} */
-  last = {};
+  /** @type {import('./api.js').Optional<Admin.TailPage>} */
+  last = notLoaded();
   search = new Search('Find in the tail', HINT, () => {
     this.isPaused = false;
     live.refresh();
@@ -129,7 +127,7 @@ export class Tail {
     const filter = this.search.value;
     for (let calls = filter ? TAIL_SEARCH_CALLS_MAX : 1; calls > 0; --calls) {
       const page = (this.last = !this.topic.includes('/')
-        ? {refusal: 'The topic was deleted.', isMissing: true}
+        ? {...this.last, refusal: 'The topic was deleted.', isMissing: true}
         : await optional(
             query('messages:tail', {
               topic: this.topic,
@@ -151,7 +149,7 @@ export class Tail {
     this.skipped += excess;
   }
 
-  /** @param {Json} page @param {string} filter */
+  /** @param {Admin.TailPage} page @param {string} filter */
   add(page, filter) {
     // A topic that was created again has no last id until its first message.
     const isReplaced = BigInt(page.last_id) < BigInt(this.after);
@@ -163,7 +161,7 @@ export class Tail {
     this.after = page.next_after;
   }
 
-  /** @param {Json} message @returns {import('./widgets.js').Row} */
+  /** @param {Admin.Message} message @returns {import('./widgets.js').Row} */
   row(message) {
     const id = message.message_id;
     const isOpen = this.open.has(id);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Overview: what needs attention and why, the activity of the server, and the queues and subscriptions that matter most.
 
-import {optional, queryOverview, rows} from './api.js';
+import {notLoaded, optional, queryOverview, rows} from './api.js';
 import {failureText} from './attempts.js';
 import {Charts} from './charts.js';
 import {h} from './dom.js';
@@ -18,23 +18,23 @@ import {welcome} from './welcome.js';
 import {headlineOf, statusBadge} from './why.js';
 import {action, badge, card, clipped, empty, heading, link} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
 /** The server cannot order subscriptions by status. Those that fail have old messages. */
 const SUBSCRIPTIONS_READ = 50;
 const URGENCY = ['FAILING', 'THROTTLED', 'PAUSED', 'HEALTHY'];
 
-/** @param {Json} row of a queue or subscription */
+/** @typedef {Admin.Queue & Admin.Subscription} Row */
+
+/** @param {Row} row of a queue or subscription */
 const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row.dead_letters) || 0;
-/** @param {Json} a @param {Json} b */
+/** @param {{status: string}} a @param {{status: string}} b */
 const byUrgency = (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status);
-/** @param {Json} row */
+/** @param {Row} row */
 const isTroubled = (row) =>
   row.status === 'FAILING' || row.status === 'THROTTLED' || rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
 
-/** @param {Json} row */
+/** @param {Row} row */
 function attentionItem(row) {
   const kind = row.topic ? 'subscription' : 'queue';
   const letters = lettersOf(row);
@@ -65,11 +65,11 @@ class Overview {
   section = '';
   charts = new Charts();
   rates = new DeliveryRates();
-  /** @type {Json} */
-  queues = {};
-  /** @type {Json} */
-  subscriptions = {};
-  /** @type {Json[]} */
+  /** @type {Admin.QueueOverview} */
+  queues = notLoaded();
+  /** @type {Admin.SubscriptionOverview} */
+  subscriptions = notLoaded();
+  /** @type {Row[]} */
   attention = [];
   isEmpty = false;
   isPartial = false;
@@ -84,12 +84,11 @@ class Overview {
     const withLetters =
       queues.dead_letters && queues.next_page_token
         ? await queryOverview({project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
-        : {};
+        : undefined;
     this.isPartial = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
     this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
-    const candidates = new Map(
-      [queues.queues, withLetters.queues, subscriptions.subscriptions].flatMap(rows).map((row) => [row.name, row]),
-    );
+    const lists = /** @type {Row[][]} */ ([queues.queues, withLetters?.queues, subscriptions.subscriptions]);
+    const candidates = new Map(lists.flatMap(rows).map((row) => [row.name, row]));
     this.attention = [...candidates.values()].filter((row) => isTroubled(row) || lettersOf(row)).sort(byUrgency);
     this.rates.measure(subscriptions.subscriptions);
     this.queues = queues;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with topics and subscriptions. Each action returns the notice of its result.
 
-import {call, explain, get, optional, post, pubsubPath, rows} from './api.js';
+import {call, explainSubscription, explainTopic, get, optional, post, pubsubPath, rows} from './api.js';
 import {ask} from './dialogs.js';
 import {go} from './live.js';
 import {defaultProject} from './session.js';
@@ -152,7 +152,7 @@ export async function editTopic(name) {
 
 /** @param {string} name */
 export async function deleteTopic(name) {
-  const {subscriptions} = await explain(name);
+  const {subscriptions} = await explainTopic(name);
   return remove(
     'topic',
     name,
@@ -246,11 +246,11 @@ export async function editSubscription(name) {
 
 /** @param {string} name */
 export const deleteSubscription = async (name) =>
-  remove('subscription', name, `, with its backlog of ${counted((await explain(name)).backlog, 'message')}.`);
+  remove('subscription', name, `, with its backlog of ${counted((await explainSubscription(name)).backlog, 'message')}.`);
 
 /** @param {string} name */
 export async function purgeSubscription(name) {
-  const {backlog} = await explain(name);
+  const {backlog} = await explainSubscription(name);
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge subscription',
@@ -259,7 +259,7 @@ export async function purgeSubscription(name) {
       `This acknowledges the whole backlog of ${idOf(name)} in ${projectOf(name)} without delivering it, now ` +
       `${counted(backlog, 'message')}. Other subscriptions are not affected.`,
     async submit() {
-      await post(`${pubsubPath(name)}:seek`, {time: later((await explain(name)).now, 1)});
+      await post(`${pubsubPath(name)}:seek`, {time: later((await explainSubscription(name)).now, 1)});
       return `Purged ${idOf(name)}.`;
     },
   });
@@ -267,7 +267,7 @@ export async function purgeSubscription(name) {
 
 /** @param {string} name */
 export async function seek(name) {
-  const [{backlog}, snapshots] = await Promise.all([explain(name), idsIn(projectOf(name), 'snapshots')]);
+  const [{backlog}, snapshots] = await Promise.all([explainSubscription(name), idsIn(projectOf(name), 'snapshots')]);
   return ask({
     title: `Seek ${idOf(name)}`,
     action: 'Seek',
@@ -286,9 +286,9 @@ export async function seek(name) {
         `${pubsubPath(name)}:seek`,
         snapshot
           ? {snapshot: fullName(projectOf(name), 'snapshots', snapshot)}
-          : {time: time ? new Date(time).toISOString() : later((await explain(name)).now, -parseDuration(ago))},
+          : {time: time ? new Date(time).toISOString() : later((await explainSubscription(name)).now, -parseDuration(ago))},
       );
-      return `After the seek, ${idOf(name)} has a backlog of ${counted((await explain(name)).backlog, 'message')}.`;
+      return `After the seek, ${idOf(name)} has a backlog of ${counted((await explainSubscription(name)).backlog, 'message')}.`;
     },
   });
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Queue: why it waits, its charts, tasks, dead letters and settings.
 
-import {explain, optional, rows, tasksPath} from './api.js';
+import {explainQueue, notLoaded, optional, rows, tasksPath} from './api.js';
 import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
@@ -24,8 +24,8 @@ class Queue {
   name = parameter('name');
   title = idOf(this.name);
   charts = new Charts(this.name);
-  /** @type {Json} */
-  queue = {};
+  /** @type {Admin.Queue} */
+  queue = notLoaded();
   /** The largest group of dead letters. @type {Json | undefined} */
   group = undefined;
   /** @type {ReturnType<typeof cache<Json>>} */
@@ -41,7 +41,7 @@ class Queue {
   });
 
   async load() {
-    const [queue] = await Promise.all([explain(this.name), this.charts.load(), this.tabs.load()]);
+    const [queue] = await Promise.all([explainQueue(this.name), this.charts.load(), this.tabs.load()]);
     // Grouping reads all dead letters, so it is repeated only when their number has changed by a tenth.
     const groups = queue.dead_letters
       ? await this.cached(String(Math.round(10 * Math.log(queue.dead_letters))), () =>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
-import {call, explain, get, post, tasksPath} from './api.js';
+import {call, explainQueue, get, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go} from './live.js';
 import {defaultProject} from './session.js';
@@ -82,7 +82,7 @@ export async function setRunning(name, isRunning) {
 
 /** @param {string} name */
 export async function purgeQueue(name) {
-  const {tasks} = await explain(name);
+  const {tasks} = await explainQueue(name);
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge queue',
@@ -97,7 +97,7 @@ export async function purgeQueue(name) {
 
 /** @param {string} name */
 export async function deleteQueue(name) {
-  const queue = await explain(name);
+  const queue = await explainQueue(name);
   return ask({
     title: `Delete ${idOf(name)}?`,
     action: 'Delete queue',
@@ -149,7 +149,7 @@ export const createTask = (queue) =>
         task: {
           httpRequest: requestOf(values),
           name: values.id ? `${queue}/tasks/${values.id}` : undefined,
-          scheduleTime: delay ? later((await explain(queue)).now, delay) : undefined,
+          scheduleTime: delay ? later((await explainQueue(queue)).now, delay) : undefined,
         },
       });
       return `Created the task ${idOf(task.name)}.`;

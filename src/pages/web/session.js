@@ -10,7 +10,7 @@ const OPENED_MAX = 20;
 export const session = {
   version: '',
   hasActions: false,
-  /** The response of `whoami`; null until the viewer has logged in. @type {import('./api.js').Json | null} */
+  /** The response of `whoami`; null until the viewer has logged in. @type {Admin.Caller | null} */
   viewer: null,
   /** Empty: all projects. */
   project: sessionStorage.getItem(PROJECT) ?? '',
@@ -41,6 +41,7 @@ export const defaultProject = () => (shownProjects().length === 1 ? shownProject
 
 /** Reads who the viewer is. One who may not see all projects gets their first one. */
 export async function identify() {
+  /** @type {Admin.Caller} */
   const viewer = await get('/admin/v1/whoami');
   session.viewer = viewer;
   if (!viewer.all_projects && !session.project && viewer.projects.length) chooseProject(viewer.projects[0]);

@@ -70,7 +70,7 @@ function projectList(open) {
 
 /** @param {{section: string, letters: number, isOffline: boolean, openProject: (project: string) => void, logOut: () => void}} state */
 export function sidebar({section, letters, isOffline, openProject, logOut}) {
-  const viewer = session.viewer ?? {};
+  const viewer = session.viewer;
   const toggle = () => {
     live.isPaused = !live.isPaused;
     live.draw();
@@ -94,7 +94,7 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
     h(
       'div',
       {class: 'end'},
-      viewer.access_control &&
+      viewer?.access_control &&
         h(
           'div',
           {class: 'line'},

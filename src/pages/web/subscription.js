@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Subscription: why its messages wait, its charts, backlog, receivers and settings.
 
-import {explain, pubsubPath, rows} from './api.js';
+import {explainSubscription, notLoaded, pubsubPath, rows} from './api.js';
 import {attemptsView, failureText, requestLine} from './attempts.js';
 import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
@@ -16,17 +16,15 @@ import {count, idOf, placeOf, size} from './text.js';
 import {evidence, headlineOf, reasonsOf, statusBadge, toneOf, whyPanel} from './why.js';
 import {action, ago, badge, card, empty, heading, link, messageLink, table} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 const TAIL_MS = 1000;
 
 /** `3 of 10`, or without a limit `3`. @param {(n: number) => string} show @param {number} [used] @param {number} [limit] */
 const ofLimit = (show, used, limit) => (used === undefined ? '–' : limit ? `${show(used)} of ${show(limit)}` : show(used));
 
-/** @param {Json} receiver */
+/** @param {Admin.Receiver} receiver */
 export const receiverName = (receiver) => receiver.client_id || receiver.peer || 'A pull request';
 
-/** @param {Json} subscription */
+/** @param {Admin.Subscription} subscription */
 function receiversView({name, now, push, push_failures: failures, receivers}) {
   if (push) {
     return card(
@@ -76,13 +74,13 @@ class Subscription {
   name = parameter('name');
   title = idOf(this.name);
   charts = new Charts(this.name);
-  /** @type {Json} */
-  subscription = {};
+  /** @type {Admin.Subscription} */
+  subscription = notLoaded();
   holdsLetters = false;
   /** @type {Tabs} */
   tabs = new Tabs({
     backlog: ['Backlog', () => new Backlog(this.name, () => this.subscription)],
-    tail: ['Live tail', () => new Tail(async () => (await explain(this.name)).topic)],
+    tail: ['Live tail', () => new Tail(async () => (await explainSubscription(this.name)).topic)],
     receivers: ['Receivers', () => ({load: async () => {}, view: () => receiversView(this.subscription)})],
     settings: ['Settings', () => settingsTab(SUBSCRIPTION_SETTINGS, () => pubsubPath(this.name))],
   });
@@ -92,7 +90,7 @@ class Subscription {
   }
 
   async load() {
-    [this.subscription] = await Promise.all([explain(this.name), this.charts.load(), this.tabs.load()]);
+    [this.subscription] = await Promise.all([explainSubscription(this.name), this.charts.load(), this.tabs.load()]);
     if (this.tabs.part instanceof Backlog) this.holdsLetters = rows(this.tabs.part.found.messages).some(sourceOf);
   }
 

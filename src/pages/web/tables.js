@@ -8,17 +8,16 @@ import {headlineOf, statusBadge} from './why.js';
 import {action, link, nameCell, table} from './widgets.js';
 
 /**
- * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dom.js').Child} Child
  */
 
 /** @param {number} n */
 const figure = (n) => h('span', {class: !n && 'soft'}, count(n));
 
-/** @param {Json} queue */
+/** @param {Admin.Queue} queue */
 export const queueRate = (queue) => rate(queue.executed_last_minute / 60);
 
-/** @param {Json[]} queues @param {Child} otherwise */
+/** @param {Admin.Queue[]} queues @param {Child} otherwise */
 export const queueTable = (queues, otherwise) =>
   table(
     'Queues',
@@ -60,7 +59,7 @@ export class DeliveryRates {
   /** @type {Map<string, {delivered: number, now: string, text: string}>} */
   last = new Map();
 
-  /** @param {Json[]} subscriptions */
+  /** @param {Admin.Subscription[]} subscriptions */
   measure(subscriptions) {
     this.last = new Map(
       subscriptions.map(({name, now, since_start: {delivered}}) => {
@@ -73,13 +72,13 @@ export class DeliveryRates {
   }
 }
 
-/** The age of the oldest message. @param {Json} subscription */
+/** The age of the oldest message. @param {Admin.Subscription} subscription */
 export const oldestOf = ({oldest_unacked_time: time, now}) => (time ? span(between(time, now)) : '–');
 
-/** @param {Json} subscription */
+/** @param {Admin.Subscription} subscription */
 export const topicLink = ({topic}) => (topic.includes('/') ? link('topic', topic) : 'Deleted');
 
-/** @param {Json[]} subscriptions @param {DeliveryRates} rates @param {Child} otherwise */
+/** @param {Admin.Subscription[]} subscriptions @param {DeliveryRates} rates @param {Child} otherwise */
 export const subscriptionTable = (subscriptions, rates, otherwise) =>
   table(
     'Subscriptions',

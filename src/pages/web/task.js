@@ -2,7 +2,7 @@
 // Task: why it waits or how it ended, its request, and the response to each attempt. The parameter `letter` selects one of
 // several dead letters with the same name.
 
-import {explain, get, optional, query, rows, tasksPath} from './api.js';
+import {explainQueue, explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
 import {attemptsView, failureText, requestCard, requestLine} from './attempts.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
@@ -15,11 +15,13 @@ import {action, card, empty, facts, heading, link, refused} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
+/** @typedef {Admin.Task & Admin.DeadLetter} Details */
+
 const REQUEST_MS = 60_000;
 
-/** The attempts that the server knows of, the latest first. @param {Json} task */
+/** The attempts that the server knows of, the latest first. @param {Details} task */
 function attemptsOf(task) {
-  /** @type {Json[]} */
+  /** @type {import('./attempts.js').Attempt[]} */
   const attempts = rows(task.attempts).map((each) => ({...each, time: each.dispatch_time}));
   const last = attempts.at(-1);
   if (last && !last.http_status) last.message ??= task.last_message ?? task.last_attempt?.response_status?.message;
@@ -28,7 +30,7 @@ function attemptsOf(task) {
     attempts.push({isSuccess: true, time: task.end_time, http_status: task.http_status, latency_seconds: task.latency_seconds});
   }
   const total = Math.max(task.dispatch_count, attempts.length);
-  return attempts.reverse().map((each, i) => /** @type {Json} */ ({...each, title: `Attempt ${total - i}`}));
+  return attempts.reverse().map((each, i) => /** @type {import('./attempts.js').Attempt} */ ({...each, title: `Attempt ${total - i}`}));
 }
 
 class Task {
@@ -36,8 +38,8 @@ class Task {
   name = parameter('name');
   title = idOf(this.name);
   queue = parentOf(this.name);
-  /** The explanation; of a dead letter, with the members of its row. @type {Json} */
-  task = {};
+  /** The explanation; of a dead letter, with the members of its row. @type {Details} */
+  task = notLoaded();
   /** @type {Json} */
   request = {};
   /** @type {ReturnType<typeof cache<Json>>} */
@@ -51,14 +53,14 @@ class Task {
           dead_letters: [letter],
         },
         {now},
-      ] = await Promise.all([query('dead-letters:list', {queue: this.queue, ids: [id]}), explain(this.queue)]);
-      if (letter?.name === this.name) return {...letter, now, state: 'DEAD_LETTER'};
+      ] = await Promise.all([query('dead-letters:list', {queue: this.queue, ids: [id]}), explainQueue(this.queue)]);
+      if (letter?.name === this.name) return /** @type {Details} */ ({...letter, now, state: 'DEAD_LETTER'});
     }
-    const task = await explain(this.name);
+    const task = await explainTask(this.name);
     return {...task, ...task.dead_letter};
   }
 
-  /** @param {Json} task @returns {Promise<Json>} */
+  /** @param {Details} task @returns {Promise<Json>} */
   async readRequest(task) {
     const queue = await optional(get(tasksPath(this.queue)));
     const isOverridden = Object.keys(queue.httpTarget ?? {}).length > 0;
@@ -66,7 +68,7 @@ class Task {
       const {
         dead_letters: [letter],
       } = await query('dead-letters:list', {queue: this.queue, ids: [task.id], view: 'FULL'});
-      return {headers: {}, ...letter, isOverridden};
+      return {...letter, headers: letter?.headers ?? {}, isOverridden};
     }
     const full = await get(`${tasksPath(this.name)}?responseView=FULL`);
     const {headers = {}, body = '', oidcToken, oauthToken} = full.httpRequest ?? full.appEngineHttpRequest;
@@ -100,7 +102,7 @@ class Task {
     ];
   }
 
-  /** @param {Json[]} attempts */
+  /** @param {import('./attempts.js').Attempt[]} attempts */
   why(attempts) {
     const {task} = this;
     const tone = toneOf(task.state);

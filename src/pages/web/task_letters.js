@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {command, explain, post, query, rows, tasksPath} from './api.js';
+import {command, explainQueue, post, query, rows, tasksPath} from './api.js';
 import {responseCell, targetCell} from './attempts.js';
 import {ask} from './dialogs.js';
 import {address} from './live.js';
@@ -53,7 +53,7 @@ export const taskLetters = (queue, then) => ({
     {title: 'Failed', style: 'n'},
   ],
   async state() {
-    const {dead_letters: total, now} = await explain(queue);
+    const {dead_letters: total, now} = await explainQueue(queue);
     return {total, now};
   },
   async groups(filter) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tasks of a queue by state and text, and why each waits.
 
-import {optional, query, rows} from './api.js';
+import {notLoaded, optional, query, rows} from './api.js';
 import {httpBadge, responseCell, targetCell} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
@@ -12,8 +12,6 @@ import {taskCommand} from './welcome.js';
 import {statusBadge, waitOf} from './why.js';
 import {action, ago, button, empty, link, refused, table} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 const STATES = {
   '': 'Backlog',
   'SCHEDULED': 'Scheduled',
@@ -23,7 +21,7 @@ const STATES = {
   'COMPLETED': 'Completed',
 };
 
-/** @param {Json[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
+/** @param {Admin.Task[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
 function backlogTable(tasks, now, otherwise) {
   const hasFailures = tasks.some((row) => row.attempts.length);
   return table(
@@ -56,7 +54,7 @@ function backlogTable(tasks, now, otherwise) {
   );
 }
 
-/** @param {Json[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
+/** @param {Admin.Task[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
 const completedTable = (tasks, now, otherwise) =>
   table(
     'Completed tasks',
@@ -86,8 +84,8 @@ export class TaskList {
   pager = new Pager();
   search = new Search('Find tasks', 'Find by name or URL', this.pager.restart);
   state = new Choice('State', STATES, this.pager.restart);
-  /** @type {Json} */
-  found = {};
+  /** @type {import('./api.js').Optional<Admin.TaskPage> & {filter: string, state: string, page_token: string, isSearching: unknown}} */
+  found = notLoaded();
 
   /** @param {string} queue @param {() => boolean} hasRun whether the queue has sent anything lately */
   constructor(queue, hasRun) {

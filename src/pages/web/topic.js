@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic: its subscriptions with what each waits for, its live tail and its settings.
 
-import {explain, get, optional, pubsubPath, rows} from './api.js';
+import {explainSubscription, explainTopic, get, notLoaded, optional, pubsubPath, rows} from './api.js';
 import {Pager, Tabs} from './controls.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -15,20 +15,18 @@ import {counted, idOf, placeOf, projectOf, sentence} from './text.js';
 import {reasonsOf, whyPanel} from './why.js';
 import {action, ago, card, heading, refused} from './widgets.js';
 
-/** @typedef {import('./api.js').Json} Json */
-
 /** Each subscription of a page costs a call. */
 const PAGE_SIZE = 10;
 const SUBSCRIPTIONS_MS = 1900;
 
 /** A page of a topic's subscriptions, each with the explanation of itself or of one of its messages.
- * @param {string} topic @param {Pager} pager @param {string} [suffix] of the names to explain @returns {Promise<Json>} */
+ * @param {string} topic @param {Pager} pager @param {string} [suffix] of the names to explain @returns {Promise<import('./api.js').Optional<{subscriptions: Admin.Subscription[]}>>} */
 export async function explainSubscriptions(topic, pager, suffix = '') {
   const {token} = pager;
   const list = await optional(
     get(`${pubsubPath(topic)}/subscriptions?pageSize=${PAGE_SIZE}&pageToken=${encodeURIComponent(token)}`),
   );
-  const found = await Promise.all(rows(list.subscriptions).map((name) => optional(explain(`${name}${suffix}`))));
+  const found = await Promise.all(rows(list.subscriptions).map((name) => optional(explainSubscription(`${name}${suffix}`))));
   pager.loaded(token, list.nextPageToken);
   return {...list, subscriptions: found.filter((each) => !each.refusal)};
 }
@@ -40,11 +38,11 @@ class Topic {
   title = idOf(this.name);
   pager = new Pager();
   rates = new DeliveryRates();
-  /** @type {Json} */
-  topic = {};
-  /** @type {Json} */
-  list = {};
-  /** @type {ReturnType<typeof cache<Json>>} */
+  /** @type {Admin.Topic} */
+  topic = notLoaded();
+  /** @type {Awaited<ReturnType<typeof explainSubscriptions>>} */
+  list = notLoaded();
+  /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof explainSubscriptions>>>>} */
   cached = cache(SUBSCRIPTIONS_MS);
   tabs = new Tabs({
     tail: ['Live tail', () => new Tail(async () => this.name)],
@@ -53,7 +51,7 @@ class Topic {
 
   async load() {
     [this.topic, this.list] = await Promise.all([
-      explain(this.name),
+      explainTopic(this.name),
       this.cached(this.pager.token, () => explainSubscriptions(this.name, this.pager)),
       this.tabs.load(),
     ]);

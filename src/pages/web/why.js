@@ -8,7 +8,6 @@ import {between, capitalised, relative, sentence} from './text.js';
 import {badge} from './widgets.js';
 
 /**
- * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dom.js').Child} Child
  * @typedef {import('./widgets.js').Tone} Tone
  */
@@ -85,7 +84,7 @@ const wordsOf = (constant) => capitalised(constant.toLowerCase().replaceAll('_',
 /** @param {string} status of a queue or subscription, or the state of a task */
 export const statusBadge = (status) => badge(wordsOf(status), toneOf(status));
 
-/** The first reason in a few words. @param {Json} resource @param {string} now */
+/** The first reason in a few words. @param {{waits: Admin.Reason[]}} resource @param {string} now */
 export function waitOf(resource, now) {
   const [wait] = rows(resource.waits);
   if (!wait) return 'Nothing blocks it';
@@ -93,7 +92,7 @@ export function waitOf(resource, now) {
   return (REASONS[wait.reason] ?? wordsOf(wait.reason)) + (isTimed ? `, due ${relative(wait.until, now)}` : '');
 }
 
-/** What matters most about a queue or subscription, in a few words. @param {Json} resource */
+/** What matters most about a queue or subscription, in a few words. @param {(Admin.Queue | Admin.Subscription) & {topic?: string}} resource */
 export function headlineOf(resource) {
   const cause = Object.keys(CAUSES).find((reason) => rows(resource.warnings).some((each) => each.reason === reason));
   if (cause && resource.status !== 'PAUSED') return CAUSES[cause];
@@ -103,7 +102,7 @@ export function headlineOf(resource) {
 }
 
 /** All warnings and reasons as sentences, without the response that they quote: the panel has a line for it.
- * @param {Json} resource @param {string} now */
+ * @param {{summary: string} & Partial<Pick<Admin.Queue, 'status' | 'waits' | 'warnings'>>} resource @param {string} now */
 export function reasonsOf(resource, now) {
   const texts = [...rows(resource.warnings).filter(({reason}) => reason !== 'PUSH_FAILING'), ...rows(resource.waits)].map(
     ({text}) => text,

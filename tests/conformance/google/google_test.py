@@ -101,9 +101,10 @@ class Open(Google):
 
     def test_page_sizes(self):
         """A page size of 20,000
-        Sluice: a page of at most 9,800.
+        Sluice: accepted, although a page has at most 9,800.
         """
-        CLIENT.list_queues(request={"parent": PARENT, "page_size": 20_000})
+        queues = CLIENT.list_queues(request={"parent": PARENT, "page_size": 20_000})
+        self.assertIn(self.queue, [queue.name for queue in queues])
 
     def test_malformed_filter(self):
         """A malformed filter

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/common/flags.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <optional>
+
+#include "base/duration_text.h"
+#include "base/value_text.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+
+void AddServerOption(CLI::App* command, std::string* server) {
+  // Does not use CLI11's `envname`: if several commands share a variable, the variable of another
+  // command would override the flag of this one.
+  if (const char* const given = std::getenv("SLUICE_SERVER");  // NOLINT(concurrency-mt-unsafe)
+      given != nullptr && *given != '\0') {
+    *server = given;
+  } else {
+    *server = "127.0.0.1:8085";
+  }
+  command->add_option("--server", *server, "HOST:PORT or URL of the server [SLUICE_SERVER]")
+      ->capture_default_str();
+}
+
+std::string CheckCount(const std::string& text) {
+  const bool is_count = std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; }) &&
+                        text.find_first_not_of('0') != std::string::npos;
+  return is_count ? "" : fmt::format("\"{}\" is not a positive integer", text);
+}
+
+void AddLimitOption(CLI::App* command, std::uint64_t* limit) {
+  command->add_option("--limit", *limit, "Print at most this many entries")->check(&CheckCount);
+}
+
+void AddJsonFlag(CLI::App* command, bool* is_json) {
+  command->add_flag("--json", *is_json, "Print JSON, one object per line");
+}
+
+std::string CheckNotEmpty(const std::string& text) {
+  return text.empty() ? "the value is empty" : "";
+}
+
+void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
+  command->add_option("--search,--filter", *text, help)->check(&CheckNotEmpty);
+}
+
+StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text) {
+  if (ParseTime(text).ok()) return text;
+  if (const StatusOr<Duration> ago = ParseSpan(flag, text); ago.ok()) {
+    return TimeText(env::SystemClock().Now() - *ago);
+  }
+  return InvalidArgument(
+      "--{} {}: expected a time such as 2030-01-31T10:00:00Z, or a duration before now such as 2h",
+      flag, text);
+}
+
+void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const char* help) {
+  command->add_option(name, *value, help)->capture_default_str()->type_name("DURATION");
+}
+
+StatusOr<Duration> ParseSpan(std::string_view flag, const std::string& text) {
+  const std::optional<Duration> span = ParseDurationText(text);
+  if (!span || *span < absl::ZeroDuration() || *span == absl::InfiniteDuration()) {
+    return InvalidArgument("--{} {}: expected a duration such as 30s, 5m or 2d", flag, text);
+  }
+  return *span;
+}
+
+StatusOr<std::int64_t> ParseSeconds(std::string_view flag, const std::string& text) {
+  SLUICE_ASSIGN_OR_RETURN(const Duration span, ParseSpan(flag, text));
+  if (span == absl::Trunc(span, absl::Seconds(1))) return absl::ToInt64Seconds(span);
+  return InvalidArgument("--{} {}: expected a whole number of seconds", flag, text);
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The flags that several commands have, and the parsers of their values.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <string_view>
+
+#include "sluice/status.h"
+#include "sluice/time.h"
+
+namespace sluice::cli {
+
+/// `--server`; its default is SLUICE_SERVER or the default address.
+void AddServerOption(CLI::App* command, std::string* server);
+
+/// Validates a number of entries. Returns the error or an empty string.
+[[nodiscard]] std::string CheckCount(const std::string& text);
+
+/// `--limit` of a listing.
+inline constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
+void AddLimitOption(CLI::App* command, std::uint64_t* limit);
+
+/// `--json`.
+void AddJsonFlag(CLI::App* command, bool* is_json);
+
+/// Refuses an empty value, such as that of an unset shell variable, which would select everything.
+[[nodiscard]] std::string CheckNotEmpty(const std::string& text);
+
+/// `--search`, which is also called `--filter`, as in the admin API.
+void AddSearchOption(CLI::App* command, std::string* text, const char* help);
+inline constexpr const char* kMessageSearchHelp =
+    "Only messages with this text in their data, attributes, ordering key or ID";
+
+/// The value of `--flag`, a time or a duration before now, in RFC 3339. Errors: INVALID_ARGUMENT.
+StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text);
+
+/// Adds a flag for a duration, which ParseSpan reads.
+void AddSpanFlag(CLI::App* command, const char* name, std::string* value, const char* help);
+
+/// The value of `--flag`, a duration. Errors: INVALID_ARGUMENT.
+StatusOr<Duration> ParseSpan(std::string_view flag, const std::string& text);
+
+/// The same for a field in whole seconds.
+StatusOr<std::int64_t> ParseSeconds(std::string_view flag, const std::string& text);
+
+}  // namespace sluice::cli

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/common/signals.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <string_view>
+#include <utility>
+
+#include "cli/common/status_line.h"
+
+namespace sluice::cli {
+namespace {
+
+void ExitImmediately(int /*signal*/) {
+  constexpr std::string_view kText = "sluice: received a second signal; exiting immediately\n";
+  EraseStatusLine();
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
+  ::_exit(EXIT_FAILURE);
+}
+
+}  // namespace
+
+env::SignalHandler HandleSignals(std::function<void()> on_hangup) {
+  return env::SignalHandler({.stops_on_hangup = on_hangup == nullptr,
+                             .on_hangup = std::move(on_hangup),
+                             .duplicate_window = kDuplicateSignalWindow,
+                             .on_second_stop = &ExitImmediately,
+                             .blocks_signals = true,
+                             .restores_actions = false});
+}
+
+Signals::Signals()
+    : handler_(HandleSignals([this] { Post(Event::kReload); })),
+      on_stop_(handler_.stop_token(), [this] { Post(Event::kStop); }) {
+  ::signal(SIGPIPE, SIG_IGN);
+}
+
+Signals::Event Signals::Wait() {
+  const env::MutexLock lock(mutex_);
+  while (pending_.empty()) posted_.Wait(mutex_);
+  const Event event = *pending_.begin();
+  if (event != Event::kStop) pending_.erase(event);
+  return event;
+}
+
+void Signals::Post(Event event) {
+  const env::MutexLock lock(mutex_);
+  pending_.insert(event);
+  posted_.NotifyOne();
+}
+
+bool Signals::Release() {
+  handler_.Release();
+  return handler_.stop_requested();
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/programs/group_watchdog.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <cerrno>
+#include <cstddef>
+#include <fstream>
+#include <limits>
+#include <span>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+namespace sluice::cli {
+namespace {
+
+constexpr std::size_t kPidsMax = std::size_t{1} << 22;  // PID_MAX_LIMIT of Linux
+constexpr std::size_t kPidsPerWord = 64;
+constexpr std::size_t kBitmapWords = kPidsMax / kPidsPerWord;
+// Without "sluice", so that `pkill -9 sluice` spares the watchdog. At most 15 bytes.
+constexpr std::string_view kWatchdogName = "group-watchdog";
+
+std::uint64_t BitOfGroup(pid_t group) {
+  return std::uint64_t{1} << (static_cast<std::size_t>(group) % kPidsPerWord);
+}
+
+void KillGroups(const std::atomic<std::uint64_t>* groups) {
+  for (std::size_t word = 0; word < kBitmapWords; ++word) {
+    for (std::uint64_t bits = groups[word].load(); bits != 0; bits &= bits - 1) {
+      ::kill(-(static_cast<pid_t>(word * kPidsPerWord) + std::countr_zero(bits)), SIGKILL);
+    }
+  }
+}
+
+/// The memory that `ps` and `pkill -f` read as the command line. Empty without /proc.
+std::span<char> CommandLineMemory() {
+  std::ifstream file("/proc/self/cmdline");
+  file.ignore(std::numeric_limits<std::streamsize>::max());
+  return {program_invocation_name, static_cast<std::size_t>(file.gcount())};
+}
+
+/// Runs in the fork of a process with threads: only async-signal-safe calls are allowed.
+[[noreturn]] void RunWatchdog(int lifeline, const std::atomic<std::uint64_t>* groups,
+                              std::span<char> command_line, long descriptors_max) {
+  // Signals for the parent's group or terminal must not end the watchdog first.
+  sigset_t all;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  ::prctl(PR_SET_NAME, kWatchdogName.data());
+  if (!command_line.empty()) {
+    std::ranges::fill(command_line, '\0');
+    kWatchdogName.copy(command_line.data(), command_line.size() - 1);
+  }
+  // Inherited descriptors would keep the parent's connections, locks and pipes open.
+  ::dup2(lifeline, STDIN_FILENO);
+  if (::syscall(SYS_close_range, 1U, ~0U, 0U) != 0) {  // before Linux 5.9
+    for (int fd = 1; fd < descriptors_max; ++fd) ::close(fd);
+  }
+  char byte = 0;
+  while (::read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
+  }
+  KillGroups(groups);
+  ::_exit(0);
+}
+
+Status WatchdogError() {
+  return Unavailable("cannot start the watchdog process: {}",
+                     std::system_category().message(errno));
+}
+
+}  // namespace
+
+GroupWatchdog::~GroupWatchdog() {
+  if (groups_ != nullptr) KillGroups(groups_);
+  if (watchdog_ < 0) return;
+  // As an orphan it would remain a zombie in a container whose first process reaps nothing.
+  ::kill(watchdog_, SIGKILL);
+  while (::waitpid(watchdog_, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+Status GroupWatchdog::EnsureRunning() {
+  const env::MutexLock lock(mutex_);
+  if (watchdog_ > 0 && ::waitpid(watchdog_, nullptr, WNOHANG) == 0) return absl::OkStatus();
+  watchdog_ = -1;
+  if (groups_ == nullptr) {
+    void* const memory = ::mmap(nullptr, kBitmapWords * sizeof *groups_, PROT_READ | PROT_WRITE,
+                                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (memory == MAP_FAILED) return WatchdogError();
+    groups_ = static_cast<std::atomic<std::uint64_t>*>(memory);
+  }
+  const std::span<char> command_line = CommandLineMemory();
+  const long descriptors_max = ::sysconf(_SC_OPEN_MAX);
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return WatchdogError();
+  const net::UniqueFd read_end(ends[0]);
+  net::UniqueFd write_end(ends[1]);
+  watchdog_ = ::fork();
+  if (watchdog_ < 0) return WatchdogError();
+  if (watchdog_ == 0) RunWatchdog(read_end.get(), groups_, command_line, descriptors_max);
+  // Here, not in the child: it must have left this process's group before a command starts.
+  ::setpgid(watchdog_, watchdog_);
+  lifeline_ = std::move(write_end);
+  return absl::OkStatus();
+}
+
+void GroupWatchdog::Add(pid_t group) {
+  groups_[static_cast<std::size_t>(group) / kPidsPerWord] |= BitOfGroup(group);
+}
+
+void GroupWatchdog::Remove(pid_t group) {
+  groups_[static_cast<std::size_t>(group) / kPidsPerWord] &= ~BitOfGroup(group);
+}
+
+}  // namespace sluice::cli

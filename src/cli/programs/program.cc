@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/programs/program.h"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "cli/common/status_line.h"
+#include "cli/programs/group_watchdog.h"
+#include "env/sleep.h"
+#include "env/thread_pool.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+namespace {
+
+// Another worker may soon start the work whose lease was lost.
+constexpr Duration kLostGrace = absl::Seconds(1);
+constexpr Duration kStartRetryDelay = absl::Seconds(1);
+
+GroupWatchdog& ProcessWatchdog() {
+  // If SIGCHLD is ignored, which a process inherits, the kernel discards exit statuses.
+  [[maybe_unused]] static const auto inherited = ::signal(SIGCHLD, SIG_DFL);
+  static GroupWatchdog watchdog;
+  return watchdog;
+}
+
+ProgramResult ResultOfExit(env::ExitStatus status) {
+  using Kind = ProgramResult::Kind;
+  if (status.ok()) return {};
+  const Kind kind = status.code == EX_TEMPFAIL  ? Kind::kLater
+                    : status.code == EX_DATAERR ? Kind::kDeadLetter
+                                                : Kind::kFailed;
+  return {kind, status.ToString(), status};
+}
+
+/// On a stop or a lost lease, sends the group SIGTERM once, and SIGKILL at the earliest deadline.
+void Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun& run) {
+  env::ThreadPool timer({.name = "kill-timer"});
+  std::atomic<bool> is_terminating = false;
+  const auto kill_group = [&child] { child.SignalGroup(SIGKILL); };
+  const auto terminate = [&](Duration delay) {
+    if (!is_terminating.exchange(true)) child.SignalGroup(SIGTERM);
+    try {
+      timer.PostAfter(delay, kill_group);
+    } catch (const std::system_error&) {
+      kill_group();  // out of threads: too early is safer than never
+    }
+  };
+  const std::stop_callback on_stop(run.stop, [&] { terminate(grace); });
+  const std::stop_callback on_loss(run.lost, [&] { terminate(std::min(grace, kLostGrace)); });
+  child.WaitForExit();
+}
+
+/// The first process of a container inherits the orphans of a killed group and must reap them.
+void ReapOrphans(pid_t group) {
+  int is_subreaper = 0;
+  ::prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper);
+  if (is_subreaper == 0 && ::getpid() != 1) return;
+  while (::waitpid(-group, nullptr, 0) > 0 || errno == EINTR) {
+  }
+}
+
+/// Sets `obstacle` if the program could not be started, for a reason that applies to any run.
+ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string* obstacle) {
+  GroupWatchdog& watchdog = ProcessWatchdog();
+  const ProgramTerminal terminal;
+  const auto prepare_child = [&watchdog, &terminal, parent = ::getpid()] {
+    terminal.Attach();
+    watchdog.Add(::getpid());
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);               // in case the watchdog dies, too
+    if (::getppid() != parent) ::_exit(EX_TEMPFAIL);  // it died before the line above
+  };
+  env::ChildOptions options{.words = program.words,
+                            .variables = run.variables,
+                            .input = run.input,
+                            .searches_path = true,
+                            .before_exec = prepare_child};
+  options.words.insert(options.words.end(), run.arguments.begin(), run.arguments.end());
+  env::ChildProcess child;
+  Status started = watchdog.EnsureRunning();
+  if (started.ok()) started = child.Start(std::move(options));
+  if (!started.ok()) {
+    *obstacle = Message(started);
+    return {ProgramResult::Kind::kFailed, *obstacle};
+  }
+  // E2BIG concerns the arguments and variables of this run.
+  if (child.exec_error() != 0 && child.exec_error() != E2BIG) {
+    *obstacle = fmt::format("cannot execute {}: {}", program.words.front(),
+                            std::generic_category().message(child.exec_error()));
+  }
+
+  Supervise(child, program.grace, run);
+  const pid_t group = child.pid();
+  child.SignalGroup(SIGKILL);  // what the program left behind would overlap with the next run
+  watchdog.Remove(group);
+  const env::ExitStatus status = child.Reap();
+  ReapOrphans(group);
+  return ResultOfExit(status);
+}
+
+}  // namespace
+
+ProgramResult RunProgram(const Program& program, const ProgramRun& run) {
+  for (;;) {
+    std::string obstacle;
+    ProgramResult result = RunOnce(program, run, &obstacle);
+    const bool is_paused = !obstacle.empty() && program.breaker != nullptr &&
+                           program.breaker->Pause(obstacle, env::SteadyClock().Now());
+    if (!is_paused || !env::SleepFor(kStartRetryDelay, run.stop) || run.lost.stop_requested()) {
+      return result;
+    }
+  }
+}
+
+}  // namespace sluice::cli

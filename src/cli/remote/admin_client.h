@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// HTTP client for the subcommands that call a running server, by its admin API and its REST APIs.
+//
+// Threading: blocks the calling thread. Failure: UNAVAILABLE if no server responds; otherwise the
+// server's error.
+
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "responses/json.h"
+#include "server/http_fetch.h"
+#include "sluice/status.h"
+#include "sluice/time.h"
+
+namespace sluice::cli {
+
+struct AdminRequest {
+  /// HOST:PORT, or https://HOST:PORT for TLS. The name in the certificate is not checked for
+  /// loopback addresses.
+  std::string server;
+  std::string path;
+  std::optional<std::string> json_body;
+  const char* method = nullptr;                 // a constant; null: GET, or POST with a body
+  bool has_timeout = true;                      // false: wait for the response without a limit
+  Duration server_wait = absl::ZeroDuration();  // requested of the server; prolongs the timeout
+};
+
+/// The body of a request. Arguments may have bytes that are not UTF-8; they become replacement
+/// characters, and the server reports the invalid value.
+[[nodiscard]] std::string BodyOf(const nlohmann::json& body);
+
+/// The error for a response that no Sluice server would send.
+[[nodiscard]] Status NotSluice(std::string_view server, std::string_view reason);
+
+/// Returns any JSON object. The caller has to check that it is the expected response.
+StatusOr<nlohmann::json> CallForJson(const AdminRequest& request);
+
+template <responses::Response T>
+StatusOr<T> CallAdmin(const AdminRequest& request) {
+  SLUICE_ASSIGN_OR_RETURN(nlohmann::json json, CallForJson(request));
+  StatusOr<T> response = responses::FromJson<T>(std::move(json));
+  if (!response.ok()) return NotSluice(request.server, Message(response.status()));
+  return response;
+}
+
+/// The response with any status and content.
+using RawResponse = server::FetchResponse;
+StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request);
+
+}  // namespace sluice::cli

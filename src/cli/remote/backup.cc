@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/backup.h"
+
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_client.h"
+#include "responses/server.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr std::string_view kBackupPathAdvice =
+    "; the server must be able to create this folder (with the Debian package, use "
+    "/var/lib/sluice-backups/NAME)";
+
+}  // namespace
+
+CommandResult Backup(const std::string& server, const std::string& dir) {
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(dir, error);
+  if (dir.empty() || error) return InvalidArgument("invalid directory name \"{}\"", dir);
+  AdminRequest request;
+  request.server = server;
+  request.path = "/admin/v1/backup";
+  const std::string path = absolute.lexically_normal().string();
+  request.json_body = BodyOf({{"dir", path}});
+  request.has_timeout = false;
+  const auto response = CallAdmin<responses::Backup>(request);
+  if (!response.ok()) {
+    const std::string_view reason = Message(response.status());
+    const bool is_of_path = reason.find(path + ": ") != std::string_view::npos;
+    return Status(response.status().code(),
+                  fmt::format("backup failed: {}{}", reason, is_of_path ? kBackupPathAdvice : ""));
+  }
+  PrintLine("backup written to {}", response->dir);
+  if (std::filesystem::status(path, error).type() == std::filesystem::file_type::not_found) {
+    PrintError(
+        "warning: only the server sees this folder; a container's own files and a service's "
+        "private /tmp are deleted with it");
+  }
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/dead_letters.h"
+
+#include <cstdint>
+#include <set>
+#include <string_view>
+
+#include "base/names.h"
+#include "base/text.h"
+#include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_listing.h"
+#include "cli/remote/failure_text.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+using responses::DeadLetterPage;
+
+constexpr PagedMethod<DeadLetterPage, responses::DeadLetter> kListLetters{
+    "dead-letters:list",  &DeadLetterPage::dead_letters, kPageMax, &DeadLetterPage::next_page_token,
+    "page_token",
+    /*has_timeout=*/false};
+constexpr std::string_view kLetterRow = "{:<12} {:<28} {:>8} {:<11} {}";
+constexpr std::string_view kCauseRow = "{:<12} {:>8}  {:<28} {}";
+
+void PrintLetterRow(const responses::DeadLetter& letter) {
+  PrintLine(kLetterRow, letter.id, letter.end_time, letter.dispatch_count,
+            LastStatusText(letter.attempts), letter.name);
+}
+
+void PrintCauseRow(const responses::DeadLetterGroup& group) {
+  PrintLine(kCauseRow, group.cause, group.count, group.last_end_time, group.text);
+}
+
+void PrintLetter(const responses::DeadLetter& letter) {
+  PrintLine("{}", letter.name);
+  PrintLine("  id {}, created {}, ended {}", letter.id, letter.create_time, letter.end_time);
+  PrintLine("  a dead letter of group {}", letter.cause.value_or("-"));
+  PrintLine("  {} {}", letter.method, letter.url);
+  for (const auto& [name, value] : responses::OrEmpty(letter.headers)) {
+    PrintLine("  {}: {}", name, value);
+  }
+  const std::string body = letter.body.value_or("");
+  if (!body.empty()) PrintLine("  body: {}", DataText(body));
+  PrintLine("  {}", Counted(letter.dispatch_count, "attempt"));
+  const auto& attempts = letter.attempts;
+  for (const std::string& line : FailureLines(attempts, attempts.size())) PrintLine("  {}", line);
+  const std::string detail = ErrorDetail(letter.last_message.value_or(""));
+  if (!detail.empty()) PrintLine("  last error: {}", detail);
+}
+
+/// The server names only the first thousand.
+void PrintChangedLetters(const std::vector<std::string>& tasks, std::uint64_t count,
+                         const char* done) {
+  for (const std::string& task : tasks) PrintLine("{}: {}", task, done);
+  if (count > tasks.size()) PrintLine("and {} more", count - tasks.size());
+  PrintLine("{} {}", count, done);
+}
+
+struct LetterChanges {
+  std::uint64_t count = 0;
+  std::vector<std::string> not_found;
+  std::vector<std::string> name_taken;
+};
+
+// These calls have no timeout, because a hundred thousand dead letters take seconds.
+StatusOr<LetterChanges> RedriveLetters(const std::string& server, const Json& request,
+                                       bool is_json) {
+  SLUICE_ASSIGN_OR_RETURN(const auto response,
+                          PostAdmin<responses::DeadLettersRedriven>(
+                              server, "dead-letters:redrive", request, /*has_timeout=*/false));
+  std::vector<std::string> names;
+  names.reserve(response.tasks.size());
+  for (const responses::RedrivenTask& task : response.tasks) names.push_back(task.name);
+  is_json ? PrintJson(response) : PrintChangedLetters(names, response.redriven, "redriven");
+  return LetterChanges{response.redriven, responses::OrEmpty(response.not_found),
+                       response.name_taken};
+}
+
+StatusOr<LetterChanges> DeleteLetters(const std::string& server, const Json& request,
+                                      bool is_json) {
+  SLUICE_ASSIGN_OR_RETURN(const auto response,
+                          PostAdmin<responses::DeadLettersDeleted>(server, "dead-letters:delete",
+                                                                   request, /*has_timeout=*/false));
+  is_json ? PrintJson(response)
+          : PrintChangedLetters(responses::OrEmpty(response.deleted_tasks), response.deleted,
+                                "deleted");
+  return LetterChanges{response.deleted, responses::OrEmpty(response.not_found), {}};
+}
+
+}  // namespace
+
+Status ShowDeadLetter(const std::string& server, const std::string& queue, const std::string& id,
+                      bool is_json) {
+  const Json request = {{"queue", queue}, {"ids", Json::array({id})}, {"view", "FULL"}};
+  SLUICE_ASSIGN_OR_RETURN(const responses::DeadLetterPage response,
+                          PostAdmin<DeadLetterPage>(server, kListLetters.method, request));
+  const auto& letters = response.dead_letters;
+  if (letters.empty()) return NotFound("queue {} has no dead letter {}", queue, id);
+  is_json ? PrintJson(letters[0]) : PrintLetter(letters[0]);
+  return absl::OkStatus();
+}
+
+void DeadLetterCommands::AddNames(CLI::App* command) {
+  LetterNames& names = selection_.names;
+  command->add_option("LETTER", names.words, "ID of a dead letter, or the name of its task");
+  command->add_option("--id", names.ids, "ID of a dead letter, as printed by list")
+      ->type_name("ID");
+  command->add_option("--task", names.tasks, "Name of its task; with --id, both must match")
+      ->type_name("TASK");
+}
+
+void DeadLetterCommands::AddFilters(CLI::App* command) {
+  AddSearchOption(command, &selection_.search,
+                  "Only tasks with this text in their name, URL, body, error or responses");
+  command->add_option("--group,--cause", selection_.group, "Only this group, as printed by groups")
+      ->type_name("GROUP")
+      ->check(&CheckNotEmpty);
+  command
+      ->add_option("--ended-from", selection_.ended_from,
+                   "Only tasks that ended at or after this time, or this duration before now")
+      ->type_name("TIME");
+  command->add_option("--ended-before", selection_.ended_before, "Only tasks that ended before it")
+      ->type_name("TIME");
+  command->add_option("--last-status", selection_.last_status,
+                      "Only tasks with this last HTTP status; 0: no response");
+}
+
+void DeadLetterCommands::AddTo(CLI::App* tasks) {
+  command_ = tasks->add_subcommand("dead-letters", "Manage tasks whose retries are exhausted.");
+  command_->require_subcommand(1);
+  list_ = command_->add_subcommand("list", "List dead letters, oldest first.");
+  groups_ = command_->add_subcommand("groups", "Count dead letters by cause, largest first.");
+  show_ = command_->add_subcommand("show", "Show a dead letter with its request and attempts.");
+  redrive_ =
+      command_->add_subcommand("redrive", "Return dead letters to their queue as new tasks.");
+  delete_ = command_->add_subcommand("delete", "Delete dead letters. This cannot be undone.");
+  for (CLI::App* command : {list_, groups_, show_, redrive_, delete_}) {
+    command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
+    if (command != groups_) AddNames(command);
+    if (command != show_) AddFilters(command);
+    if (command == list_ || command == groups_) AddLimitOption(command, &limit_);
+    if (command == redrive_ || command == delete_) {
+      command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
+    }
+    AddJsonFlag(command, &is_json_);
+    names_.AddLocationOptions(command);
+    AddServerOption(command, &server_);
+  }
+}
+
+StatusOr<Json> DeadLetterCommands::FilterRequest() const {
+  Json request = {{"queue", Queue()}};
+  if (!selection_.search.empty()) request["filter"] = selection_.search;
+  if (!selection_.group.empty()) request["cause"] = selection_.group;
+  if (selection_.last_status) request["last_status"] = *selection_.last_status;
+  if (!selection_.ended_from.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(request["ended_from"],
+                            ParseMoment("ended-from", selection_.ended_from));
+  }
+  if (!selection_.ended_before.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(request["ended_before"],
+                            ParseMoment("ended-before", selection_.ended_before));
+  }
+  const int ways =
+      int{request.size() > 1} + int{!selection_.names.empty()} + int{selection_.is_all};
+  if (ways > 1 || (ways == 0 && (*redrive_ || *delete_))) {
+    return InvalidArgument(
+        "select dead letters in one way: by ID or task name, by filters such as --group and "
+        "--search, or with --all");
+  }
+  return request;
+}
+
+StatusOr<LetterChoice> DeadLetterCommands::Choose() const {
+  SLUICE_ASSIGN_OR_RETURN(LetterNames names, NormalizeLetterNames(selection_.names, Queue()));
+  const bool is_pair = names.ids.size() == 1 && names.tasks.size() == 1 && names.words.empty();
+  if (*show_ && !is_pair && names.ids.size() + names.tasks.size() + names.words.size() != 1) {
+    return InvalidArgument("name one dead letter, by its ID or the name of its task");
+  }
+  std::set<std::string> tasks;
+  for (const auto* list : {&names.ids, &names.tasks, &names.words}) {
+    tasks.insert(list->begin(), list->end());
+  }
+  std::vector<NamedLetter> named;
+  std::uint64_t left = kUnlimited;
+  const Json request = {{"queue", Queue()}, {"tasks", tasks}};
+  SLUICE_RETURN_IF_ERROR(
+      ListAdmin(server_, kListLetters, request, &left, [&](const responses::DeadLetter& letter) {
+        const std::string& name = letter.name;
+        named.push_back({letter.id, name.substr(name.rfind('/') + 1)});
+      }));
+  StatusOr<LetterChoice> choice = ChooseLetters(names, named);
+  if (choice.ok() || !*show_ || names.words.empty()) return choice;
+  // Showing changes nothing, so a number that is not an ID can only mean the task.
+  const Json by_id = {{"queue", Queue()}, {"ids", names.words}};
+  SLUICE_ASSIGN_OR_RETURN(const responses::DeadLetterPage found,
+                          PostAdmin<DeadLetterPage>(server_, kListLetters.method, by_id));
+  if (!found.dead_letters.empty()) return choice;
+  names.tasks.swap(names.words);
+  return ChooseLetters(names, named);
+}
+
+CommandResult DeadLetterCommands::Run() const {
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
+  SLUICE_ASSIGN_OR_RETURN(Json request, FilterRequest());
+  if (*groups_) return Groups(request);
+  if (selection_.is_all) request["all"] = true;
+  if (selection_.names.empty() && !*show_) return *list_ ? List(request) : Change(request);
+
+  SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose());
+  for (const std::string& task : choice.missing_tasks) {
+    PrintError("queue {} has no dead letter of task {}", Queue(), task);
+  }
+  if (choice.ids.empty()) return ExitCode::kFailure;
+  if (*show_) {
+    if (choice.ids.size() > 1) {
+      PrintError("this is the latest of {} dead letters with this task name", choice.ids.size());
+    }
+    SLUICE_RETURN_IF_ERROR(ShowDeadLetter(server_, Queue(), choice.ids.back(), is_json_));
+    return ExitCode::kOk;
+  }
+  request["ids"] = choice.ids;
+  SLUICE_ASSIGN_OR_RETURN(const ExitCode code, *list_ ? List(request) : Change(request));
+  return choice.missing_tasks.empty() ? code : ExitCode::kFailure;
+}
+
+CommandResult DeadLetterCommands::List(const Json& request) const {
+  Listing listing(is_json_, fmt::format(kLetterRow, "ID", "ENDED", "ATTEMPTS", "LAST", "NAME"),
+                  &PrintLetterRow);
+  std::uint64_t left = limit_;
+  SLUICE_RETURN_IF_ERROR(listing.End(ListAdmin(server_, kListLetters, request, &left,
+                                               [&listing](const auto& row) { listing.Add(row); })));
+  return ExitCode::kOk;
+}
+
+CommandResult DeadLetterCommands::Groups(const Json& request) const {
+  SLUICE_ASSIGN_OR_RETURN(
+      const responses::DeadLetterGroups response,
+      PostAdmin<responses::DeadLetterGroups>(server_, "dead-letters:groups", request,
+                                             /*has_timeout=*/false));
+  Listing listing(is_json_, fmt::format(kCauseRow, "GROUP", "COUNT", "LAST ENDED", "CAUSE"),
+                  &PrintCauseRow);
+  const auto& groups = response.groups;
+  for (std::size_t i = 0; i < groups.size() && i < limit_; ++i) listing.Add(groups[i]);
+  SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
+  if (response.other_count && limit_ > groups.size()) {
+    PrintError("{} more dead letters are in smaller groups; --search finds them",
+               response.other_count.value_or(0));
+  }
+  return ExitCode::kOk;
+}
+
+CommandResult DeadLetterCommands::Change(const Json& request) const {
+  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes,
+                          (*redrive_ ? RedriveLetters : DeleteLetters)(server_, request, is_json_));
+  FlushOutput();
+  for (const std::string& id : changes.name_taken) {
+    PrintError("dead letter {} not redriven: its task name is in use", id);
+  }
+  for (const std::string& id : changes.not_found) {
+    PrintError("queue {} has no dead letter {}", Queue(), id);
+  }
+  if (!changes.name_taken.empty() || !changes.not_found.empty()) return ExitCode::kFailure;
+  if (changes.count > 0 || selection_.group.empty()) return ExitCode::kOk;
+  return NotFound("no dead letter of queue {} is in group {}{}", Queue(), selection_.group,
+                  request.size() > 2 ? " and matches the other filters" : "");
+}
+
+}  // namespace sluice::cli

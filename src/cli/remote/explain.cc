@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/explain.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "base/counted.h"
+#include "base/message_names.h"
+#include "base/names.h"
+#include "base/text.h"
+#include "cli/common/display.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_client.h"
+#include "cli/remote/failure_text.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr std::size_t kFailuresExplainedMax = 5;
+
+void PrintReasons(const std::vector<responses::Reason>& reasons) {
+  for (const responses::Reason& each : reasons) PrintLine("  {:<19} {}", each.reason, each.text);
+}
+
+void PrintWaits(const std::vector<responses::Reason>& waits, const std::string& summary) {
+  if (waits.empty()) PrintLine("  {}", summary);
+  PrintReasons(waits);
+}
+
+/// `failures`: oldest first.
+void PrintLatestFailures(const char* what, const auto& failures) {
+  if (failures.empty()) return;
+  PrintLine("  {}failed {}:", failures.size() > kFailuresExplainedMax ? "latest " : "", what);
+  for (const std::string& line : FailureLines(failures, kFailuresExplainedMax)) {
+    PrintLine("    {}", line);
+  }
+}
+
+void PrintFailedPushes(std::vector<responses::FailedPush> failures) {
+  std::reverse(failures.begin(), failures.end());
+  PrintLatestFailures("pushes", failures);
+}
+
+/// The name, and the status or state if the server reports one.
+void PrintExplainedName(const std::string& name, const char* label,
+                        const std::optional<std::string>& state) {
+  PrintLine("{}", name);
+  if (state) PrintLine("  {} {}", label, *state);
+}
+
+void PrintTask(const responses::Task& response) {
+  PrintExplainedName(response.name, "state", response.state);
+  PrintWaits(response.waits, response.summary);
+  if (response.url) {
+    PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
+  }
+  const std::string state = response.state.value_or("");
+  if (response.dead_letter) {
+    PrintLine("  dead letter {}, ended {}", response.dead_letter->id,
+              response.dead_letter->end_time);
+  } else if (state != "COMPLETED") {
+    PrintLine("  schedule time {}, {}", response.schedule_time.value_or(""),
+              Counted(response.dispatch_count, "attempt"));
+  }
+  PrintLatestFailures("attempts", OrEmpty(response.attempts));
+  // Says why there was no response, or why a redirect was not followed.
+  const auto& status = OrEmpty(response.last_attempt).response_status;
+  const std::string error =
+      status ? status->message : OrEmpty(response.dead_letter).last_message.value_or("");
+  const std::string detail = ErrorDetail(error);
+  const bool is_in_summary = state == "DEAD_LETTER" && response.summary.ends_with(detail);
+  if (!detail.empty() && !is_in_summary) PrintLine("  last error: {}", detail);
+}
+
+std::string Retention(const responses::Retention& retention) {
+  const std::string& effective = retention.effective;
+  const std::string requested = retention.asked.value_or(effective);
+  return requested == effective ? effective
+                                : fmt::format("{} (requested: {})", effective, requested);
+}
+
+void PrintReceiver(const responses::Receiver& receiver) {
+  if (receiver.kind != "stream") return;
+  PrintLine("  stream from {}: {}{} messages outstanding{}", receiver.peer.value_or(""),
+            receiver.outstanding_messages.value_or(0),
+            receiver.outstanding_messages_max
+                ? fmt::format(" of {}", receiver.outstanding_messages_max.value_or(0))
+                : "",
+            receiver.does_not_read.value_or(false) ? "; the client is not reading" : "");
+}
+
+void PrintMessageWaits(const responses::Message& message) {
+  PrintLine("message {}", message.message_id);
+  PrintWaits(OrEmpty(message.waits), message.summary.value_or(""));
+  if (message.receiver) PrintReceiver(*message.receiver);
+  if (message.publish_time) {
+    PrintLine("  published {}, failed {} times", message.publish_time.value_or(""),
+              message.failures.value_or(0));
+  }
+  if (message.ordering_key) PrintLine("  key {}", message.ordering_key.value_or(""));
+  if (message.data) {
+    PrintLine("  data: {}{}", DataText(message.data.value_or("")),
+              AttributesText(message.attributes));
+  }
+  PrintFailedPushes(OrEmpty(message.push_failures));
+}
+
+void PrintSubscription(const responses::Subscription& response) {
+  if (response.message) PrintMessageWaits(*response.message);
+  PrintExplainedName(response.name, "status", response.status);
+  PrintWaits(response.waits, response.summary);
+  PrintReasons(response.warnings);
+  PrintLine("  backlog {}, leased {}, waiting {}; retention {}", response.backlog, response.leased,
+            response.waiting, Retention(response.retention));
+  for (const responses::Receiver& receiver : OrEmpty(response.receivers)) PrintReceiver(receiver);
+  const responses::PushState& push = OrEmpty(response.push);
+  if (!OrEmpty(response.push_failures).empty()) {
+    PrintFailedPushes(*response.push_failures);
+  } else if (push.last_failure) {
+    PrintLine("  last failed push at {}: {}", push.last_failure->time,
+              FailureText(*push.last_failure));
+  }
+}
+
+void PrintQueue(const responses::Queue& response) {
+  PrintExplainedName(response.name, "status", response.status);
+  PrintWaits(response.waits, response.summary);
+  PrintReasons(OrEmpty(response.warnings));
+  PrintLine("  {}, {} in flight; {} in the last minute; {}", Counted(response.tasks, "task"),
+            response.in_flight, Counted(response.executed_last_minute, "attempt"),
+            Counted(response.dead_letters, "dead letter"));
+  PrintLine("  rate {} per second",
+            RateText(response.effective_rate, response.max_dispatches_per_second));
+  if (!response.last_failure) return;
+  const responses::QueueFailure& failure = *response.last_failure;
+  PrintLine("  last failure at {}, of task {}: {}", failure.time, failure.task,
+            FailureText(failure));
+}
+
+void PrintTopic(const responses::Topic& response) {
+  PrintLine("{}", response.name);
+  PrintLine("  {}", response.summary);
+  PrintReasons(OrEmpty(response.warnings));
+  PrintLine("  {} messages published; retention {}", response.messages_published,
+            Retention(response.retention));
+}
+
+template <typename T>
+CommandResult FetchAndPrint(const AdminRequest& request, bool is_json, void (*print)(const T&)) {
+  SLUICE_ASSIGN_OR_RETURN(const T response, CallAdmin<T>(request));
+  is_json ? PrintJson(response) : print(response);
+  return ExitCode::kOk;
+}
+
+/// Validates a name according to the resource type that it appears to have.
+Status CheckName(const std::string& name) {
+  const auto has = [&name](std::string_view part) { return name.find(part) != std::string::npos; };
+  if (has("/subscriptions/")) return SubscriptionName::Parse(name).status();
+  if (has("/topics/")) return TopicName::Parse(name).status();
+  if (has("/tasks/")) return TaskName::Parse(name).status();
+  if (has("/queues/")) return QueueName::Parse(name).status();
+  return InvalidArgument(
+      "\"{}\" is not a task, queue, subscription or topic; use queues/Q, queues/Q/tasks/T, "
+      "subscriptions/S, topics/T or a full name",
+      name);
+}
+
+}  // namespace
+
+AdminRequest ExplainRequest(const std::string& server, std::string_view name,
+                            std::string_view message) {
+  AdminRequest request;
+  request.server = server;
+  request.path = "/admin/v1/explain/";
+  AppendPercentEncoded(name, "-_.~/", &request.path);
+  if (!message.empty()) {
+    request.path += "/messages/";
+    AppendPercentEncoded(message, kUnreservedMarks, &request.path);
+  }
+  return request;
+}
+
+CommandResult Explain(const std::string& server, const std::string& name,
+                      const std::string& message, bool is_json) {
+  SLUICE_RETURN_IF_ERROR(CheckName(name));
+  const bool is_subscription = SubscriptionName::Parse(name).ok();
+  const bool is_topic = TopicName::Parse(name).ok();
+  const bool is_queue = QueueName::Parse(name).ok();
+  if (!is_subscription && !message.empty()) {
+    return InvalidArgument("MESSAGE_ID requires a subscription, but \"{}\" is not one", name);
+  }
+  const AdminRequest request = ExplainRequest(server, name, message);
+  if (is_subscription) return FetchAndPrint(request, is_json, &PrintSubscription);
+  if (is_topic) return FetchAndPrint(request, is_json, &PrintTopic);
+  if (is_queue) return FetchAndPrint(request, is_json, &PrintQueue);
+  return FetchAndPrint(request, is_json, &PrintTask);
+}
+
+}  // namespace sluice::cli

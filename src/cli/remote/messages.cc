@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/messages.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/message_names.h"
+#include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/input_data.h"
+#include "cli/common/input_lines.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+// The service's limits are 1000 messages and 10 MB a request.
+constexpr std::size_t kBatchCountMax = 1000;
+constexpr std::size_t kBatchBytesMax = std::size_t{1} << 20;
+constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
+
+/// Publishes messages in batches and prints their ids.
+class Publisher {
+ public:
+  /// `common` has the fields that all messages share.
+  Publisher(const PublicApi* service, std::string topic, Json common, bool is_json)
+      : service_(*service),
+        topic_(std::move(topic)),
+        common_(std::move(common)),
+        is_json_(is_json) {}
+
+  Status Add(std::string_view data) {
+    const std::size_t bytes = data.size() + shared_bytes_;
+    const bool is_full =
+        batch_.size() == kBatchCountMax || (!batch_.empty() && bytes_ + bytes > kBatchBytesMax);
+    if (is_full) SLUICE_RETURN_IF_ERROR(Flush());
+    Json message = common_;
+    message["data"] = absl::Base64Escape({data.data(), data.size()});
+    batch_.push_back(std::move(message));
+    bytes_ += bytes;
+    return absl::OkStatus();
+  }
+
+  Status Flush() {
+    if (batch_.empty()) return absl::OkStatus();
+    bytes_ = 0;
+    const Json request = {{"messages", std::exchange(batch_, Json::array())}};
+    const StatusOr<Json> published =
+        service_.Call(topic_, "publish", request, PublicApi::kPublished);
+    if (!published.ok()) {
+      return Status(
+          published.status().code(),
+          fmt::format("{} ({} messages were published)", Message(published.status()), published_));
+    }
+    for (const Json& id : published->value("messageIds", Json::array())) {
+      if (is_json_) PrintJson({{"messageId", id}});
+      if (!is_json_) PrintLine("{}", id.get<std::string>());
+      ++published_;
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  const PublicApi& service_;
+  const std::string topic_;
+  const Json common_;
+  // Attributes and ordering key count towards the request's limit, once per message.
+  const std::size_t shared_bytes_ =
+      common_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
+  const bool is_json_;
+  Json batch_ = Json::array();
+  std::size_t bytes_ = 0;
+  std::uint64_t published_ = 0;
+};
+
+void WarnOfInvalidUtf8(std::size_t line) {
+  PrintError(
+      "warning: line {} of standard input is not UTF-8 (Latin-1?); such lines are published "
+      "unchanged",
+      line);
+}
+
+Status PublishAll(const std::vector<std::string>& messages, bool reads_lines,
+                  Publisher* publisher) {
+  if (reads_lines) {
+    return ReadInputLines({.line_bytes_max = kMessageBytesMax,
+                           .take = [&](std::string_view line) { return publisher->Add(line); },
+                           .flush = [&] { return publisher->Flush(); },
+                           .on_invalid_utf8 = WarnOfInvalidUtf8});
+  }
+  for (const std::string& message : messages) SLUICE_RETURN_IF_ERROR(publisher->Add(message));
+  return publisher->Flush();
+}
+
+/// Reads all files first, so that a mistyped name publishes nothing.
+StatusOr<std::vector<std::string>> ReadMessageFiles(const std::vector<std::string>& files) {
+  if (std::ranges::count(files, "-") > 1) return InvalidArgument("--file - is given twice");
+  std::vector<std::string> contents;
+  for (const std::string& file : files) {
+    SLUICE_ASSIGN_OR_RETURN(contents.emplace_back(), ReadInputData(file, kMessageBytesMax));
+  }
+  return contents;
+}
+
+void PrintMessage(const Json& received) {
+  const Json message = received.value("message", Json::object());
+  PrintLine("{:<19} {}{}", message.value("messageId", ""), DataText(message.value("data", "")),
+            AttributesText(message.value("attributes", Attributes())));
+}
+
+/// Makes the messages available to other receivers immediately.
+Status Nack(const PublicApi& service, const std::string& subscription, const Json& ids) {
+  for (std::size_t begin = 0; begin < ids.size(); begin += kBatchCountMax) {
+    const auto first = ids.begin() + static_cast<std::ptrdiff_t>(begin);
+    const auto count = std::min(kBatchCountMax, ids.size() - begin);
+    const Json part(Json::array_t(first, first + static_cast<std::ptrdiff_t>(count)));
+    SLUICE_RETURN_IF_ERROR(service
+                               .Call(subscription, "modifyAckDeadline",
+                                     {{"ackIds", part}, {"ackDeadlineSeconds", 0}},
+                                     PublicApi::kEmpty)
+                               .status());
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void PublishCommand::AddTo(CLI::App* app) {
+  command_ = app->add_subcommand("publish", "Publish messages and print their IDs.");
+  command_->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
+  CLI::Option* const data = command_->add_option(
+      "MESSAGE", messages_, "Message data, or - to publish each line of standard input");
+  command_
+      ->add_option("--file", files_,
+                   "Publish this file, or with - standard input, as one message; repeatable")
+      ->type_name("FILE")
+      ->allow_extra_args(false)
+      ->excludes(data);
+  command_->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
+      ->allow_extra_args(false);
+  command_->add_option(
+      "--ordering-key", ordering_key_,
+      "Messages with the same key are delivered in order if the subscription enables it");
+  AddJsonFlag(command_, &is_json_);
+  names_.AddProjectOption(command_);
+  AddServerOption(command_, &server_);
+}
+
+StatusOr<Json> PublishCommand::Attributes() const {
+  Json attributes = Json::object();
+  for (const std::string& each : attributes_) {
+    const std::size_t sign = each.find('=');
+    if (sign == 0 || sign == std::string::npos) {
+      return InvalidArgument("--attribute {}: expected NAME=VALUE", each);
+    }
+    attributes[each.substr(0, sign)] = each.substr(sign + 1);
+  }
+  return attributes;
+}
+
+CommandResult PublishCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const TopicName topic, TopicName::Parse(names_.Topic(topic_)));
+  SLUICE_ASSIGN_OR_RETURN(const Json attributes, Attributes());
+  if (messages_.empty() && files_.empty()) return InvalidArgument("MESSAGE or --file is required");
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> contents, ReadMessageFiles(files_));
+  Json common = Json::object();
+  if (!attributes.empty()) common["attributes"] = attributes;
+  if (!ordering_key_.empty()) common["orderingKey"] = ordering_key_;
+  const PublicApi service(server_, PublicApi::kPubsub);
+  Publisher publisher(&service, topic.ToString(), std::move(common), is_json_);
+  SLUICE_RETURN_IF_ERROR(PublishAll(files_.empty() ? messages_ : contents,
+                                    messages_ == std::vector<std::string>{"-"}, &publisher));
+  return ExitCode::kOk;
+}
+
+void PullCommand::AddTo(CLI::App* app) {
+  command_ = app->add_subcommand(
+      "pull", "Print messages from a subscription. Without --ack, they are redelivered.");
+  command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
+      ->required();
+  command_->add_option("--max,--limit", count_max_, "Maximum number of messages")
+      ->check(&CheckCount)
+      ->capture_default_str();
+  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
+  AddJsonFlag(command_, &is_json_);
+  names_.AddProjectOption(command_);
+  AddServerOption(command_, &server_);
+}
+
+CommandResult PullCommand::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const SubscriptionName subscription,
+                          SubscriptionName::Parse(names_.Subscription(subscription_)));
+  const std::string name = subscription.ToString();
+  const PublicApi service(server_, PublicApi::kPubsub);
+  Json unacknowledged = Json::array();
+  for (std::uint64_t left = count_max_; left > 0;) {
+    SLUICE_ASSIGN_OR_RETURN(
+        const Json pulled,
+        service.Call(name, "pull",
+                     {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}},
+                     PublicApi::kPulled));
+    const Json messages = pulled.value("receivedMessages", Json::array());
+    if (messages.empty()) break;
+    Json ids = Json::array();
+    for (const Json& each : messages) {
+      if (is_json_) PrintJson(each);
+      if (!is_json_) PrintMessage(each);
+      ids.push_back(each.value("ackId", ""));
+      --left;
+    }
+    if (!is_acknowledged_) {
+      unacknowledged.insert(unacknowledged.end(), ids.begin(), ids.end());
+      continue;
+    }
+    // Do not acknowledge messages that could not be written.
+    FlushOutput();
+    SLUICE_RETURN_IF_ERROR(
+        service.Call(name, "acknowledge", {{"ackIds", ids}}, PublicApi::kEmpty).status());
+  }
+  SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

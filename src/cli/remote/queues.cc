@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/queues.h"
+
+#include <map>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "admin/overview.h"
+#include "base/names.h"
+#include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_listing.h"
+#include "cli/remote/public_api.h"
+#include "responses/overview.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+// All fields, including statistics, which are returned only with a read mask.
+constexpr std::string_view kWithStats = "readMask=*";
+
+constexpr std::string_view kQueueRow = "{:<8} {:>9} {:>9} {:>12}  {:<9}  {}";
+
+constexpr SettingFlag kQueueFlags[] = {
+    {"max-dispatches-per-second", "rateLimits.maxDispatchesPerSecond", SettingFlag::Kind::kNumber,
+     "Rate limit of the queue", SettingFlag::kNotZero},
+    {"max-burst-size", "rateLimits.maxBurstSize", SettingFlag::Kind::kInteger,
+     "Attempts that may start at once after an idle period", SettingFlag::kNotZero},
+    {"max-concurrent-dispatches", "rateLimits.maxConcurrentDispatches", SettingFlag::Kind::kInteger,
+     "Maximum number of requests in flight", SettingFlag::kNotZero},
+    {"max-attempts", "retryConfig.maxAttempts", SettingFlag::Kind::kInteger,
+     "Attempts before a task becomes a dead letter; -1: unlimited", SettingFlag::kNotZero},
+    {"max-retry-duration", "retryConfig.maxRetryDuration", SettingFlag::Kind::kWholeDuration,
+     "How long after its first attempt a task is still retried; 0s: unlimited"},
+    {"min-backoff", "retryConfig.minBackoff", SettingFlag::Kind::kDuration,
+     "Backoff before the first retry", SettingFlag::kNotZero},
+    {"max-backoff", "retryConfig.maxBackoff", SettingFlag::Kind::kDuration, "Maximum backoff",
+     SettingFlag::kNotZero},
+    {"max-doublings", "retryConfig.maxDoublings", SettingFlag::Kind::kInteger,
+     "How many times the backoff doubles before it grows linearly", SettingFlag::kNotZero},
+    {"task-ttl", "taskTtl", SettingFlag::Kind::kDuration,
+     "How long a task may wait before it expires", SettingFlag::kNotZero},
+    {"tombstone-ttl", "tombstoneTtl", SettingFlag::Kind::kDuration,
+     "How long the name of a finished task stays reserved", SettingFlag::kNotZero},
+    {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
+     "Share of attempts that are logged, 0 to 1"},
+};
+
+double NumberAt(const Json& queue, const char* pointer) {
+  const Json::json_pointer place(pointer);
+  return queue.contains(place) && queue.at(place).is_number() ? queue.at(place).get<double>() : 0;
+}
+
+/// The status of queues, which the public API lacks. Reads only as much of the overview as needed.
+class QueueStatuses {
+ public:
+  QueueStatuses(std::string server, const std::string& project)
+      : server_(std::move(server)),
+        request_({{"project", project}, {"page_size", admin::kOverviewPageMax}}) {}
+
+  /// `-` if it is unknown, as for a caller who may list queues but not read the overview.
+  std::string Of(const std::string& queue) {
+    while (has_more_ && !statuses_.contains(queue)) {
+      const auto page = PostAdmin<responses::QueueOverview>(server_, "overview", request_)
+                            .value_or(responses::QueueOverview());
+      for (const responses::Queue& row : page.queues)
+        statuses_[row.name] = row.status.value_or("-");
+      has_more_ = page.next_page_token.has_value();
+      request_["page_token"] = page.next_page_token.value_or("");
+    }
+    const auto found = statuses_.find(queue);
+    return found == statuses_.end() ? "-" : found->second;
+  }
+
+ private:
+  const std::string server_;
+  Json request_;
+  std::map<std::string, std::string> statuses_;
+  bool has_more_ = true;
+};
+
+void PrintQueueRow(const Json& queue) {
+  PrintLine(kQueueRow, ValueText(queue, "/state", "-"), ValueText(queue, "/stats/tasksCount", "0"),
+            ValueText(queue, "/stats/concurrentDispatchesCount", "0"),
+            RateText(NumberAt(queue, "/stats/effectiveExecutionRate"),
+                     NumberAt(queue, "/rateLimits/maxDispatchesPerSecond")),
+            queue.value("status", "-"), ValueText(queue, "/name", "-"));
+}
+
+/// `parent` itself if it is a location, or all locations of a project.
+StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std::string& parent) {
+  if (LocationName::Parse(parent).ok()) return std::vector<std::string>{parent};
+  if (!LocationName::Parse(parent + "/locations/l").ok()) {
+    return InvalidArgument(
+        "\"{}\" is neither a location (projects/PROJECT/locations/LOCATION) nor a project "
+        "(projects/PROJECT)",
+        parent);
+  }
+  std::vector<std::string> locations;
+  std::uint64_t left = kUnlimited;
+  SLUICE_RETURN_IF_ERROR(service.List(parent, "locations", "", &left, [&](const Json& location) {
+    locations.push_back(location.value("name", ""));
+  }));
+  return locations;
+}
+
+}  // namespace
+
+void QueueCommands::AddTo(CLI::App* app) {
+  command_ =
+      app->add_subcommand("queues", "Create, list, show, update, pause, purge and delete queues.");
+  command_->require_subcommand(1);
+  create_ = command_->add_subcommand("create", "Create queues.");
+  list_ = command_->add_subcommand("list", "List the queues of a project or a location.");
+  list_->add_option("PARENT", parent_, "A project, or projects/P/locations/L [default: --project]");
+  AddLimitOption(list_, &limit_);
+  show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
+  update_ = command_->add_subcommand("update", "Change the limits and retry settings of queues.");
+  settings_.AddTo(create_, update_, kQueueFlags);
+  std::vector<CLI::App*> commands = {create_, update_};
+  for (const auto& [verb, help] :
+       {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
+        std::pair("resume", "Resume dispatching tasks."),
+        std::pair("purge", "Delete all tasks. This cannot be undone."),
+        std::pair("delete", "Delete queues with all their tasks. This cannot be undone.")}) {
+    commands.push_back(command_->add_subcommand(verb, help));
+  }
+  for (CLI::App* command : commands) {
+    command->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
+        ->required();
+  }
+  commands.insert(commands.end(), {list_, show_});
+  show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
+      ->required()
+      ->expected(1);
+  for (CLI::App* command : commands) {
+    AddJsonFlag(command, &is_json_);
+    names_.AddLocationOptions(command);
+    AddServerOption(command, &server_);
+  }
+}
+
+CommandResult QueueCommands::Run() const {
+  if (*list_) return List();
+  // Checks all names before the first call, so that a typo changes nothing.
+  const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
+  for (const std::string& queue : queues) {
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
+  }
+  if (*create_) return Create(queues);
+  if (*update_) return Update(queues);
+  return *show_ ? Show(queues.front())
+                : Change(queues, command_->get_subcommands().front()->get_name());
+}
+
+CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
+  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  Json queue = patch.resource;
+  const PublicApi service(server_);
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    queue["name"] = name;
+    const std::string collection = name.substr(0, name.rfind('/'));
+    SLUICE_ASSIGN_OR_RETURN(const Json created, service.Create(collection, queue));
+    PrintName(created, is_json_);
+    return absl::OkStatus();
+  });
+}
+
+CommandResult QueueCommands::Update(const std::vector<std::string>& queues) const {
+  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  const PublicApi service(server_);
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    // UpdateQueue would create a queue whose name is mistyped.
+    SLUICE_RETURN_IF_ERROR(service.Get(name, "").status());
+    SLUICE_ASSIGN_OR_RETURN(const Json updated,
+                            service.Patch(name, "updateMask=" + patch.mask, patch.resource));
+    PrintChange(updated, "updated", is_json_);
+    return absl::OkStatus();
+  });
+}
+
+CommandResult QueueCommands::List() const {
+  const PublicApi service(server_);
+  const std::string parent = names_.Project(parent_);
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> locations, Locations(service, parent));
+  const std::size_t id_begin = parent.find('/') + 1;
+  QueueStatuses statuses(server_, parent.substr(id_begin, parent.find('/', id_begin) - id_begin));
+  Listing listing(is_json_,
+                  fmt::format(kQueueRow, "STATE", "TASKS", "IN FLIGHT", "RATE/S", "STATUS", "NAME"),
+                  &PrintQueueRow);
+  const auto add = [&](Json queue) {
+    const std::string status = statuses.Of(queue.value("name", ""));
+    if (status != "-") queue["status"] = status;
+    listing.Add(queue);
+  };
+  std::uint64_t left = limit_;
+  for (const std::string& location : locations) {
+    SLUICE_RETURN_IF_ERROR(service.List(location, "queues", kWithStats, &left, add));
+  }
+  SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
+  return ExitCode::kOk;
+}
+
+CommandResult QueueCommands::Show(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
+  PrintResource(found, is_json_);
+  return ExitCode::kOk;
+}
+
+CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
+                                    std::string_view verb) const {
+  const PublicApi service(server_);
+  if (verb == "delete") return DeleteNamed(service, queues, is_json_);
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, verb));
+    const std::string now = verb == "purge" ? "purged at " + ValueText(queue, "/purgeTime", "?")
+                                            : ValueText(queue, "/state", "?");
+    PrintChange(queue, now, is_json_);
+    return absl::OkStatus();
+  });
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// `sluice queues`: creates, lists, shows, updates, pauses, resumes, purges and deletes queues
+// through the public API of a running server.
+//
+// Threading: blocks the calling thread.
+
+#include <CLI/CLI.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/common/exit_code.h"
+#include "cli/common/flags.h"
+#include "cli/common/short_names.h"
+#include "cli/remote/setting_flags.h"
+
+namespace sluice::cli {
+
+class QueueCommands {
+ public:
+  /// Adds `queues` with its subcommands. This must outlive the parser.
+  void AddTo(CLI::App* app);
+  [[nodiscard]] bool is_chosen() const { return command_ != nullptr && command_->parsed(); }
+  CommandResult Run() const;
+
+ private:
+  CommandResult Create(const std::vector<std::string>& queues) const;
+  CommandResult Update(const std::vector<std::string>& queues) const;
+  CommandResult List() const;
+  CommandResult Show(const std::string& queue) const;
+  /// Runs `verb` for the queues.
+  CommandResult Change(const std::vector<std::string>& queues, std::string_view verb) const;
+
+  CLI::App* command_ = nullptr;
+  CLI::App* create_ = nullptr;
+  CLI::App* update_ = nullptr;
+  CLI::App* list_ = nullptr;
+  CLI::App* show_ = nullptr;
+  std::string server_;
+  ShortNames names_;
+  std::string parent_;
+  std::vector<std::string> queues_;
+  SettingFlags settings_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_json_ = false;
+};
+
+}  // namespace sluice::cli

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/setting_flags.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/message_names.h"
+#include "base/text.h"
+#include "cli/common/flags.h"
+#include "cli/common/terminal.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+using SettingKind = SettingFlag::Kind;
+
+const char* TypeNameOf(SettingKind kind) {
+  switch (kind) {
+    case SettingKind::kInteger:
+      return "N";
+    case SettingKind::kNumber:
+      return "NUMBER";
+    case SettingKind::kText:
+    case SettingKind::kMainText:
+      return "TEXT";
+    case SettingKind::kTopic:
+      return "TOPIC";
+    default:
+      return "DURATION";
+  }
+}
+
+Json DefaultForZero(const SettingFlag& flag, const std::string& text) {
+  PrintError("warning: --{} {} selects the default value, as zero does in the API", flag.name,
+             text);
+  return nullptr;
+}
+
+StatusOr<Json> NumberSetting(const SettingFlag& flag, const std::string& text) {
+  const bool is_integer = flag.kind == SettingKind::kInteger;
+  const std::optional<std::int32_t> integer = ParseNumber<std::int32_t>(text);
+  const std::optional<double> number = ParseNumber<double>(text);
+  if (!number || !std::isfinite(*number) || (is_integer && !integer)) {
+    return InvalidArgument("--{} {}: expected {}", flag.name, text,
+                           is_integer ? "an integer" : "a number such as 10 or 0.5");
+  }
+  if (*number == 0 && flag.traits == SettingFlag::kNotZero) return DefaultForZero(flag, text);
+  return is_integer ? Json(*integer) : Json(*number);
+}
+
+StatusOr<Json> DurationSetting(const SettingFlag& flag, const std::string& text) {
+  if (flag.kind == SettingKind::kExpiration && text == "never") return Json::object();
+  SLUICE_ASSIGN_OR_RETURN(const Duration span, ParseSpan(flag.name, text));
+  const std::int64_t micros = absl::ToInt64Microseconds(span);
+  if (micros == 0 && flag.traits == SettingFlag::kNotZero) return DefaultForZero(flag, text);
+  if (flag.kind == SettingKind::kDuration) {
+    return Json(fmt::format("{}.{:06}s", micros / 1'000'000, micros % 1'000'000));
+  }
+  SLUICE_ASSIGN_OR_RETURN(const std::int64_t seconds, ParseSeconds(flag.name, text));
+  if (flag.kind == SettingKind::kSeconds) return Json(seconds);
+  const std::string whole = fmt::format("{}s", seconds);
+  return flag.kind == SettingKind::kExpiration ? Json::object({{"ttl", whole}}) : Json(whole);
+}
+
+/// Null: the field is left out, which gives it its default.
+StatusOr<Json> SettingValue(const SettingFlag& flag, const std::string& text,
+                            const ShortNames& names) {
+  switch (flag.kind) {
+    case SettingKind::kInteger:
+    case SettingKind::kNumber:
+      return text == "default" ? Json() : NumberSetting(flag, text);
+    case SettingKind::kText:
+    case SettingKind::kMainText:
+      return text.empty() ? Json() : Json(text);
+    case SettingKind::kTopic:
+      SLUICE_RETURN_IF_ERROR(TopicName::Parse(names.Topic(text)).status());
+      return Json(names.Topic(text));
+    case SettingKind::kSwitch:
+      return Json(text == "true");
+    case SettingKind::kClear:
+      return Json();
+    default:
+      return text == "default" ? Json() : DurationSetting(flag, text);
+  }
+}
+
+bool IsInsidePath(const std::string& path, const std::string& outer) {
+  return path.starts_with(outer + ".");
+}
+
+}  // namespace
+
+void SettingFlags::AddTo(CLI::App* create, CLI::App* update, std::span<const SettingFlag> table) {
+  update_ = update;
+  for (const SettingFlag& flag : table) {
+    if (flag.traits != SettingFlag::kUpdateOnly) Add(create, flag);
+    if (flag.traits != SettingFlag::kCreateOnly) Add(update, flag);
+  }
+  update->footer("Other settings are unchanged. \"default\" resets a number or duration.");
+}
+
+void SettingFlags::Add(CLI::App* command, const SettingFlag& flag) {
+  const std::string help = flag.help;
+  const std::string name = fmt::format("--{}", flag.name);
+  CLI::Option* option = nullptr;
+  if (flag.kind == SettingKind::kSwitch || flag.kind == SettingKind::kClear) {
+    const bool is_switch = flag.kind == SettingKind::kSwitch;
+    const auto set = [this, &flag, is_switch](std::int64_t count) {
+      if (is_switch || count > 0) given_.push_back({&flag, count > 0 ? "true" : "false"});
+    };
+    const bool has_negation = is_switch && flag.traits != SettingFlag::kCreateOnly;
+    option = command->add_flag_function(
+        has_negation ? fmt::format("{},!--no-{}", name, flag.name) : name, set, help);
+  } else {
+    const auto set = [this, &flag](const std::string& value) { given_.push_back({&flag, value}); };
+    option = command->add_option_function<std::string>(name, set, help);
+    option->type_name(TypeNameOf(flag.kind));
+  }
+  option->group("Settings");
+}
+
+StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {
+  if (given_.empty() && update_->parsed()) {
+    return InvalidArgument("nothing to update; --help lists the settings");
+  }
+  ResourcePatch patch;
+  std::vector<std::pair<std::string, const char*>> paths;  // with their flags
+  for (const auto& [flag, text] : given_) {
+    SLUICE_ASSIGN_OR_RETURN(Json value, SettingValue(*flag, text, names));
+    std::string path = flag->path;
+    if (flag->kind == SettingKind::kMainText && value.is_null()) path.erase(path.rfind('.'));
+    for (const auto& [other, other_flag] : paths) {
+      if (!IsInsidePath(path, other) && !IsInsidePath(other, path)) continue;
+      return InvalidArgument("--{} contradicts --{}", flag->name, other_flag);
+    }
+    patch.mask += patch.mask.empty() ? path : "," + path;
+    paths.emplace_back(path, flag->name);
+    std::ranges::replace(path, '.', '/');
+    if (!value.is_null()) patch.resource[Json::json_pointer("/" + path)] = std::move(value);
+  }
+  return patch;
+}
+
+}  // namespace sluice::cli

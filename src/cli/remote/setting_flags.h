@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The flags by which `create` and `update` set the fields of a resource. One table serves both
+// commands, and gives the resource's JSON and the update mask.
+//
+// Threading: one thread. Failure: INVALID_ARGUMENT, naming the flag. The server checks ranges.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cli/common/short_names.h"
+#include "sluice/status.h"
+
+namespace sluice::cli {
+
+struct SettingFlag {
+  /// Numbers and durations may also be `default`.
+  enum class Kind : std::uint8_t {
+    kInteger,
+    kNumber,
+    kDuration,
+    kWholeDuration,  // of whole seconds
+    kSeconds,        // a duration for an integer field
+    kExpiration,     // a duration or `never`, for a message with the field `ttl`
+    kText,
+    kMainText,  // an empty one clears the whole message that has the field
+    kTopic,
+    kSwitch,  // `--NAME` and `--no-NAME`
+    kClear,   // takes no value, and clears the field
+  };
+  enum Traits : std::uint8_t {
+    kPlain,
+    kNotZero,  // zero selects the default, with a warning
+    kCreateOnly,
+    kUpdateOnly,
+  };
+
+  const char* name;  // without dashes
+  const char* path;  // as in an update mask: "retryConfig.maxAttempts"
+  Kind kind;
+  const char* help;
+  Traits traits = kPlain;
+};
+
+struct ResourcePatch {
+  nlohmann::json resource = nlohmann::json::object();
+  std::string mask;  // paths with commas between them
+};
+
+class SettingFlags {
+ public:
+  /// This and the table must outlive the parser.
+  void AddTo(CLI::App* create, CLI::App* update, std::span<const SettingFlag> table);
+
+  /// The settings that were given. `update` needs at least one.
+  [[nodiscard]] StatusOr<ResourcePatch> Patch(const ShortNames& names) const;
+
+ private:
+  struct Given {
+    const SettingFlag* flag;
+    std::string value;
+  };
+
+  void Add(CLI::App* command, const SettingFlag& flag);
+
+  CLI::App* update_ = nullptr;
+  std::vector<Given> given_;
+};
+
+}  // namespace sluice::cli

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/shards.h"
+
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "admin/shard_api.h"
+#include "base/value_text.h"
+#include "cli/common/flags.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_client.h"
+#include "env/sleep.h"
+#include "sluice/env/monotonic_clock.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr Duration kShardsPollInterval = absl::Milliseconds(50);
+
+/// Why the shards do not all serve by one confirmed list. A standby that is down does not count.
+std::set<std::string> ShardProblems(const responses::Shards& view,
+                                    std::optional<std::int64_t> version) {
+  std::set<std::string> problems;
+  if (const auto loaded = view.version; version && loaded != *version) {
+    problems.insert(
+        fmt::format("shard {} has version {} of the list, not {}", view.view_of, loaded, *version));
+  }
+  std::set<std::string> unconfirmed;
+  for (const responses::Shard& shard : view.shards) {
+    const std::string& name = shard.name;
+    if (shard.problem) problems.insert(shard.problem.value_or(""));
+    for (const responses::ShardNode& node : shard.nodes) {
+      if (!node.version) continue;
+      if (node.problem) {
+        problems.insert(fmt::format("shard {}: {}", name, node.problem.value_or("")));
+      }
+      if (!node.confirmed.value_or(false)) {
+        unconfirmed.insert(fmt::format("shard {} has not confirmed the list", name));
+      }
+    }
+  }
+  return problems.empty() ? unconfirmed : problems;
+}
+
+void PrintShards(const responses::Shards& view) {
+  constexpr std::string_view kRow = "{:<12} {:<11} {:>7}  {:<21} {}";
+  PrintLine(kRow, "SHARD", "STATE", "VERSION", "ADDRESS", "RESOURCES");
+  for (const responses::Shard& shard : view.shards) {
+    std::string resources = fmt::format("{}", fmt::join(shard.resources, " "));
+    for (const responses::ShardNode& node : shard.nodes) {
+      PrintLine(kRow, shard.name, node.state, node.version ? std::to_string(*node.version) : "-",
+                node.address, std::exchange(resources, ""));
+    }
+  }
+}
+
+}  // namespace
+
+void ShardsCommand::AddTo(CLI::App* app) {
+  command_ = app->add_subcommand(
+      "shards", "Show the shards; exit with 1 unless all serve by one confirmed list.");
+  command_->add_option("--wait", wait_, "Wait up to this long for that, and for the server")
+      ->type_name("DURATION");
+  command_->add_option("--list-version", version_, "Require this version of the list")
+      ->type_name("N");
+  command_->add_flag("--json", is_json_, "Print JSON");
+  AddServerOption(command_, &server_);
+}
+
+CommandResult ShardsCommand::Run() const {
+  const StatusOr<Duration> wait = ParseDuration(wait_, absl::ZeroDuration(), absl::Hours(1));
+  if (!wait.ok()) return InvalidArgument("--wait: {}", Message(wait.status()));
+  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), *wait);
+  const AdminRequest request{server_, std::string(admin::kShardsPath), std::nullopt};
+  auto view = CallAdmin<responses::Shards>(request);
+  while (
+      (view.ok() ? !ShardProblems(*view, version_).empty() : absl::IsUnavailable(view.status())) &&
+      std::chrono::steady_clock::now() < end) {
+    env::SleepFor(kShardsPollInterval);
+    view = CallAdmin<responses::Shards>(request);
+  }
+  SLUICE_RETURN_IF_ERROR(view.status());
+  is_json_ ? PrintJson(*view) : PrintShards(*view);
+  const std::set<std::string> problems = ShardProblems(*view, version_);
+  for (const std::string& problem : problems) PrintError("{}", problem);
+  return problems.empty() ? ExitCode::kOk : ExitCode::kFailure;
+}
+
+}  // namespace sluice::cli

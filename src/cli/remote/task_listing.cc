@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/task_listing.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "admin/task_list.h"
+#include "base/value_text.h"
+#include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_listing.h"
+#include "cli/remote/failure_text.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr std::string_view kListedStates = "scheduled|due|retrying|in-flight|completed";
+constexpr std::string_view kTaskRow = "{:<28} {:>8} {:<19} {}";
+
+/// The public API has the HTTP status only in the message of the attempt's status.
+std::string LastStatusOfResource(const Json& task) {
+  const Json attempt = task.value("lastAttempt", Json::object());
+  if (!attempt.contains("dispatchTime")) return "-";
+  if (!attempt.contains("responseTime")) return "in flight";
+  constexpr std::string_view kBefore = "): HTTP status code ";
+  const std::string message = ValueText(attempt, "/responseStatus/message", "");
+  const std::size_t at = message.find(')');
+  if (at == std::string::npos || message.compare(at, kBefore.size(), kBefore) != 0) {
+    return "no response";
+  }
+  const std::string rest = message.substr(at + kBefore.size());
+  return rest.substr(0, rest.find(':'));
+}
+
+void PrintTaskResource(const Json& task) {
+  PrintLine(kTaskRow, ValueText(task, "/scheduleTime", "-"), ValueText(task, "/dispatchCount", "0"),
+            LastStatusOfResource(task), ValueText(task, "/name", "-"));
+}
+
+constexpr PagedMethod<responses::TaskPage, responses::Task> kListTasks{
+    "tasks:list", &responses::TaskPage::tasks, admin::kTaskPageMax,
+    &responses::TaskPage::next_page_token};
+
+void PrintSelectedTask(const responses::Task& task) {
+  const std::string last =
+      task.http_status ? std::to_string(*task.http_status) : LastStatusText(OrEmpty(task.attempts));
+  PrintLine(kTaskRow, task.end_time.value_or(task.schedule_time.value_or("-")), task.dispatch_count,
+            task.state == "IN_FLIGHT" ? "in flight" : last, task.name);
+}
+
+/// `IN_FLIGHT` for `in-flight`; the API's spelling is accepted too.
+StatusOr<std::string> ApiStateName(const std::string& text) {
+  std::string state = absl::AsciiStrToLower(text);
+  std::ranges::replace(state, '_', '-');
+  if (const Status known = ParseChoice(state, kListedStates).status(); !known.ok()) {
+    return InvalidArgument("--state: {}", Message(known));
+  }
+  std::ranges::replace(state, '-', '_');
+  return absl::AsciiStrToUpper(state);
+}
+
+}  // namespace
+
+void TaskListing::AddTo(CLI::App* list) {
+  CLI::Option* const state = list->add_option("--state", state_, "Only tasks in this state")
+                                 ->type_name(std::string(kListedStates))
+                                 ->check(&CheckNotEmpty);
+  list->add_flag("--completed", is_completed_, "The latest tasks that succeeded, latest first")
+      ->excludes(state);
+  AddSearchOption(list, &search_, "Only tasks with this text in their ID or URL");
+  AddLimitOption(list, &limit_);
+}
+
+Status TaskListing::Print(const std::string& server, const std::string& queue, bool is_json) const {
+  Json body = {{"queue", queue}};
+  if (!search_.empty()) body["filter"] = search_;
+  if (is_completed_ || !state_.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(body["state"], ApiStateName(is_completed_ ? "completed" : state_));
+  }
+  const bool is_selection = body.size() > 1;
+  const char* const time = body.value("state", "") == "COMPLETED" ? "ENDED" : "DUE";
+  const std::string headings = fmt::format(kTaskRow, time, "ATTEMPTS", "LAST", "NAME");
+  const PublicApi service(server);
+  std::uint64_t left = limit_;
+  if (!is_selection) {
+    Listing listing(is_json, headings, &PrintTaskResource);
+    return listing.End(
+        service.List(queue, "tasks", "", &left, [&](const Json& task) { listing.Add(task); }));
+  }
+  Listing listing(is_json, headings, &PrintSelectedTask);
+  return listing.End(ListAdmin(server, kListTasks, body, &left, [&](const responses::Task& task) {
+    if (!is_json || task.end_time) return listing.Add(task);
+    // With --json, a task that still exists also gets the fields that it has in a plain listing.
+    Json both = service.Get(task.name, "").value_or(Json::object());
+    both.update(responses::ToJson(task));
+    PrintJson(both);
+  }));
+}
+
+}  // namespace sluice::cli

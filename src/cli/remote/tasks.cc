@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/tasks.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "base/names.h"
+#include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/input_data.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/dead_letters.h"
+#include "cli/remote/explain.h"
+#include "cli/remote/failure_text.h"
+#include "cli/remote/public_api.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kQueue = "Q or projects/P/locations/L/queues/Q";
+
+/// Only bounds the memory of the command; the server has its own limit.
+constexpr std::size_t kBodyFileBytesMax = std::size_t{32} << 20;
+
+/// Whether the text after an @ names a file, or looks like a mistyped file name. A greeting such as
+/// `alice hello` does neither.
+bool IsFileReference(const std::string& text) {
+  if (std::error_code error; text == "-" || std::filesystem::exists(text, error)) return true;
+  const std::size_t blank = text.find_first_of(" \t\r\n");
+  if (blank == std::string::npos) return !text.empty();
+  constexpr std::size_t kExtensionBytesMax = 7;  // with the dot, as in .ndjson
+  const std::string extension = std::filesystem::path(text).extension();
+  return text.find('/') < blank ||
+         (extension.size() > 1 && extension.size() <= kExtensionBytesMax &&
+          std::all_of(extension.begin() + 1, extension.end(), absl::ascii_isalpha));
+}
+
+StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
+  if (task.body_file.has_value()) return ReadInputData(*task.body_file, kBodyFileBytesMax);
+  if (task.body.empty()) return task.raw_body;
+  const bool is_file = task.body.starts_with('@') && IsFileReference(task.body.substr(1));
+  if (task.body != "-" && !is_file) return task.body;
+  StatusOr<std::string> body =
+      ReadInputData(task.body == "-" ? task.body : task.body.substr(1), kBodyFileBytesMax);
+  if (body.ok()) return body;
+  return InvalidArgument("--body: {} (--body-raw takes its value literally)",
+                         Message(body.status()));
+}
+
+StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queue) {
+  Json request = {{"url", task.url}, {"httpMethod", task.method}};
+  SLUICE_ASSIGN_OR_RETURN(const std::string body, BodyOfTask(task));
+  if (!body.empty()) request["body"] = absl::Base64Escape(body);
+  for (const std::string& header : task.headers) {
+    const std::size_t colon = header.find(':');
+    if (colon == 0 || colon == std::string::npos) {
+      return InvalidArgument("--header {}: expected NAME: VALUE", header);
+    }
+    std::string value = header.substr(colon + 1);
+    absl::StripAsciiWhitespace(&value);
+    request["headers"][header.substr(0, colon)] = value;
+  }
+  Json resource = {{"httpRequest", std::move(request)}};
+  if (!task.id.empty()) resource["name"] = fmt::format("{}/tasks/{}", queue, task.id);
+  if (!task.delay.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", task.delay));
+    resource["scheduleTime"] =
+        absl::FormatTime(absl::RFC3339_full, env::SystemClock().Now() + delay, absl::UTCTimeZone());
+  }
+  return resource;
+}
+
+}  // namespace
+
+void TaskCommands::AddCreate(CLI::App* tasks) {
+  create_ = tasks->add_subcommand("create", "Create a task that sends an HTTP request.");
+  create_->add_option("QUEUE", queue_, kQueue)->required();
+  create_->add_option("URL", new_.url, "Target URL")->required();
+  create_->add_option("--method", new_.method, "HTTP method")->capture_default_str();
+  create_->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
+  CLI::Option* const body = create_->add_option(
+      "--body", new_.body, "Request body; @FILE reads a file, and - standard input");
+  CLI::Option* const raw =
+      create_
+          ->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
+          ->excludes(body);
+  create_
+      ->add_option("--body-file", new_.body_file, "File with the request body; - is standard input")
+      ->type_name("FILE")
+      ->excludes(body, raw);
+  create_->add_option("--delay", new_.delay, "Delay before the first attempt")
+      ->type_name("DURATION");
+  create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
+}
+
+void TaskCommands::AddTo(CLI::App* tasks) {
+  AddCreate(tasks);
+  list_ = tasks->add_subcommand("list", "List the tasks of a queue.");
+  show_ = tasks->add_subcommand("show", "Show a task with its body and failed attempts.");
+  run_ = tasks->add_subcommand(
+      "run", "Dispatch tasks now, ignoring their schedule and the queue's state and limits.");
+  delete_ = tasks->add_subcommand("delete", "Delete tasks. This cannot be undone.");
+  list_->add_option("QUEUE", queue_, kQueue)->required();
+  listing_.AddTo(list_);
+  constexpr const char* kTask = "Q/T or projects/P/locations/L/queues/Q/tasks/T";
+  show_->add_option("TASK", tasks_, kTask)->required()->expected(1);
+  for (CLI::App* command : {run_, delete_}) {
+    command->add_option("TASK", tasks_, fmt::format("{}; one or more", kTask))->required();
+  }
+  for (CLI::App* command : {create_, list_, show_, run_, delete_}) {
+    AddJsonFlag(command, &is_json_);
+    names_.AddLocationOptions(command);
+    AddServerOption(command, &server_);
+  }
+}
+
+bool TaskCommands::is_chosen() const {
+  return list_ != nullptr && (*create_ || *list_ || *show_ || *run_ || *delete_);
+}
+
+CommandResult TaskCommands::Run() const {
+  if (*create_ || *list_) {
+    const std::string queue = names_.Queue(queue_);
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
+    if (*create_) return Create(queue);
+    SLUICE_RETURN_IF_ERROR(listing_.Print(server_, queue, is_json_));
+    return ExitCode::kOk;
+  }
+  // Checks all names before the first call, so that a typo changes nothing.
+  const std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
+  for (const std::string& task : tasks) {
+    if (task.find('/') == std::string::npos) {
+      return InvalidArgument("\"{}\" is not a task name; use QUEUE/TASK or a full name", task);
+    }
+    SLUICE_RETURN_IF_ERROR(TaskName::Parse(task).status());
+  }
+  if (*show_) return Show(tasks.front());
+  return *run_ ? RunNow(tasks) : DeleteNamed(PublicApi(server_), tasks, is_json_);
+}
+
+CommandResult TaskCommands::Create(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json task, TaskOf(new_, queue));
+  SLUICE_ASSIGN_OR_RETURN(const Json created,
+                          PublicApi(server_).Create(queue + "/tasks", {{"task", task}}));
+  PrintName(created, is_json_);
+  return ExitCode::kOk;
+}
+
+CommandResult TaskCommands::Show(const std::string& task) const {
+  StatusOr<Json> found = PublicApi(server_).Get(task, "responseView=FULL");
+  if (absl::IsNotFound(found.status())) return ShowEnded(task, found.status());
+  if (!found.ok()) return found.status();
+  if (found->contains("lastAttempt")) {
+    // The task may have ended since, or the caller may lack the permission to explain it.
+    const responses::Task explanation =
+        CallAdmin<responses::Task>(ExplainRequest(server_, task)).value_or(responses::Task());
+    const auto& attempts = OrEmpty(explanation.attempts);
+    if (!attempts.empty()) {
+      (*found)["attempts"] =
+          is_json_ ? responses::ToJson(attempts) : Json(FailureLines(attempts, attempts.size()));
+    }
+  }
+  PrintResource(*found, is_json_);
+  return ExitCode::kOk;
+}
+
+CommandResult TaskCommands::ShowEnded(const std::string& task, const Status& missing) const {
+  const responses::Task explanation =
+      CallAdmin<responses::Task>(ExplainRequest(server_, task)).value_or(responses::Task());
+  if (explanation.state.value_or("") == "COMPLETED") {
+    return NotFound("task {} no longer exists: it completed at {} with HTTP {}", task,
+                    explanation.end_time.value_or(""), explanation.http_status.value_or(0));
+  }
+  const std::string& id = OrEmpty(explanation.dead_letter).id;
+  if (id.empty()) return missing;
+  SLUICE_RETURN_IF_ERROR(
+      ShowDeadLetter(server_, task.substr(0, task.rfind("/tasks/")), id, is_json_));
+  return ExitCode::kOk;
+}
+
+CommandResult TaskCommands::RunNow(const std::vector<std::string>& tasks) const {
+  const PublicApi service(server_);
+  return ForEachName(tasks, [&](const std::string& name) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const Json task, service.Call(name, "run"));
+    if (is_json_) PrintJson(task);
+    if (!is_json_) {
+      PrintLine("{}: attempt {} started", name, ValueText(task, "/dispatchCount", "?"));
+    }
+    return absl::OkStatus();
+  });
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/wait.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+
+#include "admin/idle_check.h"
+#include "admin/idle_waits.h"
+#include "base/value_text.h"
+#include "cli/common/flags.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_client.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+/// `projects/P` if all names are in this project, otherwise nothing. A role on it then suffices.
+std::string CommonProject(const std::vector<std::string>& names) {
+  const std::string& first = names.front();
+  const std::string project = first.substr(0, first.find('/', first.find('/') + 1));
+  const bool is_common = std::ranges::all_of(
+      names, [&project](const std::string& name) { return name.starts_with(project + "/"); });
+  return is_common ? project : std::string();
+}
+
+void PrintBusy(const responses::IdleReport& report) {
+  constexpr std::string_view kRow = "{:>9} {:>9}  {}: {}";
+  PrintLine("{:>9} {:>9}  {}", "BACKLOG", "IN FLIGHT", "NAME");
+  for (const responses::Queue& row : report.queues) {
+    PrintLine(kRow, row.tasks, row.in_flight, row.name, row.summary);
+  }
+  for (const responses::Subscription& row : report.subscriptions) {
+    PrintLine(kRow, row.backlog, row.leased, row.name, row.summary);
+  }
+}
+
+}  // namespace
+
+void WaitCommand::AddTo(CLI::App* app) {
+  command_ = app->add_subcommand("wait", "Wait until queues and subscriptions are idle.");
+  command_->add_option("NAME", resources_,
+                       "queues/Q, subscriptions/S, or a full name; default: all, or with "
+                       "--project all of that project");
+  timeout_ = DurationText(admin::kIdleTimeoutDefault);
+  command_->add_option("--timeout", timeout_, "Then list the remaining work and exit with 1")
+      ->type_name("DURATION")
+      ->capture_default_str();
+  command_->add_flag("--ignore-scheduled", ignores_scheduled_,
+                     "Do not wait for tasks and retries that are due later");
+  command_->add_flag("--json", is_json_, "Print JSON");
+  names_.AddLocationOptions(command_);
+  AddServerOption(command_, &server_);
+}
+
+CommandResult WaitCommand::Run() const {
+  const StatusOr<Duration> timeout =
+      ParseDuration(timeout_, absl::ZeroDuration(), admin::kIdleTimeoutMax);
+  if (!timeout.ok()) return InvalidArgument("--timeout: {}", Message(timeout.status()));
+  const std::vector<std::string> names = names_.All(resources_, &ShortNames::Resource);
+  for (const std::string& name : names) {
+    if (name.starts_with("projects/")) continue;
+    return InvalidArgument("\"{}\" is not queues/Q, subscriptions/S or a full name", name);
+  }
+  Json body = {{"names", names}, {"timeout", timeout_}, {"ignore_scheduled", ignores_scheduled_}};
+  if (!names.empty()) {
+    body["project"] = CommonProject(names);
+  } else if (command_->count("--location") > 0) {
+    return InvalidArgument("--location completes the names of queues, but there is none");
+  } else if (command_->count("--project") > 0) {
+    body["project"] = names_.Project();
+  }
+
+  AdminRequest request;
+  request.server = server_;
+  request.path = admin::kWaitPath;
+  request.json_body = BodyOf(body);
+  request.server_wait = *timeout;
+  SLUICE_ASSIGN_OR_RETURN(const auto report, CallAdmin<responses::IdleReport>(request));
+  if (is_json_) PrintJson(report);
+  if (report.idle) return ExitCode::kOk;
+  if (!is_json_) PrintBusy(report);
+  PrintError("not idle after {}", DurationText(*timeout));
+  return ExitCode::kFailure;
+}
+
+}  // namespace sluice::cli

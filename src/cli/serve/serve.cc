@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/serve/serve.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/printable.h"
+#include "cli/common/port_file.h"
+#include "cli/common/signals.h"
+#include "cli/serve/startup_message.h"
+#include "cli/version.h"
+#include "env/posix/file_system.h"
+#include "server/descriptor_limit.h"
+#include "server/restart.h"
+#include "server/server.h"
+#include "server/start_check.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+namespace {
+
+using FailureKind = server::Failure::Kind;
+
+constexpr std::string_view kQuickstartName = "quickstart.yaml";
+
+/// Ignores write errors: a server does not need a reader of its output.
+void Print(std::FILE* stream, std::string_view lines) {
+  const std::string text = PrintableLines(lines);
+  std::fwrite(text.data(), 1, text.size(), stream);
+  std::fflush(stream);
+}
+
+ExitCode FailServer(const server::Failure& failure) {
+  Print(stderr, fmt::format("sluice: {}\n", failure.message));
+  switch (failure.kind) {
+    case FailureKind::kSettings:
+      return ExitCode::kUsage;
+    case FailureKind::kDataInUse:
+      return ExitCode::kDataInUse;
+    case FailureKind::kDataDamaged:
+      return ExitCode::kDataDamaged;
+    case FailureKind::kOther:
+      break;
+  }
+  return ExitCode::kFailure;
+}
+
+ExitCode FailPortFile(const std::string& path, const Status& status) {
+  return FailServer({FailureKind::kOther, fmt::format("port file {}: {}", path, Message(status))});
+}
+
+StatusOr<server::Settings> Load(const FlagValues& flags, env::FileSystem& files) {
+  return server::LoadSettings(
+      flags,
+      // Read before any thread starts, and nothing here writes to the environment.
+      [](const char* name) -> const char* {
+        return std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+      },
+      files);
+}
+
+void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& options,
+                          telemetry::Logger& log) {
+  const std::uint64_t needed = server::DescriptorsNeeded(options);
+  if (limit >= needed) return;
+  log.Warn("descriptor_limit_low", {{"resource", "RLIMIT_NOFILE"},
+                                    {"limit", limit},
+                                    {"needed", needed},
+                                    {"advice", "raise the hard limit (ulimit -n, LimitNOFILE=)"}});
+}
+
+void PrintReady(const config::ServerOptions& options, const server::Server& server) {
+  Print(stdout,
+        ReadyMessage(options.ready_message, server.port()) + ReadyLine(server.addresses().front()));
+}
+
+void PrintStartupMessage(const server::Settings& settings, const server::Server& server) {
+  StartupInfo info;
+  info.options = &settings.options;
+  info.addresses = &server.addresses();
+  info.recovery = &server.recovery();
+  info.applied = &server.applied();
+  info.is_access_controlled = settings.is_access_controlled();
+  const std::string queue =
+      settings.config.queues.empty() ? "" : settings.config.queues.front().name.ToString();
+  info.queue = queue;
+  info.is_source_tree = settings.options.config.ends_with(kQuickstartName);
+  info.has_examples = info.is_source_tree || ::isatty(STDOUT_FILENO) == 1;
+  Print(stdout, StartupMessage(info));
+  if (settings.options.cluster.is_on()) {
+    Print(stdout, StandbyLine(server.addresses().front()));
+  } else {
+    PrintReady(settings.options, server);
+  }
+}
+
+void Reload(const FlagValues& flags, env::FileSystem& files, telemetry::Logger& log,
+            server::Server& server) {
+  server.ReloadTls();  // first: an error in the file must not keep an expired certificate in use
+  const StatusOr<server::Settings> settings = Load(flags, files);
+  if (!settings.ok()) {
+    log.Error("reload_refused", {{"reason", Message(settings.status())}});
+    return;
+  }
+  server.Reload(*settings);
+}
+
+/// An owner becomes a standby again only by a restart, which the process performs itself.
+class ServerProcess final : public server::NodeProcess {
+ public:
+  ServerProcess(Signals& signals, telemetry::Logger& log) : signals_(signals), log_(log) {}
+
+  void OnElected() override { signals_.Post(Signals::Event::kElected); }
+  void OnHandOver() override { signals_.Post(Signals::Event::kHandOver); }
+  // Acts on the calling thread, since the main one may wait for the engine.
+  void OnFailed(const Status& status) override {
+    const ExitCode code = absl::IsAborted(status) ? ReturnAsStandby(Message(status))
+                                                  : FailServer(server::DataFailure(status));
+    ::_exit(static_cast<int>(code));
+  }
+
+  /// Returns only if that fails, or a stop was requested.
+  ExitCode ReturnAsStandby(std::string_view reason) {
+    if (signals_.Release()) return ExitCode::kOk;
+    log_.Info("restarting", {{"reason", reason}});
+    return FailServer({FailureKind::kOther, std::string(Message(server::RestartProcess()))});
+  }
+
+ private:
+  Signals& signals_;
+  telemetry::Logger& log_;
+};
+
+}  // namespace
+
+ExitCode CheckServe(const FlagValues& flags) {
+  env::PosixFileSystem files;
+  env::SystemClock clock;
+  const StatusOr<server::Settings> settings = Load(flags, files);
+  if (!settings.ok()) {
+    return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
+  }
+  const config::ServerOptions& options = settings->options;
+  telemetry::Logger log(telemetry::LogLevel::kWarn, options.log_format, clock);
+  ExitCode code = ExitCode::kOk;
+  for (const server::Failure& failure : server::CheckStart(*settings, files, clock, log)) {
+    const ExitCode failed = FailServer(failure);
+    if (code == ExitCode::kOk) code = failed;
+  }
+  if (code != ExitCode::kOk) return code;
+  const config::Config& declared = settings->config;
+  Print(stdout, fmt::format("the settings are valid{}; queues: {}, topics: {}, subscriptions: {}\n",
+                            options.config.empty() ? "" : fmt::format(" ({})", options.config),
+                            declared.queues.size(), declared.messaging.topics.size(),
+                            declared.messaging.subscriptions.size()));
+  return code;
+}
+
+ExitCode Serve(const FlagValues& flags) {
+  Signals signals;  // first: all other threads must inherit the blocked signals
+  // Before other threads start, since it applies to all. RocksDB otherwise creates files that
+  // everybody can read, in the data directory and in backups.
+  ::umask(S_IRWXG | S_IRWXO);
+  const std::uint64_t descriptor_limit = server::RaiseDescriptorLimit();
+  server::GrowDescriptorTable(descriptor_limit);
+  env::PosixFileSystem files;
+  env::SystemClock clock;
+  const StatusOr<server::Settings> settings = Load(flags, files);
+  if (!settings.ok()) {
+    return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
+  }
+  const config::ServerOptions& options = settings->options;
+  telemetry::Logger log(options.log_level, options.log_format, clock);
+  log.Debug("starting", {{"version", kVersion}, {"pid", ::getpid()}});
+  WarnOfFewDescriptors(descriptor_limit, options, log);
+  if (!options.port_file.empty()) {
+    // A script that waits for the file must not read the port of an earlier run.
+    const Status status = files.Remove(options.port_file);
+    if (!status.ok() && !absl::IsNotFound(status)) return FailPortFile(options.port_file, status);
+  }
+
+  ServerProcess process(signals, log);
+  auto started = server::Server::Start(
+      *settings, {.log = &log,
+                  .clock = &clock,
+                  .files = &files,
+                  .process = &process,
+                  .version = kVersion,
+                  .connections_max = server::ConnectionsMax(descriptor_limit, options),
+                  .request_stop = [&signals] { signals.Post(Signals::Event::kStop); }});
+  if (const auto* failure = std::get_if<server::Failure>(&started)) return FailServer(*failure);
+  server::Server& server = *std::get<std::unique_ptr<server::Server>>(started);
+  for (const std::string& warning : server.recovery().warnings) {
+    log.Warn("recovery", {{"warning", warning}});
+  }
+  if (!options.port_file.empty()) {
+    const Status status = WritePortFile(files, options.port_file, std::to_string(server.port()));
+    if (!status.ok()) return FailPortFile(options.port_file, status);
+  }
+  const std::string address = server.addresses().front();
+  const bool is_node = options.cluster.is_on();
+  log.Info(is_node ? "standby" : "ready", {{"address", address}, {"version", kVersion}});
+  PrintStartupMessage(*settings, server);
+  if (is_node) server.AllowClaims();
+
+  using Event = Signals::Event;
+  Event event = signals.Wait();
+  for (; event != Event::kStop && event != Event::kHandOver; event = signals.Wait()) {
+    if (event == Event::kReload) {
+      Reload(flags, files, log, server);
+      continue;
+    }
+    if (const auto failure = server.TakeOver()) return FailServer(*failure);
+    log.Info("ready", {{"address", address}, {"version", kVersion}});
+    PrintReady(options, server);
+  }
+  log.Info("stopping", {{"grace", absl::FormatDuration(options.shutdown_grace)}});
+  server.Stop();
+  log.Info("stopped");
+  return event == Event::kHandOver ? process.ReturnAsStandby("hand-over") : ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/sink/sink.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <optional>
+#include <thread>
+
+#include "base/http_headers.h"
+#include "cli/common/client_token.h"
+#include "cli/common/signals.h"
+#include "cli/common/status_line.h"
+#include "cli/common/terminal.h"
+#include "consumer/src/dead_letter_topic.h"
+#include "env/posix/file_system.h"
+#include "env/sleep.h"
+#include "runner/checkpoint_store.h"
+#include "runner/failure_policies.h"
+#include "runner/host.h"
+#include "runner/make_source.h"
+#include "runner/option_defaults.h"
+#include "runner/option_parser.h"
+#include "runner/option_table.h"
+#include "runner/progress.h"
+#include "runner/sink_settings.h"
+#include "runner/task_sink.h"
+#include "sink/src/service_location.h"
+#include "sluice/consumer/pubsub.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr std::uint64_t kConfigBytesMax = 1 << 20;
+// The interval for acknowledging messages without checkpoints.
+constexpr Duration kAcknowledgeInterval = absl::Seconds(1);
+// The interval for checking whether the next progress line is due.
+constexpr Duration kProgressPollInterval = absl::Milliseconds(100);
+
+void PrintHelp() {
+  fmt::print(
+      "Usage: sluice sink --from FILE --queue NAME --http.url URL [OPTION ...]\n\n"
+      "Reads records (JSON objects, or rows of CSV with a header) and creates a task for "
+      "each.\n\n");
+  for (const runner::Option& option : runner::Options()) {
+    const std::string& value = option.default_value;
+    fmt::print("  --{:<42} {}{}\n", fmt::format("{} {}", option.key, option.value_form),
+               option.help, value.empty() ? "" : fmt::format(" ({})", value));
+  }
+  fmt::print("  --{:<42} {}\n", "http.headers.NAME TEMPLATE",
+             "One header; likewise app-engine.headers.NAME");
+  fmt::print("  --{:<42} {}\n", "config FILE",
+             "YAML file with the same keys; flags take precedence");
+}
+
+bool IsSwitch(std::string_view key) {
+  const runner::Option* const option = FindRow(runner::Options(), key);
+  return option != nullptr && option->kind == OptionKind::kSwitch;
+}
+
+StatusOr<runner::GivenOptions> ReadFlags(const std::vector<std::string>& arguments) {
+  runner::GivenOptions given;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& argument = arguments[i];
+    if (!argument.starts_with("--")) {
+      return InvalidArgument("\"{}\" is not an option; options begin with --", argument);
+    }
+    const std::size_t equals = argument.find('=');
+    std::string key = argument.substr(2, equals == std::string::npos ? equals : equals - 2);
+    if (equals != std::string::npos) {
+      given.emplace_back(std::move(key), argument.substr(equals + 1));
+    } else if (IsSwitch(key)) {
+      given.emplace_back(std::move(key), "true");
+    } else if (i + 1 < arguments.size()) {
+      given.emplace_back(std::move(key), arguments[++i]);
+    } else {
+      return InvalidArgument("option {}: missing value", key);
+    }
+  }
+  return given;
+}
+
+/// For the flags beside --help, whose values are not read.
+Status CheckFlagsExist(const std::vector<std::string>& arguments) {
+  SLUICE_ASSIGN_OR_RETURN(const runner::GivenOptions flags, ReadFlags(arguments));
+  for (const auto& [key, value] : flags) {
+    const bool is_header =
+        key.starts_with(runner::kHttpHeaders) || key.starts_with(runner::kAppEngineHeaders);
+    if (is_header || key == "config" || FindRow(runner::Options(), key) != nullptr) continue;
+    return InvalidArgument("unknown flag --{}", key);
+  }
+  return {};
+}
+
+/// Whether a flag overrides an option from the file. Header names are case-insensitive, and one
+/// option may set all headers.
+bool Replaces(std::string_view flag, std::string_view in_file) {
+  const auto is_server = [](std::string_view key) {
+    return key == runner::kServerKey || key == sink::kEndpointKey;
+  };
+  if (flag == in_file || (is_server(flag) && is_server(in_file))) return true;
+  for (const std::string_view each : {runner::kHttpHeaders, runner::kAppEngineHeaders}) {
+    if (!in_file.starts_with(each)) continue;
+    if (flag == each.substr(0, each.size() - 1)) return true;
+    return flag.starts_with(each) &&
+           IsSameHeader(flag.substr(each.size()), in_file.substr(each.size()));
+  }
+  return false;
+}
+
+/// Flags, and options of the file that they do not override.
+StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments,
+                                       env::FileSystem& files) {
+  SLUICE_ASSIGN_OR_RETURN(const runner::GivenOptions flags, ReadFlags(arguments));
+  runner::GivenOptions given;
+  std::string config;
+  for (const auto& [key, value] : flags) {
+    if (key == "config") {
+      config = value;
+      continue;
+    }
+    given.emplace_back(key, value);
+  }
+  if (config.empty()) return given;
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, env::ReadFile(files, config, kConfigBytesMax));
+  const auto in_file = runner::ReadOptionsFile(text);
+  if (!in_file.ok()) return InvalidArgument("{}: {}", config, Message(in_file.status()));
+  runner::GivenOptions all = given;
+  for (const auto& option : *in_file) {
+    const bool is_replaced = std::ranges::any_of(
+        given, [&](const auto& flag) { return Replaces(flag.first, option.first); });
+    if (!is_replaced) all.push_back(option);
+  }
+  return all;
+}
+
+runner::OptionEnvironment ReadOptionEnvironment() {
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never set
+    return std::string(value == nullptr ? "" : value);
+  };
+  return {.server = variable("SLUICE_SERVER"),
+          .project = variable("SLUICE_PROJECT"),
+          .location = variable("SLUICE_LOCATION")};
+}
+
+ExitCode FailSink(ExitCode code, const Status& status) {
+  PrintError("{}", Message(status));
+  return code;
+}
+
+ExitCode ExitCodeOfRun(const Status& status) {
+  switch (status.code()) {
+    case absl::StatusCode::kDataLoss:
+      return ExitCode::kDataDamaged;
+    case absl::StatusCode::kUnimplemented:
+      return ExitCode::kUsage;
+    default:
+      return ExitCode::kFailure;
+  }
+}
+
+ExitCode ExitCodeOfOpen(const Status& status) {
+  return absl::IsInvalidArgument(status) ? ExitCode::kUsage : ExitCode::kFailure;
+}
+
+/// For errors of the newest checkpoint. I/O errors are not damage.
+ExitCode ExitCodeOfCheckpoint(const Status& status) {
+  return absl::IsDataLoss(status) || absl::IsUnimplemented(status) ? ExitCode::kDataDamaged
+                                                                   : ExitCode::kFailure;
+}
+
+/// For a run that ended without an error, also after a signal.
+Status CheckNotAllFailed(const runner::RunnerOptions& options, std::uint64_t records,
+                         std::uint64_t failed) {
+  if (options.failure_policy == "drop") return runner::CheckNotAllDropped(records, failed);
+  return runner::CheckNotAllDeadLetters(
+      records, failed,
+      options.dead_letter_topic ? options.dead_letter_topic->ToString() : options.dead_letter_file);
+}
+
+gcp::ServiceOptions ServiceOptionsOf(const sink::ServiceLocation& place) {
+  return {.host_port = place.endpoint,
+          .is_tls = place.is_tls,
+          .tls_root_file = place.tls_root_file,
+          .key_file = place.key_file};
+}
+
+/// Fails only if dead letters would certainly be lost.
+Status PrepareDeadLetterTopic(const runner::RunnerOptions& options,
+                              const consumer::LogFunction& warn) {
+  if (!options.dead_letter_topic) return {};
+  gcp::ServiceOptions service = ServiceOptionsOf(options.messages_at);
+  // Unlike a consumer, the sink does not read PUBSUB_EMULATOR_HOST.
+  if (service.host_port.empty()) service.host_port = gcp::kPubSubTarget;
+  const std::shared_ptr<consumer::Broker> broker =
+      consumer::PubSub({.service = std::move(service), .retry_max = absl::Seconds(2)});
+  SLUICE_RETURN_IF_ERROR(broker->Connect());
+  Status kept = consumer::KeepDeadLetters(*broker, options.dead_letter_topic->ToString(),
+                                          /*may_subscribe=*/true, warn);
+  if (kept.ok() || absl::IsFailedPrecondition(kept)) return kept;
+  warn(fmt::format("warning: {}", Message(kept)));
+  return {};
+}
+
+void PrintFirstLine(const runner::RunnerOptions& options) {
+  std::vector<std::string> sources = options.from;
+  std::ranges::replace(sources, std::string("-"), std::string("standard input"));
+  const sink::ServiceLocation& service = options.tasks_at;
+  const std::string address = service.endpoint + service.emulator_endpoint;  // at most one is set
+  PrintError("sending {} to {} at {}, {}", fmt::format("{}", fmt::join(sources, ", ")),
+             options.queue, address.empty() ? gcp::kCloudTasksTarget : std::string_view(address),
+             options.sink_options.is_exactly_once() ? "exactly once" : "at least once");
+}
+
+/// Reports from other threads, because the run may block for a long time on a commit.
+Status RunWithProgress(runner::Host& host, runner::Progress& progress) {
+  const env::SteadyClock clock;
+  progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
+  const StatusLine line({.text = [&] { return progress.Line(host.stats(), clock.Now()); }});
+  if (line.is_live()) return host.Run();
+  const std::jthread reporter([&](const std::stop_token& stop) {
+    while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
+  });
+  return host.Run();
+}
+
+ExitCode RunWith(const runner::RunnerOptions& options) {
+  Status token = CheckClientToken(ServiceOptionsOf(options.tasks_at));
+  token.Update(CheckClientToken(ServiceOptionsOf(options.messages_at)));
+  if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
+  env::PosixFileSystem files;
+  const env::SteadyClock clock;
+  const auto warn = [](std::string_view line) { PrintError("{}", line); };
+  auto source = runner::MakeSource(options, warn);
+  if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
+
+  std::optional<runner::CheckpointStore> checkpoints;
+  if (!options.checkpoint_dir.empty()) {
+    auto store = runner::CheckpointStore::Open(files, options.checkpoint_dir);
+    if (!store.ok()) {
+      return FailSink(
+          absl::IsFailedPrecondition(store.status()) ? ExitCode::kDataInUse : ExitCode::kFailure,
+          store.status());
+    }
+    checkpoints.emplace(*std::move(store));
+    const auto latest = checkpoints->Latest();  // before a client is created
+    if (!latest.ok()) return FailSink(ExitCodeOfCheckpoint(latest.status()), latest.status());
+  }
+
+  sink::MetricRegistry metrics;
+  auto sink = runner::MakeTaskSink(options, &metrics, warn);
+  if (!sink.ok()) return FailSink(ExitCodeOfOpen(sink.status()), sink.status());
+
+  if (const Status kept = PrepareDeadLetterTopic(options, warn); !kept.ok()) {
+    return FailSink(ExitCode::kFailure, kept);
+  }
+
+  const auto interval = runner::CheckpointInterval(options);
+  if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
+
+  // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
+  // the records since the last checkpoint again.
+  const env::SignalHandler signals(
+      {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
+  runner::Host* running = nullptr;
+  runner::Host host(
+      {.source = source->get(),
+       .sink = sink->get(),
+       .checkpoints = checkpoints ? &*checkpoints : nullptr,
+       .job = fmt::format("{} from {}", options.queue, fmt::join(options.from, ", ")),
+       .interval = absl::ToChronoMilliseconds(checkpoints ? *interval : kAcknowledgeInterval),
+       .now = [&clock] { return clock.Now(); },
+       .on_poll =
+           [&] {
+             if (signals.stop_requested()) running->Stop();
+           }});
+  running = &host;
+  PrintFirstLine(options);
+  const runner::SteadyTime began = clock.Now();
+  runner::Progress progress(stderr, &metrics);
+  Status status = RunWithProgress(host, progress);
+  if (status.ok()) {
+    const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
+    status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
+  }
+  const std::string_view ending = signals.stop_requested() ? "stopped" : "finished";
+  PrintSummary(status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
+               progress.Line(host.stats(), clock.Now(), /*is_last=*/true));
+  WriteErrorLines(runner::QueuesText(metrics));
+  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
+}
+
+}  // namespace
+
+ExitCode Sink(const std::vector<std::string>& arguments) {
+  if (std::vector<std::string> others = arguments; std::erase(others, "--help") > 0) {
+    if (const Status known = CheckFlagsExist(others); !known.ok()) {
+      return FailSink(ExitCode::kUsage, known);
+    }
+    PrintHelp();
+    return ExitCode::kOk;
+  }
+  env::PosixFileSystem files;
+  const auto given = ReadAll(arguments, files);
+  if (!given.ok()) return FailSink(ExitCode::kUsage, given.status());
+  const runner::OptionEnvironment environment = ReadOptionEnvironment();
+  const auto complete = runner::WithDefaults(*given, environment);
+  if (!complete.ok()) return FailSink(ExitCode::kUsage, complete.status());
+  const auto options = runner::ParseOptions(*complete);
+  if (!options.ok()) return FailSink(ExitCode::kUsage, options.status());
+  if (!environment.server.empty() && options->tasks_at.endpoint.empty() &&
+      options->tasks_at.emulator_endpoint.empty()) {
+    PrintError("the queue is at Google; for one at SLUICE_SERVER, use a short name or --server");
+  }
+  return RunWith(*options);
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work.h"
+
+#include <array>
+#include <functional>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "cli/common/flags.h"
+#include "cli/common/input_lines.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/work/work_delete.h"
+#include "cli/work/work_queue.h"
+#include "sluice/workqueue/key_metadata.h"
+
+namespace sluice::cli {
+namespace {
+
+using Json = nlohmann::json;
+using workqueue::KeyState;
+using workqueue::NewKey;
+using workqueue::Object;
+using workqueue::WorkQueue;
+using MissingFolder = workqueue::FolderStore::Missing;
+
+constexpr std::array<std::string_view, 3> kStateNames = {"queued", "in-progress", "dead-letter"};
+
+std::string_view NameOf(KeyState state) { return kStateNames.at(static_cast<std::size_t>(state)); }
+
+/// When the key may run, started to run, or became a dead letter.
+Time TimeOf(KeyState state, const Object& object) {
+  if (state == KeyState::kDeadLetter) return workqueue::FailedTimeOf(object);
+  if (state == KeyState::kInProgress) return object.created;
+  return std::max(workqueue::NotBeforeOf(object.metadata), object.created);
+}
+
+std::string TimeText(Time time) { return workqueue::FormatWholeSeconds(time); }
+
+Json JsonOf(KeyState state, const Object& object) {
+  Json json = {{"key", workqueue::KeyOf(object.name)},
+               {"state", NameOf(state)},
+               {"priority", workqueue::PriorityOf(object.metadata)},
+               {"attempts", workqueue::AttemptsOf(object.metadata)},
+               {"time", TimeText(TimeOf(state, object))},
+               {"metadata", object.metadata}};
+  const auto reason = object.metadata.find(workqueue::kFailureReason);
+  if (reason != object.metadata.end()) json["reason"] = reason->second;
+  return json;
+}
+
+void PrintKeyRow(KeyState state, const Object& object) {
+  PrintLine("{:<11} {:>8} {:>8} {:<20} {}", NameOf(state), workqueue::PriorityOf(object.metadata),
+            workqueue::AttemptsOf(object.metadata), TimeText(TimeOf(state, object)),
+            workqueue::KeyOf(object.name));
+}
+
+/// Whether the error would also affect the remaining keys.
+bool AffectsWholeStore(const Status& status) {
+  if (absl::IsResourceExhausted(status)) return workqueue::IsStoreFull(status);
+  return !absl::IsInvalidArgument(status) && !absl::IsAborted(status);
+}
+
+/// Queues keys in groups, each in one commit. Errors of single keys are printed; an error of the
+/// whole store is returned, and says how far the input got.
+class Enqueuer {
+ public:
+  Enqueuer(WorkQueue* queue, workqueue::EnqueueOptions options)
+      : queue_(*queue), options_(options) {}
+
+  Status Add(std::string_view key) {
+    keys_.push_back({std::string(key), options_});
+    return keys_.size() == kGroupMax ? Flush() : absl::OkStatus();
+  }
+  Status Flush() {
+    const std::vector<NewKey> keys = std::exchange(keys_, {});
+    const std::vector<Status> results = queue_.EnqueueAll(keys);
+    std::optional<std::size_t> stopped_at;
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      if (results[i].ok()) {
+        ++stored_;
+      } else if (!AffectsWholeStore(results[i])) {
+        PrintError("key {}: {}", keys[i].key, Message(results[i]));
+        code_ = ExitCode::kFailure;
+      } else if (!stopped_at) {
+        stopped_at = i;
+      }
+    }
+    if (!stopped_at) return absl::OkStatus();
+    const Status& error = results[*stopped_at];
+    return {error.code(),
+            fmt::format("{}; {} {} stored; stopped at key {}", Message(error), stored_,
+                        stored_ == 1 ? "key was" : "keys were", keys[*stopped_at].key)};
+  }
+  [[nodiscard]] ExitCode code() const { return code_; }
+
+ private:
+  static constexpr std::size_t kGroupMax = 500;
+
+  WorkQueue& queue_;
+  const workqueue::EnqueueOptions options_;
+  std::vector<NewKey> keys_;
+  std::uint64_t stored_ = 0;
+  ExitCode code_ = ExitCode::kOk;
+};
+
+Status EnqueueLines(Enqueuer* enqueuer) {
+  Status read = ReadInputKeys([enqueuer](std::string_view key) { return enqueuer->Add(key); },
+                              [enqueuer] { return enqueuer->Flush(); });
+  SLUICE_RETURN_IF_ERROR(enqueuer->Flush());  // the lines before one that could not be read
+  return read;
+}
+
+Status EnqueueArguments(const std::vector<std::string>& keys, Enqueuer* enqueuer) {
+  for (const std::string& key : keys) SLUICE_RETURN_IF_ERROR(enqueuer->Add(key));
+  return enqueuer->Flush();
+}
+
+/// Calls `each` with all objects in `state` by name, while it returns true.
+Status ForEach(workqueue::ObjectStore& store, KeyState state,
+               const std::function<bool(const Object&)>& each) {
+  workqueue::ListRequest request = {.prefix = std::string(workqueue::PrefixOf(state))};
+  for (;;) {
+    SLUICE_ASSIGN_OR_RETURN(const workqueue::ListPage page, store.List(request));
+    for (const Object& object : page.objects) {
+      if (!each(object)) return absl::OkStatus();
+    }
+    if (!page.has_more) return absl::OkStatus();
+    request.after = page.objects.back().name;
+  }
+}
+
+/// Requeues a key that is in progress, if its process has exited or `is_forced`.
+Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
+  if (key.empty()) return workqueue::ValidateKey(key);
+  SLUICE_RETURN_IF_ERROR(workqueue::ValidateStoredKey(KeyState::kInProgress, key));
+  SLUICE_ASSIGN_OR_RETURN(const Object held,
+                          open.store().Get(workqueue::ObjectName(KeyState::kInProgress, key)));
+  if (!is_forced && !open.queue().IsOrphaned(held)) {
+    return FailedPrecondition("key {}: leased until {}; use --force to requeue it anyway", key,
+                              TimeText(workqueue::LeaseOf(held.metadata).value_or(held.created)));
+  }
+  SLUICE_ASSIGN_OR_RETURN(const workqueue::Requeued requeued, open.queue().Requeue(held));
+  if (!requeued.queued) {
+    return Aborted("key {}: its worker just extended the lease or finished the run", key);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void WorkCommands::AddTo(CLI::App* app) {
+  work_ =
+      app->add_subcommand("work", "Manage and process a work queue in a directory or a bucket.");
+  work_->require_subcommand(1);
+  enqueue_ = work_->add_subcommand("enqueue", "Add keys to the queue. Duplicates are merged.");
+  enqueue_->add_option("KEY", keys_, "Keys, or - to read one per line from standard input")
+      ->required();
+  enqueue_->add_option("--priority", priority_, "Higher priorities run first")
+      ->capture_default_str();
+  enqueue_->add_option("--delay", delay_, "Delay before the keys may run")->type_name("DURATION");
+  list_ = work_->add_subcommand("ls", "List keys that are in progress, queued or dead letters.");
+  list_->add_option("--state", state_, "List only keys in this state")
+      ->check(CLI::IsMember({"queued", "in-progress", "dead-letter"}));
+  AddLimitOption(list_, &limit_);
+  get_ = work_->add_subcommand("get", "Show the state of a key.");
+  get_->add_option("KEY", keys_, "The key")->required()->expected(1);
+  for (CLI::App* command : {list_, get_}) {
+    command->add_flag("--json", is_json_, "Print JSON, one object per line");
+  }
+  requeue_ = work_->add_subcommand("requeue", "Requeue keys whose worker has exited.");
+  requeue_->add_option("KEY", keys_, "One or more keys")->required();
+  requeue_->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
+  revive_ = work_->add_subcommand("revive", "Return dead letters to the queue.");
+  auto* const revived = revive_->add_option("KEY", keys_, "One or more keys");
+  revive_->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
+  delete_ = work_->add_subcommand("delete", "Delete keys that are queued or dead letters.");
+  AddWorkDeleteFlags(delete_, &delete_flags_);
+  depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
+  AddLimitOption(depth_, &limit_);
+  run_ = work_->add_subcommand("run", "Run a command for each key.");
+  run_->footer(
+      "Example: sluice work run --store ./queue -- sha256sum --\n"
+      "The last -- keeps the command from reading a key such as --version as an option.");
+  AddWorkRunFlags(run_, &run_flags_);
+  receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
+  AddWorkReceiveFlags(receive_, &receive_flags_);
+  dispatch_ = work_->add_subcommand("dispatch", "Dispatch keys to a worker over gRPC.");
+  AddWorkDispatchFlags(dispatch_, &dispatch_flags_);
+  for (CLI::App* command :
+       {enqueue_, list_, get_, requeue_, revive_, delete_, depth_, run_, receive_, dispatch_}) {
+    command
+        ->add_option("--store", stores_,
+                     "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
+        ->required()
+        ->allow_extra_args(false)
+        ->type_name("STORE");
+  }
+}
+
+CommandResult WorkCommands::Run() const {
+  if (*run_) return RunWork(stores_, run_flags_);
+  if (*receive_) return RunWorkReceive(stores_, receive_flags_);
+  if (*dispatch_) return RunWorkDispatch(stores_, dispatch_flags_);
+  if (*enqueue_) return Enqueue();
+  if (*list_) return List();
+  if (*get_) return Get();
+  if (*requeue_) return Requeue();
+  if (*revive_) return Revive();
+  if (*delete_) return RunWorkDelete(stores_, delete_flags_);
+  return Depth();
+}
+
+CommandResult WorkCommands::Enqueue() const {
+  workqueue::EnqueueOptions options = {.priority = priority_};
+  SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", delay_.empty() ? "0s" : delay_));
+  const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
+  if (workqueue::IsStoreFull(open.status())) {
+    return ResourceExhausted("{}; 0 keys were stored", Message(open.status()));
+  }
+  if (!open.ok()) return open.status();
+  if (!delay_.empty()) options.not_before = (*open)->store().Now() + delay;
+  Enqueuer enqueuer(&(*open)->queue(), options);
+  SLUICE_RETURN_IF_ERROR(keys_ == std::vector<std::string>{"-"}
+                             ? EnqueueLines(&enqueuer)
+                             : EnqueueArguments(keys_, &enqueuer));
+  return enqueuer.code();
+}
+
+CommandResult WorkCommands::List() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  if (!is_json_) {
+    PrintLine("{:<11} {:>8} {:>8} {:<20} {}", "STATE", "PRIORITY", "ATTEMPTS", "TIME", "KEY");
+  }
+  std::uint64_t left = limit_;
+  for (const KeyState state : {KeyState::kInProgress, KeyState::kQueued, KeyState::kDeadLetter}) {
+    if (!state_.empty() && state_ != NameOf(state)) continue;
+    Status status = ForEach(open->store(), state, [&](const Object& object) {
+      if (left == 0) return false;
+      --left;
+      if (is_json_) PrintJson(JsonOf(state, object));
+      if (!is_json_) PrintKeyRow(state, object);
+      return true;
+    });
+    if (!status.ok()) return status;
+  }
+  return ExitCode::kOk;
+}
+
+CommandResult WorkCommands::Get() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto info, open->queue().Get(keys_.front()));
+  PrintResource(JsonOf(info.state, info.object), is_json_);
+  return ExitCode::kOk;
+}
+
+CommandResult WorkCommands::Requeue() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  return ForEachName(
+      keys_, [&](const std::string& key) { return RequeueRunning(*open, key, is_forced_); });
+}
+
+CommandResult WorkCommands::Revive() const {
+  if (keys_.empty() && !has_all_) return InvalidArgument("specify keys or --all");
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  std::vector<std::string> keys = keys_;
+  if (has_all_) {
+    Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
+      keys.emplace_back(workqueue::KeyOf(dead.name));
+      return true;
+    });
+    if (!status.ok()) return status;
+  }
+  std::uint64_t revived = 0;
+  const ExitCode code = ForEachName(keys, [&](const std::string& key) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const bool is_revived, open->queue().Revive(key));
+    if (is_revived) ++revived;
+    return absl::OkStatus();
+  });
+  PrintLine("{} of {} keys were revived", revived, keys.size());
+  return code;
+}
+
+CommandResult WorkCommands::Depth() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto depth, open->queue().QueuedDepth(limit_));
+  PrintLine("{}", depth);
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

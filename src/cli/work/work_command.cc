@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work_command.h"
+
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <atomic>
+#include <cstdint>
+#include <stop_token>
+
+#include "env/thread_pool.h"
+
+namespace sluice::cli {
+namespace {
+
+using workqueue::Outcome;
+
+enum class StopCause : std::uint8_t { kNone, kShutdown, kTimeout };
+
+/// Service managers may send SIGTERM to the commands at the same time as to this process.
+bool WasTerminated(const env::ExitStatus& status) {
+  constexpr int kShellSignalBase = 128;
+  return status.signal == SIGTERM || status.code == kShellSignalBase + SIGTERM;
+}
+
+Outcome OutcomeOfCommand(const WorkCommand& command, const ProgramResult& result) {
+  switch (result.kind) {
+    case ProgramResult::Kind::kDone:
+      return Outcome::Done();
+    case ProgramResult::Kind::kLater:
+      return Outcome::Later(command.later_delay);
+    case ProgramResult::Kind::kDeadLetter:
+      return Outcome::DeadLetter(result.reason);
+    case ProgramResult::Kind::kFailed:
+      break;
+  }
+  return Outcome::Failed(result.reason);
+}
+
+}  // namespace
+
+Outcome RunWorkCommand(const WorkCommand& command, const workqueue::Run& run) {
+  // Other producers can queue such a key. The command would see it truncated.
+  if (run.key.find('\0') != std::string::npos) {
+    return Outcome::DeadLetter("a key with a NUL character cannot be an argument");
+  }
+  std::stop_source stop;
+  std::atomic<StopCause> first_cause = StopCause::kNone;
+  env::ThreadPool timer({.name = "stop-timer"});
+  const auto stop_after = [&](Duration delay, StopCause why) {
+    timer.PostAfter(delay, [&stop, &first_cause, why] {
+      if (!stop.stop_requested()) first_cause = why;
+      stop.request_stop();
+    });
+  };
+  if (command.timeout != absl::InfiniteDuration()) stop_after(command.timeout, StopCause::kTimeout);
+  const std::stop_callback on_shutdown(run.stop, [&] {
+    if (!run.lost.stop_requested()) stop_after(command.program.grace, StopCause::kShutdown);
+  });
+  const ProgramResult result = RunProgram(
+      command.program, {.arguments = {run.key},
+                        .variables = {fmt::format("SLUICE_ATTEMPT={}", run.attempt),
+                                      fmt::format("SLUICE_MAX_ATTEMPTS={}", run.attempts_max),
+                                      fmt::format("SLUICE_PRIORITY={}", run.priority),
+                                      fmt::format("SLUICE_FENCING_TOKEN={}", run.fencing_token)},
+                        .stop = stop.get_token(),
+                        .lost = run.lost});
+  const StopCause cause = first_cause;
+  // After a timeout, the exit code reflects the signal, not whether the work is done.
+  Outcome outcome =
+      cause == StopCause::kTimeout
+          ? Outcome::Failed("timed out after " + absl::FormatDuration(command.timeout))
+          : OutcomeOfCommand(command, result);
+  outcome.is_unrelated_to_stop =
+      cause == StopCause::kTimeout || (cause == StopCause::kNone && !WasTerminated(result.exit));
+  return outcome;
+}
+
+}  // namespace sluice::cli

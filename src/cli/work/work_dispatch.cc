@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work_dispatch.h"
+
+#include <memory>
+
+#include "cli/common/client_token.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "sluice/workqueue/worker_client.h"
+
+namespace sluice::cli {
+namespace {
+
+using workqueue::WorkerClient;
+using workqueue::WorkerClientOptions;
+
+StatusOr<WorkerClientOptions> OptionsOf(const WorkDispatchFlags& flags) {
+  WorkerClientOptions options{.url = flags.target,
+                              .audience = flags.audience,
+                              .has_id_tokens = !flags.has_no_id_tokens,
+                              .tls_root_file = flags.tls_ca};
+  if (flags.has_no_id_tokens) {
+    options.identity = gcp::ClientIdentity::FromEnvironment();
+    // WorkerClient reports an invalid URL.
+    if (const auto worker = gcp::ParseServiceAddress("--target", flags.target); worker.ok()) {
+      SLUICE_RETURN_IF_ERROR(CheckClientToken(*worker));
+    }
+  }
+  SLUICE_ASSIGN_OR_RETURN(options.grace, ParseSpan("grace", flags.grace));
+  SLUICE_ASSIGN_OR_RETURN(options.timeout, ParseSpan("timeout", flags.timeout));
+  if (options.timeout == absl::ZeroDuration()) options.timeout = absl::InfiniteDuration();
+  return options;
+}
+
+}  // namespace
+
+void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
+  command
+      ->add_option("--target", flags->target, "The worker: https://HOST[:PORT] or http://HOST:PORT")
+      ->required()
+      ->type_name("URL");
+  AddWorkDispatcherFlags(command, &flags->dispatcher);
+  command->add_option("--audience", flags->audience,
+                      "Audience of the ID tokens for an https target [default: the URL]");
+  command->add_flag("--no-id-tokens", flags->has_no_id_tokens,
+                    "Send no ID token; authenticate with SLUICE_TOKEN_FILE or "
+                    "SLUICE_CLIENT_CERTIFICATE, if set");
+  command
+      ->add_option("--tls-ca", flags->tls_ca,
+                   "Trust these certificates (PEM) instead of the system's")
+      ->type_name("FILE");
+  AddSpanFlag(command, "--timeout", &flags->timeout, "Fail a run after this time; 0: no limit");
+  AddSpanFlag(command, "--grace", &flags->grace, "On shutdown, time for runs in flight to finish");
+}
+
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(WorkerClientOptions options, OptionsOf(flags));
+  std::unique_ptr<WorkerClient> client;
+  const auto make_handler =
+      [&](const workqueue::ObjectStore& opened) -> StatusOr<workqueue::Handler> {
+    options.now = [&opened] { return opened.Now(); };
+    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(options));
+    return [&client](const workqueue::Run& run) { return client->Process(run); };
+  };
+  return RunDispatcher(stores, flags.dispatcher, make_handler);
+}
+
+}  // namespace sluice::cli

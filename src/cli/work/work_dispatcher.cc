@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work_dispatcher.h"
+
+#include <chrono>
+#include <map>
+#include <stop_token>
+#include <thread>
+#include <utility>
+
+#include "cli/common/flags.h"
+#include "cli/common/signals.h"
+#include "cli/common/terminal.h"
+#include "cli/work/work_events.h"
+#include "cli/work/work_queue.h"
+#include "cli/work/work_report.h"
+#include "env/posix/file_system.h"
+#include "env/sleep.h"
+#include "sluice/env/mutex.h"
+#include "sluice/workqueue/dispatcher.h"
+
+namespace sluice::cli {
+namespace {
+
+using workqueue::FailureEvent;
+
+constexpr Duration kMetricsInterval = absl::Seconds(10);
+constexpr Duration kFolderCheckInterval = absl::Seconds(1);
+constexpr std::uint64_t kConcurrencyMax = 1000;
+
+struct DispatchSettings {
+  workqueue::QueueOptions queue;
+  workqueue::DispatcherOptions dispatcher;
+};
+
+/// The event and its fields have the names that the Go queue logs.
+void PrintWaitWarning(const workqueue::ScheduledWaitWarning& warning) {
+  PrintError(
+      "warning: a key was claimed long after it became due: event=workqueue_scheduled_wait_high "
+      "scheduled_wait_seconds={:.3f} threshold_seconds={}{}",
+      absl::ToDoubleSeconds(warning.wait), absl::ToDoubleSeconds(warning.threshold),
+      warning.tenant.empty() ? "" : " tenant=" + warning.tenant);
+}
+
+/// Prints errors of the store. During an outage every worker keeps getting the same one, so
+/// duplicates are suppressed for a while. Any thread.
+class StoreErrorLog {
+ public:
+  void Report(const Status& error) {
+    const auto now = std::chrono::steady_clock::now();
+    const env::MutexLock lock(mutex_);
+    std::erase_if(printed_,
+                  [now](const auto& entry) { return now - entry.second >= kSuppressionWindow; });
+    const std::string text(Message(error));
+    if (printed_.contains(text)) return;
+    if (printed_.size() < kRememberedMax) printed_.emplace(text, now);
+    PrintError("{}", text);
+  }
+
+ private:
+  static constexpr std::chrono::seconds kSuppressionWindow{30};
+  static constexpr std::size_t kRememberedMax = 100;
+
+  env::Mutex mutex_;
+  std::map<std::string, std::chrono::steady_clock::time_point> printed_ ABSL_GUARDED_BY(mutex_);
+};
+
+StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
+  DispatchSettings settings;
+  SLUICE_ASSIGN_OR_RETURN(settings.queue.lease, ParseSpan("lease", flags.lease));
+  SLUICE_ASSIGN_OR_RETURN(settings.queue.backoff_period, ParseSpan("backoff", flags.backoff));
+  SLUICE_ASSIGN_OR_RETURN(settings.queue.scheduled_wait_warning_threshold,
+                          ParseSpan("scheduled-wait-warning", flags.scheduled_wait_warning));
+  settings.queue.on_scheduled_wait_warning = &PrintWaitWarning;
+  settings.queue.task_attempts_threshold = flags.task_attempts_threshold;
+  settings.queue.name = flags.name;
+  settings.queue.identity = flags.identity;
+  if (!flags.tenant_separator.empty()) {
+    settings.queue.tenant_of = [separator = flags.tenant_separator](std::string_view key) {
+      return std::string(key.substr(0, key.find(separator)));
+    };
+  }
+  settings.dispatcher.concurrency = flags.concurrency;
+  settings.dispatcher.total_concurrency = flags.total_concurrency;
+  settings.dispatcher.owner_concurrency = flags.owner_concurrency;
+  settings.dispatcher.batch_size = flags.batch_size;
+  settings.dispatcher.runs_max = flags.runs_max;
+  settings.dispatcher.stops_when_empty = flags.stops_when_empty;
+  settings.dispatcher.attempts_max = flags.attempts_max;
+  SLUICE_RETURN_IF_ERROR(Validate(settings.dispatcher, settings.queue));
+  return settings;
+}
+
+void WriteMetrics(const std::string& file, const workqueue::Metrics& metrics) {
+  if (file.empty()) return;
+  env::PosixFileSystem files;
+  if (const Status status = env::WriteFileAtomically(files, file, metrics.Text()); !status.ok()) {
+    PrintError("--metrics-file: {}", Message(status));
+  }
+}
+
+}  // namespace
+
+void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
+  command->add_option("--concurrency", flags->concurrency, "Maximum number of concurrent runs")
+      ->capture_default_str()
+      ->check(CLI::Range(std::uint64_t{1}, kConcurrencyMax));
+  command->add_option("--total-concurrency", flags->total_concurrency,
+                      "Concurrency limit across all processes; 0: no limit");
+  command->add_option("--owner-concurrency", flags->owner_concurrency,
+                      "Concurrency limit across processes with this --identity; 0: no limit");
+  command->add_option("--batch-size", flags->batch_size,
+                      "Maximum number of keys started per second; 0: no limit");
+  command->add_option("--max", flags->runs_max, "Exit after this many runs; 0: no limit");
+  command->add_flag("--until-empty", flags->stops_when_empty,
+                    "Exit when no key is due, in progress, or awaiting a retry");
+  command
+      ->add_option("--max-attempts", flags->attempts_max,
+                   "Attempts before a key becomes a dead letter; 0: unlimited")
+      ->capture_default_str()
+      ->check(CLI::NonNegativeNumber);
+  AddSpanFlag(command, "--lease", &flags->lease,
+              "Time until other processes take over the keys of a crashed one");
+  AddSpanFlag(command, "--backoff", &flags->backoff,
+              "Initial retry delay; doubles with each failure, up to 10m");
+  command->add_option(
+      "--tenant-separator", flags->tenant_separator,
+      "The text before this separator is a key's tenant; tenants are served round-robin");
+  command->add_option("--identity", flags->identity, "Recorded as the owner of running keys");
+  command->add_option("--name", flags->name, "Queue name in metrics and events");
+  command
+      ->add_option("--event-url", flags->event_url,
+                   "Send a CloudEvent for each failed run to this HTTP endpoint")
+      ->type_name("URL");
+  command->add_option("--metrics-file", flags->metrics_file,
+                      "Write Prometheus metrics to this file every 10 seconds");
+  command
+      ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
+                   "Keys with more attempts appear in the metric workqueue_task_max_attempts")
+      ->capture_default_str()
+      ->check(CLI::NonNegativeNumber);
+  AddSpanFlag(command, "--scheduled-wait-warning", &flags->scheduled_wait_warning,
+              "Warn when a key is claimed this long after it became due; 0: never");
+}
+
+CommandResult RunDispatcher(const std::vector<std::string>& stores,
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler) {
+  SLUICE_ASSIGN_OR_RETURN(DispatchSettings settings, SettingsOf(flags));
+  const env::SignalHandler signals = HandleSignals();
+  // A mistyped store would be empty, and the run would seem to have succeeded.
+  const auto missing =
+      flags.stops_when_empty ? OpenQueue::Missing::kFail : OpenQueue::Missing::kCreate;
+  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores, missing, settings.queue));
+  SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
+  SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
+  WorkReport report(open.get(), stores, flags.concurrency);
+  settings.dispatcher.on_waiting = [&report](const workqueue::KeyInfo& key) {
+    report.OnWaiting(key);
+  };
+  settings.dispatcher.on_failure = [&events, &report](const FailureEvent& failure) {
+    report.OnFailure(failure);
+    if (events != nullptr) events->Report(failure);
+  };
+  StoreErrorLog errors;
+  settings.dispatcher.on_error = [&errors](const Status& error) { errors.Report(error); };
+  workqueue::Dispatcher dispatcher(&open->queue(), report.Counting(std::move(handler)),
+                                   settings.dispatcher);
+  const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
+  std::stop_source running;
+  Status folders;
+  {
+    const std::stop_callback on_signal(signals.stop_token(), [&] { running.request_stop(); });
+    const std::jthread folder_watcher([&](const std::stop_token& stop) {
+      while (folders.ok() && env::SleepFor(kFolderCheckInterval, stop)) {
+        folders = open->CheckFolders();
+      }
+      if (!folders.ok()) running.request_stop();
+    });
+    const std::jthread metrics_writer([&write_metrics](const std::stop_token& stop) {
+      while (env::SleepFor(kMetricsInterval, stop)) write_metrics();
+    });
+    dispatcher.Run(running.get_token());
+  }
+  write_metrics();
+  report.Finish(running.stop_requested(), flags.stops_when_empty);
+  SLUICE_RETURN_IF_ERROR(folders);
+  SLUICE_RETURN_IF_ERROR(flags.failures.CheckDeadLetters(report.dead_letters()));
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work_receive.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "cli/common/port_file.h"
+#include "cli/common/signals.h"
+#include "cli/common/terminal.h"
+#include "cli/work/work_queue.h"
+#include "env/posix/file_system.h"
+#include "env/sleep.h"
+#include "sluice/workqueue/receiver.h"
+
+namespace sluice::cli {
+namespace {
+
+/// `address`: HOST:PORT.
+Status WritePort(const std::string& file, std::string_view address) {
+  if (file.empty()) return absl::OkStatus();
+  env::PosixFileSystem files;
+  return WritePortFile(files, file, address.substr(address.rfind(':') + 1));
+}
+
+}  // namespace
+
+void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
+  workqueue::ListenOptions& listen = flags->listen;
+  command->add_option("--listen", listen.address, "Address to listen on; port 0 picks a free port")
+      ->capture_default_str()
+      ->type_name("HOST:PORT");
+  command->add_flag("--allow-plaintext-remote", listen.allow_plaintext_remote,
+                    "Allow remote clients without TLS, such as behind a proxy");
+  command->add_option("--tls-cert", listen.tls_cert, "Certificate chain (PEM)")->type_name("FILE");
+  command->add_option("--tls-key", listen.tls_key, "Private key (PEM)")->type_name("FILE");
+  command->add_option("--name", flags->name, "Queue name in metrics");
+  command->add_option("--port-file", flags->port_file, "Write the port to this file when ready")
+      ->type_name("FILE");
+}
+
+CommandResult RunWorkReceive(const std::vector<std::string>& stores,
+                             const WorkReceiveFlags& flags) {
+  const env::SignalHandler signals = HandleSignals();
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
+                                          {.name = flags.name, .leaves_hints = true}));
+  workqueue::ReceiverOptions options{.listen = flags.listen,
+                                     .metrics = [&open] { return open->metrics().Text(); }};
+  // Unlike a bucket, a folder does not limit the write rate of a key.
+  const auto is_folder = [](const std::string& store) { return !store.starts_with("gs://"); };
+  if (std::ranges::all_of(stores, is_folder)) options.write_interval = absl::ZeroDuration();
+  SLUICE_ASSIGN_OR_RETURN(const auto receiver, workqueue::Receiver::Start(&open->queue(), options));
+  if (const Status written = WritePort(flags.port_file, receiver->address()); !written.ok()) {
+    return InvalidArgument("--port-file: {}", Message(written));
+  }
+  PrintLine("listening on {}", receiver->address());
+  std::fflush(stdout);
+  env::SleepFor(absl::InfiniteDuration(), signals.stop_token());
+  receiver->Stop();
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/work/work_run.h"
+
+#include <atomic>
+#include <stop_token>
+
+#include "cli/common/flags.h"
+#include "cli/programs/run_report.h"
+#include "cli/work/work_command.h"
+#include "sluice/workqueue/outage.h"
+
+namespace sluice::cli {
+namespace {
+
+StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
+  SLUICE_RETURN_IF_ERROR(CheckProgram(flags.command.front()));
+  WorkCommand command{.program = {.words = flags.command}};
+  SLUICE_ASSIGN_OR_RETURN(command.program.grace, ParseSpan("grace", flags.grace));
+  SLUICE_ASSIGN_OR_RETURN(command.later_delay, ParseSpan("later", flags.later));
+  SLUICE_ASSIGN_OR_RETURN(command.timeout, ParseSpan("timeout", flags.timeout));
+  if (command.timeout == absl::ZeroDuration()) command.timeout = absl::InfiniteDuration();
+  command.program.breaker =
+      flags.dispatcher.failures.MakeBreaker(flags.dispatcher.stops_when_empty);
+  return command;
+}
+
+}  // namespace
+
+void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
+  command
+      ->add_option("COMMAND", flags->command,
+                   "Program and arguments, after --; the key is appended as the last argument")
+      ->required();
+  AddWorkDispatcherFlags(command, &flags->dispatcher);
+  flags->dispatcher.failures.AddTo(command);
+  AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
+  AddSpanFlag(command, "--grace", &flags->grace,
+              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+  AddSpanFlag(command, "--timeout", &flags->timeout,
+              "Stop a command after this time and count a failure; 0: no limit");
+}
+
+CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(const WorkCommand command, CommandOf(flags));
+  std::atomic<bool> is_announced = false;
+  const auto run_key = [&](const workqueue::Run& run) {
+    const std::stop_callback announce(run.stop, [&] {
+      if (run.lost.stop_requested() || is_announced.exchange(true)) return;
+      PrintShutdown(command.program.grace);
+    });
+    return RunWorkCommand(command, run);
+  };
+  const auto make_handler =
+      [&](const workqueue::ObjectStore& /*store*/) -> StatusOr<workqueue::Handler> {
+    if (command.program.breaker == nullptr) return workqueue::Handler(run_key);
+    return workqueue::PauseDuringOutages(run_key, command.program.breaker);
+  };
+  return RunDispatcher(stores, flags.dispatcher, make_handler);
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The responses of the admin API about topics, subscriptions and messages.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/common.h"
+
+namespace sluice::responses {
+
+struct Receiver {
+  std::string kind;
+  // The remaining fields describe a stream.
+  std::optional<std::string> peer;
+  std::optional<std::string> client_id;
+  std::optional<std::int64_t> outstanding_messages;
+  std::optional<std::int64_t> outstanding_bytes;
+  std::optional<std::int64_t> outstanding_messages_max;
+  std::optional<std::int64_t> outstanding_bytes_max;
+  std::optional<bool> does_not_read;
+  SLUICE_RESPONSE_FIELDS(kind, peer, client_id, outstanding_messages, outstanding_bytes,
+                         outstanding_messages_max, outstanding_bytes_max, does_not_read);
+};
+
+struct FailedPush {
+  std::string time;
+  std::string outcome;
+  Added<std::string> message_id;
+  Added<double> latency_seconds;
+  Added<std::string> text;
+  std::optional<std::int64_t> http_status;
+  std::optional<std::string> message;
+  std::optional<TargetResponse> response;
+  SLUICE_RESPONSE_FIELDS(time, outcome, message_id, latency_seconds, text, http_status, message,
+                         response);
+};
+
+struct Message {
+  std::string message_id;
+  std::optional<std::string> publish_time;
+  std::optional<std::string> ordering_key;
+  std::optional<std::string> data;
+  std::optional<std::map<std::string, std::string>> attributes;
+  // The remaining fields describe the message in one subscription.
+  std::optional<std::int64_t> failures;
+  std::optional<std::string> summary;
+  std::optional<std::vector<Reason>> waits;
+  std::optional<Receiver> receiver;
+  std::optional<std::vector<FailedPush>> push_failures;
+  SLUICE_RESPONSE_FIELDS(message_id, publish_time, ordering_key, data, attributes, failures,
+                         summary, waits, receiver, push_failures);
+};
+
+struct Retention {
+  std::string effective;
+  std::optional<std::string> asked;
+  SLUICE_RESPONSE_FIELDS(effective, asked);
+};
+
+/// `explain` of a topic.
+struct Topic {
+  std::string name;
+  std::string now;
+  std::string summary;
+  Retention retention;
+  std::uint64_t subscriptions = 0;
+  std::uint64_t snapshots = 0;
+  std::uint64_t messages_published = 0;
+  Added<std::vector<Reason>> warnings;
+  std::optional<std::string> last_publish_time;
+  std::optional<std::string> last_message_id;
+  std::optional<std::string> first_message_kept;
+  std::optional<std::uint64_t> published_without_subscription;
+  SLUICE_RESPONSE_FIELDS(name, now, summary, retention, subscriptions, snapshots,
+                         messages_published, warnings, last_publish_time, last_message_id,
+                         first_message_kept, published_without_subscription);
+};
+
+struct DeliveryCounts {
+  std::uint64_t delivered = 0;
+  std::uint64_t acknowledged = 0;
+  std::uint64_t failed = 0;
+  SLUICE_RESPONSE_FIELDS(delivered, acknowledged, failed);
+};
+
+struct PushState {
+  std::string endpoint;
+  std::int64_t requests_open = 0;
+  std::int64_t requests_allowed = 0;
+  std::optional<FailedPush> last_failure;
+  SLUICE_RESPONSE_FIELDS(endpoint, requests_open, requests_allowed, last_failure);
+};
+
+struct DeadLetterPolicy {
+  std::string topic;
+  std::int64_t delivery_attempts_max = 0;
+  std::uint64_t subscriptions = 0;
+  std::uint64_t sent = 0;
+  SLUICE_RESPONSE_FIELDS(topic, delivery_attempts_max, subscriptions, sent);
+};
+
+struct FailingMessage {
+  std::string id;
+  std::int64_t failures = 0;
+  std::uint64_t blocked = 0;
+  std::optional<std::string> ordering_key;
+  SLUICE_RESPONSE_FIELDS(id, failures, blocked, ordering_key);
+};
+
+/// `explain` of a subscription, and a row of `overview` and `wait`.
+struct Subscription {
+  std::string name;
+  std::string topic;
+  std::string now;
+  std::string summary;
+  std::vector<Reason> waits;
+  std::vector<Reason> warnings;
+  std::uint64_t backlog = 0;
+  std::uint64_t leased = 0;
+  std::uint64_t waiting = 0;
+  Retention retention;
+  std::uint64_t receiver_count = 0;
+  Added<std::string> status;
+  Added<DeliveryCounts> since_start;
+  std::optional<std::vector<Receiver>> receivers;
+  std::optional<std::string> oldest_unacked_time;
+  std::optional<PushState> push;
+  std::optional<DeadLetterPolicy> dead_letters;
+  std::optional<std::vector<FailedPush>> push_failures;
+  std::optional<Message> message;
+  std::optional<FailingMessage> failing_message;
+  std::optional<std::vector<std::string>> dead_letters_of;
+  // The remaining fields are used as in Queue.
+  std::optional<std::uint64_t> rank;
+  std::optional<std::uint64_t> position;
+  std::optional<std::string> shard;
+  SLUICE_RESPONSE_FIELDS(name, topic, now, summary, waits, warnings, backlog, leased, waiting,
+                         retention, receiver_count, status, since_start, receivers,
+                         oldest_unacked_time, push, dead_letters, push_failures, message,
+                         failing_message, dead_letters_of, rank, position, shard);
+};
+
+/// `messages:peek`
+struct MessagePage {
+  std::vector<Message> messages;
+  std::optional<std::string> next_after;
+  SLUICE_RESPONSE_FIELDS(messages, next_after);
+};
+
+/// `messages:tail`
+struct TailPage {
+  std::vector<Message> messages;
+  std::string next_after;
+  std::string last_id;
+  std::optional<std::uint64_t> skipped;
+  std::optional<std::uint64_t> remaining;
+  SLUICE_RESPONSE_FIELDS(messages, next_after, last_id, skipped, remaining);
+};
+
+struct MessageGroup {
+  std::string source;
+  std::string text;
+  std::uint64_t count = 0;
+  std::string first_publish_time;
+  std::string last_publish_time;
+  Message example;
+  SLUICE_RESPONSE_FIELDS(source, text, count, first_publish_time, last_publish_time, example);
+};
+
+/// `messages:groups`
+struct MessageGroups {
+  std::uint64_t count = 0;
+  bool is_complete = false;
+  std::vector<MessageGroup> groups;
+  SLUICE_RESPONSE_FIELDS(count, is_complete, groups);
+};
+
+struct RefusedMessage {
+  std::string id;
+  std::string text;
+  SLUICE_RESPONSE_FIELDS(id, text);
+};
+
+/// `messages:redrive`
+struct MessagesRedriven {
+  std::uint64_t redriven = 0;
+  std::vector<std::string> not_found;
+  std::uint64_t refused_count = 0;
+  std::vector<RefusedMessage> refused;
+  SLUICE_RESPONSE_FIELDS(redriven, not_found, refused_count, refused);
+};
+
+/// `messages:delete`
+struct MessagesDeleted {
+  std::uint64_t deleted = 0;
+  std::vector<std::string> not_found;
+  SLUICE_RESPONSE_FIELDS(deleted, not_found);
+};
+
+}  // namespace sluice::responses

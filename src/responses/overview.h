@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The responses of the admin API that summarize queues and subscriptions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/messages.h"
+#include "responses/server.h"
+#include "responses/tasks.h"
+
+namespace sluice::responses {
+
+/// Work that was removed although nobody requested it.
+struct Loss {
+  std::string resource;
+  std::string kind;
+  std::string reason;
+  std::uint64_t count = 0;
+  std::string last_time;
+  SLUICE_RESPONSE_FIELDS(resource, kind, reason, count, last_time);
+};
+
+/// `overview` of queues.
+struct QueueOverview {
+  std::string now;
+  std::uint64_t count = 0;
+  std::vector<std::string> projects;
+  std::uint64_t tasks = 0;
+  std::int64_t in_flight = 0;
+  std::uint64_t executed_last_minute = 0;
+  std::uint64_t dead_letters = 0;
+  std::vector<Queue> queues;
+  Added<std::vector<Loss>> losses;
+  std::optional<std::string> next_page_token;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(now, count, projects, tasks, in_flight, executed_last_minute, dead_letters,
+                         queues, losses, next_page_token, unavailable_shards);
+};
+
+/// `overview` of subscriptions.
+struct SubscriptionOverview {
+  std::string now;
+  std::uint64_t count = 0;
+  std::vector<std::string> projects;
+  std::uint64_t backlog = 0;
+  std::uint64_t leased = 0;
+  std::vector<Subscription> subscriptions;
+  Added<std::vector<Loss>> losses;
+  std::optional<std::string> next_page_token;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, subscriptions, losses,
+                         next_page_token, unavailable_shards);
+};
+
+/// `wait`
+struct IdleReport {
+  bool idle = false;
+  std::vector<Queue> queues;
+  std::vector<Subscription> subscriptions;
+  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions);
+};
+
+struct ResourceSeries {
+  std::vector<std::uint64_t> backlog;
+  std::vector<std::uint64_t> succeeded;
+  std::vector<std::uint64_t> failed;
+  std::vector<std::uint64_t> created;
+  std::vector<std::optional<double>> latency_seconds;
+  SLUICE_RESPONSE_FIELDS(backlog, succeeded, failed, created, latency_seconds);
+};
+
+/// `POST history`
+struct ResourceHistory {
+  std::string end_time;
+  std::int64_t step_seconds = 0;
+  ResourceSeries series;
+  std::optional<std::int64_t> drain_seconds;
+  SLUICE_RESPONSE_FIELDS(end_time, step_seconds, series, drain_seconds);
+};
+
+}  // namespace sluice::responses

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The responses of the admin API about a server, a cluster and its shards.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/fields.h"
+
+namespace sluice::responses {
+
+struct UnavailableShard {
+  std::string name;
+  std::string reason;
+  SLUICE_RESPONSE_FIELDS(name, reason);
+};
+
+/// `whoami`
+struct Caller {
+  bool access_control = false;
+  bool all_projects = false;
+  std::vector<std::string> projects;
+  std::optional<std::string> identity;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(access_control, all_projects, projects, identity, unavailable_shards);
+};
+
+/// `GET history`
+struct ServerHistory {
+  std::int64_t step_seconds = 0;
+  std::map<std::string, std::vector<std::uint64_t>> series;
+  std::optional<std::string> end_time;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(step_seconds, series, end_time, unavailable_shards);
+};
+
+/// `/healthz`, `/reset` and `/shutdown`
+struct ServerStatus {
+  std::string status;
+  std::optional<std::vector<std::string>> not_created;
+  SLUICE_RESPONSE_FIELDS(status, not_created);
+};
+
+/// `backup`
+struct Backup {
+  std::string dir;
+  SLUICE_RESPONSE_FIELDS(dir);
+};
+
+struct ClusterNode {
+  std::string address;
+  std::string state;
+  std::string version;
+  std::uint64_t format_max = 0;
+  std::int64_t offset = 0;
+  std::optional<std::int64_t> behind;
+  SLUICE_RESPONSE_FIELDS(address, state, version, format_max, offset, behind);
+};
+
+/// `cluster`
+struct Cluster {
+  std::string name;
+  std::string owner;
+  std::uint64_t epoch = 0;
+  std::uint64_t format = 0;
+  std::string view_of;
+  std::vector<ClusterNode> nodes;
+  std::optional<std::string> problem;
+  SLUICE_RESPONSE_FIELDS(name, owner, epoch, format, view_of, nodes, problem);
+};
+
+/// `cluster:hand-over`
+struct HandOver {
+  std::uint64_t epoch = 0;
+  SLUICE_RESPONSE_FIELDS(epoch);
+};
+
+/// `cluster:raise-format`
+struct RaisedFormat {
+  std::uint64_t format = 0;
+  SLUICE_RESPONSE_FIELDS(format);
+};
+
+struct ShardNode {
+  std::string address;
+  std::string state;
+  std::optional<std::int64_t> version;
+  std::optional<bool> confirmed;
+  std::optional<std::string> problem;
+  SLUICE_RESPONSE_FIELDS(address, state, version, confirmed, problem);
+};
+
+struct Shard {
+  std::string name;
+  std::vector<std::string> resources;
+  std::vector<ShardNode> nodes;
+  std::optional<std::string> problem;
+  SLUICE_RESPONSE_FIELDS(name, resources, nodes, problem);
+};
+
+/// `shards`
+struct Shards {
+  std::string view_of;
+  std::int64_t version = 0;
+  bool confirmed = false;
+  std::vector<Shard> shards;
+  SLUICE_RESPONSE_FIELDS(view_of, version, confirmed, shards);
+};
+
+}  // namespace sluice::responses

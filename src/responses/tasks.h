@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The responses of the admin API about queues, tasks and their dead letters.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/common.h"
+
+namespace sluice::responses {
+
+struct FailedAttempt {
+  std::string dispatch_time;
+  double latency_seconds = 0;
+  std::int64_t code = 0;
+  std::optional<std::int64_t> http_status;
+  std::optional<TargetResponse> response;
+  std::optional<bool> same_response;
+  SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, code, http_status, response,
+                         same_response);
+};
+
+struct AttemptStatus {
+  std::int64_t code = 0;
+  std::string message;
+  SLUICE_RESPONSE_FIELDS(code, message);
+};
+
+struct LastAttempt {
+  std::string schedule_time;
+  std::string dispatch_time;
+  std::optional<std::string> response_time;
+  std::optional<AttemptStatus> response_status;
+  SLUICE_RESPONSE_FIELDS(schedule_time, dispatch_time, response_time, response_status);
+};
+
+struct DeadLetter {
+  std::string id;
+  std::string name;
+  std::string create_time;
+  std::string end_time;
+  std::int64_t dispatch_count = 0;
+  std::int64_t response_count = 0;
+  std::string method;
+  std::string url;
+  std::vector<FailedAttempt> attempts;
+  Added<std::string> cause;
+  Added<std::string> text;
+  Added<std::string> last_message;
+  // The remaining fields belong to the full view.
+  std::optional<std::map<std::string, std::string>> headers;
+  std::optional<bool> has_token;
+  std::optional<std::string> dispatch_deadline;
+  std::optional<std::string> body;
+  SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
+                         url, attempts, cause, text, last_message, headers, has_token,
+                         dispatch_deadline, body);
+};
+
+/// `explain` of a task, and a row of `tasks:list`.
+struct Task {
+  std::string name;
+  std::string summary;
+  std::vector<Reason> waits;
+  std::int64_t dispatch_count = 0;
+  Added<std::string> state;
+  Added<std::string> method;
+  Added<std::string> url;
+  Added<std::string> create_time;
+  Added<std::vector<FailedAttempt>> attempts;
+  std::optional<std::string> now;
+  std::optional<std::string> schedule_time;
+  std::optional<std::int64_t> response_count;
+  std::optional<std::string> dispatch_deadline;
+  std::optional<std::string> first_dispatch_time;
+  std::optional<LastAttempt> last_attempt;
+  // The remaining fields describe how the task has ended.
+  std::optional<std::string> end_time;
+  std::optional<double> latency_seconds;
+  std::optional<std::int64_t> http_status;
+  std::optional<DeadLetter> dead_letter;
+  SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
+                         attempts, now, schedule_time, response_count, dispatch_deadline,
+                         first_dispatch_time, last_attempt, end_time, latency_seconds, http_status,
+                         dead_letter);
+};
+
+/// `tasks:list`
+struct TaskPage {
+  std::string now;
+  std::vector<Task> tasks;
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(now, tasks, next_page_token);
+};
+
+struct QueueFailure {
+  std::string task;
+  std::string time;
+  std::string message;
+  std::string text;
+  std::optional<std::int64_t> http_status;
+  std::optional<TargetResponse> response;
+  SLUICE_RESPONSE_FIELDS(task, time, message, text, http_status, response);
+};
+
+/// `explain` of a queue, and a row of `overview` and `wait`.
+struct Queue {
+  std::string name;
+  std::string state;
+  std::string now;
+  std::string summary;
+  std::vector<Reason> waits;
+  std::uint64_t tasks = 0;
+  std::int64_t in_flight = 0;
+  double max_dispatches_per_second = 0;
+  std::int64_t max_concurrent_dispatches = 0;
+  double effective_rate = 0;
+  std::uint64_t executed_last_minute = 0;
+  std::uint64_t dead_letters = 0;
+  Added<std::string> status;
+  Added<std::vector<Reason>> warnings;
+  Added<double> configured_rate;
+  std::optional<std::string> next_schedule_time;
+  std::optional<QueueFailure> last_failure;
+  // A shard sends its sort key and row number, which the merged overview replaces with its name.
+  std::optional<std::uint64_t> rank;
+  std::optional<std::uint64_t> position;
+  std::optional<std::string> shard;
+  SLUICE_RESPONSE_FIELDS(name, state, now, summary, waits, tasks, in_flight,
+                         max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
+                         executed_last_minute, dead_letters, status, warnings, configured_rate,
+                         next_schedule_time, last_failure, rank, position, shard);
+};
+
+/// `dead-letters:list`
+struct DeadLetterPage {
+  std::vector<DeadLetter> dead_letters;
+  std::optional<std::string> next_page_token;
+  std::optional<std::vector<std::string>> not_found;
+  SLUICE_RESPONSE_FIELDS(dead_letters, next_page_token, not_found);
+};
+
+struct DeadLetterGroup {
+  std::string cause;
+  std::string text;
+  std::uint64_t count = 0;
+  std::string first_end_time;
+  std::string last_end_time;
+  DeadLetter example;
+  std::optional<std::int64_t> http_status;
+  SLUICE_RESPONSE_FIELDS(cause, text, count, first_end_time, last_end_time, example, http_status);
+};
+
+/// `dead-letters:groups`
+struct DeadLetterGroups {
+  std::uint64_t count = 0;
+  std::vector<DeadLetterGroup> groups;
+  std::optional<std::uint64_t> other_count;
+  SLUICE_RESPONSE_FIELDS(count, groups, other_count);
+};
+
+struct RedrivenTask {
+  std::string id;
+  std::string name;
+  SLUICE_RESPONSE_FIELDS(id, name);
+};
+
+/// `dead-letters:redrive`
+struct DeadLettersRedriven {
+  std::uint64_t redriven = 0;
+  std::vector<std::string> name_taken;
+  std::vector<RedrivenTask> tasks;
+  std::optional<std::vector<std::string>> not_found;
+  SLUICE_RESPONSE_FIELDS(redriven, name_taken, tasks, not_found);
+};
+
+/// `dead-letters:delete`
+struct DeadLettersDeleted {
+  std::uint64_t deleted = 0;
+  Added<std::vector<std::string>> deleted_tasks;
+  std::optional<std::vector<std::string>> not_found;
+  SLUICE_RESPONSE_FIELDS(deleted, deleted_tasks, not_found);
+};
+
+}  // namespace sluice::responses
