@@ -23,14 +23,14 @@ if(NOT areas)
   if(SLUICE_SERVER)
     list(APPEND areas src/log src/store src/kafka src/postgres src/journal src/engine src/dispatch src/access src/shards src/front)
     # Before the libraries that they use: Ninja follows this order, and the longest step would run last and alone.
-    list(APPEND areas src/config src/telemetry src/admin src/pages src/server src/cli)
+    list(APPEND areas src/responses src/config src/telemetry src/admin src/pages src/server src/cli)
   endif()
   list(APPEND areas lib)
   if(SLUICE_TESTS)
-    list(APPEND areas sim fuzz)
+    list(APPEND areas sim fuzz tests)
   endif()
   if(SLUICE_TESTS AND NOT SLUICE_SANITIZE)  # these rely on the speed and the memory use of an ordinary server
-    list(APPEND areas tests bench tools flink)
+    list(APPEND areas bench tools flink)
   endif()
 endif()
 if(SLUICE_TESTS)
@@ -41,9 +41,10 @@ foreach(area ${areas})
     add_subdirectory(${area})
   endif()
 endforeach()
-if(SLUICE_TESTS)
-  sluice_list_unit_tests()
-endif()
+# These run at startup, for an operator's request, or beside a request to an object store.
+sluice_cold_code(
+  sluice_admin sluice_cli sluice_config sluice_consumer_testing sluice_gcp_credentials sluice_server sluice_workqueue
+  sluice_workqueue_cloud sluice_workqueue_service)
 sluice_check_links()
 sluice_write_package()
 sluice_select_archives()  # last: the steps above read the plain names of linked libraries

@@ -17,42 +17,45 @@ SLUICE_SOAK_FUZZ_SECONDS ?= 60
 ARGS ?=
 
 PRESETS := dev asan-ubsan asan-ubsan-core tsan
-# `make test` builds and runs these unit tests only with the sanitizers; `make soak` also without.
-SANITIZED_TESTS := build-asan-ubsan-core/unit_tests.txt
+# The suites of tools/suites.py that `make test` leaves out.
+SUITES := lint simulation libraries clients flink cluster browser packages manual
+export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
-# From version 3.29 on, ctest would share the two job slots of `make test` instead of using those of its preset.
-ctest = MAKEFLAGS= ctest
+timed = tools/test-report time
+# Tests wait much of their time. A build beside them gets only the CPU time that no other process wants.
+when_idle = MAKEFLAGS= chrt --idle 0
 # Selects the tools of conda-forge, if tools/bootstrap has installed them instead of the distribution's.
 toolchain = source .deps/toolchain.sh
 
-.PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) run-unsanitized build-sanitized
+.PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest build-unit build-sanitized prepare
+.PHONY: test-all test-rest test-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 bootstrap: ## install the missing dependencies of the build and the tests
-	@command -v python3 >/dev/null || tools/bootstrap server
-	@tools/test-times run "installation" tools/bootstrap
+	@tools/bootstrap
 
 build: bootstrap ## build server and tests; leaves build/sluice
 	@$(MAKE) configure-dev
-	@cmake --build --preset dev -j $(JOBS)
+	@cmake --build --preset dev
 
 release: ## build the server without debug information; leaves build-release/sluice
 	@tools/bootstrap server
-	@$(toolchain); cmake --preset release && cmake --build --preset release -j $(JOBS) --target sluice
+	@$(toolchain); cmake --preset release && cmake --build --preset release --target sluice
 
 packages: ## build all packages for x86-64 and arm64, with checksums, in dist/
 	@tools/bootstrap release
 	@JOBS=$(JOBS) packaging/release dist
 
-# Keeps a build folder that `make build` has configured.
+# Keeps a build folder that is configured with tests, but never lets a warning fail the build.
 server:
 	@tools/bootstrap server
 	@$(toolchain); [ -f build/build.ninja ] || $(call quietly,cmake --preset server)
-	@$(toolchain); cmake --build build -j $(JOBS) --target sluice
+	@$(toolchain); ! grep -q '^SLUICE_WERROR:.*=ON' build/CMakeCache.txt || $(call quietly,cmake -B build -DSLUICE_WERROR=OFF)
+	@$(toolchain); cmake --build build --target sluice
 
 run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
 	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
@@ -64,68 +67,107 @@ demo: server ## send 1,000 orders through a queue limited to 100 per second and 
 flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafka for the others
 	@tools/bootstrap flink
 	@$(if $(filter kafka,$(ARGS)),tools/bootstrap kafka)
-	@cmake --build build -j $(JOBS) --target sluice_sink_bridge
+	@cmake --build build --target sluice_sink_bridge
 	@exec flink/run example $(ARGS)
 
-check: bootstrap ## build, test, format and lint what differs from main; takes minutes
-	@$(MAKE) configure-dev
+check: prepare ## run the checks and tests that cover what differs from main
 	@MAKEFLAGS= tools/check --jobs $(JOBS) $(ARGS)
 
-test: ## everything a change must pass: checks, tests, sanitizers
-	@tools/test-times clear
-	@$(MAKE) bootstrap
-	@tools/test-times run "configuration" $(MAKE) -j 3 configure-dev configure-asan-ubsan-core configure-tsan
-	@tools/test-times run "build" cmake --build --preset dev -j $(JOBS) \
-	  --target programs $$(grep -vxFf $(SANITIZED_TESTS) build/unit_tests.txt)
-	@tools/test-times run "tests, and beside them the builds with sanitizers" $(MAKE) -j 2 run-unsanitized build-sanitized
-	@tools/test-times run "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
-	@echo "make test: all three builds passed"
-	@tools/test-times report
+test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
+	@$(timed) "format and type checks" tools/run-suites test static
+	@$(timed) "build of the server" tools/run-suites build server
+	@$(timed) "tests of the server, and beside them the build of the unit tests" $(MAKE) -j 2 run-server build-unit
+	@$(timed) "unit tests" tools/run-suites test unit
+	@tools/test-report print
+
+test-all: test ## everything that CI checks: make test, and then the ten targets below
+	@$(MAKE) test-rest
+
+test-lint: ## clang-tidy, and the linters and type checks of JavaScript, Java, Go and the workflows
+test-simulation: ## all simulators and the fuzz corpus
+test-libraries: ## programs that use the consumer and work queue libraries
+test-clients: ## Google's clients for Go, Java and Node.js, gcloud, and the protocols' own tests
+test-flink: ## the sink for Apache Flink
+test-cluster: ## clusters on Kafka and PostgreSQL, and shards
+test-browser: ## the console in Chromium
+test-packages: ## the packages and the installed libraries
+test-manual: ## the commands of the README and the guides
+$(SUITES:%=test-%): test-%: prepare
+	@$(timed) "installation for $*" tools/run-suites install $*
+	@$(timed) "build for $*" tools/run-suites build $*
+	@$(timed) "tests of $*" tools/run-suites test $*
+	@tools/test-report print
+
+test-sanitizers: prepare ## the core under the address, undefined behaviour and thread sanitizers
+	@tools/bootstrap databases
+	@$(timed) "builds with sanitizers" $(MAKE) build-sanitized
+	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
+	@tools/test-report print
+
+# The ten targets above, after `make test`. Together they keep the cores busier than one after the other.
+test-rest:
+	@$(timed) "installation for the other suites" tools/run-suites install $(SUITES)
+	@$(timed) "build for the other suites" tools/run-suites build $(SUITES)
+	@$(timed) "the other suites, and beside them the builds with sanitizers" $(MAKE) -j 2 run-rest build-sanitized
+	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
+	@tools/test-report print
 
 test-dev: build ## checks and all tests of the ordinary build
 	@$(MAKE) run-dev
 
-test-asan-ubsan: bootstrap ## all C++ tests and the fuzz corpus with address and undefined behaviour sanitizers
-test-tsan: bootstrap ## unit tests with the thread sanitizer
+test-asan-ubsan: ## all C++ tests and the real server under the address and undefined behaviour sanitizers
+test-tsan: ## the core, shards and the PostgreSQL journal under the thread sanitizer
 test-asan-ubsan test-tsan: test-%:
+	@tools/bootstrap test databases $(if $(filter asan-ubsan,$*),clang go kafka)
 	@$(MAKE) configure-$*
-	@cmake --build --preset $* -j $(JOBS)
+	@cmake --build --preset $*
 	@$(MAKE) run-$*
 
-# The steps of the targets above, named after CMake's presets.
+# The steps of the targets above.
+prepare:
+	@command -v python3 >/dev/null || tools/bootstrap server
+	@tools/test-report clear
+	@$(timed) "installation" tools/bootstrap test
+	@$(timed) "configuration" $(MAKE) configure-dev
+
 $(PRESETS:%=configure-%): configure-%:
 	@$(call quietly,cmake --preset $*)
 
 $(PRESETS:%=run-%): run-%:
-	@$(ctest) --preset $*
+	@tools/test-report ctest $* --preset $*
 
-run-unsanitized:
-	@$(ctest) --preset dev --exclude-regex "^($$(paste -sd '|' $(SANITIZED_TESTS)))$$"
+run-server:
+	@tools/run-suites test server
 
-# Tests wait much of their time. These compilers get only the CPU time that no other process wants.
-build-sanitized:
-	@$(call quietly,chrt --idle 0 cmake --build --preset asan-ubsan-core -j $(JOBS))
-	@$(call quietly,chrt --idle 0 cmake --build --preset tsan -j $(JOBS))
+run-rest:
+	@tools/run-suites test $(SUITES)
+
+build-unit:
+	@$(call quietly,$(when_idle) tools/run-suites build unit)
+
+build-sanitized: configure-asan-ubsan-core configure-tsan
+	@$(call quietly,$(when_idle) cmake --build --preset asan-ubsan-core)
+	@$(call quietly,$(when_idle) cmake --build --preset tsan)
 
 benchmarks: build ## build the programs that bench/run needs
-	@cmake --build build -j $(JOBS) --target benchmarks
+	@cmake --build build --target benchmarks
 
 soak: benchmarks ## the long tests; the variables SLUICE_SOAK_* in this file set their length
-	@tools/bootstrap rust
-	@tools/bootstrap terraform
-	@tools/bootstrap release
+	@tools/bootstrap rust terraform release
+	@tools/test-report clear
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
-	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) ctest --preset soak
+	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) tools/test-report ctest soak --preset soak
 	@$(MAKE) test-asan-ubsan
 	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
+	@tools/test-report print
 
 bench: benchmarks ## run the benchmarks and compare with similar servers
 	@tools/bootstrap bench
 	@exec bench/run --build build $(ARGS)
 
-format: ## format the C++ files and the Java files of flink/
+format: ## format the C++ and Java files
 	@tools/format
 
 lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed C++ files

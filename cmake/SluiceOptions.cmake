@@ -24,27 +24,22 @@ if(SLUICE_SANITIZE STREQUAL "thread")
   set(SLUICE_HAS_MESSAGES OFF)
 endif()
 
-find_program(SLUICE_CCACHE ccache)
 find_program(SLUICE_MOLD mold)
-if(SLUICE_CCACHE AND PROJECT_IS_TOP_LEVEL)
-  # Hash relative paths and ignore the working directory, so that presets and checkouts share objects.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-    env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
-    "CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime"
-    "${SLUICE_CCACHE}")
-  add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-endif()
 if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
   add_link_options(-fuse-ld=mold)
 endif()
 
 # Warnings are errors in the builds that are tested. Another compiler, other optimisation, or the
 # flags of another project bring other warnings, some of them false, and must not break a user's build.
-option(SLUICE_WERROR "Treat warnings as errors also in a build without tests" OFF)
+option(SLUICE_WERROR "Treat warnings as errors" OFF)
+# The flag is in a response file, so that `make run` and `make test` have the same commands and share their objects.
 set(sluice_werror "")
-if(SLUICE_WERROR OR (PROJECT_IS_TOP_LEVEL AND SLUICE_TESTS))
-  set(sluice_werror "$<$<NOT:$<CONFIG:Release,MinSizeRel>>:-Werror>")
+if(SLUICE_WERROR OR PROJECT_IS_TOP_LEVEL)
+  file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/warnings.rsp" CONTENT "$<IF:$<BOOL:${SLUICE_WERROR}>,-Werror,-Wall>\n")
+  set(sluice_werror "@${PROJECT_BINARY_DIR}/warnings.rsp")
 endif()
+
+set(SLUICE_COLD_FLAGS "" CACHE STRING "Compiler options for code that does not run for each task or message")
 
 add_library(sluice_flags INTERFACE)
 target_compile_options(sluice_flags INTERFACE

@@ -1,7 +1,7 @@
 # sluice_library(NAME SOURCES ... DEPS ...)   one target per module
 # sluice_test(NAME SOURCES ... DEPS ... [INCLUDES folder ...] [DEFINITIONS ...] [PROGRAMS target ...]
 #             [LABELS ...] [TIMEOUT s] [OPTIMISED])   one ctest per binary; PROGRAMS are built with it.
-#             `make test` leaves a test to the build with sanitizers if that has it, unless it is marked OPTIMISED
+#             A test that is marked OPTIMISED is too slow for `make test-sanitizers`
 # sluice_test_library(NAME SOURCES ... DEPS ...)   code that several tests share
 # Without SLUICE_TESTS, the last two do nothing.
 #
@@ -99,9 +99,19 @@ function(sluice_library name)
     "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
 endfunction()
 
+# sluice_cold_code(TARGET ...)   marks libraries whose speed matters less than their compile time
+function(sluice_cold_code)
+  foreach(name ${ARGN})
+    if(TARGET ${name})
+      target_compile_options(${name} PRIVATE ${SLUICE_COLD_FLAGS})
+    endif()
+  endforeach()
+endfunction()
+
 function(sluice_test_library name)
   if(SLUICE_TESTS)
     sluice_library(${name} ${ARGN})
+    sluice_cold_code(${name})
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)  # with SLUICE_AREAS, no test may need it
   endif()
 endfunction()
@@ -161,9 +171,6 @@ function(sluice_test name)
   set_target_properties(${name} PROPERTIES SLUICE_TEST_CODE ON)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
-  if(NOT ARG_OPTIMISED)
-    set_property(GLOBAL APPEND PROPERTY SLUICE_UNIT_TESTS ${name})
-  endif()
 endfunction()
 
 # sluice_targets(FOLDER RESULT TYPE ...)   the targets of these types in a folder and those below it
@@ -182,19 +189,4 @@ function(sluice_targets folder result)
     list(APPEND found ${more})
   endforeach()
   set(${result} ${found} PARENT_SCOPE)
-endfunction()
-
-# For `make test`: lists the unit tests in unit_tests.txt, and makes the target `programs` of all other programs.
-function(sluice_list_unit_tests)
-  get_property(tests GLOBAL PROPERTY SLUICE_UNIT_TESTS)
-  list(JOIN tests "\n" lines)
-  file(WRITE "${PROJECT_BINARY_DIR}/unit_tests.txt" "${lines}\n")
-  add_custom_target(programs)
-  sluice_targets("${PROJECT_SOURCE_DIR}" programs EXECUTABLE MODULE_LIBRARY)
-  foreach(program IN LISTS programs)
-    get_target_property(is_on_request ${program} EXCLUDE_FROM_ALL)
-    if(NOT is_on_request AND NOT program IN_LIST tests)
-      add_dependencies(programs ${program})
-    endif()
-  endforeach()
 endfunction()

@@ -5,12 +5,35 @@ endif()
 
 set(SLUICE_PYTHON "${SLUICE_DEPS_DIR}/venv/bin/python")
 
+# These also run against a server with sanitizers. Many others rely on the speed and memory use of an ordinary server.
+set(sanitized_suites "^(cluster|shards_.*|(conformance|v2beta3)_python_(grpc|rest)|[a-z]+_python|pubsub_python_[a-z]+)$")
+
+# A cluster survives the failure of a node, so reports are collected in files, and any of them fails a final test.
+set(sanitizer_reports "${CMAKE_CURRENT_BINARY_DIR}/sanitizer-report")
+if(SLUICE_SANITIZE)
+  add_test(NAME no_sanitizer_reports COMMAND sh -c "! { cat \"$0\".* 2>/dev/null && rm \"$0\".*; }" "${sanitizer_reports}")
+  set_tests_properties(no_sanitizer_reports PROPERTIES FIXTURES_CLEANUP sanitizer_reports)
+endif()
+
 # BOTH_MODES adds NAME_strict to `make soak`: the same test, whose servers inherit the setting `strict`.
 function(sluice_binary_test name)
   cmake_parse_arguments(ARG BOTH_MODES "TIMEOUT;SKIP" "COMMAND;LABELS;ENVIRONMENT" ${ARGN})
+  if(SLUICE_SANITIZE)
+    if(name MATCHES "${sanitized_suites}")
+      set(ARG_LABELS server)
+    else()
+      set(ARG_LABELS soak-only)  # The presets with sanitizers exclude this label.
+    endif()
+    math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")
+  endif()
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
   set_tests_properties(${name} PROPERTIES
     TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}")
+  if(SLUICE_SANITIZE)
+    set(redirect "path_list_append:log_path=${sanitizer_reports}.${name}")
+    set_tests_properties(${name} PROPERTIES
+      FIXTURES_REQUIRED sanitizer_reports ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=${redirect};UBSAN_OPTIONS=${redirect}")
+  endif()
   if(DEFINED ARG_SKIP)
     set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE ${ARG_SKIP})
   endif()
@@ -50,7 +73,7 @@ foreach(suite resources publish delivery stream replay push rest examples)
     LABELS conformance TIMEOUT 300)
 endforeach()
 
-find_program(SLUICE_NODE node REQUIRED)
+set(SLUICE_NODE node)  # It may be installed after the configuration.
 foreach(transport grpc rest)
   sluice_binary_test(conformance_node_${transport} BOTH_MODES
     COMMAND "${SLUICE_NODE}" --test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/node/conformance_test.mjs"
@@ -169,7 +192,7 @@ sluice_binary_test(conformance_google_sink_here
   LABELS conformance TIMEOUT 120)
 
 foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands parser_limits
-    queue_faults removals reset restarts unique_ids)
+    queue_faults removals reset restarts unique_ids wrong_server)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
@@ -400,7 +423,7 @@ endforeach()
 set_tests_properties(shards_failover PROPERTIES RUN_SERIAL ON)  # like `cluster`
 
 # The suites of the official clients against one address of three shards. SERVED lists the shards that must have served
-# a method. Only QUICK ones are in `make test`.
+# a method. Only QUICK ones are in `make test-clients`.
 function(sluice_suite_on_shards name)
   cmake_parse_arguments(ARG QUICK "" "COMMAND;ENVIRONMENT;SERVED" ${ARGN})
   list(TRANSFORM ARG_SERVED PREPEND "--served=")
@@ -464,8 +487,8 @@ endforeach()
 
 # They take longest, and mostly wait: started first, they run beside tests that compute.
 set_tests_properties(
-  conformance_gcloud consumer_conformance_sluice consumer_kill_rounds full_disk idle_java idle_node kill_rounds
-  pubsub_kill_rounds sink_kill_rounds
+  conformance_gcloud consumer_conformance_sluice consume consumer_kill_rounds consumer_outage full_disk idle_java idle_node kill_rounds
+  pubsub_kill_rounds sink_kill_rounds wrong_server
   PROPERTIES COST 100)
 
 sluice_binary_test(packaging

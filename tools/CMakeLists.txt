@@ -2,42 +2,38 @@
 if(SLUICE_CORE_ONLY)
   return()
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-add_test(NAME tidy_rules COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/tidy")
-add_test(NAME tidy_self_test COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
-add_test(NAME tidy_build_tools COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/build_tools_test.py")
-add_test(NAME tidy_format COMMAND "${PROJECT_SOURCE_DIR}/tools/format" --check)
-add_test(NAME tidy_python
-  COMMAND pyflakes3 bench docs flink packaging proto tests tools
-  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-add_test(NAME tidy_types COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tools/check-types")
-# gofmt needs no modules. It succeeds even if it prints differences.
-add_test(NAME tidy_go_format COMMAND gofmt -d bench docs tests WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-set_tests_properties(tidy_go_format PROPERTIES LABELS tidy TIMEOUT 300 FAIL_REGULAR_EXPRESSION "@@")
-add_test(NAME tidy_go_vet
-  COMMAND "${PROJECT_SOURCE_DIR}/tests/conformance/go/run" "${SLUICE_DEPS_DIR}/go" --vet "${PROJECT_SOURCE_DIR}/bench/webhooks")
-set_tests_properties(tidy_go_vet PROPERTIES LABELS tidy TIMEOUT 600 SKIP_RETURN_CODE 77)
-add_test(NAME tidy_pages
-  COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/src/pages/tsconfig.json")
-add_test(NAME tidy_npm_types
-  COMMAND node "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc" -p "${PROJECT_SOURCE_DIR}/packaging/npm"
-    --typeRoots "${SLUICE_DEPS_DIR}/test-runners/node_modules/@types")
-add_test(NAME tidy_npm_lint
-  COMMAND "${SLUICE_DEPS_DIR}/test-runners/node_modules/.bin/biome" lint --config-path tools/biome.json
-    --error-on-warnings packaging/npm tests/packaging/npm
-  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+# sluice_static_check(NAME COMMAND ...)
+function(sluice_static_check name)
+  add_test(NAME tidy_${name} COMMAND ${ARGN} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(tidy_${name} PROPERTIES LABELS tidy TIMEOUT 600)
+endfunction()
+
+set(tsc "${SLUICE_DEPS_DIR}/pages/node_modules/typescript/bin/tsc")
+sluice_static_check(rules tools/tidy)
+sluice_static_check(self_test "${Python3_EXECUTABLE}" tools/tidy_test.py)
+sluice_static_check(suites "${Python3_EXECUTABLE}" tools/suites_test.py)
+sluice_static_check(build_tools "${Python3_EXECUTABLE}" tools/build_tools_test.py)
+sluice_static_check(format tools/format --check)
+sluice_static_check(python tools/lint-files pyflakes)
+sluice_static_check(types "${SLUICE_DEPS_DIR}/venv/bin/python" tools/check-types)
+sluice_static_check(shell tools/lint-files shellcheck)
+sluice_static_check(java tools/lint-files checkstyle)
+sluice_static_check(javascript tools/lint-files biome)
+sluice_static_check(pages tools/response-types "${tsc}")
+sluice_static_check(npm_types node "${tsc}" -p packaging/npm --typeRoots "${SLUICE_DEPS_DIR}/test-runners/node_modules/@types")
+
+sluice_static_check(go_format tools/lint-files gofmt)
+set_tests_properties(tidy_go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")  # gofmt succeeds even if it prints differences
+sluice_static_check(go_vet tools/lint-files go-vet)
+set_tests_properties(tidy_go_vet PROPERTIES SKIP_RETURN_CODE 77)
+
 # actionlint also runs shellcheck and pyflakes on the scripts of the steps.
 file(GLOB workflows CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.github/workflows/*.yml")
-add_test(NAME tidy_workflows
-  COMMAND "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows}
-  WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-set_tests_properties(tidy_npm_types tidy_npm_lint tidy_workflows PROPERTIES LABELS tidy TIMEOUT 300)
-# clang-tidy for the product; `make lint` also checks tests and benchmarks.
-add_test(NAME tidy_lint
-  COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/tools/lint" --product --build "${PROJECT_BINARY_DIR}")
-set_tests_properties(tidy_rules tidy_self_test tidy_build_tools tidy_format tidy_pages tidy_python tidy_types PROPERTIES LABELS tidy TIMEOUT 300)
-set_tests_properties(tidy_lint PROPERTIES LABELS tidy TIMEOUT 1800 PROCESSORS 2 COST 1000)
+sluice_static_check(workflows "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows})
+
+sluice_static_check(lint tools/lint --build "${PROJECT_BINARY_DIR}")
+set_tests_properties(tidy_lint PROPERTIES TIMEOUT 1800 PROCESSORS 2 COST 1000)
 
 # Unity builds and precompiled headers hide missing includes.
 add_test(NAME file_by_file_build

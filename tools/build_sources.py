@@ -10,7 +10,7 @@ import pathlib
 import re
 import subprocess
 
-SOURCE_FOLDERS = ("src/", "lib/", "sim/", "bench/", "tests/", "fuzz/")
+SOURCE_FOLDERS = ("src/", "lib/", "sim/", "bench/", "tests/", "fuzz/", "proto/", "docs/", "cmake/")
 
 
 @dataclasses.dataclass

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the tools that the build calls: bootstrap, check, lint and test-times."""
+"""Tests of the tools that the build calls: bootstrap and the linters."""
 
 import importlib.machinery
 import importlib.util
@@ -25,7 +25,7 @@ def load(name):
     return module
 
 
-check, lint, test_times = map(load, ("check", "lint", "test-times"))
+lint = load("lint")
 
 
 class FolderTest(unittest.TestCase):
@@ -79,46 +79,30 @@ class SourcesTest(FolderTest):
         self.assertEqual(build_sources.changed(self.folder), ["committed", "deleted", "edited", "untracked"])
 
 
-class CheckTest(unittest.TestCase):
-    TESTS = [
-        check.Test("log_test", "src/log", []),
-        check.Test("logging_test", "src/logging", []),
-        check.Test("sink_test", "lib/sink", []),
-        check.Test("staged_test", "lib/sink/src/staged", []),
-        check.Test("simulation", "sim", []),
-        check.Test("sink_python", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
-        check.Test("sink_recovery", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
-        check.Test("released_program", "tests", []),
-    ]
-    TARGETS = [Target("worker", "", ["tests/workqueue/worker.cc"]), Target("sluice", "", ["src/cli/main.cc"]),
-               Target("released_program", "", ["tests/released/program_test.cc"])]
-
-    def select(self, *files):
-        return check.select(list(files), self.TESTS, self.TARGETS)
-
-    def test_a_source_selects_the_tests_of_its_module(self):
-        self.assertEqual(self.select("src/log/format.h"), ["log_test"])
-        self.assertEqual(self.select("src/log/format.cc", "sim/world.cc"), ["log_test", "simulation"])
-
-    def test_a_module_includes_its_subfolders_and_its_suites(self):
-        self.assertEqual(self.select("lib/sink/src/options.cc"), ["sink_python", "sink_recovery", "sink_test", "staged_test"])
-
-    def test_a_public_header_selects_the_tests_of_its_module(self):
-        self.assertEqual(self.select("src/sluice/log/format.h"), ["log_test"])
-
-    def test_a_suite_selects_itself_and_a_helper_its_folder(self):
-        self.assertEqual(self.select("tests/sink/sink_test.py"), ["sink_python", "tidy_python", "tidy_types"])
-        self.assertEqual(self.select("tests/sink/records.json"), ["sink_python", "sink_recovery"])
-
-    def test_a_source_in_tests_selects_those_that_run_its_program(self):
-        self.assertEqual(self.select("tests/workqueue/worker.cc"), ["sink_recovery"])
-        self.assertEqual(self.select("tests/released/program_test.cc"), ["released_program"])
-
-    def test_documents_and_top_level_files_select_nothing(self):
-        self.assertEqual(self.select("src/log/README.md", "Makefile", "tests/CMakeLists.txt"), [])
-
-    def test_a_tool_selects_the_static_checks(self):
-        self.assertEqual(self.select("tools/lint"), ["tidy_build_tools", "tidy_python", "tidy_self_test", "tidy_types"])
+class NewFilesTest(FolderTest):
+    def test_a_new_file_is_checked_wherever_it_is_and_an_exempt_one_is_not(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        self.write("tests/conformance/go/run", (HERE.parent / "tests/conformance/go/run").read_text()).chmod(0o755)
+        self.write("tests/conformance/go/go.mod", "module tests\ngo 1.18\n")
+        self.write("new/go.mod", "module new\ngo 1.18\n")
+        self.write(".gitignore", "/tools\n/tests\n")
+        (self.folder / ".deps").symlink_to(HERE.parent / ".deps")
+        subprocess.run(["git", "init", "--quiet"], cwd=self.folder, check=True)
+        for linter, name, text in [
+            ("biome", "a.mjs", "undeclared();\n"),
+            ("checkstyle", "A.java", "import java.util.List;\nclass A {}\n"),
+            ("go-vet", "a.go", "package a\nfunc F(n int) { n = n }\n"),
+            ("pyflakes", "program", "#!/usr/bin/env python3\nimport os\n"),
+            ("shellcheck", "script", "#!/bin/sh\nrm $1\n"),
+        ]:
+            with self.subTest(linter):
+                self.write(f"new/{name}", text)
+                command = [self.folder / "tools/lint-files", linter]
+                done = subprocess.run(command, capture_output=True, text=True, check=False)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertRegex(done.stdout + done.stderr, rf"{name}(:| line )\d")
+                self.write("tools/exemptions.txt", f"[{linter}]\nnew/ {name}\n")
+                subprocess.run(command, capture_output=True, check=True)
 
 
 class LintTest(FolderTest):
@@ -133,7 +117,7 @@ struct Counter {
 
     def lint(self, **sources):
         """Runs a copy of the tool in a tree that has a module and a target for each source."""
-        for name in ("tools/lint", "tools/build_sources.py", ".clang-tidy"):
+        for name in ("tools/lint", "tools/build_sources.py", "tools/source_files.py", "tools/exemptions.txt", ".clang-tidy"):
             self.write(name, (HERE.parent / name).read_text())
         (self.folder / ".deps").symlink_to(HERE.parent / ".deps")
         self.write_compile_commands(*((name, self.write(f"src/{name}/a.cc", text)) for name, text in sources.items()))
@@ -161,15 +145,6 @@ struct Counter {
 
 
 class OtherToolsTest(FolderTest):
-    def test_the_report_ends_with_the_results_of_ctest(self) -> None:
-        log = ("1/2 Test   #1: quick ....   Passed    0.07 sec\n2/2 Test #146: slow ....***Failed    3.67 sec\n\n"
-               "50% tests passed, 1 tests failed out of 2\n\nTotal Test time (real) =  10.09 sec\n")
-        lines = test_times.report({"build": 61, "tests": 10}, {"build": log})
-        self.assertIn("1:11", lines[0])
-        self.assertIn("slow (build) 4 s, quick (build) 0 s", "\n".join(lines))
-        self.assertEqual(lines[-2:], ["50% tests passed, 1 tests failed out of 2",
-                                      "Total Test time (real) =  10.09 sec"])
-
     def test_on_another_distribution_bootstrap_lists_what_is_missing_or_too_old(self) -> None:
         shutil.copytree(HERE, self.folder / "tools")
         self.write("bin/cmake", "#!/bin/sh\necho cmake version 3.22.1\n").chmod(0o755)

@@ -15,6 +15,21 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
+          - test
+          - test-lint
+          - test-simulation
+          - test-libraries
+          - test-clients
+          - test-flink
+          - test-cluster
+          - test-browser
+          - test-packages
+          - test-manual
+          - test-sanitizers
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
@@ -28,4 +43,4 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: make test
+      - run: make ${{ matrix.target }}

@@ -17,7 +17,7 @@ from server import READY_SECONDS, wait_until
 
 REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
 LIST_TOPICS = "/google.pubsub.v1.Publisher/ListTopics"
-SECRET_IN_TERMS = re.compile(rb"[\x01-\x04]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
+SECRET_IN_TERMS = re.compile(rb"[\x01-\x0f]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
 
 
 def message(**fields):

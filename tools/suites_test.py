@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Tests of how tests are selected and reported."""
+
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+import source_files
+import suites
+from build_sources import Target
+from build_tools_test import HERE, FolderTest, load
+from suites import Test
+
+check, response_types = map(load, ("check", "response-types"))
+
+
+class TableTest(unittest.TestCase):
+    def test_the_makefile_and_the_workflow_run_every_suite(self):
+        others = set(suites.TOOLS) - {"static", "server", "unit"}
+        self.assertEqual({rule.suite for rule in suites.RULES}, set(suites.TOOLS))
+        self.assertEqual(set(re.search(r"SUITES := (.*)", (suites.ROOT / "Makefile").read_text())[1].split()), others)
+        workflow = (suites.ROOT / ".github/workflows/test.yml").read_text()
+        self.assertEqual(set(re.findall(r"- test-(\w+)", workflow)), others | {"sanitizers"})
+
+    def test_every_module_is_covered_and_every_covered_path_exists(self):
+        covered = {path for rule in suites.RULES for path in rule.covers.split() if not path.startswith("*")}
+        self.assertEqual([path for path in covered if not (suites.ROOT / path).exists()], [])
+        modules = {f"{top}/{path.parent.name}" for top in ("src", "lib") for path in suites.ROOT.glob(f"{top}/*/CMakeLists.txt")}
+        self.assertEqual(modules - covered, set())
+
+    def test_a_test_without_a_suite_is_an_error(self):
+        with self.assertRaisesRegex(SystemExit, "belongs to no suite"):
+            print(Test("something_new", "tests", []).rule)
+
+    def test_exempt_files_exist(self):
+        for name in re.findall(r"^\[(.*)\]", (HERE / "exemptions.txt").read_text(), re.M):
+            self.assertEqual([file for file in source_files.exempt_from(name) if not (suites.ROOT / file).exists()], [])
+
+
+class CheckTest(unittest.TestCase):
+    TESTS = [
+        Test("log_test", "src/log", []),
+        Test("logging_test", "src/logging", []),
+        Test("env_test", "src/env", []),
+        Test("staged_test", "lib/sink/src/staged", []),
+        Test("simulation_of_tasks", "sim", []),
+        Test("sink_python", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
+        Test("sink_recovery", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
+        *(Test(name, "tests", []) for name in ("cluster", "commands", "shards_routing", "errors_python")),
+        Test("tidy_go_vet", "..", []),
+    ]
+
+    def test_a_file_selects_the_tests_that_cover_it(self):
+        targets = [Target("worker", "", ["tests/workqueue/worker.cc"])]
+        for file, expected in {
+            "src/log/format.h": "log_test simulation_of_tasks",
+            "src/sluice/env/clock.h": "env_test simulation_of_tasks commands errors_python",
+            "src/front/sharding/shard_router.cc": "shards_routing errors_python",
+            "src/journal/member.cc": "cluster",
+            "src/postgres/connection.cc": "cluster",
+            "src/cli/remote/backup.cc": "commands shards_routing",
+            "lib/sink/src/options.cc": "sink_python sink_recovery staged_test",
+            "tests/sink/sink_test.py": "sink_python",
+            "tests/sink/records.json": "sink_python sink_recovery",
+            "tests/workqueue/worker.cc": "sink_recovery",
+            "bench/new/main.go": "tidy_go_vet",
+            "src/log/README.md": "",
+            "tests/CMakeLists.txt": "",
+        }.items():
+            self.assertEqual(check.tests_covering(file, self.TESTS, targets), set(expected.split()), file)
+
+    def test_it_states_what_it_left_out(self):
+        tests, files = check.omissions(self.TESTS[:5], self.TESTS, ["Makefile"])
+        self.assertIn("cluster 2, lint 1, server 4", tests)
+        self.assertIn("run make test-all: Makefile", files)
+
+
+class ReportTest(FolderTest):
+    def report(self, skipped, ci):
+        shutil.copytree(HERE, self.folder / "tools", dirs_exist_ok=True)
+        self.write("CTestTestfile.cmake", f'add_test({skipped} sh -c "echo no such tool; exit 77")\nadd_test(fine true)\n'
+                                          f"set_tests_properties({skipped} PROPERTIES SKIP_RETURN_CODE 77)\n")
+        tool = self.folder / "tools/test-report"
+        subprocess.run([tool, "ctest", "some", "--test-dir", self.folder], capture_output=True, check=True)
+        done = subprocess.run([tool, "print"], env={**os.environ, "CI": ci}, capture_output=True, text=True, check=False)
+        self.assertIn(f"Skipped {skipped}: no such tool\n", done.stdout)
+        self.assertRegex(done.stdout, r"100% tests passed.*\nTotal Test time .*\n$")
+        return done.returncode
+
+    def test_a_skip_is_listed_and_fails_in_ci_unless_it_is_allowed(self):
+        self.assertEqual(self.report("conformance_go", ci=""), 0)
+        self.assertEqual(self.report("conformance_go", ci="true"), 1)
+        self.assertEqual(self.report("conformance_google", ci="true"), 0)
+
+
+class ResponseTypesTest(unittest.TestCase):
+    def test_a_member_must_be_in_the_list_of_fields(self):
+        source = "struct A {\n  bool a = false;\n  Added<std::vector<double>> b;\n  SLUICE_RESPONSE_FIELDS(%s);\n};"
+        self.assertIn("b: number[];", response_types.declarations(source % "a, b"))
+        with self.assertRaisesRegex(SystemExit, "differ in b"):
+            response_types.declarations(source % "a")
+
+
+if __name__ == "__main__":
+    unittest.main()
