@@ -47,7 +47,7 @@ class NodeClients(Clients):
 
 class NodeCase(unittest.TestCase):
     def setUp(self):
-        self.binary = os.environ["SLUICE_BINARY"]
+        self.binary = os.environ.get("SLUICE_BINARY")  # The tests of the journal alone need no server.
 
     def new_cluster(self, url, *arguments, size=3):
         cluster = Cluster(self.binary, url, *arguments, size=size)

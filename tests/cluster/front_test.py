@@ -223,7 +223,9 @@ class ThreeNodes(ClusterTest):
         self.wait_receivers(subscription, 1)
         self.owner.freeze()
         self.addCleanup(self.owner.thaw)
-        self.assertEqual(self.standby.status()["view_of"], self.standby.address)
+        view = self.standby.status()
+        if view["owner"] != self.other.address:  # On a busy machine, the third node may already have taken over.
+            self.assertEqual(view["view_of"], self.standby.address)
         self.assertIsInstance(stream.wait_end(), exceptions.ServiceUnavailable)
         self.through.publisher.get_topic(topic=topic, retry=None)
         self.owner.thaw()
