@@ -291,13 +291,14 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
       });
   SetHead(request, selection, engine_.now(), removals_, &page);
   std::vector<engine::Command> commands;
-  commands.reserve(selection.page.size());
+  std::vector<TopicName> topics;
   for (const SubscriptionStats* row : selection.page) {
+    topics.push_back(row->topic);
     commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
   }
   SubmitAll(engine_, worker_, std::move(commands),
             [this, request, page = std::move(page), sources = std::move(sources),
-             ranks = std::move(selection.ranks),
+             topics = std::move(topics), ranks = std::move(selection.ranks),
              respond](const std::vector<engine::Reply>& replies) mutable {
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
@@ -306,7 +307,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 responses::Subscription row =
                     SubscriptionResponse(explanation, engine_.now(), request.responses);
                 row.receivers.reset();
-                const auto source = sources.find(explanation.resource.topic);
+                const auto source = sources.find(topics[i]);
                 if (source != sources.end()) row.dead_letters_of = source->second;
                 SetRank(request, ranks, i, &row);
                 page.subscriptions.push_back(std::move(row));
