@@ -20,6 +20,12 @@ class WorkAccounts {
     for (const core::WorkKind kind : {kTask, kDeadLetter, kMessage}) {
       accounts_[kind] = {.recovered = lane.Balance(kind).waiting};
     }
+    // Recovery ends by expiring what is overdue. Those removals are reported later.
+    const core::DeadLetterStats& dead_letters = lane.dead_letter_stats();
+    accounts_[kDeadLetter].recovered += dead_letters.expired;
+    accounts_[kDeadLetter].recovered -= dead_letters.kept;
+    accounts_[kTask].recovered +=
+        lane.task_stats().tasks_ended[static_cast<std::size_t>(core::TaskEnd::kExpired)];
   }
 
   void OnRemoved(const core::Removal& removal) {
