@@ -68,9 +68,10 @@ endforeach()
 if(NOT SLUICE_SANITIZE)
   foreach(run "any-predecessor;messages;has the id of" "ignore-lease;tasks;has answered a read after another node took over")
     list(POP_FRONT run rule clients failure)
-    # A checker must report it. A later seed may fail an assertion of the engine.
+    # A checker must report it. Each seed has its own process, because some fail an assertion of the engine first.
     add_test(NAME simulation_of_cluster_notices_${rule}
-      COMMAND sh -c "! $<TARGET_FILE:sluice_sim> --cluster --clients ${clients} --seeds 300 --sabotage ${rule}")
+      COMMAND sh -c "for seed in $(seq 300); do \"$@\" --seed $seed 2>&1 | grep '${failure}' && break; done" sh
+        "$<TARGET_FILE:sluice_sim>" --cluster --clients ${clients} --sabotage ${rule})
     set_tests_properties(simulation_of_cluster_notices_${rule} PROPERTIES
       TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
   endforeach()
