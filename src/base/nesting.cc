@@ -11,10 +11,11 @@ Status NestedTooDeeply(std::string_view subject, std::size_t levels_max) {
 /// Returns the position of the quote that closes the one at `at`, or the end of the text.
 std::size_t ClosingQuote(std::string_view text, std::size_t at, bool has_escapes) {
   const char quote = text[at];
-  for (++at; at < text.size() && text[at] != quote; ++at) {
-    if (has_escapes && text[at] == '\\') ++at;
+  while ((at = text.find(quote, at + 1)) != std::string_view::npos) {
+    const std::size_t backslashes = at - 1 - text.find_last_not_of('\\', at - 1);
+    if (!has_escapes || backslashes % 2 == 0) return at;
   }
-  return at;
+  return text.size();
 }
 
 void CountBracket(char c, std::size_t* levels) {
