@@ -18,8 +18,7 @@ void Ownership::Set(StatePtr state) {
 
 Status Ownership::BeginCreation(const std::string& resource) {
   if (ResourceIn(resource).empty()) {
-    return absl::InternalError(resource +
-                               " cannot be placed on a shard, because its kind is unknown");
+    return Internal("{} cannot be placed on a shard, because its kind is unknown", resource);
   }
   const env::MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckServed(*state_, resource));
