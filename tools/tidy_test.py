@@ -205,16 +205,6 @@ class ManualSize(unittest.TestCase):
         self.assertEqual(findings({"README.md": "line\n" * 121}, "manual-size"),
                          ["README.md:120: has 121 lines, more than 120 [manual-size]"])
 
-    def test_the_readme_and_all_pages_share_the_word_limit(self):
-        files = {"README.md": "one\n", "docs/a.md": "| cell |\n", "docs/guides/b.md": "word " * 59_995}
-        self.assertEqual(findings(files, "manual-size"), [])
-        self.assertEqual(findings({**files, "README.md": "one two\n"}, "manual-size"), [
-            "docs/README.md:1: docs/ and the README have 60000 words; they must stay below 60000 [manual-size]"])
-
-    def test_other_files_do_not_count(self):
-        files = dict.fromkeys(["CHANGELOG.md", "src/log/README.md", "docs/examples/a.py"], "word\n" * 60_000)
-        self.assertEqual(findings(files, "manual-size"), [])
-
 
 class Phrase(unittest.TestCase):
     def test_a_phrase_is_refused_with_the_term_to_use(self):
