@@ -92,6 +92,7 @@ void Listener::Take(net::UniqueFd fd, const PendingConnections::Rules& rules, bo
   connection.peer = *peer;
   connection.place = ConnectionPlace(places_);
   pending_.Add(std::move(connection), rules);
+  if (places_->WaitIfFull()) pending_.EvictExcess();
   Update();
 }
 

@@ -33,7 +33,8 @@ namespace sluice::listener {
 struct ListenerOptions {
   /// Open connections of both protocols, including pending ones.
   int connections_max = 10'000;
-  /// Connections whose protocol is not known yet.
+  /// Connections whose protocol is not known yet. There may be more until `connections_max` is
+  /// reached, because some clients open all their connections before they write to the first.
   int pending_max = 512;
   /// From accept until the protocol is known.
   Duration pending_deadline = absl::Seconds(10);

@@ -138,9 +138,10 @@ TEST_F(ListenerTest, SilentConnectionIsClosedAtThePendingDeadline) {
   EXPECT_EQ(listener_->stats().open, 0);
 }
 
-TEST_F(ListenerTest, OldestPendingConnectionIsEvicted) {
+TEST_F(ListenerTest, OldestPendingConnectionIsEvictedOnlyToMakeRoom) {
   ListenerOptions options = Patient();
-  options.pending_max = 2;
+  options.connections_max = 3;
+  options.pending_max = 1;
   StartListener(options);
   TestSocket first(port_);
   ASSERT_TRUE(WaitUntil([&] { return listener_->stats().pending == 1; }));

@@ -47,7 +47,6 @@ PendingConnections::PendingConnections(net::EventLoop* loop, const Options& opti
 PendingConnections::~PendingConnections() = default;
 
 void PendingConnections::Add(AcceptedConnection connection, const Rules& rules) {
-  if (pending_.size() >= options_.count_max) Drop(&pending_.front(), &counters_.evicted);
   Pending& added = pending_.emplace_back(this, std::move(connection), rules);
   added.place = std::prev(pending_.end());
   counters_.pending = static_cast<std::int64_t>(pending_.size());
@@ -57,6 +56,10 @@ void PendingConnections::Add(AcceptedConnection connection, const Rules& rules) 
     return Drop(&added, &counters_.refused);
   }
   loop_->timers().Set(&added, env::After(loop_->now(), options_.deadline));
+}
+
+void PendingConnections::EvictExcess() {
+  if (pending_.size() > options_.count_max) Drop(&pending_.front(), &counters_.evicted);
 }
 
 void PendingConnections::Clear() {

@@ -3,7 +3,7 @@
 
 // Connections whose protocol is not known yet. Their first bytes are looked at without being
 // consumed (connection_peek.h); then they are passed to the sink, or refused. A connection that
-// takes too long is closed, and when there are too many, the oldest is.
+// takes too long is closed, and so is the oldest when they would keep others out.
 //
 // Threading: the loop's thread; the counters from any thread.
 // Ownership: owns the connections until the sink gets them. Loop and sink outlive it.
@@ -43,6 +43,8 @@ class PendingConnections {
 
   /// Closes the connection when the system cannot watch one more descriptor.
   void Add(AcceptedConnection connection, const Rules& rules);
+  /// Closes the oldest connection if there are more than `count_max`.
+  void EvictExcess();
   /// Closes all.
   void Clear();
   [[nodiscard]] const Counters& counters() const { return counters_; }

@@ -14,7 +14,7 @@
 namespace sluice::net {
 namespace {
 
-constexpr int kBacklog = 1024;
+constexpr int kBacklog = 4096;
 
 std::string ErrorText(int error) { return std::generic_category().message(error); }
 
