@@ -4,6 +4,7 @@ sluice_library(sluice_sim_world
   SOURCES
     cluster.cc
     dead_letter_client.cc
+    flow_workload.cc
     message_admin.cc
     message_checker.cc
     message_receivers.cc
@@ -37,24 +38,26 @@ endif()
 set(seeds_of_tasks 500)
 set(seeds_of_messages 500)
 set(seeds_of_both 100)
+set(seeds_of_flows 200)
 if(SLUICE_SANITIZE)
   set(seeds_of_tasks 50)
   set(seeds_of_messages 10)
   set(seeds_of_both 5)
+  set(seeds_of_flows 10)
 endif()
-foreach(clients tasks messages both)
+foreach(clients tasks messages both flows)
   add_test(NAME simulation_of_${clients}
     COMMAND sluice_sim --clients ${clients} --seeds ${seeds_of_${clients}})
   set_tests_properties(simulation_of_${clients} PROPERTIES TIMEOUT 900 LABELS "simulation")
 endforeach()
-foreach(clients tasks messages)
+foreach(clients tasks messages flows)
   add_test(NAME simulation_of_${clients}_soak
     COMMAND sh -c "exec $<TARGET_FILE:sluice_sim> --clients ${clients} --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
   set_tests_properties(simulation_of_${clients}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
 # A cluster: 2,000 seeds, and 20,000 others in `make soak`. One with messages takes ten times as long.
-foreach(run "tasks;1700" "messages;200" "both;100")
+foreach(run "tasks;1600" "flows;100" "messages;200" "both;100")
   list(POP_FRONT run clients seeds)
   set(name simulation_of_cluster_with_${clients})
   if(SLUICE_SANITIZE)
@@ -92,6 +95,15 @@ function(sluice_simulation_notices clients)
   endforeach()
 endfunction()
 sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive hide-losses)
+if(NOT SLUICE_SANITIZE)
+  foreach(run "ignore-keys;has overtaken" "ignore-key-rate;exceeds its rate" "ignore-key-concurrency;exceeds its concurrency"
+      "ignore-key-order;out of order")
+    list(POP_FRONT run rule failure)
+    add_test(NAME simulation_of_flows_notices_${rule} COMMAND sluice_sim --clients flows --seeds 50 --sabotage ${rule})
+    set_tests_properties(simulation_of_flows_notices_${rule} PROPERTIES
+      TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
+  endforeach()
+endif()
 sluice_simulation_notices(messages
   reply-before-sync store-before-sync drop-unflushed drop-payload ignore-filter ignore-order
   ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
-//   --clients tasks|messages|both   which APIs the simulated clients use
-//   --cluster                       three nodes on a journal instead of one server
+//   --clients tasks|messages|both|flows   which APIs the simulated clients use
+//   --cluster                             three nodes on a journal instead of one server
 
 #include <map>
 #include <string>
@@ -20,8 +20,10 @@ struct EngineSimulation {
   static constexpr const char* kProgram = "sluice_sim";
   static constexpr const char* kAbout = "Runs the engine in a deterministic simulation.";
   static const std::map<std::string, Clients>& AllClients() {
-    static const std::map<std::string, Clients> all = {
-        {"tasks", Clients::kTasks}, {"messages", Clients::kMessages}, {"both", Clients::kBoth}};
+    static const std::map<std::string, Clients> all = {{"tasks", Clients::kTasks},
+                                                       {"messages", Clients::kMessages},
+                                                       {"both", Clients::kBoth},
+                                                       {"flows", Clients::kFlows}};
     return all;
   }
 

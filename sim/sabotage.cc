@@ -3,6 +3,8 @@
 
 #include <variant>
 
+#include "core/tasks/testing/flow_requests.h"
+
 namespace sluice::sim {
 namespace {
 
@@ -14,6 +16,18 @@ void TakeOutOfConfig(Sabotage rule, core::SubscriptionConfig* config) {
   if (rule == Sabotage::kIgnoreAttempts && config->dead_letters) {
     ++config->dead_letters->delivery_attempts_max;
   }
+}
+
+/// For the queues of flow_workload.h.
+void TakeOutOfFlowControl(Sabotage rule, engine::CreateQueue* create) {
+  const auto replace = [&](Sabotage broken, std::string_view queue, std::string_view settings) {
+    if (rule != broken || create->name.queue_id != queue) return;
+    create->settings = core::testing::WithFlowControl(settings, create->settings);
+  };
+  replace(Sabotage::kIgnoreKeys, "fair", "off");
+  replace(Sabotage::kIgnoreKeyRate, "paced", "concurrency=2");
+  replace(Sabotage::kIgnoreKeyConcurrency, "paced", "rate=1/s burst=3");
+  replace(Sabotage::kIgnoreKeyOrder, "ordered", "concurrency=1");
 }
 
 }  // namespace
@@ -35,11 +49,16 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"ignore-retention", Sabotage::kIgnoreRetention},
       {"ignore-attempts", Sabotage::kIgnoreAttempts},
       {"ignore-redrive", Sabotage::kIgnoreRedrive},
+      {"ignore-keys", Sabotage::kIgnoreKeys},
+      {"ignore-key-rate", Sabotage::kIgnoreKeyRate},
+      {"ignore-key-concurrency", Sabotage::kIgnoreKeyConcurrency},
+      {"ignore-key-order", Sabotage::kIgnoreKeyOrder},
   };
   return all;
 }
 
 void TakeOutIgnored(Sabotage rule, engine::Command* command) {
+  if (auto* create = std::get_if<engine::CreateQueue>(command)) TakeOutOfFlowControl(rule, create);
   if (auto* redrive = std::get_if<engine::RedriveDeadLetters>(command)) {
     if (rule == Sabotage::kIgnoreRedrive) {
       *command = engine::DeleteDeadLetters{redrive->queue, redrive->selection};

@@ -31,6 +31,10 @@ enum class Sabotage : std::uint8_t {
   kIgnoreRetention,
   kIgnoreAttempts,
   kIgnoreRedrive,
+  kIgnoreKeys,
+  kIgnoreKeyRate,
+  kIgnoreKeyConcurrency,
+  kIgnoreKeyOrder,
 };
 
 /// By name, as on the command line.

@@ -49,6 +49,7 @@ ServerOptions ServerOptions::Draw(Random& random) {
   k.lane.limits.dead_letters_max = random.Pick<std::size_t>(10'000, 10'000, 2);
   if (random.OneIn(4)) k.lane.limits.dead_letter_ttl = absl::Seconds(random.Between(5, 60));
   k.lane.task_cache_bytes = random.Pick<std::size_t>(1, 4000, 64u << 20);
+  k.lane.limits.flow_cache_bytes = k.lane.task_cache_bytes;  // no flow, about three, or all
   k.lane.frame_bytes_soft_max = random.Pick<std::size_t>(200, 8u << 20);
   k.store_cold_fraction = random.Pick<double>(0.0, 0.2, 0.9);
   k.sync_time_max = random.Pick<Duration>(absl::Microseconds(150), absl::Milliseconds(5),

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "sim/cluster.h"
+#include "sim/flow_workload.h"
 #include "sim/message_workload.h"
 #include "sim/one_machine.h"
 #include "sim/task_workload.h"
@@ -29,6 +30,10 @@ class Simulation {
         clock_random_(seed),
         fault_gap_max_(world_.random().Pick<Duration>(absl::Seconds(40), absl::Seconds(10),
                                                       absl::Seconds(4))) {
+    if (options.clients == Clients::kFlows) {
+      workloads_.push_back(MakeFlowWorkload(world_, start_ + kChaosTime));
+      return;
+    }
     if (options.clients != Clients::kMessages) {
       workloads_.push_back(MakeTaskWorkload(world_, start_ + kChaosTime));
     }

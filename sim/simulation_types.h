@@ -12,8 +12,9 @@
 
 namespace sluice::sim {
 
-/// Which APIs the simulated clients use. Both share the lane, the log and the store.
-enum class Clients : std::uint8_t { kTasks, kMessages, kBoth };
+/// Which APIs the simulated clients use. Both share the lane, the log and the store. kFlows
+/// creates tasks for many receivers (flow_workload.h).
+enum class Clients : std::uint8_t { kTasks, kMessages, kBoth, kFlows };
 
 struct SimulationOptions {
   bool is_verbose = false;  // prints every event

@@ -137,7 +137,7 @@ class TaskWorkload final : public Workload {
   core::NewTask RandomNewTask() {
     core::NewTask task;
     if (random_.OneIn(2)) task.task_id = fmt::format("n{}", random_.Below(kNamePool));
-    task.request.url = "http://target/";
+    task.request.url = fmt::format("http://target{}/", random_.Below(target_count_));
     task.request.body.assign(random_.Pick<std::size_t>(0, 20, 700), 'x');
     if (random_.OneIn(2)) task.schedule_time = world_.now() + random_.UpTo(absl::Seconds(60));
     if (random_.OneIn(8)) {
@@ -378,6 +378,7 @@ class TaskWorkload final : public Workload {
   Random& random_;
   EventLoop& loop_;
   const Time chaos_end_;
+  const std::uint64_t target_count_ = random_.Pick<std::uint64_t>(1, 6);
   TaskChecker checker_;
   TaskTarget target_;
   DeadLetterClient dead_letters_;

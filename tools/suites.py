@@ -111,6 +111,7 @@ RULES = [
     Rule(".*_rounds|full_disk|disk_space|log_loss|clock|released_data|unique_ids", "server",
          f"{STORAGE} src/front src/server"),
     Rule("access.*|client_identity", "server", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
+    Rule("flow_control|http_in_practice", "server", f"{ADMIN} {API}"),
     Rule("deliveries|https", "server", "src/dispatch src/config src/engine src/net"),
     Rule(".*commands|dead_letters|operations|queue_faults|removals|reset|restarts|pubsub_(settings|faults|explain)",
          "server", f"{ADMIN} {ENGINE}"),

@@ -257,6 +257,8 @@ std::vector<Option> TargetOptions() {
        ToMapping(ParseRoutingPart, &M::instance)},
       {"schedule-time", kValue, "TEMPLATE", "RFC 3339, or seconds since 1970",
        ToMapping(AnyText, &M::schedule_time)},
+      {"dispatch-deadline", kValue, "DURATION", "how long an attempt of a task may take",
+       ToMapping(DurationFrom(absl::Seconds(15)), &M::dispatch_deadline)},
       {"task-id", kValue, "TEMPLATE", "Deduplication key; its digest becomes the task's name",
        ToMapping(AnyText, &M::task_id)},
       {"body.format", kValue, "FORMAT", "record, template, form-urlencoded or raw",

@@ -35,9 +35,10 @@ struct MappingOptions {
   std::string instance;
   std::string schedule_time;  // T; RFC 3339 or seconds since the epoch; empty: at once
   std::string task_id;        // T; the task's name is its digest; empty: the service names the task
-  std::string body_format = "record";  // record, template, form-urlencoded, raw
-  std::string body_template;           // T
-  std::string body_field;              // raw
+  std::string body_format = "record";                 // record, template, form-urlencoded, raw
+  std::string body_template;                          // T
+  std::string body_field;                             // raw
+  Duration dispatch_deadline = absl::ZeroDuration();  // zero: the service's default
 };
 
 /// The options `kafka.*`.

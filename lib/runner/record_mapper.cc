@@ -271,6 +271,12 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
       SLUICE_RETURN_IF_ERROR(ParseScheduleTime(mapper.schedule_time_->Sample("")).status());
     }
   }
+  if (const Duration most =
+          own.is_app_engine ? absl::Hours(24) + absl::Seconds(15) : absl::Minutes(30);
+      own.dispatch_deadline > most) {
+    return InvalidArgument("option dispatch-deadline: the maximum is {}",
+                           absl::FormatDuration(most));
+  }
   if (!own.task_id.empty()) {
     SLUICE_ASSIGN_OR_RETURN(mapper.task_id_, ParseTemplate("task-id", own.task_id, Encoding::kRaw));
   }
@@ -361,6 +367,12 @@ StatusOr<RecordMapper::Task> RecordMapper::ToTask(const ParsedRecord& record) co
   Task task;
   SLUICE_RETURN_IF_ERROR(options_.is_app_engine ? FillAppEngine(record, &task)
                                                 : FillHttp(record, &task));
+  if (Duration rest = options_.dispatch_deadline; rest > absl::ZeroDuration()) {
+    task.mutable_dispatch_deadline()->set_seconds(
+        absl::IDivDuration(rest, absl::Seconds(1), &rest));
+    task.mutable_dispatch_deadline()->set_nanos(
+        static_cast<std::int32_t>(absl::ToInt64Nanoseconds(rest)));
+  }
   if (schedule_time_) {
     SLUICE_ASSIGN_OR_RETURN(const std::string text, schedule_time_->Fill(record.fields));
     SLUICE_ASSIGN_OR_RETURN(const Time time, ParseScheduleTime(text));

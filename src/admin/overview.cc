@@ -58,7 +58,9 @@ Rank RankOf(Order order, const NamedStats& row, Time now) {
       return ~row.stats.dead_letter_count;
     case Order::kStatus: {
       constexpr int kBacklogBits = 56;
-      const auto status = static_cast<Rank>(StatusOfQueue(row.state, row.stats, now));
+      const QueueStatus found = StatusOfQueue(row.state, row.stats, now);
+      const auto status =
+          static_cast<Rank>(found == QueueStatus::kStalled ? QueueStatus::kFailing : found);
       return status << kBacklogBits | (~row.stats.task_count & ((Rank{1} << kBacklogBits) - 1));
     }
   }

@@ -3,6 +3,7 @@
 
 #include "access/permission.h"
 #include "admin/message_handlers.h"
+#include "admin/queue_handlers.h"
 
 namespace sluice::admin {
 
@@ -28,6 +29,8 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/history",              P("sluice.resources.overview")},                      &GetHistory, kNone, &ShardApi::ShowHistory},
       {{"POST",   "/admin/v1/history",              P("sluice.resources.explain"), kBody, "name"},        &GetResourceHistory},
       {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
+      {{"POST",   "/admin/v1/keys:list",            P("cloudtasks.tasks.list"), kBody, "queue"},          &ListKeys},
+      {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
       {{"POST",   "/admin/v1/messages:tail",        P("sluice.messages.peek"), kBody, "topic"},           &TailMessages},
       {{"POST",   "/admin/v1/messages:groups",      P("sluice.messages.peek"), kBody, "subscription"},    &GroupMessages},

@@ -23,6 +23,16 @@ struct UrlParts {
   [[nodiscard]] std::string_view HostAndPort() const {
     return authority.substr(authority.rfind('@') + 1);  // npos + 1 is 0
   }
+  /// An IPv6 address keeps its brackets.
+  [[nodiscard]] std::string_view Host() const {
+    const std::string_view address = HostAndPort();
+    return address.ends_with(']') ? address : address.substr(0, address.rfind(':'));
+  }
+  /// Empty if the URL has none.
+  [[nodiscard]] std::string_view Port() const {
+    const std::string_view colon_and_port = HostAndPort().substr(Host().size());
+    return colon_and_port.substr(colon_and_port.empty() ? 0 : 1);
+  }
   [[nodiscard]] std::string_view PathAndQuery() const { return rest.substr(0, rest.find('#')); }
 };
 

@@ -94,6 +94,13 @@ std::string TimeText(Time time) {
   return absl::FormatTime("%Y-%m-%d%ET%H:%M:%E*SZ", time, absl::UTCTimeZone());
 }
 
+std::string PortableTimeText(Time time, std::string_view utc) {
+  std::string text = absl::FormatTime("%Y-%m-%d%ET%H:%M:%E9S", time, absl::UTCTimeZone());
+  while (text.ends_with("000")) text.resize(text.size() - 3);
+  if (text.ends_with('.')) text.pop_back();
+  return text.append(utc);
+}
+
 std::vector<std::string_view> ChoiceNames(std::string_view choices) {
   std::vector<std::string_view> names;
   while (!choices.empty()) {

@@ -34,6 +34,9 @@ StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration m
 /// RFC 3339 with a zone: `2030-01-31T10:00:00Z`.
 StatusOr<Time> ParseTime(std::string_view text);
 [[nodiscard]] std::string TimeText(Time time);
+/// With 0, 3, 6 or 9 decimals, as in the JSON of Protocol Buffers, because some parsers read no
+/// others. `utc` is `Z` or `+00:00`.
+[[nodiscard]] std::string PortableTimeText(Time time, std::string_view utc = "Z");
 
 /// The names in `choices`, which has them as `sync|os`.
 [[nodiscard]] std::vector<std::string_view> ChoiceNames(std::string_view choices);

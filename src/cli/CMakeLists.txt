@@ -25,7 +25,7 @@ sluice_library(sluice_cli
       programs/run_report.cc
     remote/admin_client.cc remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
       remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
-      remote/public_api.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
+      remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
       remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
     consume/consume.cc consume/consume_watch.cc
     work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc

@@ -57,6 +57,7 @@ extern "C" {
 FORWARD(curl_global_init, 1)
 FORWARD(curl_version_info, 1)
 FORWARD(curl_free, 1)
+FORWARD(curl_getdate, 2)
 
 FORWARD(curl_easy_init, 0)
 FORWARD(curl_easy_cleanup, 1)

@@ -130,10 +130,11 @@ void AddDispatchOptions(std::vector<Option>* table) {
   add(SwitchOption("dispatch.follow_redirects",
                    "Follow redirects of task targets; otherwise a redirect is a failed attempt.",
                    &O::dispatch_follow_redirects));
-  add(SwitchOption("dispatch.throttle",
-                   "Throttle a queue whose target often responds with 429 or 503 or fails most "
-                   "attempts, and honour Retry-After.",
-                   &O::limits, &L::throttles));
+  add(SwitchOption(
+      "dispatch.throttle",
+      "Throttle a queue or key whose target often responds with 429 or 503 or fails most "
+      "attempts, and honour Retry-After.",
+      &O::limits, &L::throttles));
   add(SwitchOption("dispatch.empty_override_clears",
                    "An empty path or query in a queue's uri_override clears that of its tasks; "
                    "otherwise it has no effect.",

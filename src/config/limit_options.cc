@@ -35,8 +35,9 @@ void AddTaskLimits(std::vector<Option>* table) {
   add(IntegerOption("limits.queues_max", 1, 10'000'000,
                     "Maximum number of queues in all locations.", &O::limits, &L::queues_max));
   add(IntegerOption("limits.in_flight_max", 1, 1'000'000,
-                    "Maximum attempts in flight in all queues. A queue starts no attempt while it "
-                    "occupies eight times the remaining capacity.",
+                    "Maximum attempts in flight in all queues. The last tenth is reserved for "
+                    "receivers that respond, and one queue can take at most eight ninths of what "
+                    "the others leave.",
                     &O::limits, &L::in_flight_max));
   add(IntegerOption("limits.in_flight_bytes_max", kMebibyte, std::int64_t{1} << 40,
                     "Maximum bytes of task bodies in flight.", &O::limits,

@@ -4,6 +4,7 @@ sluice_library(sluice_core
     cold_read.cc
     id_map.cc
     removal.cc
+    responsiveness.cc
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
@@ -51,6 +52,11 @@ sluice_library(sluice_core
     tasks/error_field.cc
     tasks/expiry.cc
     tasks/explain.cc
+    tasks/flow_cache.cc
+    tasks/flow_control.cc
+    tasks/flow_limits.cc
+    tasks/flow_status.cc
+    tasks/flow_turns.cc
     tasks/google_rules.cc
     tasks/lifecycle.cc
     tasks/machine.cc
@@ -60,15 +66,18 @@ sluice_library(sluice_core
     tasks/operation_commands.cc
     tasks/operation_index.cc
     tasks/outcome.cc
+    tasks/prefetch.cc
     tasks/purge.cc
     tasks/queue_commands.cc
     tasks/queue_config.cc
+    tasks/queue_options.cc
     tasks/queue_scheduler.cc
     tasks/retry.cc
     tasks/target.cc
     tasks/target_config.cc
     tasks/task_commands.cc
     tasks/task_id.cc
+    tasks/task_key.cc
     tasks/task_lookup.cc
     tasks/throttle.cc
     tasks/token_bucket.cc
@@ -97,7 +106,7 @@ sluice_test(core_test
     tasks/machine_activity_test.cc
     tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
     tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
-    tasks/machine_explain_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
+    tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
     tasks/minute_counter_test.cc tasks/retry_test.cc tasks/target_config_test.cc tasks/task_id_test.cc
     tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/window_test.cc
@@ -105,7 +114,7 @@ sluice_test(core_test
 
 # With sanitizers, these three run a tenth of their seeds.
 sluice_test(core_machine_model_test OPTIMISED
-  SOURCES tasks/machine_model_test.cc
+  SOURCES tasks/flow_model_test.cc tasks/machine_model_test.cc
   DEPS sluice_core_testing
   TIMEOUT 600)
 

@@ -62,6 +62,10 @@ void HttpClient::OnClosed(const HttpExchange& exchange) {
   if (--counts_.open == 0 && !is_accepting_) all_closed_.NotifyAll();
 }
 
+void HttpClient::EndCancelled() {
+  for (const std::unique_ptr<HttpWorker>& worker : workers_) worker->EndCancelled();
+}
+
 void HttpClient::Stop(Duration grace) {
   {
     const env::MutexLock lock(mutex_);

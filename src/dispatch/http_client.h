@@ -45,6 +45,9 @@ class HttpClient {
   /// After Stop, the exchange is destroyed without a call of Finished.
   void Submit(std::unique_ptr<HttpExchange> exchange);
 
+  /// Aborts the open exchanges for which IsCancelled holds. Does not wait for them.
+  void EndCancelled();
+
   /// Accepts no further exchanges, waits at most `grace` for the open ones, then ends the rest
   /// without calling Finished. Blocks; must not be called on the client's thread or by two threads
   /// at a time. Idempotent.

@@ -41,7 +41,7 @@ struct HttpResult {
   };
   Kind kind = Kind::kConnectionFailed;
   std::int32_t http_status = 0;                 // for kResponse
-  Duration retry_after = absl::ZeroDuration();  // from the response's header; zero: none
+  Duration retry_after = absl::ZeroDuration();  // from a failure's header; zero: none
   /// Describes the failure in printable ASCII of at most kMessageBytesMax. Empty for kResponse.
   std::string message;
   Duration latency;
@@ -57,6 +57,10 @@ class HttpExchange {
   /// Selects the thread: exchanges whose hints have the same host can share connections. The hint
   /// need not be the final URL, but it must not change.
   [[nodiscard]] virtual std::string_view url_hint() const { return {}; }
+
+  /// Asked before the request is sent, and after HttpClient::EndCancelled. A cancelled exchange is
+  /// finished with kConnectionFailed.
+  [[nodiscard]] virtual bool IsCancelled() const { return false; }
 
   /// Fills in the request. After an error nothing is sent, and Finished gets kConnectionFailed with
   /// the error's message.

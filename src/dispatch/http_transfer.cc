@@ -11,7 +11,9 @@
 
 #include "dispatch/delivery_marks.h"
 #include "dispatch/redirect.h"
+#include "dispatch/retry_after.h"
 #include "dispatch/url.h"
+#include "sluice/env/system.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -55,11 +57,22 @@ std::string HeaderStart(CURL* easy, const char* name, std::size_t bytes_max) {
   return std::string(std::string_view(header->value).substr(0, bytes_max));
 }
 
-/// As seconds or as a date; libcurl reads both.
 Duration RetryAfterOf(CURL* easy) {
-  curl_off_t seconds = 0;
-  curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &seconds);
-  return absl::Seconds(std::max<curl_off_t>(seconds, 0));
+  constexpr std::size_t kBytesMax = 128;
+  return ParseRetryAfter(HeaderStart(easy, "Retry-After", kBytesMax), env::SystemClock().Now());
+}
+
+/// Replaces those messages of libcurl that hide their likely cause.
+std::string_view ExplainCurlError(std::string_view error) {
+  // libcurl takes any bytes without a status line for HTTP/0.9.
+  if (error.find("HTTP/0.9") != std::string_view::npos) {
+    return "the response is not HTTP/1.1; the receiver may accept only HTTP/2 or gRPC, or need "
+           "https://";
+  }
+  if (error.find("no application protocol") != std::string_view::npos) {
+    return "the receiver refused HTTP/1.1 in the TLS handshake; it probably accepts only HTTP/2";
+  }
+  return error;
 }
 
 }  // namespace
@@ -109,6 +122,7 @@ void HttpTransfer::SetConstantOptions() {
 HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) {
   exchange_ = std::move(exchange);
   begun_at_ = std::chrono::steady_clock::now();
+  if (EndIfCancelled()) return State::kEnded;
   headers_.Clear();
   parts_.url.clear();
   parts_.body = {};
@@ -121,6 +135,14 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   deadline_ = env::After(begun_at_, parts_.deadline);
   redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
   return StartHop(begun_at_);
+}
+
+bool HttpTransfer::EndIfCancelled() {
+  if (exchange_ == nullptr || !exchange_->IsCancelled()) return false;
+  if (connector_.is_attached())
+    connector_.Detach(/*was_sent=*/false, std::chrono::steady_clock::now());
+  result_ = {.message = "the request was cancelled"};
+  return true;
 }
 
 HttpTransfer::State HttpTransfer::StartHop(env::MonotonicTime now) {
@@ -304,8 +326,9 @@ void HttpTransfer::SetResult(CURLcode code) {
     if (IsDeniedByAdminApi(status)) return SetHopFailure(AdminApiDenial(route.destination));
     result_.kind = HttpResult::Kind::kResponse;
     result_.http_status = status;
+    if (status < kRedirectStatusMin) return;
     result_.retry_after = RetryAfterOf(easy_);
-    if (status >= kRedirectStatusMin) result_.response = KeepResponse(code == CURLE_OK);
+    result_.response = KeepResponse(code == CURLE_OK);
     return;
   }
   // libcurl reports the connect timeout with the same code as the deadline.
@@ -320,7 +343,8 @@ void HttpTransfer::SetResult(CURLcode code) {
     return SetHopFailure(
         fmt::format("the response headers exceed {} bytes", options_.response_head_bytes_max));
   }
-  const std::string_view why = error_[0] != '\0' ? error_ : curl_easy_strerror(code);
+  const std::string_view why =
+      error_[0] != '\0' ? ExplainCurlError(error_) : curl_easy_strerror(code);
   if (route.proxy == nullptr) return SetHopFailure(why);
   SetHopFailure(fmt::format("through the proxy {}: {}", route.proxy->address, why));
 }

@@ -54,6 +54,9 @@ class HttpTransfer {
   State Begin(std::unique_ptr<HttpExchange> exchange);
   State Continue(CURLcode code);
   State Resume();
+  /// If its exchange is cancelled, closes the connection and returns true. Take then has the
+  /// result.
+  bool EndIfCancelled();
   [[nodiscard]] env::MonotonicTime resume_at() const;
 
   struct Ended {

@@ -70,7 +70,7 @@ void HttpWorker::Run() {
 
   const auto is_work_waiting = [this] {
     const env::MutexLock lock(mutex_);
-    return !inbox_.empty() || has_lookup_ended_ || is_stopping_;
+    return !inbox_.empty() || has_lookup_ended_ || has_cancellations_ || is_stopping_;
   };
   const auto completed = [this](CURL* easy, CURLcode code) {
     HttpTransfer* const transfer = HttpTransfer::Of(easy);
@@ -78,6 +78,7 @@ void HttpWorker::Run() {
   };
   std::vector<Submitted> batch;
   while (!is_stopping_) {
+    if (has_cancellations_) FinishCancelled();
     ResumeWaiting();
     {
       const env::MutexLock lock(mutex_);
@@ -125,6 +126,15 @@ void HttpWorker::ResumeWaiting() {
   resume_at_ = env::MonotonicTime::max();
   for (HttpTransfer* const transfer : std::exchange(waiting_, {})) {
     Track(transfer, transfer->Resume());
+  }
+}
+
+void HttpWorker::FinishCancelled() {
+  has_cancellations_ = false;
+  for (const std::unique_ptr<HttpTransfer>& transfer : transfers_) {
+    if (!transfer->EndIfCancelled()) continue;
+    std::erase(waiting_, transfer.get());
+    Track(transfer.get(), HttpTransfer::State::kEnded);
   }
 }
 

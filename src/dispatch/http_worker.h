@@ -41,6 +41,10 @@ class HttpWorker {
   /// Call Wake afterwards. Requires: Stop has not been called.
   void Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange, bool is_refused);
   void Wake() { reactor_.Wake(); }
+  void EndCancelled() {
+    has_cancellations_ = true;
+    Wake();
+  }
 
   /// Ends the thread and destroys the open exchanges. Call it before the destructor.
   void Stop();
@@ -58,6 +62,7 @@ class HttpWorker {
   void Start(Submitted submitted);
   void Track(HttpTransfer* transfer, HttpTransfer::State state);
   void ResumeWaiting();
+  void FinishCancelled();
   void Finish(HttpExchange& exchange, HttpResult result);
 
   const HttpClientOptions& options_;
@@ -68,6 +73,7 @@ class HttpWorker {
   RoundRobinQueue<Submitted> inbox_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> is_stopping_ = false;
   std::atomic<bool> has_lookup_ended_ = false;
+  std::atomic<bool> has_cancellations_ = false;
   std::atomic<std::size_t> open_ = 0;
 
   // Only the worker's thread uses these members.

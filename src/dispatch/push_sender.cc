@@ -10,7 +10,9 @@
 #include "absl/time/time.h"
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
+#include "base/value_text.h"
 #include "dispatch/delivery_marks.h"
+#include "dispatch/url.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::dispatch {
@@ -21,15 +23,11 @@ using OrderedJson = nlohmann::ordered_json;
 constexpr std::int32_t kAcknowledging[] = {102, 200, 201, 202, 204};
 constexpr std::string_view kContentType = "Content-Type";
 
-std::string TimeText(Time time) {
-  return absl::FormatTime("%Y-%m-%d%ET%H:%M:%E*SZ", time, absl::UTCTimeZone());
-}
-
 std::string IdOf(const core::StartPush& push) { return fmt::format("{}", push.message.id); }
 
 std::string WrappedBody(const core::StartPush& push) {
   const core::MessageView view = push.message.view();
-  const std::string time = TimeText(push.message.batch.publish_time);
+  const std::string time = PortableTimeText(push.message.batch.publish_time);
   OrderedJson message;
   if (!view.data().empty()) {
     message["data"] = absl::Base64Escape(absl::string_view(view.data().data(), view.data().size()));
@@ -69,8 +67,8 @@ Status AddUnwrappedHeaders(const core::StartPush& push, HeaderLines* headers) {
   SLUICE_RETURN_IF_ERROR(
       headers->Add("x-goog-pubsub-subscription-name", push.subscription.ToString()));
   SLUICE_RETURN_IF_ERROR(headers->Add("x-goog-pubsub-message-id", IdOf(push)));
-  SLUICE_RETURN_IF_ERROR(
-      headers->Add("x-goog-pubsub-publish-time", TimeText(push.message.batch.publish_time)));
+  SLUICE_RETURN_IF_ERROR(headers->Add("x-goog-pubsub-publish-time",
+                                      PortableTimeText(push.message.batch.publish_time)));
   if (!view.ordering_key().empty()) {
     IgnoreError(headers->Add("x-goog-pubsub-ordering-key", view.ordering_key()),
                 "a key can be any text");
@@ -114,7 +112,7 @@ class PushSender::Request final : public TokenExchange {
   [[nodiscard]] std::string_view url_hint() const override { return push_.target.endpoint; }
 
   Status Describe(HttpRequestParts* parts) override {
-    parts->url = push_.target.endpoint;
+    SLUICE_ASSIGN_OR_RETURN(parts->url, UrlForRequest(push_.target.endpoint));
     parts->method = core::HttpMethod::kPost;
     parts->deadline = push_.timeout;
     parts->may_redirect = false;

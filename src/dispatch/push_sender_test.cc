@@ -73,7 +73,7 @@ TEST_F(PushSenderTest, AWrappedMessageHasBothSpellingsOfItsFields) {
   EXPECT_EQ(message["attributes"]["a"], "1");
   EXPECT_EQ(message["messageId"], "7");
   EXPECT_EQ(message["message_id"], "7");
-  EXPECT_EQ(message["publishTime"], "2023-11-14T22:13:20.5Z");
+  EXPECT_EQ(message["publishTime"], "2023-11-14T22:13:20.500Z");
   EXPECT_EQ(message["publish_time"], message["publishTime"]);
   EXPECT_EQ(message["orderingKey"], "key");
 }
@@ -98,7 +98,7 @@ TEST_F(PushSenderTest, MetadataAreSentAsHeadersIfValid) {
   const ReceivedRequest request = target_->requests().at(0);
   EXPECT_EQ(request.Header("x-goog-pubsub-subscription-name"), "projects/p/subscriptions/sub");
   EXPECT_EQ(request.Header("x-goog-pubsub-message-id"), "7");
-  EXPECT_EQ(request.Header("x-goog-pubsub-publish-time"), "2023-11-14T22:13:20.5Z");
+  EXPECT_EQ(request.Header("x-goog-pubsub-publish-time"), "2023-11-14T22:13:20.500Z");
   EXPECT_EQ(request.Header("x-goog-pubsub-ordering-key"), "key");
   EXPECT_EQ(request.Header("a"), "1");
 }

@@ -67,7 +67,7 @@ TEST(Redirect, ARelativeLocationIsResolvedAndEncoded) {
 
 TEST(Redirect, OnlyHttpLocationsAreFollowed) {
   for (const char* location : {"", "\r", "///y", "http:y", "ftp://a/y", "file:///etc/passwd",
-                               "https://", "https://a/%zz"}) {
+                               "https://", "https://%zz/"}) {
     EXPECT_FALSE(FollowRedirect(HttpMethod::kPost, kFrom, 302, location).has_value()) << location;
   }
 }

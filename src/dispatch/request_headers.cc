@@ -13,6 +13,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/http_headers.h"
+#include "base/sluice_headers.h"
 #include "base/trace_parent.h"
 #include "dispatch/delivery_marks.h"
 #include "sluice/time.h"
@@ -154,6 +155,14 @@ Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers
   static const std::vector<core::Header> kNone;
   SLUICE_RETURN_IF_ERROR(AddCallers(
       body.request.headers, is_app_engine ? kNone : attempt.targets.http().headers, headers));
+  if (attempt.omits_key_headers) {
+    headers->Remove(kKeyHeader);
+    headers->Remove(kKeyLimitsHeader);
+  }
+  if (attempt.omits_option_headers) {
+    headers->Remove(kFlowControlHeader);
+    headers->Remove(kQueueOptionsHeader);
+  }
   const std::string& trace = body.request.trace_parent;
   if (!trace.empty() && !headers->Has(kTraceParentHeader)) {
     SLUICE_RETURN_IF_ERROR(headers->Add(kTraceParentHeader, trace));

@@ -3,6 +3,7 @@
 
 #include <curl/curl.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -16,7 +17,7 @@ namespace {
 std::string UrlPart(CURLU* url, CURLUPart which, unsigned flags) {
   char* text = nullptr;
   std::string part(curl_url_get(url, which, &text, flags) == CURLUE_OK ? text : "");
-  curl_free(text);  // libcurl also sets it when the conversion to Punycode fails
+  curl_free(text);
   return part;
 }
 
@@ -40,8 +41,11 @@ Route RouteCache::MakeRoute(const std::string& origin) const {
     return {.failure = "the port is not a number from 1 to 65535"};
   }
   const bool is_url = parsed == CURLUE_OK;
-  const std::string host = is_url ? UrlPart(url.get(), CURLUPART_HOST, CURLU_PUNYCODE) : "";
-  if (host.empty()) return {.failure = "the URL has no valid host and port"};
+  const std::string host = is_url ? UrlPart(url.get(), CURLUPART_HOST, 0) : "";
+  // UrlForRequest has converted international names. libcurl must not convert one behind the
+  // policy.
+  const bool is_ascii = std::ranges::all_of(host, [](unsigned char c) { return c < 0x80; });
+  if (host.empty() || !is_ascii) return {.failure = "the URL has no valid host and port"};
 
   const std::string port = UrlPart(url.get(), CURLUPART_PORT, CURLU_DEFAULT_PORT);
   Route route{Destination::Of(host, ParseNumber<std::uint16_t>(port).value_or(0)), host};

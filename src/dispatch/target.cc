@@ -5,12 +5,21 @@
 
 #include <variant>
 
+#include "base/text.h"
+#include "base/url.h"
 #include "dispatch/http_exchange.h"
 #include "dispatch/uri_override.h"
 #include "dispatch/url.h"
 
 namespace sluice::dispatch {
 namespace {
+
+/// Browsers send a percent sign that begins no escape as it is, but Google fails the attempt.
+Status CheckEscapes(std::string_view url, const Compatibility& compatibility) {
+  if (url.find('%') == std::string_view::npos || DecodePercent(SplitUrl(url).rest)) return {};
+  return compatibility.Refuse(
+      "url-escape", InvalidArgument("the URL has a malformed percent escape; write % as %25"));
+}
 
 StatusOr<Target> AppEngineTarget(const core::StartAttempt& attempt, const TargetOptions& options) {
   const core::TaskBody& task = *attempt.task.body;
@@ -21,6 +30,7 @@ StatusOr<Target> AppEngineTarget(const core::StartAttempt& attempt, const Target
       const std::string_view base,
       options.app_engine.BaseUrl(queue.names_nothing() ? *task.request.app_engine : queue));
   SLUICE_ASSIGN_OR_RETURN(target.url, UrlForRequest(std::string(base) + task.request.url));
+  SLUICE_RETURN_IF_ERROR(CheckEscapes(target.url, options.compatibility));
   target.method = task.request.method;
   target.deadline = task.dispatch_deadline == absl::ZeroDuration() ? options.app_engine_deadline
                                                                    : task.dispatch_deadline;
@@ -65,6 +75,7 @@ StatusOr<Target> TargetOf(const core::StartAttempt& attempt, const TargetOptions
     SLUICE_ASSIGN_OR_RETURN(const std::string url, OverriddenUrl(attempt, options));
     SLUICE_ASSIGN_OR_RETURN(target.url, UrlForRequest(url));
   }
+  SLUICE_RETURN_IF_ERROR(CheckEscapes(target.url, options.compatibility));
   if (queue.method.has_value()) {
     SLUICE_RETURN_IF_ERROR(CheckOverriddenMethod(attempt, *queue.method, options.compatibility));
   }

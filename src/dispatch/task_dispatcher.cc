@@ -36,15 +36,22 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
 class TaskDispatcher::Attempt final : public TokenExchange {
  public:
   Attempt(core::StartAttempt start, engine::Dispatcher::Finished finished,
-          const TargetOptions* targets, DispatchRecorder* recorder)
+          const TargetOptions* targets, DispatchRecorder* recorder,
+          const Cancellations* cancellations)
       : start_(std::move(start)),
         finished_(std::move(finished)),
         targets_(targets),
-        recorder_(recorder) {}
+        recorder_(recorder),
+        cancellations_(cancellations),
+        generation_(cancellations->generation()) {}
 
   [[nodiscard]] const core::StartAttempt& start() const { return start_; }
 
   [[nodiscard]] std::string_view url_hint() const override { return start_.task.body->request.url; }
+
+  [[nodiscard]] bool IsCancelled() const override {
+    return cancellations_->IsCancelled(start_.queue, generation_);
+  }
 
   Status Describe(HttpRequestParts* parts) override {
     SLUICE_ASSIGN_OR_RETURN(Target target, TargetOf(start_, *targets_));
@@ -69,6 +76,8 @@ class TaskDispatcher::Attempt final : public TokenExchange {
   engine::Dispatcher::Finished finished_;
   const TargetOptions* targets_;
   DispatchRecorder* recorder_;
+  const Cancellations* cancellations_;
+  std::uint64_t generation_;
 };
 
 TaskDispatcher::TaskDispatcher(const HttpClient::Options& options, TargetOptions targets,
@@ -78,13 +87,18 @@ TaskDispatcher::TaskDispatcher(const HttpClient::Options& options, TargetOptions
 TaskDispatcher::~TaskDispatcher() = default;
 
 void TaskDispatcher::Start(core::StartAttempt attempt, Finished finished) {
-  auto exchange =
-      std::make_unique<Attempt>(std::move(attempt), std::move(finished), &targets_, &recorder_);
+  auto exchange = std::make_unique<Attempt>(std::move(attempt), std::move(finished), &targets_,
+                                            &recorder_, &cancellations_);
   const core::Token& token = TokenOf(exchange->start());
   if (std::holds_alternative<std::monostate>(token)) return client_.Submit(std::move(exchange));
   const StatusOr<Target> target = TargetOf(exchange->start(), targets_);
   if (!target.ok()) return client_.Submit(std::move(exchange));  // Describe returns the same error
   TokenExchange::SubmitWithToken(std::move(exchange), token, target->url, tokens_, client_);
+}
+
+void TaskDispatcher::Cancel(const QueueName& queue) {
+  cancellations_.Cancel(queue);
+  client_.EndCancelled();
 }
 
 void TaskDispatcher::Stop(Duration grace) { client_.Stop(grace); }

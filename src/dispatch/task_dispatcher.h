@@ -17,6 +17,7 @@
 
 #include "core/tasks/effects.h"
 #include "core/tasks/types.h"
+#include "dispatch/cancellations.h"
 #include "dispatch/http_client.h"
 #include "dispatch/stats.h"
 #include "dispatch/target.h"
@@ -37,6 +38,7 @@ class TaskDispatcher final : public engine::Dispatcher {
 
   /// After Stop, attempts are dropped without an outcome.
   void Start(core::StartAttempt attempt, Finished finished) override;
+  void Cancel(const QueueName& queue) override;
 
   /// Waits at most `grace` for open attempts, then interrupts the rest. Blocks; must not be called
   /// from `finished`.
@@ -50,6 +52,7 @@ class TaskDispatcher final : public engine::Dispatcher {
   const TargetOptions targets_;
   const DispatchTokens tokens_;
   DispatchRecorder recorder_;
+  Cancellations cancellations_;
   HttpClient client_;  // last: its threads use the members above
 };
 

@@ -158,11 +158,11 @@ TEST_F(TaskDispatcherTest, AnEndlessBodyWithStatus200IsASuccess) {
   EXPECT_EQ(Run().http_status, 200);
 }
 
-TEST_F(TaskDispatcherTest, AMalformedEscapeFailsTheAttemptWithoutARequest) {
-  body_.request.url = target_->Url("/%zz");
+TEST_F(TaskDispatcherTest, AnInvalidHostFailsTheAttemptWithoutARequest) {
+  body_.request.url = "http://a b/";
   const core::AttemptOutcome outcome = Run();
   EXPECT_EQ(outcome.kind, Kind::kConnectionFailed);
-  EXPECT_THAT(outcome.message, HasSubstr("malformed percent escape"));
+  EXPECT_THAT(outcome.message, HasSubstr("host has a space"));
   EXPECT_EQ(target_->request_count(), 0u);
 }
 

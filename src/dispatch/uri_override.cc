@@ -15,14 +15,6 @@ std::string_view SchemeName(core::UriScheme scheme) {
   return scheme == core::UriScheme::kHttp ? "http" : "https";
 }
 
-/// The position of the colon before the port in `host:port`, or npos.
-std::size_t PortColon(std::string_view host_and_port) {
-  const std::size_t colon = host_and_port.rfind(':');
-  const std::size_t bracket = host_and_port.rfind(']');
-  const bool is_in_address = bracket != std::string_view::npos && colon < bracket;
-  return is_in_address ? std::string_view::npos : colon;
-}
-
 }  // namespace
 
 StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride& uri,
@@ -34,10 +26,8 @@ StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride&
   std::string_view scheme = url.substr(0, parts.prefix.size() - kSchemeEnd.size());
   const std::string_view host_and_port = parts.HostAndPort();
   std::string_view user = parts.authority.substr(0, parts.authority.size() - host_and_port.size());
-  const std::size_t colon = PortColon(host_and_port);
-  std::string_view host = host_and_port.substr(0, colon);
-  std::string port(colon == std::string_view::npos ? "" : host_and_port.substr(colon + 1));
-
+  std::string_view host = parts.Host();
+  std::string port(parts.Port());
   const std::string_view rest = parts.PathAndQuery();
   const std::size_t query_mark = rest.find('?');
   std::string path(rest.substr(0, query_mark));

@@ -1,19 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/url.h"
 
+#include <idn2.h>
+
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
 #include "base/server_address.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "base/url_host.h"
 
 namespace sluice::dispatch {
 namespace {
 
-bool IsHexDigit(char c) { return absl::ascii_isxdigit(static_cast<unsigned char>(c)); }
-
 bool IsPlain(char c) { return c > 0x20 && c < 0x7f; }
+
+void AppendEncoded(std::string_view text, std::string* out) {
+  for (const char c : text) {
+    if (IsPlain(c)) {
+      out->push_back(c);
+    } else {
+      AppendPercentEncoded({&c, 1}, "", out);
+    }
+  }
+}
+
+/// Appends `user:password@`, in which only the last @ may stay unescaped.
+void AppendUser(std::string_view user, std::string* out) {
+  for (std::size_t at = 0; (at = user.find('@')) + 1 < user.size(); user.remove_prefix(at + 1)) {
+    AppendEncoded(user.substr(0, at), out);
+    out->append("%40");
+  }
+  AppendEncoded(user, out);
+}
+
+/// Requires: WhyUrlIsUnusable accepts the host.
+StatusOr<std::string> AsciiHost(std::string_view host) {
+  std::string name = DecodePercent(host).value_or("");
+  if (std::ranges::all_of(name, IsPlain)) return name;
+  char* converted = nullptr;
+  int code = idn2_to_ascii_8z(name.c_str(), &converted, IDN2_NFC_INPUT | IDN2_NONTRANSITIONAL);
+  // Browsers also accept symbols that only the older rules allow.
+  if (code == IDN2_DISALLOWED) code = idn2_to_ascii_8z(name.c_str(), &converted, IDN2_TRANSITIONAL);
+  if (code != IDN2_OK)
+    return InvalidArgument("the URL's host is not a valid international name: {}",
+                           idn2_strerror(code));
+  name = converted;
+  idn2_free(converted);
+  // The conversion can produce delimiters, such as a slash from its full-width form.
+  if (name.find_first_of("@:%[") != std::string::npos ||
+      !WhyUrlIsUnusable({.authority = name}).empty()) {
+    return InvalidArgument("the URL's host is not a valid international name");
+  }
+  return name;
+}
 
 /// The first segment of a relative path cannot have a colon.
 bool StartsWithScheme(std::string_view reference) {
@@ -43,31 +84,25 @@ StatusOr<std::string> UrlForRequest(std::string_view url) {
   if (SchemeOf(url) == UrlScheme::kNone) {
     return InvalidArgument("the url's scheme is neither http nor https");
   }
-  const UrlParts parts = SplitUrl(url);
-  const std::string_view host = parts.HostAndPort();
-  if (host.empty() || host.front() == ':') return InvalidArgument("the url has no host");
-  const bool is_host_clean =
-      std::all_of(parts.authority.begin(), parts.authority.end(),
-                  [](char c) { return IsPlain(c) || static_cast<unsigned char>(c) >= 0x80; });
-  if (!is_host_clean) return InvalidArgument("the url's host has a space or a control byte");
-
-  const std::size_t rest_begin = url.size() - parts.rest.size();
-  const std::string_view rest = parts.PathAndQuery();
-  std::string result(url.substr(0, rest_begin));
-  result.reserve(result.size() + rest.size());
-  for (std::size_t i = 0; i < rest.size(); ++i) {
-    if (rest[i] == '%') {
-      const bool is_escape =
-          rest.size() - i > 2 && IsHexDigit(rest[i + 1]) && IsHexDigit(rest[i + 2]);
-      if (!is_escape) {
-        return InvalidArgument("the url has a malformed percent escape at byte {}", rest_begin + i);
-      }
-    }
-    if (IsPlain(rest[i])) {
-      result.push_back(rest[i]);
-    } else {
-      AppendPercentEncoded(rest.substr(i, 1), "", &result);
-    }
+  const UrlParts parts = SplitUrlLeniently(url);
+  if (const std::string_view reason = WhyUrlIsUnusable(parts); !reason.empty())
+    return InvalidArgument("{}: {}", Origin(url), reason);
+  const std::string_view address = parts.HostAndPort();
+  std::string result;
+  result.reserve(url.size());
+  result.append(parts.prefix);
+  AppendUser(parts.authority.substr(0, parts.authority.size() - address.size()), &result);
+  if (address.starts_with('[') ||
+      std::ranges::all_of(address, [](char c) { return IsPlain(c) && c != '%'; })) {
+    result.append(address);
+  } else {
+    SLUICE_ASSIGN_OR_RETURN(const std::string host, AsciiHost(parts.Host()));
+    result.append(host).append(address.substr(parts.Host().size()));
+  }
+  const auto path_begin = static_cast<std::ptrdiff_t>(result.size());
+  AppendEncoded(parts.PathAndQuery(), &result);
+  if (parts.rest.starts_with('\\')) {
+    std::replace(result.begin() + path_begin, std::ranges::find(result, '?'), '\\', '/');
   }
   return result;
 }

@@ -13,10 +13,10 @@
 
 namespace sluice::dispatch {
 
-/// Percent-encodes spaces, control bytes and bytes above 126 in path and query, keeps existing
-/// escapes and the host, and removes the fragment. Errors: INVALID_ARGUMENT for a scheme other than
-/// http and https, an empty host, a space or control byte in the host, and a `%` without two hex
-/// digits (as in Google's service, such a task is accepted and its attempts fail).
+/// Finds the host as browsers do, converts an international one to Punycode, percent-encodes
+/// spaces, control bytes and bytes above 126 in the other parts, and removes the fragment. Percent
+/// signs are kept as they are. Errors: INVALID_ARGUMENT for a scheme other than http and https, and
+/// for an invalid host or port.
 [[nodiscard]] StatusOr<std::string> UrlForRequest(std::string_view url);
 
 /// Resolves `reference` against the http or https URL `base` (RFC 3986, section 5.2), without the

@@ -41,10 +41,6 @@ TEST(Url, PathAndQueryCannotBreakTheRequestLine) {
     std::string url = "http://h/?x";
     url.push_back(static_cast<char>(byte));
     const StatusOr<std::string> result = UrlForRequest(url);
-    if (byte == '%') {
-      EXPECT_FALSE(result.ok());
-      continue;
-    }
     ASSERT_TRUE(result.ok()) << byte;
     for (const char c : *result) {
       EXPECT_GT(c, 0x20) << byte;
@@ -102,13 +98,21 @@ TEST(Url, TheFragmentIsDropped) {
   EXPECT_EQ(Encoded("http://h#a/b"), "http://h");
 }
 
-TEST(Url, AMalformedEscapeIsRefusedWithItsPosition) {
-  EXPECT_TRUE(IsRefused("http://h/%zz"));
-  EXPECT_TRUE(IsRefused("http://h/%"));
-  EXPECT_TRUE(IsRefused("http://h/%a"));
-  EXPECT_TRUE(IsRefused("http://h/?q=%4"));
-  const StatusOr<std::string> result = UrlForRequest("http://h/ab%zz");
-  EXPECT_NE(Message(result.status()).find("byte 11"), std::string_view::npos);
+TEST(Url, WhatABrowserAcceptsIsDelivered) {
+  EXPECT_EQ(Encoded("http://h/%zz?q=100%"), "http://h/%zz?q=100%");
+  EXPECT_EQ(Encoded("https://BÜCHER.example:8443/"), "https://xn--bcher-kva.example:8443/");
+  EXPECT_EQ(Encoded("http://b%C3%BCcher。example"), "http://xn--bcher-kva.example");
+  EXPECT_EQ(Encoded("http://faß.example"), "http://xn--fa-hia.example");
+  EXPECT_EQ(Encoded("http://☃.example"), "http://xn--n3h.example");
+  EXPECT_EQ(Encoded("http://a@b:c d@h:80 "), "http://a%40b:c%20d@h:80");
+  EXPECT_EQ(Encoded(R"(http://\h\a\b?\)"), R"(http://h/a/b?\)");
+}
+
+TEST(Url, ConvertingAHostCannotChangeWhereItEnds) {
+  for (const char* url : {"http://a／b/", "http://a＠b/", "http://a：1/", "http://a%2Fb/",
+                          "http://a%00/", "http://\xff/"}) {
+    EXPECT_TRUE(IsRefused(url)) << url;
+  }
 }
 
 TEST(Url, AMalformedEscapeInTheFragmentIsIgnored) {

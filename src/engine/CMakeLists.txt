@@ -3,7 +3,7 @@ sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_in
 
 sluice_library(sluice_engine
   SOURCES
-    backup.cc checkpoint.cc committer.cc engine_time.cc frame.cc frame_pacer.cc inbox.cc lane.cc lane_thread.cc
+    backup.cc checkpoint.cc committer.cc engine_time.cc flow_repair.cc frame.cc frame_pacer.cc inbox.cc lane.cc lane_thread.cc
     id_blocks.cc log_floor.cc message_cache.cc message_lane.cc message_ledger.cc message_reads.cc message_records.cc
     message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reads.cc
     recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc

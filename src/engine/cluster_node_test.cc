@@ -109,6 +109,7 @@ struct TestNode final : ClusterListener, Dispatcher {
 
   void OnChanged(const ClusterView& /*view*/) override {}
   void OnFailed(const Status& status) override { EndProcess("node", status); }
+  void Cancel(const QueueName& /*queue*/) override {}
   void Start(core::StartAttempt /*attempt*/, Finished /*finished*/) override {}
 
   std::atomic<bool> is_disk_hanging = false;

@@ -54,6 +54,7 @@ struct DisableQueue {
 };
 struct PurgeQueue {
   QueueName name;
+  bool cancels_attempts = false;  // aborts the queue's open requests
 };
 /// As core::TaskMachine::SetAccessPolicy.
 struct SetAccessPolicy {
@@ -94,6 +95,11 @@ struct ListTasks {
   core::Sequence after = 0;
   std::size_t count_max = 0;
 };
+/// Returns the state of the selected keys, in their order.
+struct ListKeys {
+  QueueName queue;
+  core::KeySelection selection;
+};
 /// As core::TaskMachine::CompletedTasks.
 struct ListCompletedTasks {
   QueueName queue;
@@ -123,7 +129,7 @@ using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
                  ResumeQueue, DisableQueue, PurgeQueue, SetAccessPolicy, CreateTask, CreateTasks,
                  RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExplainTask,
-                 ListTasks, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters,
+                 ListTasks, ListKeys, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters,
                  DeleteDeadLetters, CollectStats, MessageCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
@@ -149,7 +155,7 @@ struct NamedStats {
 using AnyResult = std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                                std::vector<core::Queue>, std::vector<NamedStats>,
                                core::DeadLetterStep, std::vector<core::CompletedTask>,
-                               core::BatchResult, core::Operation, MessageResult>;
+                               core::BatchResult, core::Operation, core::KeyPage, MessageResult>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

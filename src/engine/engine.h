@@ -66,6 +66,9 @@ class Dispatcher {
   using Finished = absl::AnyInvocable<void(core::AttemptOutcome)>;
   virtual ~Dispatcher() = default;
   virtual void Start(core::StartAttempt attempt, Finished finished) = 0;
+  /// Aborts the attempts of the queue that were started so far; they finish as failures. Must not
+  /// block.
+  virtual void Cancel(const QueueName& queue) = 0;
 };
 
 /// Sends messages to push endpoints. Same rules as for Dispatcher.
@@ -87,6 +90,7 @@ class EngineListener {
   /// Repeated with each attempt to read them.
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& expired) = 0;
+  virtual void OnQueueWarning(const core::QueueWarning& warning) = 0;
   /// The clock is ahead of the engine's time, or behind it when negative (docs/adr/0017). Zero:
   /// they agree again.
   virtual void OnClockSkew(Duration clock_ahead) = 0;

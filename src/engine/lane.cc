@@ -47,6 +47,7 @@ Status Lane::Recover(const Checkpoint& checkpoint, log::Position log_end,
   messages_.SetClockDoubt(time_.doubt());
   generated_id_key_ = checkpoint.generated_id_key;
   epoch_ = checkpoint.epoch;
+  tasks_.AllowFlowRecords(checkpoint.next_id != 0 || host_.format() >= kFormatWithFlows);
   SLUICE_RETURN_IF_ERROR(tasks_.Recover(store_, checkpoint));
   // Until a frame with the epoch of this start is on disk, the next start could use the same
   // epoch, and the leases of both would look alike. The first reply waits for this one.
@@ -69,6 +70,8 @@ void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock
                                                 .clock = clock.wall,
                                                 .is_clock_virtual = options_.is_time_virtual,
                                                 .random = options_.random_seed});
+  static_assert(kFormatWithFlows == kFormatWithIdBlocks);
+  tasks_.AllowFlowRecords(true);
   tasks_.BeginIds(first);
   messages_.BeginIds(first);
 }

@@ -24,6 +24,8 @@ class LaneHost {
   virtual void Read(ReadRequest request) = 0;
   /// The start of the attempt is durable. Result: OnAttemptFinished.
   virtual void StartAttempt(core::StartAttempt attempt) = 0;
+  /// Ends the open attempts of the queue early. Each still has its result.
+  virtual void CancelAttempts(const QueueName& /*queue*/) {}
   /// The lease of the message is durable as far as it is recorded. Result: OnPushFinished.
   virtual void StartPush(core::StartPush push) = 0;
   /// No message in frames before this position will be read again. log::kBeginning: no message
@@ -40,6 +42,7 @@ class LaneHost {
   virtual void OnUnreadableMessages(const UnreadableMessages& /*messages*/) {}
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& /*expired*/) {}
   virtual void OnTaskGaveUp(const core::TaskGaveUp& /*task*/) {}
+  virtual void OnQueueWarning(const core::QueueWarning& /*warning*/) {}
   virtual void OnPushFailed(const core::FailedPush& /*push*/) {}
   virtual void OnWorkRemoved(const core::Removal& /*removal*/) {}
 };

@@ -27,8 +27,13 @@ struct PendingList {
   ListRead read;
   Done done;
 };
-using PendingTaskRead = std::variant<ColdCommand, PendingList, core::LoadWindow, core::LoadTasks,
-                                     core::FindOldest, core::FindPurged, core::FindTombstones>;
+struct PendingKeyList {
+  FlowRead read;
+  Done done;
+};
+using PendingTaskRead =
+    std::variant<ColdCommand, PendingList, PendingKeyList, core::LoadWindow, core::LoadTurns,
+                 core::LoadTasks, core::FindOldest, core::FindPurged, core::FindTombstones>;
 using PendingRead = std::variant<PendingTaskRead, MessageRead>;
 
 class PendingReads {

@@ -20,8 +20,18 @@ constexpr std::size_t kScanChunkRows = 256;
 constexpr std::size_t kLoadedBytesMax = 256u << 10;
 
 store::KeyRange RangeOf(const core::LoadWindow& r) {
-  return {store::KeyAfter(store::ScheduleKey(r.queue, ToMicros(r.after.time), r.after.sequence)),
-          store::IncarnationRange(store::Family::kSchedule, r.queue).to};
+  return {store::KeyAfter(store::FlowScheduleKey(r.queue, r.flow_key, ToMicros(r.after.time),
+                                                 r.after.sequence)),
+          store::FlowScheduleRange(r.queue, r.flow_key).to};
+}
+store::KeyRange RangeOf(const core::LoadTurns& r) {
+  return {store::KeyAfter(TurnKeyOf(r.queue, r.after)),
+          store::IncarnationRange(store::Family::kTurn, r.queue).to};
+}
+store::KeyRange RangeOf(const FlowRead& r) {
+  if (r.selection.key.empty()) return store::FlowRange(r.queue, r.selection.after);
+  const std::string key = store::FlowKey(r.queue, r.selection.key);
+  return {key, store::KeyAfter(key)};
 }
 store::KeyRange RangeOf(const ListRead& r) {
   return store::BodyRange(r.listing.queue, std::max(r.listing.first, r.after + 1));
@@ -117,6 +127,7 @@ class Runner {
   }
 
   void Run(const core::LoadTasks& read) {
+    for (const std::string& key : read.flow_keys) Warm(store_, store::FlowKey(read.queue, key));
     const std::span<const core::Sequence> wanted = read.sequences;
     std::size_t next = 0;
     std::size_t bytes = 0;
@@ -159,6 +170,28 @@ class Runner {
           return true;
         });
     result_.is_complete = is_complete;
+  }
+
+  void Run(const core::LoadTurns& read) {
+    result_.is_complete = MergedScan(
+        store_, overlay_, RangeOf(read), [&](std::string_view key, std::string_view flow) {
+          if (result_.turns.size() == read.rows_max) return false;
+          const auto decoded = Require(store::DecodeTurnKey(key), "decoding a turn");
+          result_.turns.push_back(
+              {{FromMicros(decoded.schedule_us), decoded.sequence}, std::string(flow)});
+          return true;
+        });
+    if (read.review == 0) return;
+    for (const core::Turn& turn : result_.turns) Warm(store_, store::FlowKey(read.queue, turn.key));
+  }
+
+  void Run(const FlowRead& read) {
+    result_.is_complete =
+        MergedScan(store_, overlay_, RangeOf(read), [&](std::string_view, std::string_view value) {
+          if (result_.flows.size() == read.selection.count_max) return false;
+          result_.flows.push_back(Require(DecodeFlow(value), "decoding a flow"));
+          return true;
+        });
   }
 
   void Run(const ListRead& read) {

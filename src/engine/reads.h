@@ -31,6 +31,12 @@ struct ListRead {
   core::Sequence after = 0;
   std::size_t count_max = 0;
 };
+/// Reads the records of a page of flows.
+struct FlowRead {
+  core::Incarnation queue = 0;
+  core::KeySelection selection;
+};
+
 /// Reads records that a command found cold, which brings them into the cache of the store.
 struct WarmRead {
   std::vector<std::string> keys;
@@ -38,8 +44,8 @@ struct WarmRead {
 
 struct ReadRequest {
   std::uint64_t id = 0;  // chosen by the lane
-  std::variant<WarmRead, ListRead, core::LoadWindow, core::LoadTasks, core::FindOldest,
-               core::FindPurged, core::FindTombstones, MessageRead>
+  std::variant<WarmRead, ListRead, FlowRead, core::LoadWindow, core::LoadTurns, core::LoadTasks,
+               core::FindOldest, core::FindPurged, core::FindTombstones, MessageRead>
       what;
   Capture overlay;
 };
@@ -48,6 +54,8 @@ struct ReadResult {
   std::uint64_t id = 0;
   bool is_complete = true;                  // the range was read to its end
   std::vector<core::ScheduleKey> schedule;  // LoadWindow
+  std::vector<core::Turn> turns;            // LoadTurns
+  std::vector<core::FlowRecord> flows;      // FlowRead
   std::vector<core::Task> tasks;            // ListRead; for LoadTasks, some or all of its tasks
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged

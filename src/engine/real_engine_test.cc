@@ -140,6 +140,7 @@ TEST_F(RealEngineTest, LargeTasksOfALongBacklogAreAllSent) {
 // Keeps all attempts until they are failed together.
 class OutageDispatcher : public Dispatcher {
  public:
+  void Cancel(const QueueName& /*queue*/) override {}
   void Start(core::StartAttempt, Finished finished) override {
     const std::lock_guard lock(mutex_);
     open_.push_back(std::move(finished));

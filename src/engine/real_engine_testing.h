@@ -27,6 +27,7 @@ inline constexpr auto kWaitMax = std::chrono::seconds(60);
 // Succeeds at once.
 class OkDispatcher : public Dispatcher {
  public:
+  void Cancel(const QueueName& /*queue*/) override {}
   void Start(core::StartAttempt, Finished finished) override {
     core::AttemptOutcome outcome;
     outcome.http_status = 200;

@@ -172,7 +172,7 @@ class RepairHarness : private LaneHost {
         core::NewTask created;
         if (Below(2) == 0) created.task_id = task.task_id;
         created.schedule_time = now_ + absl::Seconds(Index(60));
-        created.request.url = "http://t/";
+        created.request.url = fmt::format("http://t{}/", Index(4));
         return CreateTask{queue, created};
       }
     }

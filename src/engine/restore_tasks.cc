@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/restore_tasks.h"
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 
+#include "core/tasks/task_key.h"
 #include "engine/id_blocks.h"
 #include "engine/scan_family.h"
 #include "engine/task_records.h"
@@ -14,18 +16,33 @@ namespace {
 
 using store::Family;
 
+/// The key that the tasks of an earlier release share: the destination of the oldest one.
+StatusOr<std::string> KeyOfOldestTask(const store::Store& store, const core::Queue& queue,
+                                      const core::QueueCounters& counters) {
+  const store::KeyRange range =
+      store::BodyRange(queue.incarnation, std::max(counters.body_floor, queue.purged_through + 1));
+  StatusOr<core::TaskBody> oldest = core::TaskBody{};
+  const auto decode = [&oldest](std::string_view, std::string_view value) {
+    oldest = DecodeBody(0, value);
+    return false;
+  };
+  SLUICE_RETURN_IF_ERROR(store.Scan({range.from, range.to, 1, 0}, decode).status());
+  SLUICE_RETURN_IF_ERROR(oldest.status());
+  return core::DestinationKey(oldest->request, queue.config.targets);
+}
+
 Status RestoreQueue(const store::Store& store, std::string_view record, Time now,
                     core::TaskMachine* machine) {
   SLUICE_ASSIGN_OR_RETURN(const core::Queue queue, DecodeQueue(record));
-  core::QueueCounters counters;
-  std::string raw;
   SLUICE_ASSIGN_OR_RETURN(
-      const store::Lookup lookup,
-      store.Get(store::CountersKey(queue.incarnation), store::ReadMode::kBlocking, &raw));
-  if (lookup == store::Lookup::kFound) {
-    SLUICE_ASSIGN_OR_RETURN(counters, DecodeCounters(raw));
+      const core::QueueCounters counters,
+      ReadOrDefault(store, store::CountersKey(queue.incarnation), &DecodeCounters));
+  SLUICE_ASSIGN_OR_RETURN(core::FlowRecord first_flow,
+                          ReadOrDefault(store, store::FlowKey(queue.incarnation, ""), &DecodeFlow));
+  if (first_flow.key.empty() && counters.task_count > 0 && counters.flow_count == 0) {
+    SLUICE_ASSIGN_OR_RETURN(first_flow.key, KeyOfOldestTask(store, queue, counters));
   }
-  machine->RestoreQueue(queue, counters, now);
+  machine->RestoreQueue(queue, counters, first_flow, now);
   return absl::OkStatus();
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads all records of a family, at start. Waits for the disk.
+// Reads records at start. Waits for the disk.
 
 #include <functional>
 #include <string>
@@ -15,11 +15,10 @@ namespace sluice::engine {
 
 inline constexpr std::size_t kScanFamilyRows = 1024;
 
-/// Calls `visit` with key and value of every record of the family, in key order. Errors: those of
+/// Calls `visit` with key and value of every record of the range, in key order. Errors: those of
 /// the store and of `visit`, which end the scan.
-inline Status ScanFamily(const store::Store& store, store::Family family,
-                         const std::function<Status(std::string_view, std::string_view)>& visit) {
-  store::KeyRange range = store::FamilyRange(family);
+inline Status ScanAll(const store::Store& store, store::KeyRange range,
+                      const std::function<Status(std::string_view, std::string_view)>& visit) {
   for (bool is_complete = false; !is_complete;) {
     Status status;
     std::string last;
@@ -34,6 +33,22 @@ inline Status ScanFamily(const store::Store& store, store::Family family,
     if (!is_complete) range.from = store::KeyAfter(last);
   }
   return absl::OkStatus();
+}
+
+inline Status ScanFamily(const store::Store& store, store::Family family,
+                         const std::function<Status(std::string_view, std::string_view)>& visit) {
+  return ScanAll(store, store::FamilyRange(family), visit);
+}
+
+/// Decodes the record of `key`, or returns a default value if there is none.
+template <typename Record>
+StatusOr<Record> ReadOrDefault(const store::Store& store, std::string_view key,
+                               StatusOr<Record> (*decode)(std::string_view)) {
+  std::string value;
+  SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
+                          store.Get(key, store::ReadMode::kBlocking, &value));
+  if (lookup != store::Lookup::kFound) return Record{};
+  return decode(value);
 }
 
 }  // namespace sluice::engine

@@ -119,7 +119,7 @@ void StoreLedger::EraseQueueReservation(const QueueName& name) {
 
 void StoreLedger::PutTask(core::Incarnation queue, std::shared_ptr<const core::TaskBody> body) {
   overlay_.Put(store::BodyKey(queue, body->sequence), EncodeBody(*body));
-  overlay_.Put(store::ScheduleKey(queue, ToMicros(body->schedule_time), body->sequence), "");
+  overlay_.Put(ScheduleKeyOf(queue, *body, body->schedule_time), "");
   if (body->schedule_time - body->create_time > kCachedAheadMax) return;
   core::Task task{std::move(body), {}};
   task.progress.schedule_time = task.body->schedule_time;
@@ -131,11 +131,9 @@ void StoreLedger::PutProgress(core::Incarnation queue, const core::Task& before,
   const core::Sequence sequence = before.body->sequence;
   NoteChange(queue, sequence);
   overlay_.Put(store::ProgressKey(queue, sequence), EncodeProgress(after));
-  const std::int64_t from = ToMicros(before.progress.schedule_time);
-  const std::int64_t to = ToMicros(after.schedule_time);
-  if (from != to) {
-    overlay_.Delete(store::ScheduleKey(queue, from, sequence));
-    overlay_.Put(store::ScheduleKey(queue, to, sequence), "");
+  if (before.progress.schedule_time != after.schedule_time && !before.body->is_ordered) {
+    overlay_.Delete(ScheduleKeyOf(queue, *before.body, before.progress.schedule_time));
+    overlay_.Put(ScheduleKeyOf(queue, *before.body, after.schedule_time), "");
   }
   cache_.Put(queue, core::Task{before.body, after});
 }
@@ -148,7 +146,7 @@ void StoreLedger::EraseTask(core::Incarnation queue, const core::Task& task) {
   if (task.progress.dispatch_count > 0 || task.progress.schedule_time != task.body->schedule_time) {
     overlay_.Delete(store::ProgressKey(queue, sequence));
   }
-  overlay_.Delete(store::ScheduleKey(queue, ToMicros(task.progress.schedule_time), sequence));
+  overlay_.Delete(ScheduleKeyOf(queue, *task.body, task.progress.schedule_time));
   cache_.Erase(queue, sequence);
 }
 
@@ -166,6 +164,33 @@ void StoreLedger::EraseName(core::Incarnation queue, std::string_view task_id,
   if (entry.reserved_until) {
     overlay_.Delete(store::ExpiryKey(ToMicros(*entry.reserved_until), queue, task_id));
   }
+}
+
+core::Lookup StoreLedger::FindFlow(core::Incarnation queue, std::string_view key,
+                                   core::FlowRecord* flow) {
+  const core::Lookup lookup = Read(store::FlowKey(queue, key), &scratch_);
+  if (lookup == core::Lookup::kFound) *flow = Require(DecodeFlow(scratch_), "decoding a flow");
+  return lookup;
+}
+
+void StoreLedger::PutFlow(core::Incarnation queue, const core::FlowRecord& flow) {
+  overlay_.Put(store::FlowKey(queue, flow.key), EncodeFlow(flow));
+}
+
+void StoreLedger::EraseFlow(core::Incarnation queue, std::string_view key) {
+  overlay_.Delete(store::FlowKey(queue, key));
+}
+
+void StoreLedger::PutFirstFlow(core::Incarnation queue, const core::FlowRecord& flow) {
+  overlay_.Put(store::FlowKey(queue, ""), EncodeFlow(flow));
+}
+
+void StoreLedger::PutTurn(core::Incarnation queue, core::ScheduleKey turn, std::string_view key) {
+  overlay_.Put(TurnKeyOf(queue, turn), std::string(key));
+}
+
+void StoreLedger::EraseTurn(core::Incarnation queue, core::ScheduleKey turn) {
+  overlay_.Delete(TurnKeyOf(queue, turn));
 }
 
 core::Lookup StoreLedger::FindDeadLetter(core::Incarnation queue, core::Sequence sequence,

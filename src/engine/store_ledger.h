@@ -45,6 +45,14 @@ class StoreLedger final : public core::Ledger {
                const core::NameEntry& entry) override;
   void EraseName(core::Incarnation queue, std::string_view task_id,
                  const core::NameEntry& entry) override;
+  core::Lookup FindFlow(core::Incarnation queue, std::string_view key,
+                        core::FlowRecord* flow) override;
+  void PutFlow(core::Incarnation queue, const core::FlowRecord& flow) override;
+  void EraseFlow(core::Incarnation queue, std::string_view key) override;
+  void PutFirstFlow(core::Incarnation queue, const core::FlowRecord& flow) override;
+  void PutTurn(core::Incarnation queue, core::ScheduleKey turn, std::string_view key) override;
+  void EraseTurn(core::Incarnation queue, core::ScheduleKey turn) override;
+
   core::Lookup FindDeadLetter(core::Incarnation queue, core::Sequence sequence,
                               core::DeadLetter* letter) override;
   void PutDeadLetter(core::Incarnation queue, const core::DeadLetter& letter,

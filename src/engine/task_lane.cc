@@ -63,7 +63,16 @@ class TaskLane::CommandRunner {
   Reply operator()(const PauseQueue& c) { return ToReply(m_.PauseQueue(c.name, now_)); }
   Reply operator()(const ResumeQueue& c) { return ToReply(m_.ResumeQueue(c.name, now_)); }
   Reply operator()(const DisableQueue& c) { return ToReply(m_.DisableQueue(c.name, now_)); }
-  Reply operator()(const PurgeQueue& c) { return ToReply(m_.PurgeQueue(c.name, now_)); }
+  Reply operator()(const PurgeQueue& c) {
+    Reply reply = ToReply(m_.PurgeQueue(c.name, now_));
+    if (reply.ok() && c.cancels_attempts) {
+      // The outbox keeps its order, so exactly the attempts from before the purge are cancelled.
+      lane_.DrainEffects();
+      lane_.context_.outbox.AddAction(
+          [&host = lane_.context_.host, name = c.name] { host.CancelAttempts(name); });
+    }
+    return reply;
+  }
   Reply operator()(const SetAccessPolicy& c) {
     return ToReply(m_.SetAccessPolicy(c.name, c.policy, c.etag));
   }
@@ -106,6 +115,7 @@ class TaskLane::CommandRunner {
     return Result(std::move(all));
   }
   Reply operator()(const ListTasks&) { return Internal("a listing runs as a read"); }
+  Reply operator()(const ListKeys&) { return Internal("a listing runs as a read"); }
   Reply operator()(const MessageCommand&) { return Internal("runs in the message lane"); }
 
  private:
@@ -116,6 +126,7 @@ class TaskLane::CommandRunner {
 
 void TaskLane::Handle(Command&& command, Done&& done) {
   if (const auto* list = std::get_if<ListTasks>(&command)) return BeginList(*list, std::move(done));
+  if (const auto* list = std::get_if<ListKeys>(&command)) return BeginList(*list, std::move(done));
   Run(command, done, 0);
 }
 
@@ -169,6 +180,13 @@ void TaskLane::BeginList(const ListTasks& list, Done done) {
   context_.reads.Request(read, PendingList{read, std::move(done)});
 }
 
+void TaskLane::BeginList(const ListKeys& list, Done done) {
+  const StatusOr<core::Queue> queue = machine_.GetQueue(list.queue);
+  if (!queue.ok()) return context_.outbox.AddReply(std::move(done), queue.status());
+  const FlowRead read{queue->incarnation, list.selection};
+  context_.reads.Request(read, PendingKeyList{read, std::move(done)});
+}
+
 void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
   TaskPage page{std::move(result.tasks), 0};
   for (core::Task& task : page.tasks) task.queue_targets = list.read.listing.targets;
@@ -181,20 +199,41 @@ void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
 
 // --- Reads and attempts ---
 
+template <typename Work>
+void TaskLane::WithBlockingReads(const Work& work) {
+  ledger_.set_read_mode(store::ReadMode::kBlocking);
+  work();
+  ledger_.set_read_mode(store::ReadMode::kMemoryOnly);
+}
+
 void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
   std::visit(
       Overloaded{
           [&](ColdCommand& work) { Run(work.command, work.done, work.tries); },
           [&](PendingList& list) { ReplyWithPage(list, result); },
+          [&](PendingKeyList& list) {
+            context_.outbox.AddReply(
+                std::move(list.done),
+                ToReply(machine_.DescribeKeys(list.read.queue, list.read.selection,
+                                              std::move(result.flows), result.is_complete, now())));
+          },
+          [&](core::LoadTurns& load) {
+            WithBlockingReads(
+                [&] { machine_.TurnsLoaded(load, result.turns, result.is_complete, now()); });
+          },
           [&](core::LoadWindow& load) {
             machine_.WindowLoaded(load, result.schedule, result.is_complete, now());
           },
           [&](core::LoadTasks& load) {
             ledger_.FinishLoad(load, result.tasks);
-            // A single task may be a second try, after the first one loaded more than the cache
-            // can hold.
-            if (load.sequences.size() == 1) LoadBlocking(load.queue, load.sequences.front());
-            machine_.TasksLoaded(load, now());
+            WithBlockingReads([&] {
+              // A single task may be a second try, after the first one loaded more than the cache
+              // can hold.
+              if (core::Task task; load.sequences.size() == 1) {
+                ledger_.FindTask(load.queue, load.sequences.front(), &task);
+              }
+              machine_.TasksLoaded(load, now());
+            });
           },
           [&](core::FindOldest& query) { machine_.OldestFound(query, result.oldest, now()); },
           [&](core::FindPurged& query) {
@@ -207,13 +246,6 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
       pending);
 }
 
-void TaskLane::LoadBlocking(core::Incarnation queue, core::Sequence sequence) {
-  core::Task task;
-  ledger_.set_read_mode(store::ReadMode::kBlocking);
-  ledger_.FindTask(queue, sequence, &task);
-  ledger_.set_read_mode(store::ReadMode::kMemoryOnly);
-}
-
 void TaskLane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome) {
   const bool is_success = outcome.kind == core::AttemptOutcome::Kind::kResponse &&
                           outcome.http_status >= 200 && outcome.http_status < 300;
@@ -222,7 +254,11 @@ void TaskLane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome&
 }
 
 void TaskLane::FinishRound() {
-  if (is_dispatching_) machine_.Advance(now());
+  if (is_dispatching_) {
+    machine_.Advance(now());
+  } else {
+    machine_.EvictFlows();
+  }
   DrainEffects();
 }
 
@@ -238,7 +274,11 @@ void TaskLane::DrainEffects() {
   RequestReads(effects_.task_loads);
   RequestReads(effects_.oldest_queries);
   // The rest of a purge is cleaned up after the next start.
-  if (is_stopping_) effects_.purged_queries.clear();
+  if (is_stopping_) {
+    effects_.purged_queries.clear();
+    effects_.turn_loads.clear();
+  }
+  RequestReads(effects_.turn_loads);
   RequestReads(effects_.purged_queries);
   RequestReads(effects_.tombstone_queries);
   for (core::StartAttempt& attempt : effects_.attempts) {
@@ -255,6 +295,10 @@ void TaskLane::DrainEffects() {
   for (core::TaskGaveUp& task : std::exchange(effects_.gave_up, {})) {
     context_.outbox.AddAction(
         [&host = context_.host, task = std::move(task)] { host.OnTaskGaveUp(task); });
+  }
+  for (core::QueueWarning& warning : std::exchange(effects_.warnings, {})) {
+    context_.outbox.AddAction(
+        [&host = context_.host, warning = std::move(warning)] { host.OnQueueWarning(warning); });
   }
   // The machine itself requests the keys of reads that it will repeat.
   ledger_.TakeColdKeys();

@@ -43,6 +43,7 @@ class TaskLane {
   }
 
   void BeginIds(std::uint64_t first) { machine_.AddIdBlock({machine_.next_sequence(), first}); }
+  void AllowFlowRecords(bool is_allowed) { machine_.AllowFlowRecords(is_allowed); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
   void set_end_observer(EndObserver observer) { end_observer_ = std::move(observer); }
 
@@ -59,14 +60,17 @@ class TaskLane {
   /// `tries`: how often the command has met a cold record.
   void Run(Command& command, Done& done, int tries);
   void BeginList(const ListTasks& list, Done done);
+  void BeginList(const ListKeys& list, Done done);
   void ReplyWithPage(PendingList& list, ReadResult& result);
   /// Takes the task over unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
   /// Whether the schedule time means the same on the client's clock and in the engine's time.
   [[nodiscard]] bool IsScheduleKept(const core::NewTask& task) const;
-  /// Brings a task into the cache, waiting for the disk if it must.
-  void LoadBlocking(core::Incarnation queue, core::Sequence sequence);
+  /// Runs `work`, whose reads wait for the disk if they must. For records that a reader has just
+  /// brought into memory, so that a small cache cannot make the machine request them forever.
+  template <typename Work>
+  void WithBlockingReads(const Work& work);
   void DrainEffects();
   template <typename T>
   void RequestReads(std::vector<T>& requests);

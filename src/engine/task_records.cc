@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/record_codec.h"
+#include "store/keys.h"
 
 namespace sluice::engine {
 
@@ -82,6 +83,10 @@ static void Fields(RecordDecoder& c, core::QueueTargets& targets) {
 
 // Queues.
 
+/// Version 2 of a queue and of its counters adds flow control. A queue that has never used it is
+/// written as version 1.
+constexpr std::uint8_t kQueueWithFlowsVersion = 2;
+
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::RetryConfig> retry) {
   c.Int(retry.max_attempts);
@@ -110,6 +115,8 @@ static void Fields(Codec& c, FieldRef<Codec, core::Queue> queue) {
   c.Bytes(queue.policy.bytes);
   c.Varint(queue.policy.revision);
   Fields(c, queue.config.targets);
+  if (c.version() >= kQueueWithFlowsVersion)
+    c.KnownFlags("flags", queue.has_options, queue.takes_turns);
 }
 
 template <typename Codec>
@@ -118,6 +125,39 @@ static void Fields(Codec& c, FieldRef<Codec, core::QueueCounters> counters) {
   c.Varint(counters.body_floor);
   c.Time(counters.schedule_floor);
   c.Varint(counters.lookalike_floor);
+  if (c.version() < kQueueWithFlowsVersion) return;
+  c.Varint(counters.flow_count);
+  c.Varint(counters.flow_task_count);
+  c.Varint(counters.delayed_flow_count);
+  c.Varint(counters.last_ticket);
+}
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::FlowRecord> flow) {
+  bool has_limits = flow.limits != core::KeyLimits{};
+  c.KnownFlags("flags", flow.is_ordered, flow.is_head_exact, flow.is_delayed, has_limits,
+               flow.tokens, flow.backoff);
+  c.Bytes(flow.key);
+  c.Varint(flow.task_count);
+  c.Varint(flow.purged_through);
+  c.Time(flow.head.time);
+  c.Varint(flow.head.sequence);
+  c.Time(flow.turn.time);
+  c.Varint(flow.turn.sequence);
+  if (has_limits) {
+    c.Double(flow.limits.rate);
+    c.Int(flow.limits.burst);
+    c.Int(flow.limits.concurrency);
+  }
+  if (flow.tokens) {
+    c.Double(flow.tokens->credit);
+    c.Time(flow.tokens->time);
+  }
+  if (flow.backoff) {
+    c.Varint(flow.backoff->generation);
+    c.Double(flow.backoff->rate_share);
+    c.Time(flow.backoff->paused_until);
+  }
 }
 
 struct QueueReservation {
@@ -134,6 +174,13 @@ static void Fields(Codec& c, FieldRef<Codec, QueueReservation> reservation) {
 /// Version 2 adds the trace. A task without one is written as version 1, which earlier releases
 /// read.
 constexpr std::uint8_t kTracedBodyVersion = 2;
+/// Version 3 adds the flow. A task of an unordered first flow does not need it.
+constexpr std::uint8_t kBodyWithFlowVersion = 3;
+
+static std::uint8_t VersionOf(const core::TaskBody& body) {
+  if (body.is_ordered || !body.flow_key.empty()) return kBodyWithFlowVersion;
+  return body.request.trace_parent.empty() ? kRecordVersion : kTracedBodyVersion;
+}
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::TaskBody> body) {
@@ -151,6 +198,9 @@ static void Fields(Codec& c, FieldRef<Codec, core::TaskBody> body) {
   if (body.request.app_engine) Fields(c, *body.request.app_engine);
   if (has_token) Fields(c, body.request.token);
   if (c.version() >= kTracedBodyVersion) c.Bytes(body.request.trace_parent);
+  if (c.version() < kBodyWithFlowVersion) return;
+  c.Bytes(body.flow_key);
+  c.Bool(body.is_ordered);
 }
 
 template <typename Codec>
@@ -295,19 +345,22 @@ static void Fields(Codec& c, FieldRef<Codec, core::Operation> operation) {
 
 // The records.
 
-std::string EncodeQueue(const core::Queue& queue) { return EncodeRecord(queue); }
+std::string EncodeQueue(const core::Queue& queue) {
+  return EncodeRecord(
+      queue, 0, queue.has_options || queue.takes_turns ? kQueueWithFlowsVersion : kRecordVersion);
+}
 StatusOr<core::Queue> DecodeQueue(std::string_view value) {
-  return DecodeRecord<core::Queue>("queue", value);
+  return DecodeRecord<core::Queue>("queue", value, kQueueWithFlowsVersion);
 }
 
 std::string EncodeBody(const core::TaskBody& body) {
   const core::HttpRequest& request = body.request;
   return EncodeRecord(body, request.body.size() + request.url.size() + body.task_id.size() + 96,
-                      request.trace_parent.empty() ? kRecordVersion : kTracedBodyVersion);
+                      VersionOf(body));
 }
 StatusOr<core::TaskBody> DecodeBody(core::Sequence sequence, std::string_view value) {
   StatusOr<core::TaskBody> body =
-      DecodeRecord<core::TaskBody>("task body", value, kTracedBodyVersion);
+      DecodeRecord<core::TaskBody>("task body", value, kBodyWithFlowVersion);
   if (body.ok()) body->sequence = sequence;
   return body;
 }
@@ -328,9 +381,30 @@ StatusOr<core::NameEntry> DecodeNameEntry(std::string_view value) {
   return DecodeRecord<core::NameEntry>("task name", value);
 }
 
-std::string EncodeCounters(const core::QueueCounters& counters) { return EncodeRecord(counters); }
+std::string EncodeCounters(const core::QueueCounters& counters) {
+  // Every stored flow has had a ticket.
+  return EncodeRecord(counters, 0,
+                      counters.last_ticket > 0 ? kQueueWithFlowsVersion : kRecordVersion);
+}
 StatusOr<core::QueueCounters> DecodeCounters(std::string_view value) {
-  return DecodeRecord<core::QueueCounters>("queue counters", value);
+  return DecodeRecord<core::QueueCounters>("queue counters", value, kQueueWithFlowsVersion);
+}
+
+std::string EncodeFlow(const core::FlowRecord& flow) {
+  return EncodeRecord(flow, flow.key.size() + 48);
+}
+
+StatusOr<core::FlowRecord> DecodeFlow(std::string_view value) {
+  return DecodeRecord<core::FlowRecord>("flow", value);
+}
+
+std::string ScheduleKeyOf(core::Incarnation queue, const core::TaskBody& body, Time schedule_time) {
+  return store::FlowScheduleKey(
+      queue, body.flow_key, ToMicros(core::ScheduleEntry(body, schedule_time).time), body.sequence);
+}
+
+std::string TurnKeyOf(core::Incarnation queue, const core::ScheduleKey& turn) {
+  return store::TurnKey(queue, ToMicros(turn.time), turn.sequence);
 }
 
 std::string EncodeDeadLetter(const core::DeadLetter& letter) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/tasks/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "sluice/status.h"
@@ -33,6 +34,14 @@ namespace sluice::engine {
 
 [[nodiscard]] std::string EncodeCounters(const core::QueueCounters& counters);
 [[nodiscard]] StatusOr<core::QueueCounters> DecodeCounters(std::string_view value);
+
+[[nodiscard]] std::string EncodeFlow(const core::FlowRecord& flow);
+[[nodiscard]] StatusOr<core::FlowRecord> DecodeFlow(std::string_view value);
+
+/// The keys in the store of a task's schedule entry and of a turn.
+[[nodiscard]] std::string ScheduleKeyOf(core::Incarnation queue, const core::TaskBody& body,
+                                        Time schedule_time);
+[[nodiscard]] std::string TurnKeyOf(core::Incarnation queue, const core::ScheduleKey& turn);
 
 /// The task's sequence comes from the key.
 [[nodiscard]] std::string EncodeDeadLetter(const core::DeadLetter& letter);

@@ -218,6 +218,20 @@ TEST(Records, ProgressNamesAndCountersReadBackAsWritten) {
             (core::QueueCounters{4, 5, kTime, 6}));
 }
 
+TEST(Records, FlowsReadBackAsWritten) {
+  const core::FlowRecord flow{"a",  {0.5, 2, 3}, true, {{7, kTime}},      4, 5, {kTime, 6},
+                              true, {kTime, 8},  true, {{9, 0.25, kTime}}};
+  const std::string record = EncodeFlow(flow);
+  EXPECT_EQ(*DecodeFlow(record), flow);
+  for (std::size_t size = 0; size < record.size(); ++size)
+    EXPECT_FALSE(DecodeFlow(record.substr(0, size)).ok());
+  const core::QueueCounters counters{4, 5, kTime, 6, 1, 2, 3, 7};
+  EXPECT_EQ(*DecodeCounters(EncodeCounters(counters)), counters);
+  EXPECT_EQ(EncodeCounters({4, 5, kTime, 6}).front(), 1);
+  EXPECT_EQ(EncodeQueue({.takes_turns = true}).front(), 2);
+  EXPECT_EQ(EncodeBody({.flow_key = "a"}).front(), 3);
+}
+
 TEST(Records, EveryTruncationIsRefused) {
   for (const Sample& sample : Samples()) {
     for (std::size_t n = 0; n < sample.bytes.size(); ++n) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/flow_repair.h"
 #include "engine/repair_changes.h"
 #include "engine/scan_family.h"
 #include "engine/task_records.h"
@@ -26,7 +27,7 @@ class TaskRepair {
     SLUICE_RETURN_IF_ERROR(ScanFamily(
         store_, Family::kQueue, [this](std::string_view, std::string_view value) -> Status {
           SLUICE_ASSIGN_OR_RETURN(const core::Queue queue, DecodeQueue(value));
-          queues_[queue.incarnation].purged_through = queue.purged_through;
+          queues_[queue.incarnation].queue = queue;
           return absl::OkStatus();
         }));
     // The ranges of any incarnation name the families whose records belong to a queue.
@@ -34,14 +35,16 @@ class TaskRepair {
       SLUICE_RETURN_IF_ERROR(RemoveOrphans(static_cast<Family>(range.from.front())));
     }
     SLUICE_RETURN_IF_ERROR(changes_.Apply());
-    SLUICE_RETURN_IF_ERROR(
-        ScanFamily(store_, Family::kSchedule,
-                   [this](std::string_view key, std::string_view) { return CheckSchedule(key); }));
-    SLUICE_RETURN_IF_ERROR(changes_.Apply());
-    SLUICE_RETURN_IF_ERROR(
-        ScanFamily(store_, Family::kSchedule,
-                   [this](std::string_view key, std::string_view) { return Count(key); }));
+    for (const Family family : {Family::kSchedule, Family::kFlowSchedule}) {
+      SLUICE_RETURN_IF_ERROR(ScanFamily(
+          store_, family,
+          [this](std::string_view key, std::string_view) { return CheckSchedule(key); }));
+      SLUICE_RETURN_IF_ERROR(changes_.Apply());
+      SLUICE_RETURN_IF_ERROR(ScanFamily(
+          store_, family, [this](std::string_view key, std::string_view) { return Count(key); }));
+    }
     for (const auto& [incarnation, found] : queues_) {
+      SLUICE_RETURN_IF_ERROR(RepairFlows(store_, found.queue));
       SLUICE_RETURN_IF_ERROR(Recount(incarnation, found));
     }
     SLUICE_RETURN_IF_ERROR(changes_.Apply());
@@ -55,7 +58,7 @@ class TaskRepair {
 
  private:
   struct Found {
-    core::Sequence purged_through = 0;
+    core::Queue queue;
     std::uint64_t tasks = 0;
     // Of all tasks, purged ones included.
     core::Sequence first_sequence = std::numeric_limits<core::Sequence>::max();
@@ -92,47 +95,44 @@ class TaskRepair {
   /// frame that moved the task, is replaced.
   Status CheckSchedule(std::string_view key) {
     SLUICE_ASSIGN_OR_RETURN(const store::DecodedScheduleKey entry, store::DecodeScheduleKey(key));
-    SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> due,
-                            DueTime(entry.incarnation, entry.sequence));
-    if (due == FromMicros(entry.schedule_us)) return absl::OkStatus();
+    SLUICE_ASSIGN_OR_RETURN(const std::string expected,
+                            ExpectedEntry(entry.incarnation, entry.sequence));
+    if (expected == key) return absl::OkStatus();
     ++schedule_entries_;
     SLUICE_RETURN_IF_ERROR(changes_.Delete(key));
-    if (!due) return absl::OkStatus();
-    return changes_.Put(store::ScheduleKey(entry.incarnation, ToMicros(*due), entry.sequence), "");
+    if (expected.empty()) return absl::OkStatus();
+    return changes_.Put(expected, "");
   }
 
   Status Count(std::string_view key) {
     SLUICE_ASSIGN_OR_RETURN(const store::DecodedScheduleKey entry, store::DecodeScheduleKey(key));
     Found& found = queues_.at(entry.incarnation);
     found.first_sequence = std::min(found.first_sequence, entry.sequence);
-    if (entry.sequence <= found.purged_through) return absl::OkStatus();
+    if (entry.sequence <= found.queue.purged_through) return absl::OkStatus();
     ++found.tasks;
+    if (!entry.flow.empty()) return absl::OkStatus();
     found.first_time = std::min(found.first_time, FromMicros(entry.schedule_us));
     return absl::OkStatus();
   }
 
-  StatusOr<std::optional<Time>> DueTime(core::Incarnation queue, core::Sequence sequence) const {
+  /// The key of a task's schedule entry. Empty if the task does not exist.
+  StatusOr<std::string> ExpectedEntry(core::Incarnation queue, core::Sequence sequence) const {
     std::string value;
     SLUICE_ASSIGN_OR_RETURN(store::Lookup lookup, store_.Get(store::BodyKey(queue, sequence),
                                                              store::ReadMode::kBlocking, &value));
-    if (lookup != store::Lookup::kFound) return std::optional<Time>();
+    if (lookup != store::Lookup::kFound) return std::string();
     SLUICE_ASSIGN_OR_RETURN(const core::TaskBody body, DecodeBody(sequence, value));
     SLUICE_ASSIGN_OR_RETURN(lookup, store_.Get(store::ProgressKey(queue, sequence),
                                                store::ReadMode::kBlocking, &value));
-    if (lookup != store::Lookup::kFound) return std::optional<Time>(body.schedule_time);
+    if (lookup != store::Lookup::kFound) return ScheduleKeyOf(queue, body, body.schedule_time);
     SLUICE_ASSIGN_OR_RETURN(const core::TaskProgress progress, DecodeProgress(value));
-    return std::optional<Time>(progress.schedule_time);
+    return ScheduleKeyOf(queue, body, progress.schedule_time);
   }
 
   Status Recount(core::Incarnation incarnation, const Found& found) {
     const std::string key = store::CountersKey(incarnation);
-    std::string value;
-    SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
-                            store_.Get(key, store::ReadMode::kBlocking, &value));
-    core::QueueCounters before;
-    if (lookup == store::Lookup::kFound) {
-      SLUICE_ASSIGN_OR_RETURN(before, DecodeCounters(value));
-    }
+    SLUICE_ASSIGN_OR_RETURN(const core::QueueCounters before,
+                            ReadOrDefault(store_, key, &DecodeCounters));
     core::QueueCounters after = before;
     after.task_count = found.tasks;
     after.body_floor = std::min(before.body_floor, found.first_sequence);

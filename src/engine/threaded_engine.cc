@@ -176,6 +176,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
       inbox_.PutEvent(AttemptFinished{id, std::move(outcome)});
     });
   }
+  void CancelAttempts(const QueueName& queue) override { dispatcher_.Cancel(queue); }
   void StartPush(core::StartPush push) override {
     const core::PushId id = push.id;
     if (push_dispatcher_ == nullptr) return inbox_.PutEvent(PushFinished{id, {}});
@@ -203,6 +204,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
 
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override {
     if (listener_ != nullptr) listener_->OnUnreadDeadLetters(letters);
+  }
+  void OnQueueWarning(const core::QueueWarning& warning) override {
+    if (listener_ != nullptr) listener_->OnQueueWarning(warning);
   }
   void OnTaskGaveUp(const core::TaskGaveUp& task) override {
     if (listener_ != nullptr) listener_->OnTaskGaveUp(task);

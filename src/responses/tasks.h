@@ -61,6 +61,38 @@ struct DeadLetter {
                          dispatch_deadline, body);
 };
 
+/// A row of `keys:list`.
+struct Key {
+  std::string key;
+  std::uint64_t tasks = 0;
+  std::int64_t in_flight = 0;
+  double in_flight_seconds = 0;
+  double configured_rate = 0;
+  double effective_rate = 0;
+  std::int64_t burst = 0;
+  std::int64_t concurrency = 0;
+  bool ordered = false;
+  std::vector<Reason> waits;
+  SLUICE_RESPONSE_FIELDS(key, tasks, in_flight, in_flight_seconds, configured_rate, effective_rate,
+                         burst, concurrency, ordered, waits);
+};
+
+/// `keys:list`
+struct KeyPage {
+  std::string now;
+  bool flow_control = false;
+  std::vector<Key> keys;
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token);
+};
+
+/// `queues:purge`
+struct QueuePurged {
+  std::string name;
+  std::string purge_time;
+  SLUICE_RESPONSE_FIELDS(name, purge_time);
+};
+
 /// `explain` of a task, and a row of `tasks:list`.
 struct Task {
   std::string name;
@@ -78,6 +110,7 @@ struct Task {
   std::optional<std::string> dispatch_deadline;
   std::optional<std::string> first_dispatch_time;
   std::optional<LastAttempt> last_attempt;
+  std::optional<std::string> key;
   // The remaining fields describe how the task has ended.
   std::optional<std::string> end_time;
   std::optional<double> latency_seconds;
@@ -85,8 +118,8 @@ struct Task {
   std::optional<DeadLetter> dead_letter;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
-                         first_dispatch_time, last_attempt, end_time, latency_seconds, http_status,
-                         dead_letter);
+                         first_dispatch_time, last_attempt, key, end_time, latency_seconds,
+                         http_status, dead_letter);
 };
 
 /// `tasks:list`
@@ -126,6 +159,8 @@ struct Queue {
   Added<double> configured_rate;
   std::optional<std::string> next_schedule_time;
   std::optional<QueueFailure> last_failure;
+  std::optional<std::uint64_t> key_count;
+  std::optional<std::vector<Key>> limited_keys;
   // A shard sends its sort key and row number, which the merged overview replaces with its name.
   std::optional<std::uint64_t> rank;
   std::optional<std::uint64_t> position;
@@ -133,7 +168,8 @@ struct Queue {
   SLUICE_RESPONSE_FIELDS(name, state, now, summary, waits, tasks, in_flight,
                          max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
                          executed_last_minute, dead_letters, status, warnings, configured_rate,
-                         next_schedule_time, last_failure, rank, position, shard);
+                         next_schedule_time, last_failure, key_count, limited_keys, rank, position,
+                         shard);
 };
 
 /// `dead-letters:list`

@@ -66,6 +66,7 @@ class OutcomeGate final : public engine::Dispatcher,
   void Start(core::StartAttempt attempt, engine::Dispatcher::Finished finished) override {
     attempts_->Start(std::move(attempt), WhileOpen(std::move(finished)));
   }
+  void Cancel(const QueueName& queue) override { attempts_->Cancel(queue); }
   void Start(core::StartPush push, engine::PushDispatcher::Finished finished) override {
     pushes_->Start(std::move(push), WhileOpen(std::move(finished)));
   }

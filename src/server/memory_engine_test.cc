@@ -28,6 +28,7 @@ bool Arrives(const std::future<T>& future) {
 /// Keeps the first attempt in flight.
 class HangingDispatcher final : public engine::Dispatcher {
  public:
+  void Cancel(const QueueName& /*queue*/) override {}
   void Start(core::StartAttempt /*attempt*/, Finished finished) override {
     first.set_value(std::move(finished));
   }

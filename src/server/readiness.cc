@@ -86,6 +86,12 @@ void Readiness::OnSubscriptionExpired(const core::SubscriptionExpired& expired) 
   });
 }
 
+void Readiness::OnQueueWarning(const core::QueueWarning& warning) {
+  writer_.Post([this, warning] {
+    log_.Warn(warning.event, {{"queue", warning.queue.ToString()}, {"reason", warning.message}});
+  });
+}
+
 void Readiness::OnClockSkew(Duration clock_ahead) {
   writer_.Post([this, clock_ahead] {
     if (clock_ahead == absl::ZeroDuration()) {

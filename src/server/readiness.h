@@ -48,6 +48,7 @@ class Readiness final : public engine::EngineListener {
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override;
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override;
+  void OnQueueWarning(const core::QueueWarning& warning) override;
   void OnClockSkew(Duration clock_ahead) override;
   void OnTaskGaveUp(const core::TaskGaveUp& task) override;
   void OnPushFailed(const core::FailedPush& push) override;

@@ -55,6 +55,22 @@ std::string OfScheduleTime(std::uint64_t incarnation, std::int64_t schedule_us) 
   return key;
 }
 
+std::string OfFlowSchedule(std::uint64_t incarnation, std::string_view flow) {
+  if (flow.empty()) return OfIncarnation(Family::kSchedule, incarnation);
+  std::string key = Begin(Family::kFlowSchedule, 4, flow.size());
+  ByteWriter w(&key);
+  w.OrderedU64(incarnation);
+  w.Bytes(flow);
+  return key;
+}
+
+std::string WithPosition(std::string key, std::int64_t time_us, std::uint64_t sequence) {
+  ByteWriter w(&key);
+  w.OrderedI64(time_us);
+  w.OrderedU64(sequence);
+  return key;
+}
+
 std::string Hex(std::string_view bytes) {
   return absl::BytesToHexString({bytes.data(), bytes.size()});
 }
@@ -76,6 +92,18 @@ StatusOr<ByteReader> Open(std::string_view key, Family family, std::size_t field
 StatusOr<std::string_view> DecodeNamed(std::string_view key, Family family) {
   SLUICE_ASSIGN_OR_RETURN(const ByteReader r, Open(key, family, 0, true));
   return r.rest();
+}
+
+StatusOr<DecodedScheduleKey> DecodeTimed(std::string_view key, Family family) {
+  const bool has_flow = family == Family::kFlowSchedule;
+  SLUICE_ASSIGN_OR_RETURN(ByteReader r, Open(key, family, 3, has_flow));
+  DecodedScheduleKey out;
+  out.incarnation = r.OrderedU64();
+  if (has_flow) out.flow = r.Bytes();
+  out.schedule_us = r.OrderedI64();
+  out.sequence = r.OrderedU64();
+  if (!r.done() || has_flow == out.flow.empty()) return Damaged(key, family, "wrong size");
+  return out;
 }
 
 StatusOr<DecodedTaskKey> DecodeSequenced(std::string_view key, Family family) {
@@ -107,6 +135,22 @@ std::string ScheduleKey(std::uint64_t incarnation, std::int64_t schedule_us,
   std::string key = OfScheduleTime(incarnation, schedule_us);
   ByteWriter(&key).OrderedU64(sequence);
   return key;
+}
+
+std::string FlowScheduleKey(std::uint64_t incarnation, std::string_view flow,
+                            std::int64_t schedule_us, std::uint64_t sequence) {
+  if (flow.empty()) return ScheduleKey(incarnation, schedule_us, sequence);
+  return WithPosition(OfFlowSchedule(incarnation, flow), schedule_us, sequence);
+}
+
+std::string FlowKey(std::uint64_t incarnation, std::string_view flow) {
+  std::string key = OfIncarnation(Family::kFlow, incarnation);
+  key.append(flow);
+  return key;
+}
+
+std::string TurnKey(std::uint64_t incarnation, std::int64_t turn_us, std::uint64_t ticket) {
+  return WithPosition(OfIncarnation(Family::kTurn, incarnation), turn_us, ticket);
 }
 
 std::string NameKey(std::uint64_t incarnation, std::string_view task_id) {
@@ -179,12 +223,12 @@ StatusOr<DecodedTaskKey> DecodeProgressKey(std::string_view key) {
 }
 
 StatusOr<DecodedScheduleKey> DecodeScheduleKey(std::string_view key) {
-  SLUICE_ASSIGN_OR_RETURN(ByteReader r, Open(key, Family::kSchedule, 3, false));
-  DecodedScheduleKey out;
-  out.incarnation = r.OrderedU64();
-  out.schedule_us = r.OrderedI64();
-  out.sequence = r.OrderedU64();
-  return out;
+  return DecodeTimed(key, key.starts_with(TagOf(Family::kFlowSchedule)) ? Family::kFlowSchedule
+                                                                        : Family::kSchedule);
+}
+
+StatusOr<DecodedScheduleKey> DecodeTurnKey(std::string_view key) {
+  return DecodeTimed(key, Family::kTurn);
 }
 
 StatusOr<DecodedNameKey> DecodeNameKey(std::string_view key) {
@@ -247,11 +291,14 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
     case Family::kDelivery:
     case Family::kDone:
     case Family::kExtent:
+    case Family::kFlow:
+    case Family::kFlowSchedule:
     case Family::kIdBlock:
     case Family::kMessages:
     case Family::kName:
     case Family::kProgress:
     case Family::kSchedule:
+    case Family::kTurn:
       return PrefixRange(OfIncarnation(family, incarnation));
     case Family::kCluster:
     case Family::kExpiry:
@@ -268,14 +315,17 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
   CheckFailed(__FILE__, __LINE__, "family", "keys of this family do not begin with an incarnation");
 }
 
-std::array<KeyRange, 7> IncarnationRanges(std::uint64_t incarnation) {
+std::array<KeyRange, 10> IncarnationRanges(std::uint64_t incarnation) {
   return {IncarnationRange(Family::kBody, incarnation),
           IncarnationRange(Family::kCounters, incarnation),
           IncarnationRange(Family::kDeadLetter, incarnation),
           IncarnationRange(Family::kDeadHead, incarnation),
           IncarnationRange(Family::kName, incarnation),
           IncarnationRange(Family::kProgress, incarnation),
-          IncarnationRange(Family::kSchedule, incarnation)};
+          IncarnationRange(Family::kSchedule, incarnation),
+          IncarnationRange(Family::kFlow, incarnation),
+          IncarnationRange(Family::kFlowSchedule, incarnation),
+          IncarnationRange(Family::kTurn, incarnation)};
 }
 
 KeyRange QueueRange(std::string_view name_prefix) { return PrefixRange(QueueKey(name_prefix)); }
@@ -289,6 +339,15 @@ KeyRange ScheduleRange(std::uint64_t incarnation, std::int64_t from_us, std::uin
                        std::int64_t to_us) {
   return {.from = ScheduleKey(incarnation, from_us, from_sequence),
           .to = OfScheduleTime(incarnation, to_us)};
+}
+
+KeyRange FlowScheduleRange(std::uint64_t incarnation, std::string_view flow) {
+  return PrefixRange(OfFlowSchedule(incarnation, flow));
+}
+
+KeyRange FlowRange(std::uint64_t incarnation, std::string_view after) {
+  return {.from = KeyAfter(FlowKey(incarnation, after)),
+          .to = IncarnationRange(Family::kFlow, incarnation).to};
 }
 
 KeyRange ExpiryRange(std::int64_t from_us, std::int64_t to_us) {

@@ -24,10 +24,12 @@ enum class Family : char {
   kCounters = 'C',      // incarnation: counters of a queue
   kDeadLetter = 'D',    // incarnation, sequence: a task that used up its attempts
   kExtent = 'E',        // incarnation: first and last message of a topic
+  kFlow = 'F',          // incarnation, key: a flow of a queue; no key: its first flow
   kIdBlock = 'G',       // incarnation, first sequence: the first id of a block
   kDeadHead = 'H',      // incarnation, sequence: the summary of a dead letter
   kMessages = 'I',      // incarnation, last sequence: the location of messages in the log
   kCluster = 'J',       // name: a value that owners share; no name: the position in the journal
+  kFlowSchedule = 'K',  // incarnation, size and bytes of a key, time, sequence
   kDelivery = 'L',      // delivery, sequence: progress of an unacknowledged message
   kMeta = 'M',          // no fields: the applied position
   kName = 'N',          // incarnation, task id: the sequence of the task
@@ -39,6 +41,7 @@ enum class Family : char {
   kTopic = 'T',         // topic name
   kSubscription = 'U',  // subscription name
   kSchema = 'V',        // schema name
+  kTurn = 'W',          // incarnation, time, ticket: the key of a flow
   kExpiry = 'X',        // time, incarnation, task id: when a tombstone ends
   kSnapshot = 'Z',      // snapshot name
 };
@@ -52,6 +55,12 @@ inline constexpr std::string_view kMetaKey = "M";
 [[nodiscard]] std::string ProgressKey(std::uint64_t incarnation, std::uint64_t sequence);
 [[nodiscard]] std::string ScheduleKey(std::uint64_t incarnation, std::int64_t schedule_us,
                                       std::uint64_t sequence);
+/// An empty `flow` is the first flow of a queue, whose schedule has the family kSchedule.
+[[nodiscard]] std::string FlowScheduleKey(std::uint64_t incarnation, std::string_view flow,
+                                          std::int64_t schedule_us, std::uint64_t sequence);
+[[nodiscard]] std::string FlowKey(std::uint64_t incarnation, std::string_view flow);
+[[nodiscard]] std::string TurnKey(std::uint64_t incarnation, std::int64_t turn_us,
+                                  std::uint64_t ticket);
 [[nodiscard]] std::string NameKey(std::uint64_t incarnation, std::string_view task_id);
 [[nodiscard]] std::string ExpiryKey(std::int64_t expiry_us, std::uint64_t incarnation,
                                     std::string_view task_id);
@@ -74,6 +83,7 @@ struct DecodedScheduleKey {
   std::uint64_t incarnation = 0;
   std::int64_t schedule_us = 0;
   std::uint64_t sequence = 0;
+  std::string_view flow = {};  // only in the family kFlowSchedule
 };
 struct DecodedNameKey {
   std::uint64_t incarnation = 0;
@@ -90,7 +100,9 @@ struct DecodedExpiryKey {
 [[nodiscard]] StatusOr<std::string_view> DecodeReservationKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedTaskKey> DecodeBodyKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedTaskKey> DecodeProgressKey(std::string_view key);
+/// Of the families kSchedule and kFlowSchedule.
 [[nodiscard]] StatusOr<DecodedScheduleKey> DecodeScheduleKey(std::string_view key);
+[[nodiscard]] StatusOr<DecodedScheduleKey> DecodeTurnKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedNameKey> DecodeNameKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedExpiryKey> DecodeExpiryKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedTaskKey> DecodeDeadHeadKey(std::string_view key);
@@ -119,7 +131,7 @@ struct KeyRange {
 [[nodiscard]] KeyRange IncarnationRange(Family family, std::uint64_t incarnation);
 /// All records of a queue's incarnation, for DeleteRange when the queue is deleted. Without kExpiry
 /// entries, which are ordered by time and removed when due.
-[[nodiscard]] std::array<KeyRange, 7> IncarnationRanges(std::uint64_t incarnation);
+[[nodiscard]] std::array<KeyRange, 10> IncarnationRanges(std::uint64_t incarnation);
 
 /// Queues whose name begins with `name_prefix`, such as "projects/p/locations/l/queues/".
 [[nodiscard]] KeyRange QueueRange(std::string_view name_prefix);
@@ -131,6 +143,10 @@ struct KeyRange {
 /// Keys of one family and incarnation with sequences from `first` to `last`, inclusive.
 [[nodiscard]] KeyRange SequenceRange(Family family, std::uint64_t incarnation, std::uint64_t first,
                                      std::uint64_t last);
+/// The whole schedule of one flow, as for FlowScheduleKey.
+[[nodiscard]] KeyRange FlowScheduleRange(std::uint64_t incarnation, std::string_view flow);
+/// The flows whose keys follow `after`. The first flow is never among them.
+[[nodiscard]] KeyRange FlowRange(std::uint64_t incarnation, std::string_view after);
 /// Tombstones that end in [from_us, to_us).
 [[nodiscard]] KeyRange ExpiryRange(std::int64_t from_us, std::int64_t to_us);
 

@@ -31,6 +31,7 @@ class AttemptLog final : public engine::Dispatcher {
       : inner_(*inner), writer_(*writer), log_(*log) {}
 
   void Start(core::StartAttempt attempt, Finished finished) override;
+  void Cancel(const QueueName& queue) override { inner_.Cancel(queue); }
 
  private:
   struct Line;

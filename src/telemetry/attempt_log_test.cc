@@ -23,6 +23,7 @@ constexpr int kAttempts = 1000;
 /// Completes every attempt at once with 200.
 class Target final : public engine::Dispatcher {
  public:
+  void Cancel(const QueueName& /*queue*/) override {}
   void Start(core::StartAttempt, Finished finished) override {
     finished({core::AttemptOutcome::Kind::kResponse, 200, ""});
   }

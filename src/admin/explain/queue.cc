@@ -12,9 +12,11 @@
 #include <vector>
 
 #include "admin/explain/failure.h"
+#include "admin/explain/key.h"
 #include "admin/explain/queue_status.h"
 #include "admin/explain/task.h"
 #include "admin/submit_all.h"
+#include "base/counted.h"
 #include "base/value_text.h"
 #include "config/queue_settings.h"
 
@@ -45,10 +47,14 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
   if (stats.in_flight >= config.rate.max_concurrent_dispatches) {
     waits.push_back({Reason::kConcurrency, std::nullopt});
   }
+  if (stats.lacks_server_capacity) waits.push_back({Reason::kServerCapacity, std::nullopt});
   return waits;
 }
 
 std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& stats) {
+  if (stats.keys.are_all_throttled) {
+    return fmt::format("all of its keys with due tasks are throttled; {}", kThrottleAdvice);
+  }
   if (stats.effective_rate <= 0) {
     return fmt::format(
         "it is throttled and sends nothing until its target's Retry-After has passed; {}",
@@ -74,7 +80,8 @@ std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
   if (stats.task_count == 0) {
     waits.push_back(MakeReason("NO_TASKS", "it has no tasks"));
-  } else if (stats.task_count <= static_cast<std::uint64_t>(stats.in_flight)) {
+  } else if (stats.task_count <=
+             static_cast<std::uint64_t>(stats.in_flight - stats.in_flight_of_ended_tasks)) {
     waits.push_back(MakeReason(NameOf(Reason::kInFlight), "all of its tasks are in flight"));
   } else if (stats.next_schedule_time && *stats.next_schedule_time > now) {
     waits.push_back(MakeReason(
@@ -99,6 +106,38 @@ responses::QueueFailure QueueFailureOf(const core::QueueFailure& failure,
   return result;
 }
 
+void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
+  if (stats.in_flight_of_ended_tasks > 0) {
+    queue->warnings->push_back(MakeReason(
+        "ORPHANED_ATTEMPTS",
+        fmt::format("requests of purged or deleted tasks still hold {}; `sluice queues purge "
+                    "--cancel-attempts` aborts them, and also deletes all waiting tasks",
+                    Counted(stats.in_flight_of_ended_tasks, "slot"))));
+  }
+  if (stats.is_stalled) {
+    queue->warnings->push_back(MakeReason(
+        "STALLED", fmt::format("tasks wait for slots that are held by requests without a response "
+                               "({}); a shorter dispatch deadline would free them sooner",
+                               DescribeOpenAttempts(stats.in_flight, stats.in_flight_age))));
+  }
+}
+
+/// Lists the keys that are held back most, and adds the reason of the first to those of the queue.
+void AddLimitedKeys(const core::KeyStats& keys, Time now, responses::Queue* queue) {
+  if (keys.count == 0) return;
+  queue->key_count = keys.count;
+  auto& limited = queue->limited_keys.emplace();
+  for (const core::KeyStatus& key : keys.most_limited)
+    limited.push_back(KeyResponse(key, queue->name, now));
+  if (limited.empty() || limited.front().waits.empty() ||
+      queue->state != config::StateName(core::QueueState::kRunning))
+    return;
+  responses::Reason reason = limited.front().waits.front();
+  if (keys.limited > 1)
+    reason.text += fmt::format("; {} keys are held back in total", keys.limited);
+  (queue->waits.empty() ? queue->waits : *queue->warnings).push_back(std::move(reason));
+}
+
 bool IsThrottleWait(const responses::Reason& wait) { return wait.reason == "THROTTLED"; }
 
 std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
@@ -119,7 +158,7 @@ std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
     parts.push_back("last failure: " + failure);
   }
   if (parts.empty()) {
-    return "nothing blocks it; its next task is dispatched when the server has capacity";
+    return "nothing blocks it; its next task is about to be dispatched";
   }
   return fmt::format("{}", fmt::join(parts, "; "));
 }
@@ -150,6 +189,8 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   if (stats.activity.last_failure != nullptr) {
     result.last_failure = QueueFailureOf(*stats.activity.last_failure, responses);
   }
+  AddSlotWarnings(stats, &result);
+  AddLimitedKeys(stats.keys, now, &result);
   if (IsThrottled(stats) &&
       std::none_of(result.waits.begin(), result.waits.end(), IsThrottleWait)) {
     result.warnings->push_back(

@@ -27,7 +27,7 @@ bool AsksToSlowDown(const core::QueueFailure& failure) {
 }  // namespace
 
 bool IsThrottled(const core::QueueStats& stats) {
-  return stats.effective_rate < stats.configured_rate;
+  return stats.effective_rate < stats.configured_rate || stats.keys.are_all_throttled;
 }
 
 QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats, Time now) {
@@ -40,6 +40,8 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
     if (is_mostly_failing && !is_overloaded) return QueueStatus::kFailing;
     if (is_throttled) return QueueStatus::kThrottled;
   }
+  if (stats.is_stalled || (stats.lacks_server_capacity && stats.in_flight == 0))
+    return QueueStatus::kStalled;
   // Only successes raise the rate, so an idle queue keeps its throttle, which then delays nothing.
   const bool has_due_tasks = stats.task_count > 0 &&
                              (stats.in_flight > 0 || stats.next_schedule_time.value_or(now) <= now);
@@ -54,6 +56,8 @@ std::string_view NameOf(QueueStatus status) {
       return "THROTTLED";
     case QueueStatus::kFailing:
       return "FAILING";
+    case QueueStatus::kStalled:
+      return "STALLED";
     case QueueStatus::kPaused:
       return "PAUSED";
   }

@@ -24,8 +24,9 @@ inline constexpr Duration kFailureCountsWithTasksFor = absl::Hours(2);
 inline constexpr std::uint64_t kFewExhaustedMax = 100;
 inline constexpr std::uint64_t kSuccessesPerExhaustedMin = 10;
 
-/// In the order of their need for attention.
-enum class QueueStatus : std::uint8_t { kFailing, kThrottled, kPaused, kHealthy };
+/// In the order of their need for attention, except that kStalled ranks with kFailing. Shards of
+/// different releases exchange these numbers.
+enum class QueueStatus : std::uint8_t { kFailing, kThrottled, kPaused, kHealthy, kStalled };
 
 [[nodiscard]] QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
                                         Time now);

@@ -31,6 +31,20 @@ std::string AsUtf8(std::string_view bytes, bool is_cut = false) {
   return text;
 }
 
+/// A description of a compressed body, whose bytes would mean nothing to a reader; otherwise empty.
+std::string DescribeCompression(std::string_view body) {
+  constexpr std::pair<std::string_view, std::string_view> kSignatures[] = {
+      {"\x1f\x8b", "gzip"},
+      {"\x28\xb5\x2f\xfd", "zstd"},
+      {"\x78\x01", "deflate"},
+      {"\x78\x9c", "deflate"}};
+  for (const auto& [signature, name] : kSignatures) {
+    if (body.starts_with(signature))
+      return fmt::format("the body is compressed with {}, which Sluice does not decode", name);
+  }
+  return "";
+}
+
 std::string OneLine(std::string bytes, bool is_cut) {
   std::ranges::replace_if(bytes, [](unsigned char c) { return absl::ascii_isspace(c); }, ' ');
   absl::RemoveExtraAsciiWhitespace(&bytes);
@@ -57,7 +71,8 @@ std::optional<responses::TargetResponse> TargetResponseOf(const core::SharedResp
         "responses, turn on access control or add the target to dispatch.allow";
   } else {
     result.body = absl::Base64Escape(response->body);
-    result.text = AsUtf8(response->body, response->is_truncated);
+    result.text = DescribeCompression(response->body);
+    if (result.text->empty()) result.text = AsUtf8(response->body, response->is_truncated);
     result.truncated = response->is_truncated;
     if (!response->content_type.empty()) result.content_type = AsUtf8(response->content_type);
     if (!response->location.empty()) result.location = AsUtf8(response->location);
@@ -70,6 +85,7 @@ std::string ResponseExcerpt(const core::SharedResponse& response) {
   if (response->body.empty() && !response->location.empty()) {
     return "Location: " + OneLine(response->location, false);
   }
+  if (std::string text = DescribeCompression(response->body); !text.empty()) return text;
   return OneLine(response->body, response->is_truncated);
 }
 

@@ -36,10 +36,12 @@ void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanati
   const std::string failure = last ? last->Describe(responses) : "";
   std::vector<responses::Reason>& waits = task->waits;
   for (const core::Wait& wait : explanation.waits) {
-    waits.push_back(MakeReason(NameOf(wait.reason),
-                               wait.reason == Reason::kBackoff ? DescribeBackoff(wait, failure, now)
-                                                               : DescribeWait(wait, queue, now),
-                               wait.until));
+    waits.push_back(MakeReason(
+        NameOf(wait.reason),
+        wait.reason == Reason::kBackoff
+            ? DescribeBackoff(wait, failure, now)
+            : DescribeWait(wait, queue, now, explanation.key.value_or(core::KeyStatus{})),
+        wait.until));
   }
   std::string summary =
       waits.empty() ? "nothing blocks the task; it is about to be dispatched" : waits.front().text;
@@ -116,6 +118,18 @@ std::string_view NameOf(core::Wait::Reason reason) {
       return "BEHIND";
     case Reason::kLoading:
       return "LOADING";
+    case Reason::kKeyRate:
+      return "KEY_RATE";
+    case Reason::kKeyThrottled:
+      return "KEY_THROTTLED";
+    case Reason::kKeyConcurrency:
+      return "KEY_CONCURRENCY";
+    case Reason::kKeyUnresponsive:
+      return "KEY_UNRESPONSIVE";
+    case Reason::kKeyOrder:
+      return "KEY_ORDER";
+    case Reason::kTurn:
+      return "TURN";
   }
   return "UNKNOWN";
 }
@@ -126,7 +140,15 @@ std::string TimeAndDelay(const std::optional<Time>& until, Time now) {
   return fmt::format("{} (in {})", TimeText(*until), absl::FormatDuration(*until - now));
 }
 
-std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time now) {
+std::string DescribeOpenAttempts(std::int32_t count, Duration age) {
+  const std::string span = absl::FormatDuration(
+      absl::Ceil(age, age < absl::Seconds(1) ? absl::Milliseconds(1) : absl::Seconds(1)));
+  return count == 1 ? fmt::format("1 attempt has been open for {}", span)
+                    : fmt::format("{} attempts have been open for {} on average", count, span);
+}
+
+std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time now,
+                         const core::KeyStatus& key) {
   switch (wait.reason) {
     case Reason::kScheduled:
       return fmt::format("waiting for its schedule time {}", TimeAndDelay(wait.until, now));
@@ -152,15 +174,41 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           queue);
     case Reason::kServerCapacity:
       return "this server has as many attempts in flight as limits.in_flight_max and "
-             "limits.in_flight_bytes_max allow; one of them must finish first";
+             "limits.in_flight_bytes_max allow, apart from a reserve for receivers that respond; "
+             "one of them must finish first";
     case Reason::kInFlight:
       return wait.until.has_value() ? fmt::format("an attempt is in flight; its deadline is {}",
                                                   TimeAndDelay(wait.until, now))
                                     : "an attempt is in flight";
     case Reason::kBehind:
+      if (!key.key.empty())
+        return fmt::format("earlier tasks with the key {} are ahead of it", key.key);
       return fmt::format("earlier tasks of {} are ahead of it", queue);
     case Reason::kLoading:
       return "the task is being read from disk";
+    case Reason::kKeyRate:
+      return fmt::format(
+          "the key {} is at its rate limit of {:.4g} per second; its next attempt may start at {}",
+          key.key, key.limits.rate, TimeAndDelay(wait.until, now));
+    case Reason::kKeyThrottled:
+      return fmt::format(
+          "the key {} is throttled because its receiver responded with 429 or 503 or failed most "
+          "attempts; its next attempt may start at {}",
+          key.key, TimeAndDelay(wait.until, now));
+    case Reason::kKeyConcurrency:
+      return fmt::format("the key {} is at its concurrency limit: {}", key.key,
+                         DescribeOpenAttempts(key.in_flight, key.in_flight_age));
+    case Reason::kKeyUnresponsive:
+      return fmt::format(
+          "the key {} waits for a response: {}, and the remaining slots are reserved for keys that "
+          "respond",
+          key.key, DescribeOpenAttempts(key.in_flight, key.in_flight_age));
+    case Reason::kKeyOrder:
+      return fmt::format(
+          "the key {} is ordered, and its oldest task {}", key.key,
+          wait.until ? "is due at " + TimeAndDelay(wait.until, now) : "has not finished");
+    case Reason::kTurn:
+      return fmt::format("its key waits for its turn within the limits of {}", queue);
   }
   return "";
 }
@@ -189,6 +237,7 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
   if (progress.last_attempt.has_value()) {
     result.last_attempt = LastAttemptOf(*progress.last_attempt);
   }
+  if (explanation.key) result.key = explanation.key->key;
   AddWaitsAndSummary(name, explanation, now, responses, &result);
   return result;
 }

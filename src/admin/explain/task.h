@@ -55,7 +55,11 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 /// `2030-01-31T10:00:00Z (in 5m10s)`
 [[nodiscard]] std::string TimeAndDelay(const std::optional<Time>& until, Time now);
 
-/// One reason as a sentence; `queue` is the queue's full name.
-[[nodiscard]] std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time now);
+/// One reason as a sentence; `queue` is the queue's full name. The reasons of a key need `key`.
+[[nodiscard]] std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time now,
+                                       const core::KeyStatus& key = {});
+
+/// `3 attempts have been open for 12s on average`
+[[nodiscard]] std::string DescribeOpenAttempts(std::int32_t count, Duration age);
 
 }  // namespace sluice::admin

@@ -93,7 +93,7 @@ void EncodeSubscriptionConfig(const core::SubscriptionConfig& config, pubsub::Su
 
 /// Whether a request can be sent to `url`. Scheme and host were checked before.
 bool IsCallable(std::string_view url) {
-  const auto is_plain = [](char c) { return c > ' ' && c < 0x7f; };
+  const auto is_plain = [](unsigned char c) { return c > ' ' && c != 0x7f; };
   if (!std::all_of(url.begin(), url.end(), is_plain)) return false;
   const std::string_view authority = SplitUrl(url).HostAndPort();
   const std::size_t colon = authority.rfind(':');

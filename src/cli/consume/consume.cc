@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/counted.h"
+#include "base/value_text.h"
 #include "cli/common/client_token.h"
 #include "cli/common/flags.h"
 #include "cli/common/server_url.h"
@@ -166,8 +167,7 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
   AddVariable("SLUICE_MESSAGE_ID", message.id(), &variables);
   AddVariable("SLUICE_SUBSCRIPTION", message.subscription(), &variables);
   AddVariable("SLUICE_ORDERING_KEY", message.ordering_key(), &variables);
-  AddVariable("SLUICE_PUBLISH_TIME",
-              absl::FormatTime(absl::RFC3339_full, message.publish_time(), absl::UTCTimeZone()),
+  AddVariable("SLUICE_PUBLISH_TIME", PortableTimeText(message.publish_time(), "+00:00"),
               &variables);
   AddVariable("SLUICE_ATTEMPT", attempt ? fmt::format("{}", *attempt) : "", &variables);
   nlohmann::json all = nlohmann::json::object();

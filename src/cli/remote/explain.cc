@@ -54,6 +54,7 @@ void PrintTask(const responses::Task& response) {
   if (response.url) {
     PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
   }
+  if (response.key) PrintLine("  key {}", *response.key);
   const std::string state = response.state.value_or("");
   if (response.dead_letter) {
     PrintLine("  dead letter {}, ended {}", response.dead_letter->id,
@@ -131,6 +132,15 @@ void PrintQueue(const responses::Queue& response) {
             Counted(response.dead_letters, "dead letter"));
   PrintLine("  rate {} per second",
             RateText(response.effective_rate, response.max_dispatches_per_second));
+  if (response.key_count)
+    PrintLine("  {} (see `sluice queues keys`)", Counted(*response.key_count, "key"));
+  for (const responses::Key& key : OrEmpty(response.limited_keys)) {
+    for (const responses::Reason& wait : key.waits) {
+      PrintLine("    {}: {}, {} in flight, rate {}; {}{}", key.key, Counted(key.tasks, "task"),
+                key.in_flight, RateText(key.effective_rate, key.configured_rate), wait.reason,
+                wait.until ? " until " + *wait.until : "");
+    }
+  }
   if (!response.last_failure) return;
   const responses::QueueFailure& failure = *response.last_failure;
   PrintLine("  last failure at {}, of task {}: {}", failure.time, failure.task,

@@ -6,13 +6,16 @@
 #include <utility>
 
 #include "admin/overview.h"
+#include "base/http_headers.h"
 #include "base/names.h"
+#include "base/sluice_headers.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/public_api.h"
+#include "cli/remote/queue_keys.h"
 #include "responses/overview.h"
 
 namespace sluice::cli {
@@ -48,7 +51,30 @@ constexpr SettingFlag kQueueFlags[] = {
      "How long the name of a finished task stays reserved", SettingFlag::kNotZero},
     {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
      "Share of attempts that are logged, 0 to 1"},
+    {"flow-control", kFlowControlHeader.data(), SettingFlag::Kind::kHeader,
+     "Limits for each key, such as \"rate=5/s concurrency=2\" or \"ordered\"; or on, off or "
+     "default"},
+    {"options", kQueueOptionsHeader.data(), SettingFlag::Kind::kHeader,
+     "Further settings, such as \"deadline=30s\" for tasks without a dispatch deadline; or "
+     "default"},
 };
+
+/// Adds the header overrides of `patch` to its resource, together with the other ones of `queue`.
+ResourcePatch WithHeaderOverrides(ResourcePatch patch, const Json& queue) {
+  if (patch.headers.empty()) return patch;
+  const Json::json_pointer place("/httpTarget/headerOverrides");
+  Json::array_t overrides = queue.value(place, Json::array_t());
+  for (const auto& header : patch.headers) {
+    std::erase_if(overrides, [&header](const Json& each) {
+      return IsSameHeader(ValueText(each, "/header/key", ""), header.first);
+    });
+    if (header.second.empty()) continue;
+    overrides.push_back({{"header", {{"key", header.first}, {"value", header.second}}}});
+  }
+  if (!overrides.empty()) patch.resource[place] = std::move(overrides);
+  patch.mask += fmt::format("{}httpTarget.headerOverrides", patch.mask.empty() ? "" : ",");
+  return patch;
+}
 
 double NumberAt(const Json& queue, const char* pointer) {
   const Json::json_pointer place(pointer);
@@ -133,7 +159,18 @@ void QueueCommands::AddTo(CLI::App* app) {
     command->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
         ->required();
   }
-  commands.insert(commands.end(), {list_, show_});
+  command_->get_subcommand("purge")->add_flag(
+      "--cancel-attempts", cancels_attempts_,
+      "Also abort the requests in flight, which frees their slots");
+  keys_ = command_->add_subcommand(
+      "keys", "Show the backlog and the pace of each key of a queue, and why it waits.");
+  keys_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
+      ->required()
+      ->expected(1)
+      ->allow_extra_args(false);
+  keys_->add_option("KEY", key_, "A Sluice-Key or HOST:PORT [default: all keys]");
+  AddLimitOption(keys_, &limit_);
+  commands.insert(commands.end(), {list_, show_, keys_});
   show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
       ->required()
       ->expected(1);
@@ -153,13 +190,18 @@ CommandResult QueueCommands::Run() const {
   }
   if (*create_) return Create(queues);
   if (*update_) return Update(queues);
+  if (cancels_attempts_) return PurgeAndCancel(queues);
+  if (*keys_) {
+    SLUICE_RETURN_IF_ERROR(PrintQueueKeys(server_, queues.front(), key_, limit_, is_json_));
+    return ExitCode::kOk;
+  }
   return *show_ ? Show(queues.front())
                 : Change(queues, command_->get_subcommands().front()->get_name());
 }
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
   SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
-  Json queue = patch.resource;
+  Json queue = WithHeaderOverrides(patch, Json::object()).resource;
   const PublicApi service(server_);
   return ForEachName(queues, [&](const std::string& name) -> Status {
     queue["name"] = name;
@@ -175,9 +217,10 @@ CommandResult QueueCommands::Update(const std::vector<std::string>& queues) cons
   const PublicApi service(server_);
   return ForEachName(queues, [&](const std::string& name) -> Status {
     // UpdateQueue would create a queue whose name is mistyped.
-    SLUICE_RETURN_IF_ERROR(service.Get(name, "").status());
+    SLUICE_ASSIGN_OR_RETURN(const Json before, service.Get(name, ""));
+    const ResourcePatch merged = WithHeaderOverrides(patch, before);
     SLUICE_ASSIGN_OR_RETURN(const Json updated,
-                            service.Patch(name, "updateMask=" + patch.mask, patch.resource));
+                            service.Patch(name, "updateMask=" + merged.mask, merged.resource));
     PrintChange(updated, "updated", is_json_);
     return absl::OkStatus();
   });
@@ -209,6 +252,18 @@ CommandResult QueueCommands::Show(const std::string& queue) const {
   SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
   PrintResource(found, is_json_);
   return ExitCode::kOk;
+}
+
+CommandResult QueueCommands::PurgeAndCancel(const std::vector<std::string>& queues) const {
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    const Json request = {{"queue", name}, {"cancel_attempts", true}};
+    SLUICE_ASSIGN_OR_RETURN(const auto purged,
+                            PostAdmin<responses::QueuePurged>(server_, "queues:purge", request));
+    PrintChange({{"name", purged.name}, {"purgeTime", purged.purge_time}},
+                fmt::format("purged at {}; its open attempts were cancelled", purged.purge_time),
+                is_json_);
+    return absl::OkStatus();
+  });
 }
 
 CommandResult QueueCommands::Change(const std::vector<std::string>& queues,

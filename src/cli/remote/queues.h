@@ -30,6 +30,7 @@ class QueueCommands {
   CommandResult Update(const std::vector<std::string>& queues) const;
   CommandResult List() const;
   CommandResult Show(const std::string& queue) const;
+  CommandResult PurgeAndCancel(const std::vector<std::string>& queues) const;
   /// Runs `verb` for the queues.
   CommandResult Change(const std::vector<std::string>& queues, std::string_view verb) const;
 
@@ -38,10 +39,13 @@ class QueueCommands {
   CLI::App* update_ = nullptr;
   CLI::App* list_ = nullptr;
   CLI::App* show_ = nullptr;
+  CLI::App* keys_ = nullptr;
   std::string server_;
   ShortNames names_;
   std::string parent_;
   std::vector<std::string> queues_;
+  std::string key_;
+  bool cancels_attempts_ = false;
   SettingFlags settings_;
   std::uint64_t limit_ = kUnlimited;
   bool is_json_ = false;

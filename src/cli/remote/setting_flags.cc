@@ -27,6 +27,8 @@ const char* TypeNameOf(SettingKind kind) {
     case SettingKind::kText:
     case SettingKind::kMainText:
       return "TEXT";
+    case SettingKind::kHeader:
+      return "SETTINGS";
     case SettingKind::kTopic:
       return "TOPIC";
     default:
@@ -130,6 +132,10 @@ StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {
   ResourcePatch patch;
   std::vector<std::pair<std::string, const char*>> paths;  // with their flags
   for (const auto& [flag, text] : given_) {
+    if (flag->kind == SettingKind::kHeader) {
+      patch.headers.emplace_back(flag->path, text == "default" ? "" : text);
+      continue;
+    }
     SLUICE_ASSIGN_OR_RETURN(Json value, SettingValue(*flag, text, names));
     std::string path = flag->path;
     if (flag->kind == SettingKind::kMainText && value.is_null()) path.erase(path.rfind('.'));

@@ -30,6 +30,7 @@ struct SettingFlag {
     kText,
     kMainText,  // an empty one clears the whole message that has the field
     kTopic,
+    kHeader,  // the value of a queue's header override, whose name is `path`; empty removes it
     kSwitch,  // `--NAME` and `--no-NAME`
     kClear,   // takes no value, and clears the field
   };
@@ -50,6 +51,8 @@ struct SettingFlag {
 struct ResourcePatch {
   nlohmann::json resource = nlohmann::json::object();
   std::string mask;  // paths with commas between them
+  /// The API replaces header overrides only as a whole, so the caller merges these into the others.
+  std::vector<std::pair<std::string, std::string>> headers;
 };
 
 class SettingFlags {

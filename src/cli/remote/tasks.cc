@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/names.h"
+#include "base/value_text.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"
 #include "cli/common/input_data.h"
@@ -69,12 +70,30 @@ StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queu
     absl::StripAsciiWhitespace(&value);
     request["headers"][header.substr(0, colon)] = value;
   }
+  if (!task.oidc_account.empty()) {
+    request["oidcToken"] = {{"serviceAccountEmail", task.oidc_account},
+                            {"audience", task.oidc_audience}};
+  }
+  if (!task.oauth_account.empty()) {
+    request["oauthToken"] = {{"serviceAccountEmail", task.oauth_account},
+                             {"scope", task.oauth_scope}};
+  }
   Json resource = {{"httpRequest", std::move(request)}};
   if (!task.id.empty()) resource["name"] = fmt::format("{}/tasks/{}", queue, task.id);
   if (!task.delay.empty()) {
     SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", task.delay));
     resource["scheduleTime"] =
         absl::FormatTime(absl::RFC3339_full, env::SystemClock().Now() + delay, absl::UTCTimeZone());
+  }
+  if (!task.schedule_time.empty()) {
+    const StatusOr<Time> time = ParseTime(task.schedule_time);
+    if (!time.ok()) return InvalidArgument("--schedule-time: {}", Message(time.status()));
+    resource["scheduleTime"] = TimeText(*time);
+  }
+  if (!task.dispatch_deadline.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(const std::int64_t seconds,
+                            ParseSeconds("dispatch-deadline", task.dispatch_deadline));
+    resource["dispatchDeadline"] = fmt::format("{}s", seconds);
   }
   return resource;
 }
@@ -99,6 +118,26 @@ void TaskCommands::AddCreate(CLI::App* tasks) {
       ->excludes(body, raw);
   create_->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
+  const auto add = [this](const char* name, std::string* value, const char* type,
+                          const char* help) {
+    return create_->add_option(name, *value, help)->type_name(type)->check(CheckNotEmpty);
+  };
+  add("--schedule-time", &new_.schedule_time, "TIME",
+      "Time of the first attempt, such as 2030-01-31T10:00:00Z")
+      ->excludes("--delay");
+  add("--dispatch-deadline", &new_.dispatch_deadline, "DURATION",
+      "How long an attempt may take, 15s to 30m [default: the queue's, or 10m]");
+  CLI::Option* const oidc = add("--oidc-service-account-email", &new_.oidc_account, "EMAIL",
+                                "Send an identity token of this account");
+  add("--oidc-token-audience", &new_.oidc_audience, "TEXT",
+      "Audience of the identity token [default: the URL]")
+      ->needs(oidc);
+  CLI::Option* const oauth = add("--oauth-service-account-email", &new_.oauth_account, "EMAIL",
+                                 "Send an access token of this account")
+                                 ->excludes(oidc);
+  add("--oauth-token-scope", &new_.oauth_scope, "TEXT",
+      "Scope of the access token [default: cloud-platform]")
+      ->needs(oauth);
   create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
 }
 

@@ -27,6 +27,12 @@ class TaskCommands {
     std::string raw_body;
     std::optional<std::string> body_file;
     std::string delay;
+    std::string schedule_time;
+    std::string dispatch_deadline;
+    std::string oidc_account;
+    std::string oidc_audience;
+    std::string oauth_account;
+    std::string oauth_scope;
     std::string id;  // empty: the server chooses
   };
 

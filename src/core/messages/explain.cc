@@ -79,7 +79,7 @@ MessageWait ReceiverWait(const MessageState& s, const SubscriptionState& sub) {
   if (sub.resource.config.push) {
     if (sub.window.paused_until() > s.now)
       return {MessageReason::kPushPaused, sub.window.paused_until()};
-    if (sub.pushes_open >= sub.window.Allowed(s.now)) return {MessageReason::kPushBusy};
+    if (sub.pushes.open() >= sub.window.Allowed(s.now)) return {MessageReason::kPushBusy};
   } else {
     if (sub.receivers.empty()) return {MessageReason::kNoReceiver};
     const bool has_credit =
@@ -290,7 +290,7 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
     e.receivers.push_back(StatsOf(s, *receiver));
   }
   if (sub->resource.config.push) {
-    e.pushes_open = sub->pushes_open;
+    e.pushes_open = sub->pushes.open();
     e.pushes_allowed = sub->window.Allowed(s.now);
   }
   e.push_failures = LatestPushFailures(s, *sub, std::nullopt);

@@ -27,9 +27,11 @@ struct MessageLimits {
   /// Bytes delivered to a stream that are not yet written to its connection. At the limit it gets
   /// no more messages.
   std::size_t unwritten_bytes_max = 8u << 20;
-  /// Of one response to a pull, or on a stream.
-  std::size_t pull_bytes_max = 10'000'000;
-  std::size_t stream_bytes_max = 4u << 20;
+  /// Of the messages in one response to a pull, or on a stream. With their ack ids and the framing
+  /// of their attributes, 1,000 messages then stay below the 4 MiB that gRPC clients accept by
+  /// default.
+  std::size_t pull_bytes_max = 3u << 20;
+  std::size_t stream_bytes_max = 3u << 20;
   std::size_t stream_messages_max = 1'000;
   /// For topics without a retention of their own; zero: none.
   Duration topic_retention_default = absl::ZeroDuration();

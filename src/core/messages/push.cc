@@ -29,7 +29,10 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
   if (!s.is_pushing) return;
   const Duration timeout = absl::Seconds(sub.resource.config.ack_deadline_seconds);
   const Receiver endpoint;
-  while (sub.pushes_open < sub.window.Allowed(s.now)) {
+  while (sub.pushes.open() < sub.window.Allowed(s.now)) {
+    // The end of one of its own requests makes the subscription due again.
+    if (IsReserveReached(s.pushes.size(), s.limits.pushes_max) && !sub.pushes.may_use_reserve())
+      return;
     if (s.pushes.size() >= s.limits.pushes_max) {
       const Incarnation id = sub.resource.incarnation;
       if (std::ranges::find(s.waiting_to_push, id) == s.waiting_to_push.end())
@@ -45,8 +48,8 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
     if (deliveries.empty()) return;
     const LeaseToken token = deliveries.front().token;
     const PushId id = s.next_push++;
-    s.pushes[id] = {sub.resource.incarnation, token};
-    ++sub.pushes_open;
+    sub.pushes.Started(s.now);
+    s.pushes[id] = {sub.resource.incarnation, token, s.now, sub.pushes.open()};
     s.effects.pushes.push_back(
         {id, sub.resource.name, *sub.resource.config.push,
          DeliveredMessage{*sub.Batch(token.sequence), token,
@@ -91,11 +94,16 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   const auto sub = s.subscriptions_by_incarnation.find(push.subscription);
   if (sub == s.subscriptions_by_incarnation.end()) return;
   SubscriptionState& state = *sub->second;
-  --state.pushes_open;
+  state.pushes.Ended(push.start_time,
+                     outcome.is_acknowledged() || outcome.kind == PushOutcome::Kind::kRefused,
+                     s.now);
   // Applies also when the subscription no longer pushes: the endpoint has the message.
   if (outcome.is_acknowledged()) {
     state.machine->Acknowledge({&push.token, 1}, s.now);
-    state.window.OnSuccess(outcome.latency);
+    state.window.OnSuccess({.latency = outcome.latency,
+                            .timeout = absl::Seconds(state.resource.config.ack_deadline_seconds),
+                            .open_at_start = push.open_at_start,
+                            .open_at_end = state.pushes.open() + 1});
     state.pushes_failed_in_row = 0;
     RecordUse(s, state);
   } else {

@@ -2,9 +2,13 @@
 #pragma once
 
 // Limits the open requests to a push endpoint. The window starts small, grows by one with each
-// quick success, so that it doubles in each round trip, and is halved by each failure. Without a
-// retry policy, consecutive failures also pause the endpoint: first for 100 ms, then twice as long
-// each time, up to 60 s.
+// success, so that it doubles in each round trip, and is halved by each failure. Without a retry
+// policy, consecutive failures also pause the endpoint: first for 100 ms, then twice as long each
+// time, up to 60 s.
+//
+// A handler that queues its requests would be driven into timeouts by that growth. So a success
+// shrinks the window instead if it took more than a quarter of the timeout, and also more than
+// twice as long as the handler needs without load.
 //
 // Pure; one thread.
 
@@ -17,9 +21,16 @@ namespace sluice::core {
 struct PushWindowOptions {
   int first = 4;
   int most = 1000;
-  Duration quick = absl::Seconds(1);
   Duration pause_min = absl::Milliseconds(100);
   Duration pause_max = absl::Seconds(60);
+};
+
+struct PushSuccess {
+  Duration latency;
+  Duration timeout;
+  // The open requests, including this one.
+  int open_at_start = 1;
+  int open_at_end = 1;
 };
 
 class PushWindow {
@@ -28,17 +39,20 @@ class PushWindow {
       : options_(options), size_(std::min(options.first, options.most)) {}
 
   /// Requests that may be open at `now`.
-  [[nodiscard]] int Allowed(Time now) const { return now < paused_until_ ? 0 : size_; }
+  [[nodiscard]] int Allowed(Time now) const {
+    return now < paused_until_ ? 0 : static_cast<int>(size_);
+  }
   /// InfinitePast: not paused.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
 
-  void OnSuccess(Duration latency);
+  void OnSuccess(const PushSuccess& push);
   /// `pauses`: the subscription has no retry policy, which would delay the message instead.
   void OnFailure(Time now, bool pauses);
 
  private:
   PushWindowOptions options_;
-  int size_;
+  double size_;
+  Duration unloaded_latency_ = absl::ZeroDuration();  // a moving average; zero: unknown
   Duration pause_ = absl::ZeroDuration();
   Time paused_until_ = absl::InfinitePast();
 };

@@ -33,6 +33,7 @@
 #include "core/messages/recent_items.h"
 #include "core/messages/requests.h"
 #include "core/messages/subscription_machine.h"
+#include "core/responsiveness.h"
 
 namespace sluice::core {
 
@@ -149,7 +150,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 
   // Push subscriptions only.
   PushWindow window;
-  int pushes_open = 0;
+  Responsiveness pushes;
   std::optional<PushFailure> push_failure;  // the last one, without its response
   std::uint64_t pushes_failed_in_row = 0;
 
@@ -188,6 +189,8 @@ struct TimeQuery {
 struct OpenPush {
   Incarnation subscription = 0;
   LeaseToken token;
+  Time start_time;
+  int open_at_start = 0;  // the subscription's requests, including this one
 };
 
 /// Extends all leases by `pause`, a time in which the process stood still and could not receive

@@ -19,8 +19,8 @@ using Plans = std::vector<StatusOr<TaskPlan>>;
 
 /// Gets a plan or an error for each task, and reserves the sequences of the plans.
 /// Failure: ColdRead(), after all reads were tried; `state` is unchanged then.
-Status PlanTasks(MachineState& state, const QueueRuntime& queue,
-                 const std::vector<BatchTask>& tasks, Time now, Plans* plans) {
+Status PlanTasks(MachineState& state, QueueRuntime& queue, const std::vector<BatchTask>& tasks,
+                 Time now, Plans* plans) {
   const Sequence next_before = state.next_sequence;
   bool is_cold = false;
   std::set<std::string_view> named;  // ids that the caller chose
@@ -99,8 +99,7 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     if (!plans[i].ok()) continue;
     HttpRequest request = tasks[i].task.request;
-    Task created = AddPlanned(state, **queue, *std::move(plans[i]), tasks[i].task.dispatch_deadline,
-                              std::move(request), now);
+    Task created = AddPlanned(state, **queue, *std::move(plans[i]), std::move(request), now);
     result.operation.created.push_back({.task_id = created.body->task_id,
                                         .create_time = created.body->create_time,
                                         .schedule_time = created.body->schedule_time});

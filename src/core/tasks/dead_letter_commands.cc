@@ -11,6 +11,7 @@
 
 #include "core/tasks/dead_letters.h"
 #include "core/tasks/dispatch.h"
+#include "core/tasks/flow_control.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/task_lookup.h"
 
@@ -91,14 +92,14 @@ struct Redrive {
   std::string task_id;
   Sequence sequence = 0;
   std::optional<NameEntry> tombstone;  // of the name, usually the task's own
+  TaskKey key;
 };
 
 /// Assigns ids and sequences to the new tasks. Letters whose name a live task or another letter of
 /// the step has go to `taken`.
 /// Failure: ColdRead(), after all reads were tried; `state` is unchanged then.
-Status PlanRedrives(MachineState& state, const QueueRuntime& queue,
-                    std::vector<DeadLetter>& letters, std::vector<Redrive>* redrives,
-                    std::vector<Sequence>* taken) {
+Status PlanRedrives(MachineState& state, QueueRuntime& queue, std::vector<DeadLetter>& letters,
+                    std::vector<Redrive>* redrives, std::vector<Sequence>* taken) {
   const Sequence next_before = state.next_sequence;
   bool is_cold = false;
   std::set<std::string> names;  // of this step
@@ -124,6 +125,11 @@ Status PlanRedrives(MachineState& state, const QueueRuntime& queue,
       }
       if (lookup == Lookup::kFound) redrive.tombstone = entry;
     }
+    if (StatusOr<TaskKey> key = PlanRedriveKey(state, queue, redrive.old->request); key.ok()) {
+      redrive.key = *std::move(key);
+    } else {
+      is_cold = true;
+    }
     state.next_sequence = redrive.sequence + 1;
     redrives->push_back(std::move(redrive));
   }
@@ -145,7 +151,7 @@ void RedriveLetter(MachineState& state, QueueRuntime& queue, const Redrive& redr
     }
     state.ledger.PutName(queue.incarnation(), body->task_id, NameEntry{.sequence = body->sequence});
   }
-  AddTask(state, queue, std::move(body));
+  AddTask(state, queue, redrive.key, std::move(body));
 }
 
 }  // namespace

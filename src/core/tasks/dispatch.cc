@@ -7,8 +7,11 @@
 
 #include "core/tasks/dead_letters.h"
 #include "core/tasks/expiry.h"
+#include "core/tasks/flow_cache.h"
+#include "core/tasks/flow_turns.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/operation_commands.h"
+#include "core/tasks/prefetch.h"
 #include "core/tasks/retry.h"
 
 namespace sluice::core {
@@ -18,65 +21,58 @@ namespace {
 // Bounds the work of one call, so that commands and outcomes do not wait long.
 constexpr int kDispatchesPerAdvance = 512;
 
-// Bodies that are due within this time are loaded together with the first one.
-constexpr Duration kPrefetchAhead = absl::Seconds(1);
+/// When the queue has a task to send or a turn to take, whatever its limits.
+Time NextWork(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.takes_turns()) return FindNextTurn(state, queue).time;
+  const Window& window = queue.flows.first.window;
+  if (window.empty() || queue.loading_front == window.front().sequence)
+    return absl::InfiniteFuture();
+  return window.front().time;
+}
 
-/// When the queue may send its next task; the server's capacity is not considered.
-Time NextDispatch(const QueueRuntime& queue) {
-  if (queue.queue.state != QueueState::kRunning || queue.window.empty()) {
+/// When the queue may send its next task if HasCapacity holds.
+Time NextDispatch(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.queue.state != QueueState::kRunning ||
+      queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
     return absl::InfiniteFuture();
   }
-  if (queue.open_attempts >= queue.queue.config.rate.max_concurrent_dispatches) {
-    return absl::InfiniteFuture();  // until an attempt ends
-  }
-  const ScheduleKey front = queue.window.front();
-  if (queue.loading_front == front.sequence) return absl::InfiniteFuture();
-  return std::max({front.time, queue.bucket.NextTokenTime(), queue.throttle.paused_until()});
+  const Time work = NextWork(state, queue);
+  if (work == absl::InfiniteFuture()) return work;
+  return std::max({work, queue.bucket.NextTokenTime(), queue.throttle.paused_until()});
 }
 
 /// When the queue needs something other than a dispatch.
 Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
-  return queue.window.WantsLoad() ? absl::InfinitePast() : NextTaskExpiry(state, queue);
+  const bool wants_load =
+      queue.flows.first.window.WantsLoad() || queue.flows.stored_turns.WantsLoad();
+  return wants_load ? absl::InfinitePast() : NextTaskExpiry(state, queue);
 }
 
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
-  if (queue.window.WantsLoad()) {
-    LoadWindow load{.queue = queue.incarnation()};
-    queue.window.BeginLoad(&load.after, &load.rows_max);
-    state.effects.window_loads.push_back(load);
-  }
+  PrefetchSchedule(state, queue, queue.flows.first);
+  PrefetchTurns(state, queue);
   if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
 }
 
-void LoadFront(MachineState& state, QueueRuntime& queue, Time now) {
-  LoadTasks load{.queue = queue.incarnation()};
-  const bool is_second_try = queue.loaded_front == queue.window.front().sequence;
-  const std::size_t rows_max =
-      is_second_try ? 1 : std::max<std::size_t>(1, state.limits.prefetch_rows_max);
-  for (const ScheduleKey& key : queue.window.entries()) {
-    if (load.sequences.size() >= rows_max) break;
-    if (key.time > now + kPrefetchAhead) break;
-    load.sequences.push_back(key.sequence);
-  }
-  queue.loading_front = load.sequences.front();
-  state.effects.task_loads.push_back(std::move(load));
-}
-
-/// Sends or ends the first task of the schedule, or requests its body. Requires:
-/// NextDispatch(queue) <= now.
-void DispatchFront(MachineState& state, QueueRuntime& queue, Time now) {
-  const ScheduleKey front = queue.window.front();
+/// Sends or ends the first task of a flow, or requests its body. Requires: the limits of the queue
+/// and of the flow allow an attempt.
+void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
+  const ScheduleKey front = flow.window.front();
   Task task;
   switch (state.ledger.FindTask(queue.incarnation(), front.sequence, &task)) {
     case Lookup::kCold:
-      LoadFront(state, queue, now);
+      PrefetchTasks(state, queue, flow, now);
       return;
     case Lookup::kAbsent:
       CheckFailed(__FILE__, __LINE__, "window", "a scheduled task is not in the ledger");
     case Lookup::kFound:
       break;
   }
-  SLUICE_CHECK(task.progress.schedule_time == front.time, "schedule and progress disagree");
+  SLUICE_CHECK(KeyOf(task) == front, "schedule and progress disagree");
+  if (task.progress.schedule_time > now) {
+    flow.oldest_due = {task.progress.schedule_time, front.sequence};
+    return;
+  }
 
   if (queue.IsExpired(*task.body, state.sure_now())) {
     MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
@@ -93,7 +89,22 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Time now) {
   }
   const bool has_token = queue.bucket.TryTake(now);
   SLUICE_CHECK(has_token, "dispatch before the token is due");
+  if (queue.takes_turns()) UseTurn(queue, flow, now);
   BeginAttempt(state, queue, task, /*is_forced=*/false, now);
+}
+
+/// Requires: NextDispatch is not after `now`.
+void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
+  if (!queue.takes_turns()) return DispatchFront(state, queue, queue.flows.first, now);
+  Flow* const flow = FindNextTurn(state, queue).flow;
+  if (flow == nullptr) return PrefetchFlows(state, queue, now);
+  // A turn that is too early is only rescheduled.
+  if (NextSendTime(queue, *flow, now) <= now) {
+    if (!flow->window.empty()) DispatchFront(state, queue, *flow, now);
+    PrefetchSchedule(state, queue, *flow);
+  }
+  UpdateFlow(state, queue, *flow);
+  SaveCounters(state, queue);
 }
 
 void DispatchReadyQueues(MachineState& state, Time now) {
@@ -102,9 +113,9 @@ void DispatchReadyQueues(MachineState& state, Time now) {
     QueueRuntime& queue = *state.catalogue.Find(state.scheduler.TakeReady());
     queue.scheduler_entry.is_waiting = false;
     const bool has_capacity = HasCapacity(state, queue);
-    if (has_capacity && NextDispatch(queue) <= now) DispatchFront(state, queue, now);
+    if (has_capacity && NextDispatch(state, queue) <= now) DispatchNext(state, queue, now);
     MaintainQueue(state, queue, now);
-    if (NextDispatch(queue) <= now) {
+    if (NextDispatch(state, queue) <= now) {
       if (has_capacity) {
         state.scheduler.AddReady(queue.incarnation(), &queue.scheduler_entry);
       } else {
@@ -118,24 +129,36 @@ void DispatchReadyQueues(MachineState& state, Time now) {
 }  // namespace
 
 bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
-  return state.attempts.HasCapacityFor(queue.open_attempts, queue.open_bytes);
+  const OpenAttempts& all = state.attempts;
+  if (!all.HasCapacityFor(queue.attempts.open(), queue.open_bytes)) return false;
+  if (!all.is_reserve_reached() || queue.attempts.may_use_reserve()) return true;
+  // Keys that respond are not held back by the hanging keys of their queue. They get only half of
+  // the reserve, because each key may take one slot, and many of them would use it up.
+  return queue.takes_turns() && !all.is_reserve_half_used();
 }
 
 void UnblockQueues(MachineState& state) {
   state.scheduler.Unblock(
       [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
+  if (state.queues_with_held_flows.empty() || state.attempts.is_reserve_reached()) return;
+  for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
+    if (QueueRuntime* queue = state.catalogue.Find(id)) UpdateTimer(state, *queue);
+  }
 }
 
-void ApplyRate(QueueRuntime& queue, Time now) {
-  const RateLimits& rate = queue.queue.config.rate;
-  // A throttled queue has no burst: it would send the saved tokens to an overloaded target.
-  queue.bucket.Configure(queue.throttle.RateFor(rate.max_dispatches_per_second),
-                         queue.throttle.is_slow() ? 1 : rate.max_burst_size, now);
+void EvictFlows(MachineState& state) {
+  while (QueueRuntime* queue = TrimFlowCache(state)) {
+    SaveCounters(state, *queue);
+    UpdateTimer(state, *queue);
+  }
 }
 
 void UpdateTimer(MachineState& state, QueueRuntime& queue) {
+  if (!queue.flows.held.empty() && state.attempts.is_reserve_reached()) {
+    state.queues_with_held_flows.insert(queue.incarnation());
+  }
   Time due = NextMaintenance(state, queue);
-  if (!queue.scheduler_entry.is_waiting) due = std::min(due, NextDispatch(queue));
+  if (!queue.scheduler_entry.is_waiting) due = std::min(due, NextDispatch(state, queue));
   state.scheduler.SetTimer(queue.incarnation(), &queue.scheduler_entry, due);
 }
 
@@ -152,10 +175,11 @@ void Advance(MachineState& state, Time now) {
   while (const auto due = state.scheduler.FirstDueTimer(now)) {
     QueueRuntime& queue = *state.catalogue.Find(*due);
     MaintainQueue(state, queue, now);
-    if (NextDispatch(queue) <= now) state.scheduler.AddReady(*due, &queue.scheduler_entry);
+    if (NextDispatch(state, queue) <= now) state.scheduler.AddReady(*due, &queue.scheduler_entry);
     UpdateTimer(state, queue);
   }
   DispatchReadyQueues(state, now);
+  EvictFlows(state);
 }
 
 Time NextDeadline(const MachineState& state) {
@@ -169,15 +193,23 @@ Time NextDeadline(const MachineState& state) {
 
 void WindowLoaded(MachineState& state, QueueRuntime& queue, const LoadWindow& request,
                   std::span<const ScheduleKey> entries, bool is_complete) {
-  queue.window.Loaded(request.after, entries, is_complete, [&queue](ScheduleKey key) {
+  Flow& flow = *FindFlow(queue, request.flow_key);  // the load has pinned it
+  flow.window.Loaded(request.after, entries, is_complete, [&queue](ScheduleKey key) {
     return queue.IsPurged(key.sequence) || queue.in_flight_tasks.contains(key.sequence);
   });
+  UpdateFlow(state, queue, flow);
   SaveCounters(state, queue);
   UpdateTimer(state, queue);
 }
 
 void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& request) {
-  if (request.sequences.empty()) return;
+  for (const std::string& key : request.flow_keys) {
+    if (!LoadFlow(state, queue, key)) break;  // it is requested again when it is needed
+  }
+  if (request.sequences.empty()) {
+    queue.flows.is_loading_records = false;
+    return UpdateTimer(state, queue);
+  }
   const Sequence first = request.sequences.front();
   if (queue.loading_front == first) {
     queue.loading_front.reset();

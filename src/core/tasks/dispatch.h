@@ -2,8 +2,9 @@
 #pragma once
 
 // Decides which task is sent next: a round robin of the queues, one task at a time; within a queue
-// by schedule time, then by creation. Each dispatch takes a token and counts against the queue's
-// concurrency and the server's capacity. Advance also runs everything else that is due by time.
+// a round robin of its flows (flow_turns.h); within a flow by schedule time, then by creation. Each
+// dispatch takes a token and counts against the queue's concurrency and the server's capacity.
+// Advance also runs everything else that is due by time.
 //
 // Threading: one thread.
 
@@ -17,15 +18,14 @@ namespace sluice::core {
 /// that may affect it.
 void UpdateTimer(MachineState& state, QueueRuntime& queue);
 
-/// Sets the rate of the queue's token bucket from its settings and its throttle. To be called after
-/// a change of either, and followed by UpdateTimer.
-void ApplyRate(QueueRuntime& queue, Time now);
-
 /// Whether the server has capacity for another attempt of this queue.
 [[nodiscard]] bool HasCapacity(const MachineState& state, const QueueRuntime& queue);
 /// Makes queues ready again that were blocked by the server's capacity. To be called after the end
 /// of each attempt.
 void UnblockQueues(MachineState& state);
+
+/// See TaskMachine::EvictFlows.
+void EvictFlows(MachineState& state);
 
 /// See TaskMachine::Advance.
 void Advance(MachineState& state, Time now);

@@ -13,9 +13,11 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/removal.h"
+#include "core/tasks/flow_record.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
@@ -31,20 +33,35 @@ struct StartAttempt {
   Task task;                      // its dispatch_count includes this attempt
   double log_sampling_ratio = 0;  // of the queue: the ratio of attempts to be logged
   QueueTargets targets;           // of the queue at the start of the attempt
+  // Sluice has acted on these headers, so they are not sent (base/sluice_headers.h).
+  bool omits_key_headers = false;
+  bool omits_option_headers = false;
 };
 
-/// Read the next entries of a queue's schedule, in order, from `after`
+/// Read the next entries of a flow's schedule, in order, from `after`
 /// (exclusive). Answer: TaskMachine::WindowLoaded.
 struct LoadWindow {
   Incarnation queue = 0;
   ScheduleKey after;
   std::size_t rows_max = 0;
+  std::string flow_key = {};  // empty: the first flow
 };
 
-/// Read these tasks into memory. Answer: TaskMachine::TasksLoaded.
+/// Read the next stored turns of a queue, in order, from `after` (exclusive).
+/// Answer: TaskMachine::TurnsLoaded.
+struct LoadTurns {
+  Incarnation queue = 0;
+  Turn after;
+  std::size_t rows_max = 0;
+  /// Not zero: identifies the TurnReview that needs them. Their flows are then read into memory.
+  std::uint64_t review = 0;
+};
+
+/// Read these tasks and flows into memory. Answer: TaskMachine::TasksLoaded.
 struct LoadTasks {
   Incarnation queue = 0;
   std::vector<Sequence> sequences;
+  std::vector<std::string> flow_keys = {};
 };
 
 /// Find the stored task with the lowest sequence >= `from`. Answer: TaskMachine::OldestFound.
@@ -93,27 +110,38 @@ struct TaskGaveUp {
   bool is_kept = false;  // as a dead letter
 };
 
+/// Something that a client has probably not intended. For logs; needs no answer.
+struct QueueWarning {
+  std::string_view event;  // a string literal
+  QueueName queue;
+  std::string message;
+};
+
 /// The machine adds effects; the engine takes them after every call.
 struct Effects {
   std::vector<StartAttempt> attempts;
   std::vector<LoadWindow> window_loads;
+  std::vector<LoadTurns> turn_loads;
   std::vector<LoadTasks> task_loads;
   std::vector<FindOldest> oldest_queries;
   std::vector<FindPurged> purged_queries;
   std::vector<FindTombstones> tombstone_queries;
   std::vector<TaskEnded> ended;
   std::vector<TaskGaveUp> gave_up;
+  std::vector<QueueWarning> warnings;
   Removals removals;
 
   void Clear() {
     attempts.clear();
     window_loads.clear();
+    turn_loads.clear();
     task_loads.clear();
     oldest_queries.clear();
     purged_queries.clear();
     tombstone_queries.clear();
     ended.clear();
     gave_up.clear();
+    warnings.clear();
     removals = {};
   }
 };

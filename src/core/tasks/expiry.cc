@@ -2,6 +2,7 @@
 #include "core/tasks/expiry.h"
 
 #include "core/tasks/dead_letters.h"
+#include "core/tasks/flow_cache.h"
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
@@ -56,10 +57,12 @@ void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<O
     } else {
       lookup = state.ledger.FindTask(queue.incarnation(), found->sequence, &task);
     }
-    if (lookup == Lookup::kCold) {
+    if (lookup == Lookup::kCold ||
+        (lookup == Lookup::kFound && !LoadFlow(state, queue, task.body->flow_key))) {
       expiry.loading = found->sequence;
-      state.effects.task_loads.push_back(
-          LoadTasks{.queue = queue.incarnation(), .sequences = {found->sequence}});
+      LoadTasks load{.queue = queue.incarnation(), .sequences = {found->sequence}};
+      if (lookup == Lookup::kFound) load.flow_keys = {task.body->flow_key};
+      state.effects.task_loads.push_back(std::move(load));
       return;  // after the load, the next query ends it
     }
     expiry.RaiseBounds(found->sequence + 1, found->create_time);

@@ -9,6 +9,6 @@
 
 namespace sluice::core {
 
-StatusOr<Explanation> ExplainTask(const MachineState& state, const TaskName& name, Time now);
+StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Time now);
 
 }  // namespace sluice::core

@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "core/cold_read.h"
+#include "core/tasks/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 
@@ -38,7 +39,7 @@ class Ledger {
   virtual void PutQueueReservation(const QueueName& name, Time until) = 0;
   virtual void EraseQueueReservation(const QueueName& name) = 0;
 
-  /// A new task: its body and its schedule entry at `body->schedule_time`.
+  /// A new task: its body and its ScheduleEntry in the schedule of its flow.
   virtual void PutTask(Incarnation queue, std::shared_ptr<const TaskBody> body) = 0;
   /// Replaces the progress of a live task, whose schedule entry moves from
   /// `before.progress.schedule_time` to `after.schedule_time` when they differ.
@@ -50,6 +51,13 @@ class Ledger {
   virtual void PutName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
   /// Removes `entry` from the name index and, if it is a tombstone, from the index by expiry.
   virtual void EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
+
+  virtual Lookup FindFlow(Incarnation queue, std::string_view key, FlowRecord* flow) = 0;
+  virtual void PutFlow(Incarnation queue, const FlowRecord& flow) = 0;
+  virtual void EraseFlow(Incarnation queue, std::string_view key) = 0;
+  virtual void PutFirstFlow(Incarnation queue, const FlowRecord& flow) = 0;
+  virtual void PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) = 0;
+  virtual void EraseTurn(Incarnation queue, ScheduleKey turn) = 0;
 
   virtual Lookup FindDeadLetter(Incarnation queue, Sequence sequence, DeadLetter* letter) = 0;
   virtual void PutDeadLetter(Incarnation queue, const DeadLetter& letter,

@@ -5,41 +5,61 @@
 #include <limits>
 #include <utility>
 
+#include "core/tasks/flow_cache.h"
+#include "core/tasks/flow_control.h"
+#include "core/tasks/flow_turns.h"
+
 namespace sluice::core {
 
 namespace {
 
-/// The lower bound of the schedule entries of live tasks.
+/// The lower bound of the schedule entries of live tasks in the first flow.
 Time ScheduleFloor(const QueueRuntime& queue) {
+  const Flow& flow = queue.flows.first;
   Time floor = absl::InfiniteFuture();
-  if (!queue.window.empty()) {
-    floor = queue.window.front().time;
-  } else if (queue.window.bound().has_value()) {
-    floor = queue.window.bound()->time;
+  if (!flow.window.empty()) {
+    floor = flow.window.front().time;
+  } else if (flow.window.bound().has_value()) {
+    floor = flow.window.bound()->time;
   }
-  if (!queue.in_flight_keys.empty()) floor = std::min(floor, queue.in_flight_keys.begin()->time);
+  if (!flow.in_flight_entries.empty())
+    floor = std::min(floor, flow.in_flight_entries.begin()->time);
   // An empty queue keeps its bound until the next task.
   return floor == absl::InfiniteFuture() ? queue.counters.schedule_floor : floor;
 }
 
-void RemoveInFlight(QueueRuntime& queue, ScheduleKey key) {
-  if (queue.in_flight_tasks.erase(key.sequence) > 0) queue.in_flight_keys.erase(key);
+void RemoveInFlight(QueueRuntime& queue, Flow& flow, ScheduleKey key) {
+  const auto in_flight = queue.in_flight_tasks.find(key.sequence);
+  if (in_flight == queue.in_flight_tasks.end()) return;
+  queue.attempts_of_live_tasks -= in_flight->second.open_attempts;
+  queue.in_flight_tasks.erase(in_flight);
+  flow.in_flight_entries.erase(key);
 }
 
 }  // namespace
 
-void AddTask(MachineState& state, QueueRuntime& queue, std::shared_ptr<const TaskBody> body) {
-  const ScheduleKey key{body->schedule_time, body->sequence};
+void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
+             std::shared_ptr<TaskBody> body) {
+  Flow& flow = JoinFlow(state, queue, key, body.get());
+  const ScheduleKey entry = ScheduleEntry(*body, body->schedule_time);
   if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
   ++queue.counters.task_count;
+  if (!queue.IsFirst(flow)) {
+    ++queue.counters.flow_task_count;
+    ++flow.record.task_count;
+    flow.is_changed = true;
+  }
   queue.activity.Created();
   state.ledger.PutTask(queue.incarnation(), std::move(body));
-  queue.window.Insert(key);
+  flow.window.Insert(entry);
+  UpdateFlow(state, queue, flow);
   SaveCounters(state, queue);
 }
 
 Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
                   Time now) {
+  Flow& flow = FlowOf(queue, *task.body);
+  flow.oldest_due.reset();
   const ScheduleKey key_before = KeyOf(task);
   TaskProgress progress = task.progress;
   const Time scheduled = is_forced ? VisibleScheduleTime(progress) : progress.schedule_time;
@@ -57,9 +77,9 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
   const auto [it, is_first] = queue.in_flight_tasks.try_emplace(task.body->sequence);
   // Also if the task is in flight already and not in the window: an open load may return the old
   // entry after the task was rescheduled or ended.
-  queue.window.Erase(key_before);
-  if (!is_first) queue.in_flight_keys.erase(key_before);
-  queue.in_flight_keys.insert({progress.schedule_time, task.body->sequence});
+  flow.window.Erase(key_before);
+  if (!is_first) flow.in_flight_entries.erase(key_before);
+  flow.in_flight_entries.insert(ScheduleEntry(*task.body, progress.schedule_time));
 
   InFlightTask& in_flight = it->second;
   in_flight.task = Task{task.body, std::move(progress)};
@@ -69,16 +89,22 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
                                       .sequence = task.body->sequence,
                                       .attempt = *in_flight.task.progress.last_attempt,
                                       .is_forced = is_forced,
-                                      .bytes = BytesOf(task.body->request)});
-  ++queue.open_attempts;
+                                      .bytes = BytesOf(task.body->request),
+                                      .flow = &flow});
+  queue.attempts.Started(now);
+  flow.attempts.Started(now);
+  ++queue.attempts_of_live_tasks;
   queue.open_bytes += BytesOf(task.body->request);
-  state.effects.attempts.push_back(
-      StartAttempt{.id = in_flight.latest,
-                   .queue = queue.queue.name,
-                   .task = in_flight.task,
-                   .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
-                   .targets = queue.queue.config.targets});
+  state.effects.attempts.push_back(StartAttempt{
+      .id = in_flight.latest,
+      .queue = queue.queue.name,
+      .task = in_flight.task,
+      .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
+      .targets = queue.queue.config.targets,
+      .omits_key_headers = state.CanStoreFlows(queue) && queue.options.flow_mode != FlowMode::kOff,
+      .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict()});
   Task started = in_flight.task;
+  UpdateFlow(state, queue, flow);
   SaveCounters(state, queue);
   return started;
 }
@@ -87,11 +113,13 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
                    const TaskProgress& progress) {
   state.ledger.PutProgress(queue.incarnation(), before, progress);
   const ScheduleKey key_before = KeyOf(before);
-  const ScheduleKey key{progress.schedule_time, before.body->sequence};
-  RemoveInFlight(queue, key_before);  // `before` may be part of what this removes
+  const ScheduleKey key = ScheduleEntry(*before.body, progress.schedule_time);
+  Flow& flow = FlowOf(queue, *before.body);
+  RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
   // The window does not have the old entry, but an open load may return it.
-  if (key != key_before) queue.window.Erase(key_before);
-  queue.window.Insert(key);
+  if (key != key_before) flow.window.Erase(key_before);
+  flow.window.Insert(key);
+  UpdateFlow(state, queue, flow);
   SaveCounters(state, queue);
 }
 
@@ -110,15 +138,22 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
                          NameEntry{.sequence = 0, .reserved_until = until});
     state.tombstones.Added(until);
   }
-  RemoveInFlight(queue, KeyOf(ended));
-  queue.window.Erase(KeyOf(ended));
+  Flow& flow = FlowOf(queue, *ended.body);
+  RemoveInFlight(queue, flow, KeyOf(ended));
+  flow.window.Erase(KeyOf(ended));
   --queue.counters.task_count;
+  if (!queue.IsFirst(flow)) {
+    --queue.counters.flow_task_count;
+    if (--flow.record.task_count == 0) flow.window.Reset();
+    flow.is_changed = true;
+  }
   ++queue.expiry.ends_since_query;
   if (queue.counters.task_count == 0) {
     queue.expiry.RaiseBounds(state.next_sequence, now);
     queue.expiry.ends_since_query = 0;
   }
   state.effects.ended.push_back(TaskEnded{.queue = incarnation, .sequence = sequence, .end = end});
+  UpdateFlow(state, queue, flow);
   SaveCounters(state, queue);
 }
 

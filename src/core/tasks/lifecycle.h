@@ -3,17 +3,20 @@
 
 // The transitions of a task: created, in flight, rescheduled, ended. Each one updates the ledger,
 // the window, the tasks in flight and the counters together. Other files decide when it happens.
+// The task's flow must be in memory (LoadFlow).
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
 #include <memory>
 
 #include "core/tasks/state.h"
+#include "core/tasks/task_key.h"
 
 namespace sluice::core {
 
 /// Adds a new task to the queue, without its name.
-void AddTask(MachineState& state, QueueRuntime& queue, std::shared_ptr<const TaskBody> body);
+void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
+             std::shared_ptr<TaskBody> body);
 
 /// Starts an attempt of a live task. `task` is as stored. A forced attempt (RunTask) also sets the
 /// schedule time to `now`. Returns the task as of the start of this attempt.
@@ -31,9 +34,9 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
 /// Updates the lower bounds in the counters, and writes the counters to the ledger if they changed.
 void SaveCounters(MachineState& state, QueueRuntime& queue);
 
-/// The key of a task in its queue's schedule.
+/// The key of a task in the schedule of its flow.
 [[nodiscard]] inline ScheduleKey KeyOf(const Task& task) {
-  return {task.progress.schedule_time, task.body->sequence};
+  return ScheduleEntry(*task.body, task.progress.schedule_time);
 }
 
 }  // namespace sluice::core

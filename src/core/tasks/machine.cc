@@ -8,6 +8,9 @@
 #include "core/tasks/dispatch.h"
 #include "core/tasks/expiry.h"
 #include "core/tasks/explain.h"
+#include "core/tasks/flow_status.h"
+#include "core/tasks/flow_turns.h"
+#include "core/tasks/lifecycle.h"
 #include "core/tasks/operation_commands.h"
 #include "core/tasks/outcome.h"
 #include "core/tasks/purge.h"
@@ -51,8 +54,9 @@ void TaskMachine::RestoreGeneratedIdKey(std::uint64_t key) { impl_->state.id_key
 
 void TaskMachine::AddIdBlock(const IdBlock& block) { impl_->state.id_numbers.Add(block); }
 
-void TaskMachine::RestoreQueue(const Queue& queue, const QueueCounters& counters, Time now) {
-  core::RestoreQueue(impl_->state, queue, counters, impl_->Tick(now));
+void TaskMachine::RestoreQueue(const Queue& queue, const QueueCounters& counters,
+                               const FlowRecord& first_flow, Time now) {
+  core::RestoreQueue(impl_->state, queue, counters, first_flow, impl_->Tick(now));
 }
 
 void TaskMachine::RestoreQueueReservation(const QueueName& name, Time until) {
@@ -77,6 +81,10 @@ void TaskMachine::Start(Time now) {
   state.tombstones.Start(state.sure_now());
   for (const auto& [name, queue] : state.catalogue.by_name()) {
     ResumeCleanup(state, *queue);
+    if (queue->takes_turns()) {
+      ResetBackoffs(state, *queue);
+      SaveCounters(state, *queue);
+    }
     UpdateTimer(state, *queue);
   }
   core::Advance(state, state.now);
@@ -104,6 +112,8 @@ std::uint64_t TaskMachine::CountDeadLetters() const {
 }
 
 Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor(); }
+
+void TaskMachine::AllowFlowRecords(bool is_allowed) { impl_->state.can_store_flows = is_allowed; }
 
 // --- Queues ---
 
@@ -201,6 +211,15 @@ StatusOr<TaskMachine::Listing> TaskMachine::BeginListing(const QueueName& queue,
   return core::BeginListing(state, queue, state.doubt.Sure(std::max(now, state.now)));
 }
 
+StatusOr<KeyPage> TaskMachine::DescribeKeys(Incarnation queue, const KeySelection& selection,
+                                            std::vector<FlowRecord> records, bool is_complete,
+                                            Time now) {
+  const QueueRuntime* found = impl_->state.catalogue.Find(queue);
+  if (found == nullptr) return NotFound("the queue was deleted while its keys were read");
+  return core::DescribeKeys(impl_->state, *found, selection, std::move(records), is_complete,
+                            impl_->Tick(now));
+}
+
 // --- Answers to effects ---
 
 void TaskMachine::AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now) {
@@ -214,6 +233,16 @@ void TaskMachine::WindowLoaded(const LoadWindow& request, std::span<const Schedu
   if (queue != nullptr) {
     core::WindowLoaded(impl_->state, *queue, request, entries, is_complete);
   }
+}
+
+void TaskMachine::TurnsLoaded(const LoadTurns& request, std::span<const Turn> turns,
+                              bool is_complete, Time now) {
+  impl_->Tick(now);
+  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
+  if (queue == nullptr) return;
+  core::TurnsLoaded(impl_->state, *queue, request, turns, is_complete);
+  SaveCounters(impl_->state, *queue);
+  UpdateTimer(impl_->state, *queue);
 }
 
 void TaskMachine::TasksLoaded(const LoadTasks& request, Time now) {
@@ -250,6 +279,8 @@ void TaskMachine::TombstonesFound(const FindTombstones& request,
 // --- Time ---
 
 void TaskMachine::Advance(Time now) { core::Advance(impl_->state, impl_->Tick(now)); }
+void TaskMachine::EvictFlows() { core::EvictFlows(impl_->state); }
+
 void TaskMachine::SetClockDoubt(const ClockDoubt& doubt) {
   MachineState& state = impl_->state;
   state.doubt = doubt;
@@ -264,20 +295,33 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(impl_->state, name));
   const bool is_stopped = queue->throttle.paused_until() > now;
   const double configured = queue->queue.config.rate.max_dispatches_per_second;
-  QueueStats stats{.task_count = queue->counters.task_count,
-                   .in_flight = queue->open_attempts,
-                   .tokens = queue->bucket.TokensAt(now),
-                   .executed_last_minute = queue->executed.Count(now),
-                   .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured),
-                   .configured_rate = configured,
-                   .incarnation = queue->incarnation(),
-                   .activity = queue->activity.stats()};
+  QueueStats stats{
+      .task_count = queue->counters.task_count,
+      .in_flight = queue->attempts.open(),
+      .tokens = queue->bucket.TokensAt(now),
+      .executed_last_minute = queue->executed.Count(now),
+      .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured),
+      .configured_rate = configured,
+      .incarnation = queue->incarnation(),
+      .activity = queue->activity.stats(),
+      .in_flight_of_ended_tasks = queue->attempts.open() - queue->attempts_of_live_tasks,
+      .in_flight_age = queue->attempts.MeanAge(now)};
   if (const DeadLetterIndex::Letters* letters =
           impl_->state.dead_letters.Find(queue->incarnation())) {
     stats.dead_letter_count = letters->heads.size();
     stats.dead_letter_bytes = letters->bytes;
   }
-  if (!queue->window.empty()) stats.next_schedule_time = queue->window.front().time;
+  if (queue->takes_turns()) {
+    AddFlowStats(impl_->state, *queue, now, &stats);
+  } else if (const Window& window = queue->flows.first.window; !window.empty()) {
+    stats.next_schedule_time = window.front().time;
+  }
+  if (stats.next_schedule_time && *stats.next_schedule_time <= now) {
+    stats.lacks_server_capacity = !HasCapacity(impl_->state, *queue);
+    const bool lacks_slot = stats.lacks_server_capacity ||
+                            stats.in_flight >= queue->queue.config.rate.max_concurrent_dispatches;
+    stats.is_stalled = stats.keys.stalled > 0 || (lacks_slot && queue->attempts.IsStalled(now));
+  }
   return stats;
 }
 

@@ -46,7 +46,8 @@ class TaskMachine {
   /// Adds a stored block of id numbers, in ascending order. The engine also calls this later, to
   /// begin the block of this process at next_sequence().
   void AddIdBlock(const IdBlock& block);
-  void RestoreQueue(const Queue& queue, const QueueCounters& counters, Time now);
+  void RestoreQueue(const Queue& queue, const QueueCounters& counters, const FlowRecord& first_flow,
+                    Time now);
   void RestoreQueueReservation(const QueueName& name, Time until);
   /// After its queue.
   void RestoreDeadLetter(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
@@ -64,6 +65,10 @@ class TaskMachine {
   [[nodiscard]] std::uint64_t CountTasks() const;
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
+
+  /// Whether the records of flow control may be written, which is the default. Otherwise the
+  /// feature is off. It can be allowed at any time, but forbidden only before Start.
+  void AllowFlowRecords(bool is_allowed);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;
@@ -129,11 +134,18 @@ class TaskMachine {
   /// Errors: NOT_FOUND.
   StatusOr<Listing> BeginListing(const QueueName& queue, Time now) const;
 
+  /// The state of the selected keys. `records` are their stored flows, in order and at most
+  /// `selection.count_max`; `is_complete` tells that no more follow. Errors: NOT_FOUND.
+  StatusOr<KeyPage> DescribeKeys(Incarnation queue, const KeySelection& selection,
+                                 std::vector<FlowRecord> records, bool is_complete, Time now);
+
   // --- Answers to effects. Those for unknown queues and attempts are ignored. ---
   void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now);
   /// `entries` follow `request.after` without a gap; `is_complete`: nothing follows them.
   void WindowLoaded(const LoadWindow& request, std::span<const ScheduleKey> entries,
                     bool is_complete, Time now);
+  void TurnsLoaded(const LoadTurns& request, std::span<const Turn> turns, bool is_complete,
+                   Time now);
   void TasksLoaded(const LoadTasks& request, Time now);
   using Oldest = OldestTask;
   void OldestFound(const FindOldest& request, const std::optional<Oldest>& oldest, Time now);
@@ -146,6 +158,9 @@ class TaskMachine {
   /// Does what is due at `now`: starts attempts, ends expired tasks, requests loads. To be called
   /// after each batch of commands, and at NextDeadline().
   void Advance(Time now);
+  /// The part of Advance that bounds the memory of flows. Call it instead while nothing may be
+  /// sent.
+  void EvictFlows();
   /// Sets the time that does not count for expiry, until the next call. Also before Start.
   void SetClockDoubt(const ClockDoubt& doubt);
   /// When Advance must be called next if there is no other call.

@@ -75,6 +75,11 @@ struct Queue {
   /// Tasks with a sequence at or below this were purged; zero before the first purge.
   Sequence purged_through = 0;
   AccessPolicy policy;
+  /// The options in the header overrides are active (queue_options.h). They are not if an earlier
+  /// release has stored them, for which they were ordinary headers.
+  bool has_options = false;
+  /// The queue has used flow control at some time, so it may have several flows (flow.h).
+  bool takes_turns = false;
 };
 
 /// Changes with each SetAccessPolicy, and when a queue is deleted and created again.
@@ -110,6 +115,8 @@ struct TaskBody {
   std::optional<RetryConfig> retry;  // replaces the queue's
   /// A generated id encodes the sequence and has no entry in the name index (task_id.h).
   bool is_generated_id = false;
+  bool is_ordered = false;    // its flow sends in the order of creation
+  std::string flow_key = {};  // empty: the task belongs to the queue's first flow
 };
 
 struct AttemptStatus {
@@ -213,14 +220,26 @@ struct ScheduleKey {
   }
 };
 
+/// The entry of a task in the schedule of its flow. All entries of an ordered flow have the same
+/// time, so that they are sorted by creation.
+[[nodiscard]] inline ScheduleKey ScheduleEntry(const TaskBody& body, Time schedule_time) {
+  return {body.is_ordered ? absl::UnixEpoch() : schedule_time, body.sequence};
+}
+
 /// Stored for each queue in every frame that changes it.
 struct QueueCounters {
   std::uint64_t task_count = 0;                // live tasks, without purged ones
   Sequence body_floor = 0;                     // no stored body is below, purged ones included
-  Time schedule_floor = absl::InfinitePast();  // no schedule entry of a live task is earlier
+  Time schedule_floor = absl::InfinitePast();  // of the live tasks in the first flow
   /// The lowest sequence whose generated id a user gave to a task before the sequence was reached;
   /// zero: none. From it on, generated ids are checked against the name index (task_lookup.h).
   Sequence lookalike_floor = 0;
+
+  // The stored flows, which exclude the first one.
+  std::uint64_t flow_count = 0;
+  std::uint64_t flow_task_count = 0;
+  std::uint64_t delayed_flow_count = 0;  // see FlowRecord::is_delayed
+  std::uint64_t last_ticket = 0;         // see Turn
   friend bool operator==(const QueueCounters&, const QueueCounters&) = default;
 };
 

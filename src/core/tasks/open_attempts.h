@@ -11,10 +11,13 @@
 #include <optional>
 
 #include "absl/container/flat_hash_map.h"
+#include "core/responsiveness.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
+
+struct Flow;
 
 struct OpenAttempt {
   Incarnation queue = 0;
@@ -22,6 +25,7 @@ struct OpenAttempt {
   Attempt attempt;         // its schedule time and dispatch time
   bool is_forced = false;  // by RunTask
   std::size_t bytes = 0;   // of the body it holds
+  Flow* flow = nullptr;    // pinned in memory; valid as long as the queue exists
 };
 
 class OpenAttempts {
@@ -36,11 +40,18 @@ class OpenAttempts {
   /// Whether another attempt may start. RunTask ignores it.
   [[nodiscard]] bool HasCapacity() const { return count() < count_max_ && bytes_ < bytes_max_; }
   /// The same for a queue with `open` attempts of `bytes`: it may use at most eight times the free
-  /// capacity. So a target that hangs cannot starve the others, however many queues it has.
+  /// capacity. So one queue cannot take all of it, even if its target responds.
   [[nodiscard]] bool HasCapacityFor(std::int32_t open, std::size_t bytes) const {
     if (!HasCapacity()) return false;
     return std::int64_t{open} <= kShare * (count_max_ - count()) &&
            bytes <= std::size_t{kShare} * (bytes_max_ - bytes_);
+  }
+  /// Whether only the last tenth of the capacity is free (responsiveness.h).
+  [[nodiscard]] bool is_reserve_reached() const {
+    return IsReserveReached(count(), count_max_) || IsReserveReached(bytes_, bytes_max_);
+  }
+  [[nodiscard]] bool is_reserve_half_used() const {
+    return count() >= count_max_ - count_max_ / 20 || bytes_ >= bytes_max_ - bytes_max_ / 20;
   }
   [[nodiscard]] std::int32_t count() const { return static_cast<std::int32_t>(open_.size()); }
 

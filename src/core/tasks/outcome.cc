@@ -7,6 +7,8 @@
 
 #include "core/tasks/dead_letters.h"
 #include "core/tasks/dispatch.h"
+#include "core/tasks/flow_limits.h"
+#include "core/tasks/flow_turns.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/retry.h"
 #include "core/tasks/throttle.h"
@@ -176,22 +178,28 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   ScheduleRetry(state, queue, in_flight.task, progress);
 }
 
-/// Adapts the queue's throttle to the outcome.
-void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const AttemptOutcome& outcome,
-                    bool is_app_engine, Time now) {
+/// Adapts the throttle of the flow or of the queue to the outcome.
+void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
+                    const AttemptOutcome& outcome, bool is_app_engine, Time now) {
   if (!state.limits.throttles) return;
+  const bool is_by_key = queue.throttles_keys();
+  Throttle& throttle = is_by_key ? attempt.flow->throttle : queue.throttle;
   const bool is_success = IsSuccess(outcome);
   const bool is_overloaded = IsOverloaded(outcome, is_app_engine);
   const Duration retry_after = RetryAfterOf(outcome, is_app_engine);
-  if (queue.throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
-      (!is_app_engine && queue.throttle.CompletesBadSample(is_success, now))) {
-    queue.throttle.Overloaded(queue.queue.config.rate.max_dispatches_per_second, retry_after, now);
-  } else if (is_success && queue.throttle.is_slow()) {
-    queue.throttle.Succeeded(now);
+  if (is_by_key && is_success && attempt.is_forced) {
+    throttle = {};
+  } else if (throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
+             (!is_app_engine && throttle.CompletesBadSample(is_success, now))) {
+    throttle.Overloaded(is_by_key ? LimitsOf(queue, *attempt.flow).rate
+                                  : queue.queue.config.rate.max_dispatches_per_second,
+                        retry_after, now);
+  } else if (is_success && throttle.is_slow()) {
+    throttle.Succeeded(now);
   } else {
     return;
   }
-  ApplyRate(queue, now);
+  if (!is_by_key) queue.ApplyRate(now);
 }
 
 }  // namespace
@@ -227,21 +235,24 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
   const std::optional<OpenAttempt> finished = state.attempts.Close(id);
   if (!finished.has_value()) return;
   QueueRuntime* queue = state.catalogue.Find(finished->queue);
+  const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   if (queue != nullptr) {
-    --queue->open_attempts;
+    queue->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
+    finished->flow->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
     queue->open_bytes -= finished->bytes;
   }
   UnblockQueues(state);
   if (queue == nullptr) return;
-  if (outcome.kind == AttemptOutcome::Kind::kResponse) queue->executed.Add(now);
+  if (has_response) queue->executed.Add(now);
 
   // Otherwise the task ended while the attempt was open.
   if (const auto it = queue->in_flight_tasks.find(finished->sequence);
       it != queue->in_flight_tasks.end()) {
     InFlightTask& in_flight = it->second;
     --in_flight.open_attempts;
-    UpdateThrottle(state, *queue, outcome, in_flight.task.body->request.app_engine.has_value(),
-                   now);
+    --queue->attempts_of_live_tasks;
+    UpdateThrottle(state, *queue, *finished, outcome,
+                   in_flight.task.body->request.app_engine.has_value(), now);
     if (IsSuccess(outcome)) {
       queue->activity.Succeeded(in_flight.task, outcome.http_status,
                                 finished->attempt.dispatch_time, now);
@@ -249,6 +260,10 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     } else {
       AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);
     }
+  }
+  if (queue->takes_turns()) {
+    UpdateFlow(state, *queue, *finished->flow);
+    SaveCounters(state, *queue);
   }
   UpdateTimer(state, *queue);
 }

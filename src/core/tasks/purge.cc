@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/tasks/flow_turns.h"
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
@@ -56,8 +57,8 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
                              queue.counters.task_count);
   queue.counters.task_count = 0;
   queue.in_flight_tasks.clear();
-  queue.in_flight_keys.clear();
-  queue.window.Reset();
+  queue.attempts_of_live_tasks = 0;
+  PurgeFlows(state, queue);
   queue.loading_front.reset();
   queue.expiry.RaiseBounds(state.next_sequence, now);
   SaveCounters(state, queue);

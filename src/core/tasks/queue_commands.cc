@@ -5,6 +5,9 @@
 #include <memory>
 
 #include "core/tasks/dispatch.h"
+#include "core/tasks/flow_cache.h"
+#include "core/tasks/flow_control.h"
+#include "core/tasks/flow_turns.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/purge.h"
 #include "core/tasks/queue_config.h"
@@ -16,15 +19,19 @@ namespace {
 
 constexpr std::size_t kDeletedQueuesMax = 100;
 
-Window NewWindow(const TaskLimits& limits) {
-  return Window(std::max<std::size_t>(1, limits.window_rows_max), limits.window_rows_low);
+QueueRuntime& AddRuntime(MachineState& state, const Queue& queue, TokenBucket bucket) {
+  const std::size_t rows_max = std::max<std::size_t>(1, state.limits.window_rows_max);
+  const std::size_t rows_low = state.limits.window_rows_low;
+  QueueFlows flows(Flow(queue.incarnation, Window(rows_max, rows_low)),
+                   TurnWindow(rows_max, rows_low));
+  return state.catalogue.Add(
+      std::make_unique<QueueRuntime>(queue, ActiveOptions(state, queue), bucket, std::move(flows)));
 }
 
 void AddEmptyQueue(MachineState& state, const Queue& queue, Time now) {
   const RateLimits& rate = queue.config.rate;
-  QueueRuntime& added = state.catalogue.Add(std::make_unique<QueueRuntime>(
-      queue, TokenBucket::Full(rate.max_dispatches_per_second, rate.max_burst_size, now),
-      NewWindow(state.limits)));
+  QueueRuntime& added = AddRuntime(
+      state, queue, TokenBucket::Full(rate.max_dispatches_per_second, rate.max_burst_size, now));
   state.ledger.PutQueue(queue);
   added.counters.schedule_floor = now;
   added.expiry.RaiseBounds(state.next_sequence, now);
@@ -47,6 +54,7 @@ void RemoveQueue(MachineState& state, QueueRuntime& queue, RemovalCause of_tasks
   }
   state.dead_letters.EraseQueue(queue.incarnation());
   state.scheduler.Remove(queue.incarnation(), &queue.scheduler_entry);
+  DropFlows(state, queue);
   state.catalogue.Remove(queue);
 }
 
@@ -85,12 +93,14 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
                           MergeQueueConfig(name, DefaultQueueConfig(state.limits), settings,
                                            state.limits, /*is_new=*/true));
 
+  Queue queue{.name = name, .config = config};
+  SLUICE_RETURN_IF_ERROR(ActivateOptions(state, {}, &queue));
   ReportReusedName(state, name, now);
   if (reserved_until.has_value()) {
     state.catalogue.Release(name);
     state.ledger.EraseQueueReservation(name);
   }
-  Queue queue{.name = name, .incarnation = state.next_incarnation++, .config = config};
+  queue.incarnation = state.next_incarnation++;
   AddEmptyQueue(state, queue, now);
   return queue;
 }
@@ -99,10 +109,12 @@ StatusOr<Queue> UpdateQueue(MachineState& state, const QueueName& name, const Qu
                             Time now) {
   QueueRuntime* queue = state.catalogue.Find(name);
   if (queue == nullptr) return CreateQueue(state, name, patch, now);
-  SLUICE_ASSIGN_OR_RETURN(queue->queue.config, MergeQueueConfig(name, queue->queue.config, patch,
-                                                                state.limits, /*is_new=*/false));
-  ApplyRate(*queue, now);
-  state.ledger.PutQueue(queue->queue);
+  Queue changed = queue->queue;
+  SLUICE_ASSIGN_OR_RETURN(changed.config, MergeQueueConfig(name, queue->queue.config, patch,
+                                                           state.limits, /*is_new=*/false));
+  SLUICE_RETURN_IF_ERROR(ActivateOptions(state, queue->queue.config.targets, &changed));
+  ChangeQueue(state, *queue, std::move(changed));
+  SaveCounters(state, *queue);
   UpdateTimer(state, *queue);
   return queue->queue;
 }
@@ -130,14 +142,16 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
 StatusOr<Queue> SetQueueState(MachineState& state, const QueueName& name, QueueState queue_state) {
   SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
   // Resuming also ends the pause that a Retry-After of the target asked for.
-  const bool is_released =
-      queue_state == QueueState::kRunning && queue->throttle.Release(state.now);
-  const bool is_changed = queue->queue.state != queue_state;
-  if (is_changed) {
+  if (queue_state == QueueState::kRunning) {
+    queue->throttle.Release(state.now);
+    ResetBackoffs(state, *queue);
+    SaveCounters(state, *queue);
+  }
+  if (queue->queue.state != queue_state) {
     queue->queue.state = queue_state;
     state.ledger.PutQueue(queue->queue);
   }
-  if (is_changed || is_released) UpdateTimer(state, *queue);
+  UpdateTimer(state, *queue);
   return queue->queue;
 }
 
@@ -169,14 +183,17 @@ StatusOr<Queue> SetAccessPolicy(MachineState& state, const QueueName& name, std:
 }
 
 void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& counters,
-                  Time now) {
+                  const FlowRecord& first_flow, Time now) {
   const RateLimits& rate = queue.config.rate;
-  QueueRuntime& added = state.catalogue.Add(std::make_unique<QueueRuntime>(
-      queue, TokenBucket::Empty(rate.max_dispatches_per_second, rate.max_burst_size, now),
-      NewWindow(state.limits)));
+  QueueRuntime& added = AddRuntime(
+      state, queue, TokenBucket::Empty(rate.max_dispatches_per_second, rate.max_burst_size, now));
   added.counters = counters;
   added.counters_saved = counters;
-  if (counters.task_count > 0) added.window.StartAt(ScheduleKey{counters.schedule_floor, 0});
+  Flow& first = added.flows.first;
+  first.record = first_flow;
+  first.is_changed = true;  // an earlier release has not stored it
+  if (added.TaskCount(first) > 0) first.window.StartAt(ScheduleKey{counters.schedule_floor, 0});
+  if (counters.flow_count > 0) added.flows.stored_turns.StartAt(Turn{{absl::InfinitePast(), 0}});
   added.expiry.RaiseBounds(std::max(counters.body_floor, queue.purged_through + 1),
                            absl::InfinitePast());
   state.next_incarnation = std::max(state.next_incarnation, queue.incarnation + 1);

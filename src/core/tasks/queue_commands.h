@@ -20,6 +20,7 @@ StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now)
 StatusOr<Queue> SetAccessPolicy(MachineState& state, const QueueName& name, std::string_view policy,
                                 std::string_view etag);
 
-void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& counters, Time now);
+void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& counters,
+                  const FlowRecord& first_flow, Time now);
 
 }  // namespace sluice::core

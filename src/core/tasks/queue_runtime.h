@@ -12,8 +12,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "core/tasks/activity.h"
 #include "core/tasks/effects.h"
+#include "core/tasks/flow.h"
 #include "core/tasks/minute_counter.h"
 #include "core/tasks/model.h"
+#include "core/tasks/queue_options.h"
 #include "core/tasks/queue_scheduler.h"
 #include "core/tasks/throttle.h"
 #include "core/tasks/token_bucket.h"
@@ -59,22 +61,23 @@ struct PurgeCleanup {
 };
 
 struct QueueRuntime {
-  QueueRuntime(const Queue& q, TokenBucket b, Window w)
-      : queue(q), bucket(b), window(std::move(w)) {}
+  QueueRuntime(const Queue& q, const QueueOptions& o, TokenBucket b, QueueFlows f)
+      : queue(q), options(o), bucket(b), flows(std::move(f)) {}
 
   Queue queue;
+  QueueOptions options;
   QueueCounters counters;
   std::optional<QueueCounters> counters_saved;  // as stored
 
   TokenBucket bucket;  // at the throttled rate; see ApplyRate
-  Throttle throttle;
-  Window window;
+  Throttle throttle;   // unused while the queue throttles by key
+  QueueFlows flows;
   absl::flat_hash_map<Sequence, InFlightTask> in_flight_tasks;  // for lookup, never iterated
-  absl::btree_set<ScheduleKey> in_flight_keys;                  // their schedule entries
-  std::int32_t open_attempts = 0;                               // with those of ended tasks
-  std::size_t open_bytes = 0;                                   // of their bodies
+  Responsiveness attempts;  // including those of tasks that have ended
+  std::int32_t attempts_of_live_tasks = 0;
+  std::size_t open_bytes = 0;  // of their bodies
 
-  // The first task of the window, while its body is being loaded.
+  // The next task to be sent, while its body is being loaded.
   std::optional<Sequence> loading_front;
   // The first task that was loaded last. If it is cold again, it is loaded alone: the others may
   // have evicted it from a small cache.
@@ -85,11 +88,44 @@ struct QueueRuntime {
   MinuteCounter executed;
   QueueActivity activity;
   SchedulerEntry scheduler_entry;
+  bool has_warned_of_headers = false;
+  Time next_url_warning = absl::InfinitePast();
 
   [[nodiscard]] Incarnation incarnation() const { return queue.incarnation; }
   [[nodiscard]] bool IsPurged(Sequence sequence) const { return sequence <= queue.purged_through; }
   [[nodiscard]] bool IsExpired(const TaskBody& body, Time now) const {
     return body.create_time + queue.config.task_ttl <= now;
+  }
+
+  [[nodiscard]] bool takes_turns() const { return queue.takes_turns; }
+  /// People rely on the order of a queue that sends one task at a time, so it must opt in.
+  [[nodiscard]] bool allows_flow_control() const {
+    return options.flow_mode == FlowMode::kOn || (options.flow_mode == FlowMode::kAutomatic &&
+                                                  queue.config.rate.max_concurrent_dispatches > 1);
+  }
+  /// After flow control is turned off, the remaining flows take turns without limits of their own.
+  [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
+  [[nodiscard]] bool throttles_keys() const {
+    return uses_flow_control() && !options.throttles_queue;
+  }
+
+  [[nodiscard]] bool IsFirst(const Flow& flow) const { return &flow == &flows.first; }
+  [[nodiscard]] std::uint64_t TaskCount(const Flow& flow) const {
+    return IsFirst(flow) ? counters.task_count - counters.flow_task_count : flow.record.task_count;
+  }
+  [[nodiscard]] std::uint64_t WaitingTasks(const Flow& flow) const {
+    return TaskCount(flow) - flow.in_flight_entries.size();
+  }
+  std::uint64_t NewTicket() { return ++counters.last_ticket; }
+  ScheduleKey NewTurn(Time time) { return {time, NewTicket()}; }
+
+  /// Sets the rate of the token bucket from the settings and the throttle. To be called after a
+  /// change of either, and followed by UpdateTimer.
+  void ApplyRate(Time now) {
+    const RateLimits& rate = queue.config.rate;
+    // A throttled queue has no burst: it would send the saved tokens to an overloaded target.
+    bucket.Configure(throttle.RateFor(rate.max_dispatches_per_second),
+                     throttle.is_slow() ? 1 : rate.max_burst_size, now);
   }
 };
 

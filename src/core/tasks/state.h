@@ -9,6 +9,7 @@
 #include <deque>
 #include <utility>
 
+#include "absl/container/btree_set.h"
 #include "core/clock_doubt.h"
 #include "core/id_map.h"
 #include "core/tasks/catalogue.h"
@@ -52,6 +53,15 @@ struct MachineState {
     return doubt.SureSince(progress.first_dispatch_time.value_or(now), now);
   }
 
+  /// False while the cluster may have nodes that cannot read the records of flow control.
+  bool can_store_flows = true;
+  [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
+    return can_store_flows || queue.takes_turns();
+  }
+
+  FlowCache flow_cache;
+  /// Queues with flows that wait until the server has more free capacity than its reserve.
+  absl::btree_set<Incarnation> queues_with_held_flows;
   Catalogue catalogue;
   QueueScheduler scheduler;
   OpenAttempts attempts;

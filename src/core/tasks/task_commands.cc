@@ -5,7 +5,9 @@
 #include <memory>
 #include <utility>
 
+#include "base/url_host.h"
 #include "core/tasks/dispatch.h"
+#include "core/tasks/flow_control.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/queue_config.h"
 
@@ -32,10 +34,21 @@ StatusOr<Time> FirstScheduleTime(const MachineState& state, const QueueName& que
   return std::max(wanted, now);
 }
 
+/// Like Google, Sluice accepts such a task, and a URI override can still repair it.
+void WarnOfUnusableUrl(MachineState& state, QueueRuntime& queue, const TaskBody& task) {
+  if (task.request.app_engine || queue.queue.config.targets.http().uri.host) return;
+  const std::string_view reason = WhyUrlIsUnusable(SplitUrlLeniently(task.request.url));
+  if (reason.empty() || state.now < queue.next_url_warning) return;
+  queue.next_url_warning = state.now + absl::Minutes(1);
+  state.effects.warnings.push_back(
+      {"task_url_unusable", queue.queue.name,
+       fmt::format("every attempt of task {} will fail, because {}", task.task_id, reason)});
+}
+
 }  // namespace
 
-StatusOr<TaskPlan> PlanTask(const MachineState& state, const QueueRuntime& queue,
-                            const NewTask& task, Time now) {
+StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewTask& task,
+                            Time now) {
   const QueueName& queue_name = queue.queue.name;
   TaskPlan plan;
   if (task.retry.has_value()) {
@@ -44,18 +57,22 @@ StatusOr<TaskPlan> PlanTask(const MachineState& state, const QueueRuntime& queue
   }
   SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue_name, task, now));
   SLUICE_ASSIGN_OR_RETURN(plan.name, FindFreeName(state, queue, task.task_id));
+  SLUICE_ASSIGN_OR_RETURN(plan.key, PlanKey(state, queue, task.request));
+  plan.dispatch_deadline = task.has_default_deadline
+                               ? queue.options.deadline.value_or(task.dispatch_deadline)
+                               : task.dispatch_deadline;
   return plan;
 }
 
-Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, Duration dispatch_deadline,
-                HttpRequest request, Time now) {
+Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpRequest request,
+                Time now) {
   FreeName& name = plan.name;
   auto body = std::make_shared<TaskBody>();
   body->sequence = name.sequence;
   body->task_id = std::move(name.task_id);
   body->create_time = now;
   body->schedule_time = plan.schedule_time;
-  body->dispatch_deadline = dispatch_deadline;
+  body->dispatch_deadline = plan.dispatch_deadline;
   body->request = std::move(request);
   body->retry = plan.retry;
   body->is_generated_id = name.is_generated;
@@ -70,10 +87,11 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, Duratio
     Sequence& floor = queue.counters.lookalike_floor;
     if (name.lookalike != 0 && (floor == 0 || name.lookalike < floor)) floor = name.lookalike;
   }
+  WarnOfUnusableUrl(state, queue, *body);
   Task created{.body = body,
                .progress = TaskProgress{.schedule_time = plan.schedule_time},
                .queue_targets = queue.queue.config.targets};
-  AddTask(state, queue, std::move(body));
+  AddTask(state, queue, plan.key, std::move(body));
   return created;
 }
 
@@ -82,8 +100,7 @@ StatusOr<Task> CreateTask(MachineState& state, const QueueName& queue_name, NewT
   SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, queue_name));
   SLUICE_ASSIGN_OR_RETURN(TaskPlan plan, PlanTask(state, *queue, task, now));
   // Nothing has changed so far, and nothing can fail from here on.
-  Task created = AddPlanned(state, *queue, std::move(plan), task.dispatch_deadline,
-                            std::move(task.request), now);
+  Task created = AddPlanned(state, *queue, std::move(plan), std::move(task.request), now);
   UpdateTimer(state, *queue);
   return created;
 }
@@ -95,7 +112,7 @@ StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now
 }
 
 Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTask(state, name, now));
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
   EndTask(state, *found.queue, found.task, TaskEnd::kDeleted, now);
   state.effects.removals.Add(RemovalCause::kTaskDeleted, name.queue.ToString());
   UpdateTimer(state, *found.queue);
@@ -103,7 +120,7 @@ Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
 }
 
 StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTask(state, name, now));
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
   const std::int32_t attempts_max = state.limits.in_flight_max + kForcedAttemptsMax;
   if (state.attempts.count() >= attempts_max) {
     return ResourceExhausted(

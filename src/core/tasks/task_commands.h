@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "core/tasks/state.h"
+#include "core/tasks/task_key.h"
 #include "core/tasks/task_lookup.h"
 
 namespace sluice::core {
@@ -17,14 +18,16 @@ namespace sluice::core {
 struct TaskPlan {
   Time schedule_time;
   std::optional<RetryConfig> retry;
+  Duration dispatch_deadline;
   FreeName name;
+  TaskKey key;
 };
 /// Errors: as CreateTask.
-StatusOr<TaskPlan> PlanTask(const MachineState& state, const QueueRuntime& queue,
-                            const NewTask& task, Time now);
+StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewTask& task,
+                            Time now);
 /// Adds a planned task. Cannot fail. UpdateTimer must follow.
-Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, Duration dispatch_deadline,
-                HttpRequest request, Time now);
+Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpRequest request,
+                Time now);
 
 /// `task` is moved from on success only.
 StatusOr<Task> CreateTask(MachineState& state, const QueueName& name, NewTask& task, Time now);

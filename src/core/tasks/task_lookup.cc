@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/task_lookup.h"
 
+#include "core/tasks/flow_cache.h"
 #include "core/tasks/task_id.h"
 
 namespace sluice::core {
@@ -122,6 +123,12 @@ StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Ti
   const Lookup lookup = FindLive(state, queue, entry.sequence, name.task_id, now, &found.task);
   if (lookup == Lookup::kCold) return ColdRead();
   if (lookup == Lookup::kAbsent) return NoLongerExists(queue, name.task_id);
+  return found;
+}
+
+StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTask(state, name, now));
+  if (!LoadFlow(state, *found.queue, found.task.body->flow_key)) return ColdRead();
   return found;
 }
 

@@ -29,6 +29,9 @@ struct FoundTask {
 /// existed.
 StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Time now);
 
+/// As FindTask, and also brings the task's flow into memory.
+StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now);
+
 /// A name for a new task.
 struct FreeName {
   std::string task_id;

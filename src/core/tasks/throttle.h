@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Lowers the dispatch rate of a queue whose target is overloaded or fails most attempts.
+// Lowers the dispatch rate of a queue or key whose target is overloaded or fails most attempts.
 //
 // The rate is halved when more than a fifth of the recent attempts got an overload response, or
 // when more than half of a sample of attempts failed. It is halved at most once in
@@ -42,11 +42,18 @@ inline constexpr Duration kSampleSpan = absl::Minutes(1);
 
 class Throttle {
  public:
+  Throttle() = default;
+  /// Continues a throttle without its samples.
+  Throttle(double rate_share, Time paused_until)
+      : share_(rate_share), paused_until_(paused_until) {}
+
   /// In dispatches a second; above zero and at most `configured`.
   [[nodiscard]] double RateFor(double configured) const {
     return std::max(configured * share_, std::min(configured, kThrottledRateMin));
   }
   [[nodiscard]] bool is_slow() const { return share_ < 1; }
+  [[nodiscard]] double rate_share() const { return share_; }
+  [[nodiscard]] bool IsActive(Time now) const { return is_slow() || paused_until_ > now; }
   /// No attempt starts before this time, which may be in the past.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
 

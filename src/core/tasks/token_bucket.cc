@@ -33,6 +33,10 @@ TokenBucket TokenBucket::Empty(double rate, std::int32_t burst, Time now) {
   return TokenBucket(rate, burst, 0, now);
 }
 
+TokenBucket TokenBucket::At(double rate, std::int32_t burst, const Level& level) {
+  return TokenBucket(rate, burst, std::min(level.credit, CreditMax(burst)), level.time);
+}
+
 double TokenBucket::CreditAt(std::int64_t us) const {
   const double elapsed = us > credit_us_ ? static_cast<double>(us - credit_us_) : 0;
   return std::min(credit_max_, credit_ + elapsed * rate_);
@@ -47,14 +51,16 @@ bool TokenBucket::TryTake(Time now) {
   return true;
 }
 
-Time TokenBucket::NextTokenTime() const {
-  if (credit_ >= kCreditPerToken) return FromMicros(credit_us_);
+Time TokenBucket::NextTokenTime() const { return TimeOfCredit(kCreditPerToken); }
+
+Time TokenBucket::TimeOfCredit(double credit) const {
+  if (credit_ >= credit) return FromMicros(credit_us_);
   if (rate_ <= 0) return absl::InfiniteFuture();
-  const double wait = std::ceil((kCreditPerToken - credit_) / rate_);
+  const double wait = std::ceil((credit - credit_) / rate_);
   if (wait > kWaitMicrosMax) return absl::InfiniteFuture();
   std::int64_t us = credit_us_ + static_cast<std::int64_t>(wait);
   // The division may have rounded down.
-  while (CreditAt(us) < kCreditPerToken) ++us;
+  while (CreditAt(us) < credit) ++us;
   return FromMicros(us);
 }
 

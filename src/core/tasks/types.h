@@ -16,6 +16,7 @@
 #include "base/compatibility.h"
 #include "core/kept_response.h"
 #include "core/tasks/activity.h"
+#include "core/tasks/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "sluice/status.h"
@@ -45,7 +46,8 @@ struct TaskLimits {
   std::int32_t in_flight_max = 5000;   // attempts of all queues
   // Bodies of those attempts; from here on no attempt starts.
   std::size_t in_flight_bytes_max = 256u << 20;
-  std::size_t purge_rows_max = 256;  // purged tasks erased in one step
+  std::size_t flow_cache_bytes = 32u << 20;  // for flows without open attempts
+  std::size_t purge_rows_max = 256;          // purged tasks erased in one step
   // Dead letters of each queue; the oldest are evicted.
   std::size_t dead_letters_max = 10'000;  // zero: dead letters are off
   std::size_t dead_letter_bytes_max = 256u << 20;
@@ -108,6 +110,8 @@ struct NewTask {
   Duration dispatch_deadline = absl::Minutes(10);  // zero: as in TaskBody
   HttpRequest request;
   std::optional<RetryPatch> retry;  // unset: the queue's, also after it changes
+  /// The client has set no dispatch_deadline, so that of the queue applies if it has one.
+  bool has_default_deadline = false;
 };
 
 /// One request of a batch call.
@@ -143,21 +147,65 @@ struct Wait {
     kBackoff,    // for its next attempt after a failure; `until`
     kQueuePaused,
     kQueueDisabled,
-    kRate,            // for a token; `until` is when the next one accrues
-    kThrottled,       // the target is overloaded (throttle.h); `until`
-    kConcurrency,     // max_concurrent_dispatches is reached
-    kServerCapacity,  // in_flight_max or in_flight_bytes_max is reached
-    kInFlight,        // an attempt is in flight
-    kBehind,          // earlier tasks of the queue are sent first
-    kLoading,         // its record is being read from disk
+    kRate,             // for a token; `until` is when the next one accrues
+    kThrottled,        // the target is overloaded (throttle.h); `until`
+    kConcurrency,      // max_concurrent_dispatches is reached
+    kServerCapacity,   // in_flight_max or in_flight_bytes_max is reached
+    kInFlight,         // an attempt is in flight
+    kBehind,           // earlier tasks of the queue are sent first
+    kLoading,          // its record is being read from disk
+    kKeyRate,          // for a token of its key; `until`
+    kKeyThrottled,     // the receiver of its key is overloaded; `until`
+    kKeyConcurrency,   // its key has reached its limit of open attempts
+    kKeyUnresponsive,  // its key may not use the reserve of slots (responsiveness.h)
+    kKeyOrder,         // an earlier task of its ordered key has not ended
+    kTurn,             // for the turn of its key
   };
   Reason reason;
   std::optional<Time> until;
 };
 
+struct KeyStatus {
+  std::string key;
+  std::uint64_t task_count = 0;
+  std::int32_t in_flight = 0;
+  Duration in_flight_age;  // on average
+  KeyLimits limits;
+  double effective_rate = 0;  // below `limits.rate` while the key is throttled
+  bool is_ordered = false;
+  std::optional<Wait> wait = std::nullopt;  // unset: no task is waiting
+};
+
+/// Selects one key of a queue or, if `key` is empty, the keys that follow `after`.
+struct KeySelection {
+  std::string key;
+  std::string after;
+  std::size_t count_max = 1;
+};
+
+struct KeyPage {
+  bool uses_flow_control = false;
+  std::vector<KeyStatus> keys;
+  std::string next_after;  // empty: this is the last page
+};
+
+inline constexpr std::size_t kLimitedKeysShown = 5;
+
+/// The keys of a queue that takes turns. Only `count` includes those that are not in memory.
+struct KeyStats {
+  std::uint64_t count = 0;
+  // Keys with due tasks.
+  std::uint64_t limited = 0;  // held back by their own limits, backoff or open attempts
+  std::uint64_t throttled = 0;
+  std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
+  bool are_all_throttled = false;
+  std::vector<KeyStatus> most_limited;
+};
+
 struct Explanation {
   Task task;
   std::vector<Wait> waits;
+  std::optional<KeyStatus> key = std::nullopt;  // with flow control
 };
 
 struct QueueStats {
@@ -172,6 +220,11 @@ struct QueueStats {
   double configured_rate = 0;  // above effective_rate: the queue is throttled
   Incarnation incarnation = 0;
   ActivityStats activity = {};
+  std::int32_t in_flight_of_ended_tasks = 0;      // deleted, purged or expired during the attempt
+  Duration in_flight_age = absl::ZeroDuration();  // on average
+  bool lacks_server_capacity = false;
+  bool is_stalled = false;  // due tasks wait for slots whose attempts are overdue
+  KeyStats keys = {};
 };
 
 /// A position in a queue's dead letters, which are ordered by end time.

@@ -14,18 +14,21 @@ constexpr std::size_t kChangesPerRow = 4;
 
 }  // namespace
 
-Window::Window(std::size_t rows_max, std::size_t rows_low)
+template <typename Entry>
+BasicWindow<Entry>::BasicWindow(std::size_t rows_max, std::size_t rows_low)
     : rows_max_(rows_max), rows_low_(std::min(rows_low, rows_max)) {
   SLUICE_CHECK(rows_max >= 1, "a window must hold something");
   rows_low_ = std::max<std::size_t>(rows_low_, 1);
 }
 
-void Window::StartAt(ScheduleKey bound) {
+template <typename Entry>
+void BasicWindow<Entry>::StartAt(const Entry& bound) {
   Reset();
   bound_ = bound;
 }
 
-void Window::Reset() {
+template <typename Entry>
+void BasicWindow<Entry>::Reset() {
   entries_.clear();
   bound_.reset();
   changes_.clear();
@@ -33,7 +36,8 @@ void Window::Reset() {
   if (load_ == Load::kAsked) load_ = Load::kDiscarded;
 }
 
-void Window::Insert(ScheduleKey key) {
+template <typename Entry>
+void BasicWindow<Entry>::Insert(const Entry& key) {
   if (bound_.has_value() && key > *bound_) {
     RecordChange(key, true);
     return;
@@ -42,7 +46,8 @@ void Window::Insert(ScheduleKey key) {
   if (entries_.size() > rows_max_) Trim();
 }
 
-void Window::Erase(ScheduleKey key) {
+template <typename Entry>
+void BasicWindow<Entry>::Erase(const Entry& key) {
   if (bound_.has_value() && key > *bound_) {
     RecordChange(key, false);
     return;
@@ -50,26 +55,38 @@ void Window::Erase(ScheduleKey key) {
   entries_.erase(key);
 }
 
-void Window::RecordChange(ScheduleKey key, bool is_present) {
+template <typename Entry>
+void BasicWindow<Entry>::RecordChange(const Entry& key, bool is_present) {
   if (load_ != Load::kAsked || key <= load_after_) return;
   if (changes_end_.has_value() && key > *changes_end_) return;
-  changes_[key] = is_present;
+  changes_.erase(key);  // an erased turn is recorded without its key
+  changes_.emplace(key, is_present);
   if (changes_.size() > kChangesPerRow * rows_max_) {
     changes_.erase(std::prev(changes_.end()));
     changes_end_ = std::prev(changes_.end())->first;
   }
 }
 
-void Window::Trim() {
+template <typename Entry>
+void BasicWindow<Entry>::Trim() {
   while (entries_.size() > rows_max_) entries_.erase(std::prev(entries_.end()));
   bound_ = *std::prev(entries_.end());
 }
 
-bool Window::WantsLoad() const {
+template <typename Entry>
+void BasicWindow<Entry>::Grow(std::size_t rows_limit) {
+  if (2 * rows_max_ > rows_limit) return;
+  rows_max_ *= 2;
+  rows_low_ *= 2;
+}
+
+template <typename Entry>
+bool BasicWindow<Entry>::WantsLoad() const {
   return bound_.has_value() && load_ == Load::kNone && entries_.size() < rows_low_;
 }
 
-void Window::BeginLoad(ScheduleKey* after, std::size_t* rows_max) {
+template <typename Entry>
+void BasicWindow<Entry>::BeginLoad(Entry* after, std::size_t* rows_max) {
   SLUICE_CHECK(WantsLoad(), "nothing to load");
   load_ = Load::kAsked;
   load_after_ = *bound_;
@@ -79,8 +96,10 @@ void Window::BeginLoad(ScheduleKey* after, std::size_t* rows_max) {
   *rows_max = rows_max_ - entries_.size();
 }
 
-void Window::Loaded(ScheduleKey after, std::span<const ScheduleKey> entries, bool is_complete,
-                    const std::function<bool(ScheduleKey)>& is_absent) {
+template <typename Entry>
+void BasicWindow<Entry>::Loaded(const Entry& after, std::span<const Entry> entries,
+                                bool is_complete,
+                                const std::function<bool(const Entry&)>& is_absent) {
   if (load_ == Load::kNone) return;
   // If the bound was lowered meanwhile, there is a gap before the answer.
   const bool fits = load_ == Load::kAsked && after == load_after_ && bound_ == load_after_;
@@ -92,12 +111,12 @@ void Window::Loaded(ScheduleKey after, std::span<const ScheduleKey> entries, boo
   }
 
   // The answer and the recorded changes are complete up to here.
-  std::optional<ScheduleKey> end;
+  std::optional<Entry> end;
   if (!is_complete) end = entries.empty() ? after : entries.back();
   if (changes_end_.has_value() && (!end.has_value() || *changes_end_ < *end)) end = changes_end_;
-  const auto is_within = [&end](ScheduleKey key) { return !end.has_value() || key <= *end; };
+  const auto is_within = [&end](const Entry& key) { return !end.has_value() || key <= *end; };
 
-  for (const ScheduleKey key : entries) {
+  for (const Entry& key : entries) {
     if (!is_within(key)) break;
     if (changes_.contains(key) || is_absent(key)) continue;
     entries_.insert(key);
@@ -111,5 +130,8 @@ void Window::Loaded(ScheduleKey after, std::span<const ScheduleKey> entries, boo
   changes_end_.reset();
   if (entries_.size() > rows_max_) Trim();
 }
+
+template class BasicWindow<ScheduleKey>;
+template class BasicWindow<Turn>;
 
 }  // namespace sluice::core

@@ -88,6 +88,8 @@ StatusOr<core::NewTask> DecodeNewTask(Task& task, const QueueName& queue, std::s
   SLUICE_ASSIGN_OR_RETURN(out.request, DecodeTarget(task, queue.location, compatibility));
   SLUICE_ASSIGN_OR_RETURN(out.dispatch_deadline,
                           DecodeDispatchDeadline(task, out.request.app_engine.has_value()));
+  out.has_default_deadline =
+      !task.has_dispatch_deadline() || out.dispatch_deadline == absl::ZeroDuration();
   // A time before the year 1 is in the past like any other.
   if (task.has_schedule_time() && task.schedule_time().seconds() >= api::kTimestampSecondsMin) {
     SLUICE_ASSIGN_OR_RETURN(const Time time,

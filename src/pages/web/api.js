@@ -9,6 +9,7 @@ import {Problem} from './text.js';
  * @typedef {Admin.QueueOverview & Admin.SubscriptionOverview} Overview
  * @typedef {{
  *   'overview': Overview, 'history': Admin.ResourceHistory, 'tasks:list': Admin.TaskPage,
+ *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged,
  *   'dead-letters:list': Admin.DeadLetterPage, 'dead-letters:groups': Admin.DeadLetterGroups,
  *   'dead-letters:redrive': Admin.DeadLettersRedriven, 'dead-letters:delete': Admin.DeadLettersDeleted,
  *   'messages:peek': Admin.MessagePage, 'messages:tail': Admin.TailPage, 'messages:groups': Admin.MessageGroups,

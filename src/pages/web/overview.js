@@ -22,7 +22,7 @@ const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
 /** The server cannot order subscriptions by status. Those that fail have old messages. */
 const SUBSCRIPTIONS_READ = 50;
-const URGENCY = ['FAILING', 'THROTTLED', 'PAUSED', 'HEALTHY'];
+const URGENCY = ['FAILING', 'STALLED', 'THROTTLED', 'PAUSED', 'HEALTHY'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
 
@@ -32,7 +32,7 @@ const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row
 const byUrgency = (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status);
 /** @param {Row} row */
 const isTroubled = (row) =>
-  row.status === 'FAILING' || row.status === 'THROTTLED' || rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
+  ['FAILING', 'STALLED', 'THROTTLED'].includes(row.status) || rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
 
 /** @param {Row} row */
 function attentionItem(row) {

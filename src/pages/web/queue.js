@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queue: why it waits, its charts, tasks, dead letters and settings.
+// Queue: why it waits, its charts, tasks, keys, dead letters and settings.
 
 import {explainQueue, notLoaded, optional, rows, tasksPath} from './api.js';
 import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
+import {KeyList} from './key_list.js';
 import {LetterList} from './letter_list.js';
 import {address, cache, parameter} from './live.js';
 import {createTask, deleteQueue, editQueue, purgeQueue, QUEUE_SETTINGS, setRunning} from './queue_actions.js';
@@ -36,6 +37,7 @@ class Queue {
       'Tasks',
       () => new TaskList(this.name, () => this.queue.executed_last_minute > 0 || this.charts.points('succeeded').some(Boolean)),
     ],
+    'keys': ['Keys', () => new KeyList(this.name)],
     'dead-letters': ['Dead letters', () => new LetterList(taskLetters(this.name))],
     'settings': ['Settings', () => settingsTab(QUEUE_SETTINGS, () => tasksPath(this.name))],
   });
@@ -55,7 +57,7 @@ class Queue {
   why() {
     const {name, queue, group} = this;
     const failure = queue.last_failure;
-    const isLimited = ['RATE', 'CONCURRENCY'].includes(queue.waits[0]?.reason);
+    const isLimited = ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
     return whyPanel({
       tone: toneOf(queue.status),
       headline: headlineOf(queue),

@@ -1,17 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
-import {call, explainQueue, get, post, tasksPath} from './api.js';
+import {call, command, explainQueue, get, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go} from './live.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
 import {counted, idOf, later, pairsText, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
 
+/** A setting that is one of the queue's header overrides. @param {string} key */
+function headerOverride(key) {
+  /** @typedef {{header?: {key?: string, value?: string}}} Override */
+  const isOwn = (/** @type {Override} */ each) => each.header?.key?.toLowerCase() === key.toLowerCase();
+  /** @type {import('./settings.js').Kind} */
+  const kind = {
+    show: (/** @type {Override[]} */ all) => all.filter(isOwn).at(-1)?.header?.value ?? '',
+    parse: String,
+    edit: (/** @type {Override[] | undefined} */ all, value) => [
+      ...(all ?? []).filter((each) => !isOwn(each)),
+      ...(value ? [{header: {key, value}}] : []),
+    ],
+  };
+  return {name: key, path: 'httpTarget.headerOverrides', kind};
+}
+
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_SETTINGS = [
   {name: 'rateLimits.maxDispatchesPerSecond', label: 'Attempts per second', kind: NOT_ZERO, placeholder: '500', group: 'Limits'},
   {name: 'rateLimits.maxConcurrentDispatches', label: 'Concurrent attempts', kind: NOT_ZERO, placeholder: '1000'},
+  {
+    ...headerOverride('Sluice-Flow-Control'),
+    label: 'Limits for each key',
+    placeholder: "The queue's",
+    hint: 'Such as "rate=5/s concurrency=2", "ordered" or "off".',
+  },
+  {...headerOverride('Sluice-Queue'), label: 'Options', placeholder: 'None', hint: 'Such as "deadline=30s" for each attempt.'},
   {
     name: 'retryConfig.maxAttempts',
     label: 'Maximum attempts',
@@ -63,12 +86,12 @@ export async function editQueue(name) {
     fields: fieldsOf(QUEUE_SETTINGS, before),
     async submit(values) {
       const {
-        resource: {rateLimits, retryConfig},
+        resource: {rateLimits, retryConfig, httpTarget},
         paths,
       } = applyChanges(QUEUE_SETTINGS, values, before);
       if (!paths.length) return 'Nothing was changed.';
       await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
-      await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig});
+      await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
       return `Saved the settings of ${idOf(name)}.`;
     },
   });
@@ -82,14 +105,15 @@ export async function setRunning(name, isRunning) {
 
 /** @param {string} name */
 export async function purgeQueue(name) {
-  const {tasks} = await explainQueue(name);
+  const {tasks, in_flight} = await explainQueue(name);
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge queue',
     isDangerous: true,
     text: `This permanently deletes all tasks of ${idOf(name)} in ${placeOf(name)}, now ${counted(tasks, 'task')}. Dead letters are kept.`,
-    async submit() {
-      await post(`${tasksPath(name)}:purge`);
+    fields: in_flight ? [{name: 'cancel', type: 'checkbox', label: `Also abort ${counted(in_flight, 'open request')}`}] : [],
+    async submit({cancel}) {
+      await (cancel ? command('queues:purge', {queue: name, cancel_attempts: true}) : post(`${tasksPath(name)}:purge`));
       return `Purged ${idOf(name)}.`;
     },
   });

@@ -11,9 +11,11 @@ import {card, facts, refused} from './widgets.js';
  * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dialogs.js').Values} Values
  * Converts between a value of the API and the text of a field.
- * @typedef {{show: (value: any) => string, parse: (text: string) => any, type?: string, rows?: number}} Kind
- * `name` is the path in the resource. `placeholder` says what applies without a value.
- * @typedef {import('./dialogs.js').Field & {kind: Kind, isFixed?: boolean}} Setting
+ * With `edit`, the field is one part of the value, and other fields may have the other parts.
+ * @typedef {{show: (value: any) => string, parse: (text: string) => any, edit?: (value: any, text: string) => any,
+ *   type?: string, rows?: number}} Kind
+ * `path`, or else `name`, is the path in the resource. `placeholder` says what applies without a value.
+ * @typedef {import('./dialogs.js').Field & {kind: Kind, path?: string, isFixed?: boolean}} Setting
  */
 
 /** @type {Kind} */
@@ -43,7 +45,7 @@ export const NOT_ZERO = {
 
 /** @param {Setting} setting @param {Json} resource */
 function textOf(setting, resource) {
-  const value = setting.name.split('.').reduce((parent, key) => parent?.[key], resource);
+  const value = (setting.path ?? setting.name).split('.').reduce((parent, key) => parent?.[key], resource);
   return value === undefined ? '' : setting.kind.show(value);
 }
 
@@ -64,18 +66,19 @@ export const fieldsOf = (settings, resource) =>
 export function applyChanges(settings, values, before = {}) {
   const resource = structuredClone(before);
   const changed = settings.filter((each) => each.name in values && values[each.name] !== textOf(each, before));
-  for (const {name, label, kind} of changed) {
-    const path = name.split('.');
+  for (const {name, path: fullPath = name, label, kind} of changed) {
+    const path = fullPath.split('.');
     const last = /** @type {string} */ (path.pop());
     const parent = path.reduce((outer, key) => (outer[key] ??= {}), resource);
     try {
-      if (values[name]) parent[last] = kind.parse(values[name]);
+      if (kind.edit) parent[last] = kind.edit(parent[last], values[name]);
+      else if (values[name]) parent[last] = kind.parse(values[name]);
       else delete parent[last];
     } catch (error) {
       throw error instanceof Problem ? new Problem(`${label}: ${error.message}`) : error;
     }
   }
-  return {resource, paths: changed.map((each) => each.name)};
+  return {resource, paths: [...new Set(changed.map((each) => each.path ?? each.name))]};
 }
 
 /** @param {Setting[]} settings @param {Json} resource */

@@ -188,6 +188,7 @@ class Task {
               ['Due', !task.end_time && when(task.schedule_time)],
               ['Ended', when(task.end_time)],
               ['Attempts', count(task.dispatch_count)],
+              ['Key', task.key],
               ['Dispatch deadline', deadline !== '0s' && deadline],
               ['Dead letter id', task.id],
               ['Full name', h('code', {}, this.name)],

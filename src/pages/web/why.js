@@ -25,6 +25,12 @@ const REASONS = {
   IN_FLIGHT: 'Waiting for the response',
   BEHIND: 'Behind earlier ones',
   LOADING: 'Being read from disk',
+  KEY_RATE: "At the key's rate limit",
+  KEY_THROTTLED: "The key's receiver is overloaded",
+  KEY_CONCURRENCY: "At the key's concurrency limit",
+  KEY_UNRESPONSIVE: "The key's receiver is not responding",
+  KEY_ORDER: 'Behind the oldest task of the key',
+  TURN: "Waiting for the key's turn",
   NO_TASKS: 'Nothing to send',
   NO_BACKLOG: 'Nothing to deliver',
   DETACHED: 'Detached from its topic',
@@ -51,10 +57,11 @@ const REASONS = {
 };
 const QUOTED_MAX = 240;
 /** The reasons whose time is that of the next attempt. */
-const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED']);
+const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
 
 /** Warnings that say more than the reason of the moment, the most specific first. @type {Record<string, string>} */
 const CAUSES = {
+  STALLED: 'Requests are not returning',
   KEY_BLOCKED: 'A failing message blocks its ordering key',
   PUSH_FAILING: 'Pushes are failing',
   MESSAGE_FAILING: 'A message keeps failing',
@@ -66,6 +73,7 @@ const TONES = {
   HEALTHY: 'good',
   THROTTLED: 'warn',
   FAILING: 'bad',
+  STALLED: 'bad',
   PAUSED: 'calm',
   SCHEDULED: 'calm',
   DUE: 'info',

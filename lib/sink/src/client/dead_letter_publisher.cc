@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/message_names.h"
+#include "base/value_text.h"
 #include "client/client_address.h"
 #include "sluice/env/system.h"
 #include "sluice/sink/failure.h"
@@ -103,8 +104,7 @@ Status DeadLetterPublisher::Offer(const DeadLetterOrigin& origin,
   attributes["dlq-connector"] = std::string(origin.connector);
   attributes["dlq-destination"] = std::string(origin.destination);
   attributes["dlq-error"] = DeadLetterError(origin.error);
-  attributes["dlq-timestamp"] =
-      absl::FormatTime(absl::RFC3339_full, env::SystemClock().Now(), absl::UTCTimeZone());
+  attributes["dlq-timestamp"] = PortableTimeText(env::SystemClock().Now(), "+00:00");
   attributes["dlq-subtask"] = subtask_;
   if (round_ == nullptr) {
     round_ = std::make_shared<Round>(client_.get());

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "base/value_text.h"
 #include "env/backoff.h"
 #include "env/thread_pool.h"
 #include "sluice/env/system.h"
@@ -66,8 +67,7 @@ class FailureEvents::Sender {
 
  private:
   std::string BodyOf(const FailureEvent& failure) {
-    const std::string time =
-        absl::FormatTime(absl::RFC3339_full, clock_.Now(), absl::UTCTimeZone());
+    const std::string time = PortableTimeText(clock_.Now(), "+00:00");
     const json event = {{"specversion", "1.0"},
                         {"type", "dev.chainguard.workqueue.error.v1"},
                         {"id", NewUuid(random_)},

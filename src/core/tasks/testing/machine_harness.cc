@@ -20,8 +20,9 @@ const Status& StatusOf(const StatusOr<T>& result) {
 
 bool IsEmpty(const Effects& effects) {
   return effects.attempts.empty() && effects.window_loads.empty() && effects.task_loads.empty() &&
-         effects.oldest_queries.empty() && effects.purged_queries.empty() &&
-         effects.tombstone_queries.empty() && effects.ended.empty();
+         effects.turn_loads.empty() && effects.oldest_queries.empty() &&
+         effects.purged_queries.empty() && effects.tombstone_queries.empty() &&
+         effects.ended.empty();
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ void MachineHarness::StartMachine(bool is_new) {
   machine_->RestoreGeneratedIdKey(kIdKey);
   if (!is_new) {
     for (const auto& [incarnation, records] : ledger_.queues()) {
-      machine_->RestoreQueue(records.queue, records.counters, now_);
+      machine_->RestoreQueue(records.queue, records.counters, records.first_flow, now_);
       for (const auto& [sequence, letter] : records.dead_letters) {
         machine_->RestoreDeadLetter(incarnation, sequence, letter.second);
       }
@@ -77,6 +78,7 @@ void MachineHarness::Collect() {
     if (queue != ledger_.queues().end())
       pending_.back().schedule_at_request = queue->second.schedule;
   }
+  for (auto& load : effects_.turn_loads) pending_.push_back({.request = std::move(load)});
   for (auto& load : effects_.task_loads) pending_.push_back({.request = std::move(load)});
   for (auto& query : effects_.oldest_queries) pending_.push_back({.request = query});
   for (auto& query : effects_.purged_queries) pending_.push_back({.request = query});
@@ -233,6 +235,8 @@ void MachineHarness::Read(PendingLoad& load) {
   load.is_read = true;
   if (const auto* window = std::get_if<LoadWindow>(&load.request)) {
     load.answer = ledger_.ReadWindow(*window);
+  } else if (const auto* turns = std::get_if<LoadTurns>(&load.request)) {
+    load.answer = ledger_.ReadTurns(*turns);
   } else if (const auto* tasks = std::get_if<LoadTasks>(&load.request)) {
     ledger_.Warm(*tasks);
   } else if (const auto* oldest = std::get_if<FindOldest>(&load.request)) {
@@ -275,6 +279,9 @@ void MachineHarness::Deliver(std::size_t index) {
   if (const auto* window = std::get_if<LoadWindow>(&load.request)) {
     const auto& rows = std::get<MapLedger::Rows>(load.answer);
     machine_->WindowLoaded(*window, rows.entries, rows.is_complete, now_);
+  } else if (const auto* turns = std::get_if<LoadTurns>(&load.request)) {
+    const auto& found = std::get<MapLedger::Turns>(load.answer);
+    machine_->TurnsLoaded(*turns, found.turns, found.is_complete, now_);
   } else if (const auto* tasks = std::get_if<LoadTasks>(&load.request)) {
     machine_->TasksLoaded(*tasks, now_);
   } else if (const auto* oldest = std::get_if<FindOldest>(&load.request)) {

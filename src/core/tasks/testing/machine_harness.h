@@ -42,10 +42,10 @@ namespace sluice::core::testing {
 
 /// An effect of the machine that has not been answered.
 struct PendingLoad {
-  std::variant<LoadWindow, LoadTasks, FindOldest, FindPurged, FindTombstones> request;
+  std::variant<LoadWindow, LoadTurns, LoadTasks, FindOldest, FindPurged, FindTombstones> request;
   /// Read from the ledger, perhaps long before it is delivered.
-  std::variant<std::monostate, MapLedger::Rows, std::optional<TaskMachine::Oldest>,
-               MapLedger::Bodies, MapLedger::Tombstones>
+  std::variant<std::monostate, MapLedger::Rows, MapLedger::Turns,
+               std::optional<TaskMachine::Oldest>, MapLedger::Bodies, MapLedger::Tombstones>
       answer;
   bool is_read = false;
   /// For a LoadWindow: the queue's whole schedule at the time of the request.
@@ -111,7 +111,8 @@ class MachineHarness {
   /// Reads the answer from the ledger as it is now.
   void Read(PendingLoad& load);
   /// The same for a LoadWindow whose store changes during the read: for each entry that changed
-  /// since the request, `shows_old` tells whether the response has its old state.
+  /// since the request, `shows_old` tells whether the response has its old state. Requires:
+  /// the queue has one flow.
   void ReadMixed(PendingLoad& load, const std::function<bool()>& shows_old);
   /// Delivers the answer of pending()[index], which is read first if it was not yet.
   void Deliver(std::size_t index);

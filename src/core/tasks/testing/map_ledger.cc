@@ -63,7 +63,8 @@ void MapLedger::PutTask(Incarnation queue, std::shared_ptr<const TaskBody> body)
   const Sequence sequence = body->sequence;
   SLUICE_CHECK(records.tasks.empty() || records.tasks.rbegin()->first < sequence,
                "sequences must grow");
-  SLUICE_CHECK(records.schedule.insert({body->schedule_time, sequence}).second, "schedule entry");
+  SLUICE_CHECK(records.schedule.insert(ScheduleEntry(*body, body->schedule_time)).second,
+               "schedule entry");
   const TaskProgress progress{.schedule_time = body->schedule_time};
   records.tasks.emplace(sequence, Task{std::move(body), progress});
   warm_tasks_.insert({queue, sequence});
@@ -76,10 +77,11 @@ void MapLedger::PutProgress(Incarnation queue, const Task& before, const TaskPro
   const auto it = records.tasks.find(sequence);
   SLUICE_CHECK(it != records.tasks.end(), "progress of a task that is not stored");
   SLUICE_CHECK(it->second.progress == before.progress, "progress from a state that is not stored");
-  SLUICE_CHECK(records.schedule.erase({before.progress.schedule_time, sequence}) == 1,
-               "schedule entry");
+  SLUICE_CHECK(
+      records.schedule.erase(ScheduleEntry(*before.body, before.progress.schedule_time)) == 1,
+      "schedule entry");
   it->second.progress = after;
-  records.schedule.insert({after.schedule_time, sequence});
+  records.schedule.insert(ScheduleEntry(*before.body, after.schedule_time));
   warm_tasks_.insert({queue, sequence});
 }
 
@@ -90,7 +92,7 @@ void MapLedger::EraseTask(Incarnation queue, const Task& task) {
   const auto it = records.tasks.find(sequence);
   SLUICE_CHECK(it != records.tasks.end(), "erased a task that is not stored");
   SLUICE_CHECK(it->second.progress == task.progress, "erased a state that is not stored");
-  SLUICE_CHECK(records.schedule.erase({task.progress.schedule_time, sequence}) == 1,
+  SLUICE_CHECK(records.schedule.erase(ScheduleEntry(*task.body, task.progress.schedule_time)) == 1,
                "schedule entry");
   records.tasks.erase(it);
 }
@@ -120,6 +122,44 @@ void MapLedger::EraseName(Incarnation queue, std::string_view task_id, const Nam
   if (entry.reserved_until.has_value()) {
     SLUICE_CHECK(expiry_.erase({*entry.reserved_until, queue, id}) == 1, "order of expiry");
   }
+}
+
+Lookup MapLedger::FindFlow(Incarnation queue, std::string_view key, FlowRecord* flow) {
+  if (const NameKey name(queue, key); has_cold_reads_ && !warm_flows_.contains(name)) {
+    cold_flows_.insert(name);
+    return Lookup::kCold;
+  }
+  const auto found = Records(queue).flows.find(key);
+  if (found == Records(queue).flows.end()) return Lookup::kAbsent;
+  *flow = found->second;
+  return Lookup::kFound;
+}
+
+void MapLedger::PutFlow(Incarnation queue, const FlowRecord& flow) {
+  ++writes_;
+  Records(queue).flows[flow.key] = flow;
+}
+
+void MapLedger::EraseFlow(Incarnation queue, std::string_view key) {
+  ++writes_;
+  SLUICE_CHECK(Records(queue).flows.erase(std::string(key)) == 1,
+               "erased a flow that is not stored");
+}
+
+void MapLedger::PutFirstFlow(Incarnation queue, const FlowRecord& flow) {
+  ++writes_;
+  Records(queue).first_flow = flow;
+}
+
+void MapLedger::PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) {
+  ++writes_;
+  SLUICE_CHECK(Records(queue).turns.insert({turn, std::string(key)}).second,
+               "a ticket is used twice");
+}
+
+void MapLedger::EraseTurn(Incarnation queue, ScheduleKey turn) {
+  ++writes_;
+  SLUICE_CHECK(Records(queue).turns.erase(Turn{turn}) == 1, "erased a turn that is not stored");
 }
 
 Lookup MapLedger::FindDeadLetter(Incarnation queue, Sequence sequence, DeadLetter* letter) {
@@ -184,10 +224,24 @@ MapLedger::Rows MapLedger::ReadWindow(const LoadWindow& request) const {
   const std::set<ScheduleKey>& schedule = queue->second.schedule;
   auto it = schedule.upper_bound(request.after);
   for (; it != schedule.end() && rows.entries.size() < request.rows_max; ++it) {
+    if (queue->second.tasks.at(it->sequence).body->flow_key != request.flow_key) continue;
     rows.entries.push_back(*it);
   }
   rows.is_complete = it == schedule.end();
   return rows;
+}
+
+MapLedger::Turns MapLedger::ReadTurns(const LoadTurns& request) {
+  if (!queues_.contains(request.queue)) return {.is_complete = true};
+  const std::set<Turn>& turns = Records(request.queue).turns;
+  Turns found;
+  auto it = turns.upper_bound(request.after);
+  for (; it != turns.end() && found.turns.size() < request.rows_max; ++it) {
+    found.turns.push_back(*it);
+    if (request.review != 0) warm_flows_.insert({request.queue, it->key});
+  }
+  found.is_complete = it == turns.end();
+  return found;
 }
 
 std::optional<TaskMachine::Oldest> MapLedger::ReadOldest(const FindOldest& request) const {
@@ -228,15 +282,18 @@ MapLedger::Tombstones MapLedger::ReadTombstones(const FindTombstones& request) c
 void MapLedger::EvictAll() {
   warm_tasks_.clear();
   warm_names_.clear();
+  warm_flows_.clear();
   warm_letters_.clear();
   warm_operations_.clear();
 }
 
 void MapLedger::Warm(const LoadTasks& request) {
+  for (const std::string& key : request.flow_keys) warm_flows_.insert({request.queue, key});
   for (const Sequence sequence : request.sequences) warm_tasks_.insert({request.queue, sequence});
 }
 
 void MapLedger::WarmColdReads() {
+  warm_flows_.merge(std::exchange(cold_flows_, {}));
   warm_tasks_.merge(cold_tasks_);
   warm_names_.merge(cold_names_);
   cold_tasks_.clear();
@@ -247,13 +304,44 @@ void MapLedger::WarmColdReads() {
   cold_operations_.clear();
 }
 
+void MapLedger::CheckFlows(const QueueRecords& records) {
+  std::map<std::string_view, std::uint64_t> live;
+  std::uint64_t tasks = 0;
+  for (const ScheduleKey& entry : records.schedule) {
+    const std::string& key = records.tasks.at(entry.sequence).body->flow_key;
+    if (key.empty() || entry.sequence <= records.queue.purged_through) continue;
+    ++tasks;
+    if (++live[key] > 1) continue;
+    const FlowRecord& flow = records.flows.at(key);
+    SLUICE_CHECK(flow.is_head_exact ? flow.head == entry : flow.head < entry,
+                 "the head of a flow is wrong");
+  }
+  std::uint64_t delayed = 0;
+  for (const auto& [key, flow] : records.flows) {
+    const bool is_purged = flow.purged_through < records.queue.purged_through;
+    SLUICE_CHECK((is_purged ? 0 : flow.task_count) == live[key],
+                 "the task count of a flow is wrong");
+    const auto turn = records.turns.find(Turn{flow.turn});
+    SLUICE_CHECK(turn != records.turns.end() && turn->key == key, "a flow has no turn");
+    SLUICE_CHECK(flow.turn.sequence <= records.counters.last_ticket,
+                 "a ticket could be issued again");
+    SLUICE_CHECK(key != records.first_flow.key, "a key has two flows");
+    if (flow.is_delayed) ++delayed;
+  }
+  const QueueCounters& counters = records.counters;
+  SLUICE_CHECK(records.turns.size() == records.flows.size(), "a turn has no flow");
+  SLUICE_CHECK(counters.flow_count == records.flows.size() && counters.flow_task_count == tasks &&
+                   counters.delayed_flow_count == delayed,
+               "the counters of flows are wrong");
+}
+
 void MapLedger::Check() const {
   for (const auto& [incarnation, records] : queues_) {
     const QueueCounters& counters = records.counters;
     std::size_t live = 0;
     SLUICE_CHECK(records.tasks.size() == records.schedule.size(), "one schedule entry a task");
     for (const auto& [sequence, task] : records.tasks) {
-      const Time scheduled = task.progress.schedule_time;
+      const Time scheduled = ScheduleEntry(*task.body, task.progress.schedule_time).time;
       SLUICE_CHECK(sequence >= counters.body_floor, "a body lies below the floor");
       SLUICE_CHECK(records.schedule.contains({scheduled, sequence}), "schedule entry");
       if (!task.body->is_generated_id) {
@@ -261,9 +349,11 @@ void MapLedger::Check() const {
       }
       if (sequence <= records.queue.purged_through) continue;
       ++live;
-      SLUICE_CHECK(scheduled >= counters.schedule_floor, "a schedule entry lies below the floor");
+      SLUICE_CHECK(!task.body->flow_key.empty() || scheduled >= counters.schedule_floor,
+                   "a schedule entry lies below the floor");
     }
     SLUICE_CHECK(counters.task_count == live, "task_count is wrong");
+    CheckFlows(records);
   }
   // The harness knows the tombstone floor, and checks it.
 }

@@ -34,7 +34,10 @@ class MapLedger final : public Ledger {
     Queue queue;
     QueueCounters counters;
     std::map<Sequence, Task> tasks;
-    std::set<ScheduleKey> schedule;
+    std::set<ScheduleKey> schedule;  // of all flows
+    FlowRecord first_flow;
+    std::map<std::string, FlowRecord, std::less<>> flows;
+    std::set<Turn> turns;
     std::map<std::string, NameEntry, std::less<>> names;
     std::map<Sequence, std::pair<DeadLetter, DeadLetterHead>> dead_letters;
   };
@@ -51,6 +54,13 @@ class MapLedger final : public Ledger {
   void EraseTask(Incarnation queue, const Task& task) override;
   void PutName(Incarnation queue, std::string_view task_id, const NameEntry& entry) override;
   void EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) override;
+  Lookup FindFlow(Incarnation queue, std::string_view key, FlowRecord* flow) override;
+  void PutFlow(Incarnation queue, const FlowRecord& flow) override;
+  void EraseFlow(Incarnation queue, std::string_view key) override;
+  void PutFirstFlow(Incarnation queue, const FlowRecord& flow) override;
+  void PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) override;
+  void EraseTurn(Incarnation queue, ScheduleKey turn) override;
+
   Lookup FindDeadLetter(Incarnation queue, Sequence sequence, DeadLetter* letter) override;
   void PutDeadLetter(Incarnation queue, const DeadLetter& letter,
                      const DeadLetterHead& head) override;
@@ -66,6 +76,11 @@ class MapLedger final : public Ledger {
     bool is_complete = false;
   };
   [[nodiscard]] Rows ReadWindow(const LoadWindow& request) const;
+  struct Turns {
+    std::vector<Turn> turns;
+    bool is_complete = false;
+  };
+  [[nodiscard]] Turns ReadTurns(const LoadTurns& request);
   [[nodiscard]] std::optional<TaskMachine::Oldest> ReadOldest(const FindOldest& request) const;
   struct Bodies {
     std::vector<Sequence> sequences;
@@ -103,6 +118,7 @@ class MapLedger final : public Ledger {
   using NameKey = std::pair<Incarnation, std::string>;
 
   QueueRecords& Records(Incarnation queue);
+  static void CheckFlows(const QueueRecords& records);
 
   std::map<Incarnation, QueueRecords> queues_;
   std::map<QueueName, Time> reservations_;
@@ -113,10 +129,12 @@ class MapLedger final : public Ledger {
   bool has_cold_reads_ = false;
   std::set<TaskKey> warm_tasks_;
   std::set<NameKey> warm_names_;  // with absent ones
+  std::set<NameKey> warm_flows_;
   std::set<TaskKey> warm_letters_;
   std::set<OperationName> warm_operations_;
   std::set<TaskKey> cold_tasks_;  // found cold
   std::set<NameKey> cold_names_;
+  std::set<NameKey> cold_flows_;
   std::set<TaskKey> cold_letters_;
   std::set<OperationName> cold_operations_;
 };

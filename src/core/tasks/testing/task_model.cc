@@ -366,12 +366,14 @@ void TaskModel::CheckIdle(Time now) {
     if (!queue.purged.empty()) ReportError("queue " + id + ": purged tasks are not cleaned");
     for (const auto& [sequence, task] : queue.live) {
       if (queue.IsExpired(task, now)) ReportError(Name(task) + " should have expired");
-      const bool is_blocked = queue.is_paused || task.open_attempts > 0 ||
-                              task.schedule_time > now || queue.stopped_until > now ||
-                              queue.tokens < 1 + kTokenSlack ||
-                              open_attempts_ >= limits_.in_flight_max ||
-                              queue.open_attempts > 8 * (limits_.in_flight_max - open_attempts_) ||
-                              queue.open_attempts >= queue.config.rate.max_concurrent_dispatches;
+      const bool is_blocked =
+          queue.is_paused || task.open_attempts > 0 || task.schedule_time > now ||
+          queue.stopped_until > now || queue.tokens < 1 + kTokenSlack ||
+          open_attempts_ >= limits_.in_flight_max ||
+          (queue.open_attempts > 0 &&
+           open_attempts_ >= limits_.in_flight_max - limits_.in_flight_max / 10) ||
+          queue.open_attempts > 8 * (limits_.in_flight_max - open_attempts_) ||
+          queue.open_attempts >= queue.config.rate.max_concurrent_dispatches;
       if (!is_blocked) ReportError(Name(task) + " should have been sent");
     }
   }

@@ -73,6 +73,7 @@ struct TaskCommandRunner {
   engine::Reply operator()(engine::ExplainTask& c) {
     return ToTaskReply(machine.ExplainTask(c.name, now));
   }
+  engine::Reply operator()(engine::ListKeys&) { return Internal("listing keys needs a store"); }
   engine::Reply operator()(engine::ListCompletedTasks& c) {
     return ToTaskReply(machine.CompletedTasks(c.queue));
   }

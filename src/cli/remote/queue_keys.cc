@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/queue_keys.h"
+
+#include <string_view>
+
+#include "cli/common/display.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_listing.h"
+#include "responses/tasks.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr std::string_view kKeyRow = "{:>9} {:>9} {:>12}  {:<16}  {:<27}  {}";
+constexpr PagedMethod<responses::KeyPage, responses::Key> kListKeys{
+    "keys:list", &responses::KeyPage::keys, kPageMax, &responses::KeyPage::next_page_token};
+
+void PrintKeyRow(const responses::Key& key) {
+  const responses::Reason wait = key.waits.empty() ? responses::Reason{"-", ""} : key.waits.front();
+  PrintLine(kKeyRow, key.tasks, key.in_flight, RateText(key.effective_rate, key.configured_rate),
+            wait.reason, wait.until.value_or("-"), key.key);
+}
+
+void PrintKeyWithReason(const responses::Key& key) {
+  PrintKeyRow(key);
+  for (const responses::Reason& wait : key.waits) PrintLine("  {}", wait.text);
+}
+
+}  // namespace
+
+Status PrintQueueKeys(const std::string& server, const std::string& queue, const std::string& key,
+                      std::uint64_t limit, bool is_json) {
+  Listing listing(is_json,
+                  fmt::format(kKeyRow, "TASKS", "IN FLIGHT", "RATE/S", "WAITS FOR", "UNTIL", "KEY"),
+                  key.empty() ? &PrintKeyRow : &PrintKeyWithReason);
+  std::uint64_t left = limit;
+  SLUICE_RETURN_IF_ERROR(ListAdmin(server, kListKeys, {{"queue", queue}, {"key", key}}, &left,
+                                   [&listing](const responses::Key& row) { listing.Add(row); }));
+  if (!key.empty() && left == limit)
+    return NotFound("queue {} has no tasks with the key \"{}\"", queue, key);
+  return listing.End({});
+}
+
+}  // namespace sluice::cli
