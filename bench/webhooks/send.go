@@ -63,11 +63,18 @@ func send(arguments []string) {
 	queue := flags.String("queue", "", "URL of a queue in which to create tasks instead")
 	token := flags.String("token", "", "bearer token for that queue")
 	oidc := flags.Bool("oidc", false, "give each task an OIDC token for its own URL")
+	rate := flags.Int64("rate", 0, "requests per second, each with its planned time as the query; 0: no limit")
 	must(0, flags.Parse(arguments))
 
 	client, body := newClient(), bytes.Repeat([]byte("x"), bodyBytes)
+	begin := time.Now()
 	sendOne := func(number int64) {
 		url := fmt.Sprintf("%s/%d", flags.Arg(rand.Intn(flags.NArg())), number)
+		if *rate > 0 {
+			planned := begin.Add(time.Duration(number) * time.Second / time.Duration(*rate))
+			time.Sleep(time.Until(planned))
+			url += fmt.Sprintf("?%d", planned.UnixMilli())
+		}
 		if *queue == "" {
 			post(client, url, "", body)
 			return

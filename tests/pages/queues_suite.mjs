@@ -2,6 +2,8 @@
 
 // The pages of queues, tasks and their dead letters.
 import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import net from 'node:net';
 import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
@@ -35,6 +37,34 @@ test('any of 100,000 tasks is found by text and state, with why it waits', async
   await tab.link('order-9').waitFor({state: 'detached'});
   await tab.press('Previous');
   await tab.link('order-9').waitFor();
+});
+
+test('the keys of a queue are limited, listed and freed', async () => {
+  const queue = await data.addQueue('customers', {httpTarget: {headerOverrides: [{header: {key: 'X-Shop', value: '1'}}]}});
+  const tab = await open('#/queues');
+  tab.expectErrors(/status of 400/);
+  await tab.follow('customers');
+  await tab.press('Edit');
+  await tab.submit('Save', {'Limits for each key': 'rate=1'}, /write a rate as/);
+  await tab.submit('Save', {'Limits for each key': 'rate=1/h', 'Options': 'deadline=5m'});
+  const {httpTarget} = await data.call('GET', `/v2/${queue}`);
+  assert.deepEqual(httpTarget.headerOverrides.map(({header}) => header.value), ['1', 'rate=1/h', 'deadline=5m']);
+
+  const silent = net.createServer((socket) => socket.resume()).listen(0, '127.0.0.1').unref();
+  await once(silent, 'listening');
+  const url = `http://127.0.0.1:${silent.address().port}/`;
+  await data.addTasks(queue, 6, (i) => ({httpRequest: {url, headers: {'Sluice-Key': `<b>customer-${i % 2}`}}}));
+  await data.until(queue, ({in_flight: open}) => open === 2);
+  await tab.press('Keys');
+  assert.match(await tab.page.getByRole('row').filter({hasText: '<b>customer-1'}).innerText(), /3\s+1 of 1,000.*rate limit, due in/s);
+  await tab.checkAccessibility();
+  await tab.press('Purge');
+  await tab.page.getByLabel('Also abort 2 open requests').check();
+  await tab.submit('Purge queue');
+  await data.until(queue, ({in_flight: open}) => open === 0);
+  await tab.page.goto('about:blank');
+  await data.call('DELETE', `/v2/${queue}`);
+  silent.close();
 });
 
 test('a queue is created, edited, operated and deleted', async () => {

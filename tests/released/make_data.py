@@ -266,6 +266,21 @@ def use_messages(api, expected):
     api.publisher.detach_subscription(request={"subscription": subscription_name("detached")})
 
 
+def make_keys(api, expected):
+    """Ordered keys that have each used their token of the hour for the first of three tasks."""
+    target = Target()
+    override = {"header": {"key": "Sluice-Flow-Control", "value": "ordered rate=1/h"}}
+    queue = api.tasks.create_queue(parent=PARENT, queue={"name": queue_name("keys"), "http_target": {"header_overrides": [override]}})
+    for number in range(3):
+        for key in "abc":
+            headers = {"Sluice-Key": key, **({"Sluice-Key-Limits": "rate=2/h"} if key == "c" else {})}
+            api.tasks.create_task(parent=queue.name, task={"http_request": {"url": f"{target.url}/{key}{number}", "headers": headers}})
+    wait_until(lambda: len(list(api.tasks.list_tasks(parent=queue.name))) == 6, 30, str)
+    api.tasks.pause_queue(name=queue.name)
+    keys = api.http("POST", "/admin/v1/keys:list", {"queue": queue.name})["keys"]
+    expected["keys"] = [{field: key[field] for field in ("key", "tasks", "configured_rate", "ordered")} for key in keys]
+
+
 def half_a_sink(binary, api, folder, mode):
     """A run that is killed when some of its tasks are there and some are not."""
     queue = queue_name(f"sink-{mode}")
@@ -305,6 +320,7 @@ def main():
     life = Life(binary, folder, BEGIN)
     make_queues(life.api, expected)
     make_tasks(life.api, expected)
+    make_keys(life.api, expected)
     make_topics(life.api, expected)
     use_messages(life.api, expected)
     then = life.end()

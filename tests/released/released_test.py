@@ -99,7 +99,7 @@ class Check:
         self.api.advance(to=(begin + datetime.timedelta(minutes=1)).isoformat().replace("+00:00", "Z"))
         self.everything_there()
         for part in (self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
-                     self.pushes, self.dead_letters, self.sending):
+                     self.pushes, self.dead_letters, self.sending, self.keys):
             try:
                 part()
             except Exception as error:  # the other parts are still reported
@@ -186,6 +186,22 @@ class Check:
         self.that("and comes when it is due", not due and "did not arrive")
         if due and "trace" in self.expected:  # not stored before records of version 2
             self.that("with the trace of its creation", holds(due.header("traceparent"), self.expected["trace"]))
+
+    def keys(self):
+        """Keys keep their tasks, limits and order."""
+        if "keys" not in self.expected:  # the version had no flow control
+            return
+        target = Target()
+        queue = f"{PARENT}/queues/keys"
+        self.that("keys", holds(self.api.http("POST", "/admin/v1/keys:list", {"queue": queue})["keys"], self.expected["keys"]))
+        self.api.tasks.update_queue(queue={"name": queue, "http_target": {"uri_override": {"port": port_of(target)}}},
+                                    update_mask={"paths": ["http_target.uri_override"]})
+        self.api.tasks.resume_queue(name=queue)
+        for number in 1, 2:
+            wait_until(lambda: target.count() >= 3 * number, SOON, str)
+            self.that("one task of each key in an hour",
+                      holds(sorted(each.path for each in target.requests[3 * number - 3:]), [f"/{key}{number}" for key in "abc"]))
+            self.api.advance(by="61m")
 
     def dead_letters(self):
         target = Target()

@@ -64,6 +64,12 @@ resource "google_cloud_tasks_queue" "oidc" {
         value = var.changed ? "2" : "1"
       }
     }
+    header_overrides {
+      header {
+        key   = "Sluice-Flow-Control"
+        value = var.changed ? "ordered" : "rate=5/s concurrency=2"
+      }
+    }
     oidc_token {
       service_account_email = local.account
       audience              = var.changed ? "worker" : null

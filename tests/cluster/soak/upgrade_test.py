@@ -5,6 +5,7 @@ SLUICE_PREVIOUS_BINARY names the server of that release. Without it, the test bu
 folder of this build, and is skipped if the clone lacks that commit.
 """
 
+import json
 import os
 import pathlib
 import subprocess
@@ -59,6 +60,19 @@ class UpgradeTest(ClusterCase):
             self.assertEqual(clients.task_bodies(), self.bodies)
             self.assertEqual(node.http("GET", f"/v2/{QUEUE}")[0], 200)
 
+    def add_two_keys(self):
+        """Returns the keys that the queue has afterwards."""
+        owner = self.cluster.owner()
+        for key in "ab":
+            self.bodies.append(b"%04d" % len(self.bodies))
+            NodeClients(owner).tasks.create_task(parent=QUEUE, task={"http_request": {
+                "url": "http://paused.test", "body": self.bodies[-1], "headers": {"Sluice-Key": key}}})
+        return {json.loads(line)["key"] for line in self.queues("keys", "--json").stdout.splitlines()}
+
+    def queues(self, verb, *flags):
+        return subprocess.run([self.binary, "queues", verb, QUEUE, *flags, "--server", self.cluster.owner().address],
+                              capture_output=True, text=True, timeout=90)
+
     def test_upgrade_with_a_way_back(self):
         new, old = self.binary, os.environ["SLUICE_PREVIOUS_BINARY"]
         self.cluster, self.bodies = self.start_cluster(0), []
@@ -74,6 +88,8 @@ class UpgradeTest(ClusterCase):
         self.bodies.clear()
         self.check_every_node()
         self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {PREVIOUS_FORMAT}")
+        self.assertEqual(len(self.add_two_keys()), 1)
+        self.assertIn("raise-format", self.queues("update", "--flow-control", "on").stderr)
         second.kill()  # a node of the previous release continues what the new one wrote
         self.cluster.owner()
         self.cluster.start()
@@ -90,6 +106,7 @@ class UpgradeTest(ClusterCase):
         self.assertEqual(self.command("raise-format").returncode, 0)
         [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
         self.assertEqual(len(new_id), 19)
+        self.assertLess({"a", "b"}, self.add_two_keys())
         self.hand_over(self.cluster.standbys()[0])
         clients = NodeClients(self.cluster.owner())
         self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], ["1", new_id])

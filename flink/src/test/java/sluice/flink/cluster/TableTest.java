@@ -130,6 +130,17 @@ class TableTest {
   }
 
   @Test
+  void aHeaderOfARowChoosesItsKeyForFlowControl() throws Exception {
+    insert(KEYS + ", headers MAP<STRING, STRING> METADATA",
+        "('a', 1, 'key', MAP['Sluice-Key', 'customer-42', 'Sluice-Key-Limits', 'rate=5/s'])");
+    String page =
+        server.call("POST", "admin/v1/keys:list", "{\"queue\": \"" + queue.toQueuePath() + "\"}");
+    JsonNode key = new ObjectMapper().readTree(page).at("/keys/0");
+    assertEquals("customer-42", key.path("key").asText(), page);
+    assertEquals(5, key.path("configured_rate").asInt(), page);
+  }
+
+  @Test
   void aRowForAppEngineIsStoredWithItsRouting() throws Exception {
     target = APP_ENGINE;
     insert(KEYS + ", `relative-uri` STRING METADATA, headers MAP<STRING, STRING> METADATA,"

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The benchmarks of bench/run for flow control: bad receivers among good ones, many keys, and slow push handlers."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import pathlib
+import statistics
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any
+
+from broker_rounds import OURS, Result, median, ratio
+from https import CONFIG, GO, QUEUE, TOPIC, Load, Rig, call, peak_mb, timed
+from server import Server
+
+Judge = Callable[..., None]
+GOOD_HOSTS = 180
+GOOD_RATE = 200
+SLOW = ["-delay=200ms"]
+# Each kind of bad receiver has four hosts: their flags, and the tasks that wait for each of them.
+BAD_RECEIVERS = ((SLOW, 100_000), (["-delay=1h"], 500), (["-refuse"], 500), (["-status=429"], 500), (["-status=503"], 500))
+
+
+def fill(rig: Rig, server: Server, urls: list[str], count: int, *flags: str) -> None:
+    """Creates tasks with `sluice sink`, whose records have the fields `url` and `key`. Keys are in no particular order."""
+    records = "".join(json.dumps({"url": urls[n % len(urls)], "key": f"customer-{n * 2654435761 % 2**32}"}) + "\n"
+                      for n in range(count))
+    subprocess.run([rig.builds[OURS], "sink", "--from", "-", "--server", server.address, "--queue", QUEUE, "--http.url", "${url}",
+                    *flags], input=records, text=True, check=True, capture_output=True)
+
+
+def measure_good_receivers(rig: Rig, has_bad_ones: bool, count: int) -> Result:
+    with contextlib.ExitStack() as stack:
+        urls, wait_for = stack.enter_context(rig.receivers(Load("good", 0, GOOD_HOSTS, SLOW)))
+        server = stack.enter_context(rig.server(rig.builds[OURS], {"queues": [{"name": QUEUE, "state": "PAUSED"}]}))
+        for flags, backlog in BAD_RECEIVERS if has_bad_ones else ():
+            bad_urls, finish = stack.enter_context(rig.receivers(Load("bad", 0, 4, flags)))
+            stack.callback(finish, 0)
+            fill(rig, server, bad_urls, 4 * max(500, int(backlog * rig.b.scale)))
+        call(server, "POST", f"/v2/{QUEUE}:resume", {})
+        rig.send(count, f"-queue=http://{server.address}/v2/{QUEUE}", f"-rate={GOOD_RATE}", *urls)
+        return wait_for(count)
+
+
+def bench_bad_receivers(rig: Rig, judge: Judge) -> None:
+    print(f"flow-receivers: {GOOD_RATE} tasks per second for {GOOD_HOSTS} HTTPS receivers that take 200 ms; default settings")
+    count = int(30 * GOOD_RATE * rig.b.scale)
+    pairs = [[measure_good_receivers(rig, has_bad_ones, count) for has_bad_ones in (False, True)] for _ in range(rig.b.pairs)]
+    for alone, beside in pairs:
+        print(f"  p99 from create to request: {alone['p99_ms']:.0f} ms alone, {beside['p99_ms']:.0f} ms beside 20 bad receivers")
+    judge("share of tasks that arrived", min(beside["count"] for _, beside in pairs) / count, 1, at_most=False)
+    judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 100, at_most=True)
+
+
+def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str) -> Result:
+    """Creates a backlog whose tasks have different values of `header`, restarts the server, and delivers it."""
+    with rig.receivers(Load("one host", 0, 1, ["-timeout=20m"])) as (urls, wait_for), rig.server(binary, CONFIG) as server:
+        fill(rig, server, urls, count, f"--http.headers.{header}", "${key}")
+        create_cpu, create_mb = rig.cpu_seconds(server.process.pid), peak_mb(server.process.pid)
+        server.stop()
+        begin = time.monotonic()
+        server.start()
+        restart_seconds = time.monotonic() - begin
+        with timed(lambda: rig.cpu_seconds(server.process.pid)) as result:
+            call(server, "POST", f"/v2/{QUEUE}:resume", {})
+            result.update(wait_for(count), peak_mb=max(create_mb, peak_mb(server.process.pid)), restart=restart_seconds)
+        result["cpu_us"] += create_cpu / count * 1e6
+        return result
+
+
+def bench_one_destination(rig: Rig, judge: Judge) -> None:
+    print("flow-one: CPU time to create a task and deliver it over HTTPS; --baseline names the build to compare with")
+    count = int(50_000 * rig.b.scale)
+    rounds = rig.compare("one destination", {name: functools.partial(measure_backlog, rig, binary, count, "X-Customer")
+                                             for name, binary in rig.builds.items()})
+    if "baseline" in rig.builds:
+        judge("CPU / baseline", ratio(rounds, "baseline", "one destination", "cpu_us"), 1.03, at_most=True)
+
+
+def bench_many_keys(rig: Rig, judge: Judge) -> None:
+    print("flow-keys: a backlog with a key for each task, beside the same backlog without keys")
+    count = int(1_000_000 * rig.b.scale)
+    title = f"{count:,} tasks"
+    measure = functools.partial(measure_backlog, rig, rig.builds[OURS], count)
+    rounds = rig.compare(title, {OURS: lambda: measure("Sluice-Key"), "plain": lambda: measure("X-Customer")})
+    judge("CPU / plain", ratio(rounds, "plain", title, "cpu_us"), 2, at_most=True)
+    judge("more memory, MiB", median(rounds, OURS, title, "peak_mb") - median(rounds, "plain", title, "peak_mb"), 64, at_most=True)
+    judge("restart, s", median(rounds, OURS, title, "restart"), 1, at_most=True)
+
+
+def bench_slow_push(rig: Rig, judge: Judge) -> None:
+    print("flow-push: 5,000 pushes to an HTTPS handler that takes 2 s")
+    with rig.receivers(Load("slow", 0, 1, ["-delay=2s", "-timeout=2m"])) as ([url], wait_for), rig.server(rig.builds[OURS], {}) as server:
+        call(server, "PUT", f"/v1/{TOPIC}", {})
+        call(server, "PUT", "/v1/projects/p/subscriptions/slow", {"topic": TOPIC, "pushConfig": {"pushEndpoint": url}})
+        begin = time.monotonic()
+        for _ in range(5):
+            call(server, "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA=="}] * 1000})
+        wait_for(5000)
+        judge("duration, s", time.monotonic() - begin, 60, at_most=True)
+
+
+def parts(judge: Judge, cpu_seconds: Callable[[int], float]) -> dict[str, Callable[[Any], None]]:
+    def part(run: Callable[[Rig, Judge], None]) -> Callable[[Any], None]:
+        return lambda b: run(Rig(b, cpu_seconds), judge) if b.has_peer("Go", GO) else None
+
+    return {"flow-receivers": part(bench_bad_receivers), "flow-one": part(bench_one_destination),
+            "flow-keys": part(bench_many_keys), "flow-push": part(bench_slow_push)}
