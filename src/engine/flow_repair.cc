@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/flow_repair.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,26 +63,41 @@ class FlowRepair {
                    });
   }
 
+  /// Whether a record agrees with its schedule, which has `task_count` tasks from `head` on.
+  [[nodiscard]] bool IsIntact(const core::FlowRecord& flow, std::uint64_t task_count,
+                              const core::ScheduleKey& head) const {
+    if (flow.turn.sequence == 0) return false;  // AddMissingFlows has added it
+    if (flow.purged_through < queue_.purged_through) return task_count == 0;
+    return flow.purged_through == queue_.purged_through && flow.task_count == task_count &&
+           (flow.is_head_exact ? flow.head == head : flow.head <= head);
+  }
+
   Status Rebuild(std::string_view value) {
     SLUICE_ASSIGN_OR_RETURN(core::FlowRecord flow, DecodeFlow(value));
-    flow.task_count = 0;
-    SLUICE_RETURN_IF_ERROR(ScanAll(store_, store::FlowScheduleRange(queue_.incarnation, flow.key),
-                                   [&](std::string_view key, std::string_view) -> Status {
-                                     SLUICE_ASSIGN_OR_RETURN(const store::DecodedScheduleKey entry,
-                                                             store::DecodeScheduleKey(key));
-                                     if (entry.sequence > queue_.purged_through &&
-                                         ++flow.task_count == 1) {
-                                       flow.head = {FromMicros(entry.schedule_us), entry.sequence};
-                                     }
-                                     return {};
-                                   }));
-    flow.is_head_exact = true;
-    flow.purged_through = queue_.purged_through;
-    flow.is_delayed = false;
-    flow.backoff.reset();
-    flow.turn = {absl::UnixEpoch(), ++counters_.last_ticket};
+    std::uint64_t task_count = 0;
+    core::ScheduleKey head = flow.head;
+    const auto count = [&](std::string_view key, std::string_view) -> Status {
+      SLUICE_ASSIGN_OR_RETURN(const store::DecodedScheduleKey entry, store::DecodeScheduleKey(key));
+      if (entry.sequence > queue_.purged_through && ++task_count == 1) {
+        head = {FromMicros(entry.schedule_us), entry.sequence};
+      }
+      return {};
+    };
+    SLUICE_RETURN_IF_ERROR(
+        ScanAll(store_, store::FlowScheduleRange(queue_.incarnation, flow.key), count));
+    if (!IsIntact(flow, task_count, head)) {
+      flow.task_count = task_count;
+      flow.head = head;
+      flow.is_head_exact = true;
+      flow.purged_through = queue_.purged_through;
+      flow.is_delayed = false;
+      flow.backoff.reset();
+      flow.turn = {absl::UnixEpoch(), ++counters_.last_ticket};
+    }
+    counters_.last_ticket = std::max(counters_.last_ticket, flow.turn.sequence);
+    if (flow.is_delayed) ++counters_.delayed_flow_count;
     ++counters_.flow_count;
-    counters_.flow_task_count += flow.task_count;
+    counters_.flow_task_count += task_count;
     SLUICE_RETURN_IF_ERROR(changes_.Put(TurnKeyOf(queue_.incarnation, flow.turn), flow.key));
     return changes_.Put(store::FlowKey(queue_.incarnation, flow.key), EncodeFlow(flow));
   }

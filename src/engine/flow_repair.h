@@ -12,8 +12,8 @@
 
 namespace sluice::engine {
 
-/// Every flow gets an exact count and a turn that is due. Requires: each schedule entry has its
-/// task.
+/// A flow that disagrees with its schedule gets an exact count and a turn that is due. Requires:
+/// each schedule entry has its task.
 Status RepairFlows(store::Store& store, const core::Queue& queue);
 
 }  // namespace sluice::engine
