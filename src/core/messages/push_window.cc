@@ -14,7 +14,7 @@ void PushWindow::OnSuccess(const PushSuccess& push) {
   } else if (push.latency > std::max(push.timeout / 4, 2 * unloaded_latency_)) {
     // This halves the window in one round trip. A handler that has become slower for another reason
     // reaches the first size, where its latency is measured again.
-    if (size_ > options_.first) size_ -= 0.5;
+    if (size_ > options_.first) size_ = std::max<double>(size_ - 0.5, options_.first);
     return;
   }
   // A slow handler could not work off the burst that a large, untried window would allow.

@@ -92,5 +92,15 @@ TEST(PushWindow, DoesNotPauseWithARetryPolicy) {
   EXPECT_EQ(window.Allowed(kOpened), 4);
 }
 
+TEST(PushWindow, ASlowResponseNeverClosesTheWindow) {
+  PushWindow window({.first = 1});
+  const Time now = absl::UnixEpoch();
+  const Duration timeout = absl::Seconds(10);
+  for (int i = 0; i < 4; ++i) window.OnSuccess({absl::Milliseconds(1), timeout});
+  for (int i = 0; i < 2; ++i) window.OnFailure(now, /*pauses=*/false);
+  window.OnSuccess({.latency = timeout, .timeout = timeout, .open_at_start = 2});
+  EXPECT_EQ(window.Allowed(now), 1);
+}
+
 }  // namespace
 }  // namespace sluice::core
