@@ -132,7 +132,8 @@ class TableTest {
   @Test
   void aHeaderOfARowChoosesItsKeyForFlowControl() throws Exception {
     insert(KEYS + ", headers MAP<STRING, STRING> METADATA",
-        "('a', 1, 'key', MAP['Sluice-Key', 'customer-42', 'Sluice-Key-Limits', 'rate=5/s'])");
+        "('a', 1, 'key', MAP['Sluice-Key', 'customer-42'])",
+        "'http.headers.Sluice-Key-Limits' = 'rate=5/s'");
     String page =
         server.call("POST", "admin/v1/keys:list", "{\"queue\": \"" + queue.toQueuePath() + "\"}");
     JsonNode key = new ObjectMapper().readTree(page).at("/keys/0");
