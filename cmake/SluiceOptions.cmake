@@ -40,6 +40,10 @@ if(SLUICE_WERROR OR PROJECT_IS_TOP_LEVEL)
 endif()
 
 set(SLUICE_COLD_FLAGS "" CACHE STRING "Compiler options for code that does not run for each task or message")
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  # Clang refuses a precompiled header that was built with another optimization level.
+  list(FILTER SLUICE_COLD_FLAGS EXCLUDE REGEX "^-O")
+endif()
 
 add_library(sluice_flags INTERFACE)
 target_compile_options(sluice_flags INTERFACE
