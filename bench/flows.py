@@ -51,7 +51,8 @@ def bench_bad_receivers(rig: Rig, judge: Judge) -> None:
     count = int(30 * GOOD_RATE * rig.b.scale)
     pairs = [[measure_good_receivers(rig, has_bad_ones, count) for has_bad_ones in (False, True)] for _ in range(rig.b.pairs)]
     for alone, beside in pairs:
-        print(f"  p99 from create to request: {alone['p99_ms']:.0f} ms alone, {beside['p99_ms']:.0f} ms beside 20 bad receivers")
+        print(f"  p99 from create to request: {alone['p99_ms']:.0f} ms alone, {beside['p99_ms']:.0f} ms beside 20 bad receivers"
+              f" ({beside['warm_p99_ms']:.0f} ms without the first tenth of the run)")
     judge("share of tasks that arrived", min(beside["count"] for _, beside in pairs) / count, 1, at_most=False)
     judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 100, at_most=True)
 

@@ -33,14 +33,16 @@ func (l *latencies) add(request *http.Request) {
 	l.all = append(l.all, time.Now().UnixMilli()-must(strconv.ParseInt(request.URL.RawQuery, 10, 64)))
 }
 
-func (l *latencies) p99() int64 {
+// p99 leaves out the given percentage of the earliest requests.
+func (l *latencies) p99(skipPercent int) int64 {
 	l.Lock()
 	defer l.Unlock()
 	if len(l.all) == 0 {
 		return 0
 	}
-	slices.Sort(l.all)
-	return l.all[len(l.all)*99/100]
+	sorted := slices.Clone(l.all[len(l.all)*skipPercent/100:])
+	slices.Sort(sorted)
+	return sorted[len(sorted)*99/100]
 }
 
 // receive serves HTTPS on loopback ports and prints them. It then reads a number from standard input, waits for
@@ -103,5 +105,6 @@ func receive(arguments []string) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	must(0, output.Encode(map[string]int64{
-		"count": requests.Load(), "connections": connections.Load(), "resumed": resumed.Load(), "p99_ms": arrivals.p99()}))
+		"count": requests.Load(), "connections": connections.Load(), "resumed": resumed.Load(),
+		"p99_ms": arrivals.p99(0), "warm_p99_ms": arrivals.p99(10)}))
 }
