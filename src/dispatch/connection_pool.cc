@@ -48,6 +48,7 @@ std::unique_ptr<PooledConnection> ConnectionPool::Take(const Route& route, env::
 
 std::unique_ptr<PooledConnection> ConnectionPool::Create(std::shared_ptr<const Route> route,
                                                          env::MonotonicTime now) {
+  ++created_;
   auto connection = std::make_unique<PooledConnection>();
   connection->share.reset(curl_share_init());
   CURLSH* const share = connection->share.get();

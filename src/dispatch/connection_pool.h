@@ -53,6 +53,9 @@ class ConnectionPool {
   /// Closes the connections that have been idle too long, and returns when the next one expires.
   env::MonotonicTime CloseExpired(env::MonotonicTime now);
 
+  /// The number of calls to Create.
+  [[nodiscard]] std::uint64_t created() const { return created_; }
+
  private:
   struct Idle {
     std::unique_ptr<PooledConnection> connection;
@@ -64,6 +67,7 @@ class ConnectionPool {
 
   const ConnectionPoolOptions options_;
   env::SystemRandom random_;
+  std::uint64_t created_ = 0;
   // In both containers, the connection that has been idle longest comes first.
   std::list<Idle> idle_;
   absl::flat_hash_map<const void*, std::vector<std::list<Idle>::iterator>> by_route_;

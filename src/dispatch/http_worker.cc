@@ -18,6 +18,9 @@ namespace {
 /// that falls behind then reuses a few connections to each destination. Otherwise it would open one
 /// for every request of a burst, and the handshakes would make it fall behind further.
 constexpr std::size_t kStartsPerRoundMax = 32;
+/// A handshake costs as much as dozens of requests and spans several rounds. Long rounds would make
+/// every destination wait for the handshakes of a few busy ones.
+constexpr std::uint64_t kConnectionsPerRoundMax = 2;
 
 std::size_t SharePerThread(std::size_t limit, const HttpClientOptions& options) {
   return std::max<std::size_t>(limit / options.threads, 1);
@@ -76,22 +79,27 @@ void HttpWorker::Run() {
     HttpTransfer* const transfer = HttpTransfer::Of(easy);
     Track(transfer, transfer->Continue(code));
   };
-  std::vector<Submitted> batch;
   while (!is_stopping_) {
     if (has_cancellations_) FinishCancelled();
     ResumeWaiting();
-    {
-      const env::MutexLock lock(mutex_);
-      while (batch.size() < kStartsPerRoundMax && !inbox_.empty()) batch.push_back(inbox_.Pop());
-    }
-    for (Submitted& submitted : batch) Start(std::move(submitted));
-    batch.clear();
+    StartSubmitted();
     const env::MonotonicTime next_expiry = pool_.CloseExpired(std::chrono::steady_clock::now());
     reactor_.Run(std::min(next_expiry, resume_at_), is_work_waiting, completed);
   }
   // Connections are closed on this thread, where SIGPIPE is blocked.
   transfers_.clear();
   pool_.CloseExpired(env::MonotonicTime::max());
+}
+
+void HttpWorker::StartSubmitted() {
+  const std::uint64_t connections_max = pool_.created() + kConnectionsPerRoundMax;
+  for (std::size_t i = 0; i < kStartsPerRoundMax && pool_.created() < connections_max; ++i) {
+    env::MutexLock lock(mutex_);
+    if (inbox_.empty()) return;
+    Submitted next = inbox_.Pop();
+    lock.Unlock();
+    Start(std::move(next));
+  }
 }
 
 void HttpWorker::Start(Submitted submitted) {

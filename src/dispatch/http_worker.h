@@ -59,6 +59,7 @@ class HttpWorker {
   };
 
   void Run();
+  void StartSubmitted();
   void Start(Submitted submitted);
   void Track(HttpTransfer* transfer, HttpTransfer::State state);
   void ResumeWaiting();
