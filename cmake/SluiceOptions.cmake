@@ -40,8 +40,8 @@ if(SLUICE_WERROR OR PROJECT_IS_TOP_LEVEL)
 endif()
 
 set(SLUICE_COLD_FLAGS "" CACHE STRING "Compiler options for code that does not run for each task or message")
-if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  # Clang refuses a precompiled header that was built with another optimization level.
+if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13))
+  # Clang and later versions of GCC refuse a precompiled header that was built with another optimization level.
   list(FILTER SLUICE_COLD_FLAGS EXCLUDE REGEX "^-O")
 endif()
 
