@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 75> kPermissionNames{
+inline constexpr std::array<std::string_view, 76> kPermissionNames{
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",
@@ -82,6 +82,7 @@ inline constexpr std::array<std::string_view, 75> kPermissionNames{
     "sluice.deadLetters.redrive",
     "sluice.faults.get",
     "sluice.faults.update",
+    "sluice.history.replay",
     "sluice.messages.peek",
     "sluice.metrics.get",
     "sluice.resources.explain",

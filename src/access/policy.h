@@ -41,11 +41,13 @@ class Grants {
   /// Where it has a role, apart from the use of service accounts.
   [[nodiscard]] Projects projects() const;
 
- private:
   struct Grant {
     PermissionSet permissions;
     std::vector<ResourcePattern> resources;
   };
+  [[nodiscard]] const std::vector<Grant>& list() const { return grants_; }
+
+ private:
   std::vector<Grant> grants_;
   PermissionSet all_;
 };

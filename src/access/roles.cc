@@ -45,6 +45,7 @@ constexpr std::array kRoles{
     Role{"reader",
          "reads everything, including the content of tasks and messages, and changes nothing",
          kReader},
+    Role{"monitor", "reads only metrics and health", PermissionSet{"sluice.metrics.get"}},
     Role{"sender", "creates tasks and publishes messages",
          kEnqueuer | kPublisher |
              PermissionSet{"cloudtasks.queues.get", "pubsub.schemas.get", "pubsub.topics.get"}},

@@ -18,17 +18,6 @@ namespace {
 using Json = nlohmann::json;
 using Verb = DeadLetterRequest::Verb;
 
-Status ReadInstant(const Json& json, const char* key, std::optional<Time>* out) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
-  if (text.empty()) return absl::OkStatus();
-  Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
-    return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", key, text);
-  }
-  *out = time;
-  return absl::OkStatus();
-}
-
 Status ReadIds(const Json& json, std::vector<core::Sequence>* ids) {
   if (!json.contains("ids")) return absl::OkStatus();
   const Json& list = json["ids"];
@@ -68,8 +57,8 @@ Status ReadTaskIds(const Json& json, DeadLetterRequest* request) {
 
 Status ReadFilters(const Json& json, DeadLetterRequest* request) {
   core::DeadLetterSelection& selection = request->selection;
-  SLUICE_RETURN_IF_ERROR(ReadInstant(json, "ended_from", &selection.ended_from));
-  SLUICE_RETURN_IF_ERROR(ReadInstant(json, "ended_before", &selection.ended_before));
+  SLUICE_ASSIGN_OR_RETURN(selection.ended_from, OptionalTime(json, "ended_from"));
+  SLUICE_ASSIGN_OR_RETURN(selection.ended_before, OptionalTime(json, "ended_before"));
   if (json.contains("last_status")) {
     const Json& status = json["last_status"];
     if (!status.is_number_integer() || status < 0 || status > 999) {
@@ -95,13 +84,7 @@ Status ReadPage(const Json& json, DeadLetterRequest* request) {
                           PageSize(json, kDeadLettersPageDefault, kDeadLettersPageMax));
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
-    const std::size_t dot = std::min(token.find('.'), token.size() - 1);
-    const auto micros = ParseNumber<std::int64_t>(std::string_view(token).substr(0, dot));
-    const auto sequence = ParseNumber<core::Sequence>(std::string_view(token).substr(dot + 1));
-    if (!micros || !sequence) {
-      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
-    }
-    request->selection.after = core::DeadLetterCursor{FromMicros(*micros), *sequence};
+    SLUICE_ASSIGN_OR_RETURN(request->selection.after, ParseDeadLetterCursor(token));
   }
   SLUICE_ASSIGN_OR_RETURN(const std::string view, OptionalText(json, "view"));
   if (!view.empty() && view != "BASIC" && view != "FULL") {
@@ -188,6 +171,14 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
 
 std::string PageTokenOf(const core::DeadLetterCursor& cursor) {
   return fmt::format("{}.{}", ToMicros(cursor.end_time), cursor.sequence);
+}
+
+StatusOr<core::DeadLetterCursor> ParseDeadLetterCursor(std::string_view token) {
+  const std::size_t dot = std::min(token.find('.'), token.size() - 1);
+  const auto micros = ParseNumber<std::int64_t>(token.substr(0, dot));
+  const auto sequence = ParseNumber<core::Sequence>(token.substr(dot + 1));
+  if (micros && sequence) return core::DeadLetterCursor{FromMicros(*micros), *sequence};
+  return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
 }
 
 }  // namespace sluice::admin

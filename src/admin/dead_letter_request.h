@@ -48,4 +48,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
 
 [[nodiscard]] std::string PageTokenOf(const core::DeadLetterCursor& cursor);
 
+/// The inverse of PageTokenOf. Errors: INVALID_ARGUMENT.
+StatusOr<core::DeadLetterCursor> ParseDeadLetterCursor(std::string_view token);
+
 }  // namespace sluice::admin

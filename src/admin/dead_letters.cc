@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "admin/audit.h"
 #include "admin/dead_letter_groups.h"
 #include "admin/dead_letter_scan.h"
 #include "admin/explain/ended_task.h"
@@ -191,22 +192,28 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
   void Continue() {
     if (next_.after) return Step();
     if (request_.verb == Verb::kRedrive) {
-      return respond_(
+      return Finish(
           OkResponse(responses::DeadLettersRedriven{.redriven = done_count_,
                                                     .name_taken = IdTexts(taken_),
                                                     .tasks = std::move(redriven_),
                                                     .not_found = missing_.Ids(request_)}));
     }
-    respond_(OkResponse(responses::DeadLettersDeleted{.deleted = done_count_,
-                                                      .deleted_tasks = std::move(deleted_),
-                                                      .not_found = missing_.Ids(request_)}));
+    Finish(OkResponse(responses::DeadLettersDeleted{.deleted = done_count_,
+                                                    .deleted_tasks = std::move(deleted_),
+                                                    .not_found = missing_.Ids(request_)}));
   }
 
   void Fail(const Status& status) {
-    if (done_count_ == 0) return respond_(ErrorResponse(status));
-    respond_(ErrorResponse(Status(
+    if (done_count_ == 0) return Finish(ErrorResponse(status));
+    Finish(ErrorResponse(Status(
         status.code(), fmt::format("{} dead letters were processed and the rest are unchanged: {}",
                                    done_count_, Message(status)))));
+  }
+
+  void Finish(net::HttpResponse response) {
+    const WorkChange change =
+        request_.verb == Verb::kDelete ? WorkChange::kRemoved : WorkChange::kQueued;
+    respond_(WithWorkCount(change, done_count_, std::move(response)));
   }
 
   void Found(core::Sequence sequence) {

@@ -12,6 +12,7 @@
 #include "access/authenticator.h"
 #include "access/permission.h"
 #include "access/route_rule.h"
+#include "admin/audit.h"
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
 #include "admin/explain/queue.h"
@@ -42,6 +43,14 @@ bool IsLoopbackPeer(std::string_view peer) {
   return peer.starts_with("127.") || peer.starts_with("[::1]") || peer.starts_with("[::ffff:127.");
 }
 
+/// A proxy on this machine connects from a loopback address, wherever its client is.
+bool IsFromProxy(const Request& request) {
+  constexpr std::array kMarks{
+      "Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-IP"};
+  return std::ranges::any_of(
+      kMarks, [&request](const char* name) { return request.FindHeader(name) != nullptr; });
+}
+
 Response MetricsResponse(telemetry::MetricsInput input) {
   Response response;
   response.content_type = std::string(telemetry::kMetricsContentType);
@@ -61,9 +70,10 @@ Response NotInCluster() {
 
 StatusOr<std::string> BackupDirectory(const Request& request) {
   // A backup writes files to any path, with the server's permissions.
-  if (!IsLoopbackPeer(request.peer)) {
+  if (!IsLoopbackPeer(request.peer) || IsFromProxy(request)) {
     return absl::PermissionDeniedError(
-        "a backup can only be requested from the server's own machine, through a loopback address");
+        "a backup can only be requested from the server's own machine, through a loopback address "
+        "and without a proxy");
   }
   SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(request.body, {"dir"}));
   std::string dir = OptionalText(json, "dir").value_or("");
@@ -81,9 +91,10 @@ Status CheckEmulatorCall(const Context& api, const Request& request, bool is_ava
         "single request may erase its data or stop it",
         request.path);
   }
-  if (!request.is_loopback_listener && !api.parts.allows_remote_reset) {
+  if ((!request.is_loopback_listener || IsFromProxy(request)) && !api.parts.allows_remote_reset) {
     return absl::PermissionDeniedError(
-        fmt::format("{} is off on addresses that other machines reach; start the server with "
+        fmt::format("{} is off on addresses that other machines reach, and through a proxy; start "
+                    "the server with "
                     "--allow-remote-reset",
                     request.path));
   }
@@ -126,7 +137,7 @@ void GetCaller(Context& api, const Request& request, const Respond& respond) {
   if (caller == nullptr && !api.parts.is_open_to_all) {
     return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
   }
-  ShowCaller(caller, api.overview, respond);
+  ShowCaller(caller, api.parts.has_policies, api.overview, respond);
 }
 
 // --- Health and telemetry ---
@@ -297,11 +308,12 @@ void ResetData(Context& api, const Request& request, const Respond& respond) {
   const Status allowed = CheckEmulatorCall(api, request, api.parts.reset != nullptr);
   if (!allowed.ok()) return respond(ErrorResponse(allowed));
   api.parts.backup_worker->Post([&api, respond] {
-    const StatusOr<std::vector<std::string>> failures = api.parts.reset();
+    std::uint64_t removed = 0;
+    const StatusOr<std::vector<std::string>> failures = api.parts.reset(&removed);
     if (!failures.ok()) return respond(ErrorResponse(failures.status()));
     responses::ServerStatus body{"reset"};
     if (!failures->empty()) body.not_created = *failures;
-    respond(OkResponse(body));
+    respond(WithWorkCount(WorkChange::kRemoved, removed, OkResponse(body)));
   });
 }
 
@@ -323,6 +335,7 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond) {
   }
   api.parts.backup_worker->Post([&api, dir = *requested, respond] {
     const Status status = api.parts.engine->Backup(dir);
+    if (status.ok() && api.parts.on_backup) api.parts.on_backup();
     api.is_backup_running = false;
     if (api.parts.log != nullptr) {
       if (status.ok()) {

@@ -20,6 +20,7 @@
 #include "admin/idle_waits.h"
 #include "admin/json_response.h"
 #include "admin/overview.h"
+#include "admin/submit_all.h"
 #include "dispatch/outbound_policy.h"
 #include "engine/engine.h"
 #include "env/executor.h"
@@ -32,6 +33,7 @@ class Clock;
 class VirtualClock;
 }  // namespace sluice::env
 namespace sluice::telemetry {
+class AuditLog;
 class History;
 class Logger;
 class RemovalLog;
@@ -60,16 +62,19 @@ struct Dependencies {
   env::Executor* worker = nullptr;                  // renders responses
   env::Executor* backup_worker = nullptr;           // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
-  const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
-  const ShardApi* shards = nullptr;     // null: the server is not a shard
+  telemetry::AuditLog* audit_log = nullptr;  // may be null
+  std::function<void()> on_backup;           // may be null; called when a backup is complete
+  const ClusterApi* cluster = nullptr;       // null: the server is not part of a cluster
+  const ShardApi* shards = nullptr;          // null: the server is not a shard
   dispatch::OutboundPolicy outbound_policy;
   /// These two are null if the server has a data directory. `reset` blocks, and returns the errors
   /// of declared resources.
-  std::function<StatusOr<std::vector<std::string>>()> reset;
+  std::function<StatusOr<std::vector<std::string>>(std::uint64_t* removed_count)> reset;
   std::function<void()> request_stop;
   bool allows_remote_reset = false;
   /// Access control is off. Otherwise a request without a caller has no permission.
   bool is_open_to_all = false;
+  bool has_policies = false;  // stored IAM policies are enforced
 };
 
 struct Context {
@@ -94,6 +99,18 @@ using Response = net::HttpResponse;
 /// By the permission `sluice.responses.get`.
 [[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                               std::string_view resource);
+
+/// Submits a command, and calls `then` on the worker with its result. An error goes to `respond`.
+template <typename T>
+void SubmitOne(const Context& api, engine::Command command, Respond respond,
+               std::function<void(const T&)> then) {
+  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(std::move(command)),
+            [respond = std::move(respond),
+             then = std::move(then)](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              then(std::get<T>(*replies[0]));
+            });
+}
 
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);

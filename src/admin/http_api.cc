@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "admin/audit.h"
 #include "admin/delivery_guard.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"
@@ -68,8 +69,14 @@ void HttpApi::SetPhase(Phase phase) {
   if (phase == Phase::kStopping) context_.waits.Stop();
 }
 
-void HttpApi::Handle(HttpRequest request, net::HttpResponder responder) {
+void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
   const RouteMatch match = MatchRoute(request);
+  telemetry::AuditLog* const audit = context_.parts.audit_log;
+  const bool is_audited =
+      audit != nullptr && match.route != nullptr && match.route->has(Route::kAudited);
+  net::HttpResponder responder =
+      is_audited ? Audited(request, match.route->rule, *audit, std::move(client))
+                 : std::move(client);
   std::optional<HttpResponse> response = CheckRequest(context_, request, match);
   if (!response.has_value()) {
     const ShardApi* const shards = context_.parts.shards;

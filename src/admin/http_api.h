@@ -37,7 +37,7 @@ class HttpApi final : public net::HttpHandler {
   /// Whether `path` concerns one node of a cluster, so that no other can serve it.
   [[nodiscard]] static bool IsAboutNode(std::string_view path);
 
-  void Handle(net::HttpRequest request, net::HttpResponder responder) override;
+  void Handle(net::HttpRequest request, net::HttpResponder client) override;
 
   /// The result of /healthz. Before kReady and after it, other paths return 503. kStopping also
   /// ends the calls that wait.

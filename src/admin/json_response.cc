@@ -108,4 +108,16 @@ StatusOr<std::size_t> PageSize(const Json& json, std::size_t fallback, std::size
   return size.get<std::size_t>();
 }
 
+StatusOr<std::optional<Time>> OptionalTime(const nlohmann::json& json, const char* key) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
+  if (text.empty()) return std::nullopt;
+  if (Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return time;
+  return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", key, text);
+}
+
+StatusOr<QueueName> QueueIn(const nlohmann::json& json) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
+  return QueueName::Parse(queue);
+}
+
 }  // namespace sluice::admin

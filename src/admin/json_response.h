@@ -15,6 +15,8 @@
 #include <string_view>
 
 #include "access/route_rule.h"
+#include "base/names.h"
+#include "base/time.h"
 #include "net/http.h"
 #include "responses/json.h"
 #include "sluice/status.h"
@@ -54,6 +56,10 @@ StatusOr<nlohmann::json> ParseObject(std::string_view body,
 // Members of a request, with a default if they are missing. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> OptionalText(const nlohmann::json& json, const char* key);
 StatusOr<bool> OptionalFlag(const nlohmann::json& json, const char* key);
+StatusOr<std::optional<Time>> OptionalTime(const nlohmann::json& json, const char* key);
 StatusOr<std::size_t> PageSize(const nlohmann::json& json, std::size_t fallback, std::size_t max);
+
+/// The member `queue`. Errors: INVALID_ARGUMENT.
+StatusOr<QueueName> QueueIn(const nlohmann::json& json);
 
 }  // namespace sluice::admin

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "admin/audit.h"
 #include "admin/explain/message_causes.h"
 #include "admin/message_selection.h"
 #include "base/counted.h"
@@ -74,9 +75,14 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
                  });
   }
 
+  void Send(net::HttpResponse response) {
+    respond_(WithWorkCount(is_redrive() ? WorkChange::kQueued : WorkChange::kRemoved,
+                           tally_.removed, std::move(response)));
+  }
+
   void Fail(const Status& status) {
-    if (tally_.removed == 0) return respond_(ErrorResponse(status));
-    respond_(ErrorResponse(
+    if (tally_.removed == 0) return Send(ErrorResponse(status));
+    Send(ErrorResponse(
         Status(status.code(), fmt::format("{} ({} {} before this error)", Message(status),
                                           Counted(tally_.removed, "message"), participle()))));
   }
@@ -91,12 +97,12 @@ class BacklogRemoval : public std::enable_shared_from_this<BacklogRemoval> {
     not_found.reserve(tally_.not_found.size());
     for (const core::MessageId id : tally_.not_found) not_found.push_back(fmt::to_string(id));
     if (!is_redrive())
-      return respond_(OkResponse(responses::MessagesDeleted{tally_.removed, std::move(not_found)}));
+      return Send(OkResponse(responses::MessagesDeleted{tally_.removed, std::move(not_found)}));
     responses::MessagesRedriven result{tally_.removed, std::move(not_found), tally_.refused_count};
     for (const RemovalTally::Refusal& each : tally_.refused) {
       result.refused.push_back({fmt::to_string(each.id), each.text});
     }
-    respond_(OkResponse(result));
+    Send(OkResponse(result));
   }
 
   MessageSelection selection_;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/audit.h"
 #include "admin/explain/key.h"
 #include "admin/submit_all.h"
 #include "base/value_text.h"
@@ -15,11 +16,6 @@ namespace {
 
 constexpr std::size_t kKeyPageDefault = 50;
 constexpr std::size_t kKeyPageMax = 1000;
-
-StatusOr<QueueName> QueueIn(const nlohmann::json& json) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
-  return QueueName::Parse(queue);
-}
 
 StatusOr<engine::ListKeys> ParseListKeys(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
@@ -73,8 +69,10 @@ void PurgeQueue(Context& api, const Request& request, const Respond& respond) {
             [respond](const std::vector<engine::Reply>& replies) {
               if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
               const auto& queue = std::get<core::Queue>(*replies[0]);
-              respond(OkResponse(responses::QueuePurged{
-                  .name = queue.name.ToString(), .purge_time = TimeText(*queue.purge_time)}));
+              respond(WithWorkCount(
+                  WorkChange::kRemoved, replies[0]->removed,
+                  OkResponse(responses::QueuePurged{.name = queue.name.ToString(),
+                                                    .purge_time = TimeText(*queue.purge_time)})));
             });
 }
 

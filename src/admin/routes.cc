@@ -2,6 +2,8 @@
 #include "admin/routes.h"
 
 #include "access/permission.h"
+#include "admin/bulk/bulk_handlers.h"
+#include "admin/history_handlers.h"
 #include "admin/message_handlers.h"
 #include "admin/queue_handlers.h"
 
@@ -29,34 +31,40 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/history",              P("sluice.resources.overview")},                      &GetHistory, kNone, &ShardApi::ShowHistory},
       {{"POST",   "/admin/v1/history",              P("sluice.resources.explain"), kBody, "name"},        &GetResourceHistory},
       {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
+      {{"POST",   "/admin/v1/tasks:history",        P("cloudtasks.tasks.list"), kBody, "queue"},          &ListHistory},
+      {{"POST",   "/admin/v1/tasks:find",           {}, kCaller},                                         &FindTasks, kNone, &ShardApi::FindTasks},
+      {{"POST",   "/admin/v1/tasks:select",         P("cloudtasks.tasks.list"), kBody, "queue"},          &SelectTasks},
+      {{"POST",   "/admin/v1/tasks:delete",         P("cloudtasks.tasks.delete"), kBody, "queue"},        &DeleteTasks, kAudited},
+      {{"POST",   "/admin/v1/tasks:expedite",       P("cloudtasks.tasks.run"), kBody, "queue"},           &ExpediteTasks, kAudited},
+      {{"POST",   "/admin/v1/tasks:replay",         P("sluice.history.replay"), kBody, "queue"},          &ReplayTasks, kAudited},
       {{"POST",   "/admin/v1/keys:list",            P("cloudtasks.tasks.list"), kBody, "queue"},          &ListKeys},
-      {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue},
+      {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue, kAudited},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
       {{"POST",   "/admin/v1/messages:tail",        P("sluice.messages.peek"), kBody, "topic"},           &TailMessages},
       {{"POST",   "/admin/v1/messages:groups",      P("sluice.messages.peek"), kBody, "subscription"},    &GroupMessages},
-      {{"POST",   "/admin/v1/messages:redrive",     P("sluice.deadLetters.redrive"), kBody, "subscription"}, &RedriveMessages},
-      {{"POST",   "/admin/v1/messages:delete",      P("sluice.deadLetters.delete"), kBody, "subscription"},  &DeleteMessages},
+      {{"POST",   "/admin/v1/messages:redrive",     P("sluice.deadLetters.redrive"), kBody, "subscription"}, &RedriveMessages, kAudited},
+      {{"POST",   "/admin/v1/messages:delete",      P("sluice.deadLetters.delete"), kBody, "subscription"},  &DeleteMessages, kAudited},
       {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:groups",  P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
-      {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters},
-      {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters},
+      {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters, kAudited},
+      {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters, kAudited},
       {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle, kNone, &ShardApi::WaitUntilIdle},
       {{"GET",    "/admin/v1/time",                 P("sluice.time.get")},                                &GetTime},
-      {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock, kNone, &ShardApi::Broadcast},
+      {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock, kAudited, &ShardApi::Broadcast},
       {{"GET",    "/admin/v1/faults",               P("sluice.faults.get")},                              &ListFaults},
-      {{"POST",   "/admin/v1/faults",               P("sluice.faults.update")},                           &AddFault, kChecksBody},
-      {{"DELETE", "/admin/v1/faults",               P("sluice.faults.update")},                           &RemoveAllFaults},
-      {{"DELETE", "/admin/v1/faults/*",             P("sluice.faults.update")},                           &RemoveFault},
-      {{"POST",   "/admin/v1/faults:*",             P("sluice.faults.update"), kBody, "queue"},           &AddQueueFault},
-      {{"POST",   "/admin/v1/backup",               P("sluice.backups.create")},                          &WriteBackup, kNodeLocal},
+      {{"POST",   "/admin/v1/faults",               P("sluice.faults.update")},                           &AddFault, kChecksBody | kAudited},
+      {{"DELETE", "/admin/v1/faults",               P("sluice.faults.update")},                           &RemoveAllFaults, kAudited},
+      {{"DELETE", "/admin/v1/faults/*",             P("sluice.faults.update")},                           &RemoveFault, kAudited},
+      {{"POST",   "/admin/v1/faults:*",             P("sluice.faults.update"), kBody, "queue"},           &AddQueueFault, kAudited},
+      {{"POST",   "/admin/v1/backup",               P("sluice.backups.create")},                          &WriteBackup, kNodeLocal | kAudited},
       {{"GET",    "/admin/v1/cluster",              P("sluice.cluster.get")},                             &GetCluster},
-      {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver},
-      {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat},
+      {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver, kAudited},
+      {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat, kAudited},
       {{"GET",    "/admin/v1/shards",               P("sluice.cluster.get")},                             &GetShards, kNodeLocal},
 
       // The paths of Google's emulator.
-      {{"POST",   "/reset",                         P("sluice.server.reset")},                            &ResetData, kNodeLocal | kChecksBody},
-      {{"POST",   "/shutdown",                      P("sluice.server.shutdown")},                         &ShutDown, kNodeLocal | kChecksBody},
+      {{"POST",   "/reset",                         P("sluice.server.reset")},                            &ResetData, kNodeLocal | kChecksBody | kAudited},
+      {{"POST",   "/shutdown",                      P("sluice.server.shutdown")},                         &ShutDown, kNodeLocal | kChecksBody | kAudited},
 
       // Unknown custom verbs, which end in 404.
       {{"POST",   "/admin/v1/cluster:*",            P("sluice.cluster.update")}},

@@ -24,6 +24,7 @@ struct Route {
     kAnyPhase = 2,      // also served while the server starts or stops
     kChecksBody = 4,    // the handler checks the body itself
     kAlwaysDenied = 8,  // by access control, like a request without a route
+    kAudited = 16,      // changes something, and so appears in the audit log
   };
 
   access::RouteRule rule;

@@ -141,6 +141,10 @@ void ShardApi::ShowCaller(const net::HttpRequest& request, const Respond& respon
   MergeAvailable(request, respond, MergeCallers);
 }
 
+void ShardApi::FindTasks(const net::HttpRequest& request, const Respond& respond) const {
+  MergeAvailable(request, respond, MergeFoundTasks);
+}
+
 void ShardApi::ShowHistory(const net::HttpRequest& request, const Respond& respond) const {
   MergeAvailable(request, respond, MergeHistories);
 }

@@ -45,6 +45,7 @@ class ShardApi {
 
   void ShowOverview(const net::HttpRequest& request, const Respond& respond) const;
   void ShowCaller(const net::HttpRequest& request, const Respond& respond) const;
+  void FindTasks(const net::HttpRequest& request, const Respond& respond) const;
   void ShowHistory(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds as this shard did, unless another one failed.
   void Broadcast(const net::HttpRequest& request, const Respond& respond) const;

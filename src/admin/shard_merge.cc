@@ -159,4 +159,11 @@ responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& rep
   return merged;
 }
 
+responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found) {
+  responses::FoundTasks merged{.now = found.begin()->second.now};
+  for (const auto& [shard, each] : found)
+    merged.tasks.insert(merged.tasks.end(), each.tasks.begin(), each.tasks.end());
+  return merged;
+}
+
 }  // namespace sluice::admin

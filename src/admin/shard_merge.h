@@ -34,4 +34,6 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
     const ByShard<responses::ServerHistory>& histories);
 [[nodiscard]] responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& reports);
 
+[[nodiscard]] responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found);
+
 }  // namespace sluice::admin

@@ -35,4 +35,11 @@ void SubmitAll(engine::Engine& engine, env::Executor& worker, std::vector<engine
   count_one();
 }
 
+Status FirstErrorExceptNotFound(const std::vector<engine::Reply>& replies) {
+  for (const engine::Reply& reply : replies) {
+    if (!reply.ok() && !absl::IsNotFound(reply.status())) return reply.status();
+  }
+  return {};
+}
+
 }  // namespace sluice::admin

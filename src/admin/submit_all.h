@@ -27,4 +27,6 @@ std::vector<engine::Command> Commands(Command... each) {
 void SubmitAll(engine::Engine& engine, env::Executor& worker, std::vector<engine::Command> commands,
                std::function<void(std::vector<engine::Reply>)> done);
 
+[[nodiscard]] Status FirstErrorExceptNotFound(const std::vector<engine::Reply>& replies);
+
 }  // namespace sluice::admin

@@ -38,6 +38,15 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     }
     if (!absl::IsNotFound(reply.status())) return respond_(ErrorResponse(reply.status()));
     not_found_ = reply.status();
+    Submit(engine::ReadHistory{{.queues = {name_.queue}, .task_ids = {name_.task_id}}},
+           &TaskSearch::OnHistory);
+  }
+
+  void OnHistory(const engine::Reply& reply) {
+    if (!reply.ok()) return Finish(reply.status());
+    const auto& page = std::get<engine::HistoryPage>(*reply);
+    if (!page.rows.empty()) finished_ = page.rows.front();
+    history_kept_since_ = page.kept_since;
     Submit(engine::ListCompletedTasks{name_.queue}, &TaskSearch::OnCompletedTasks);
   }
 
@@ -47,9 +56,13 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     const auto found = std::ranges::find(tasks, name_.task_id, &core::CompletedTask::task_id);
     core::DeadLetterSelection selection;
     selection.count_max = kLettersPerScanStep;
-    if (found != tasks.end()) {
+    if (found != tasks.end() && (!finished_ || finished_->entry.end == core::TaskEnd::kDone)) {
       completed_ = *found;
       selection.ended_from = found->end_time;
+    }
+    if (finished_) {
+      // The history has the latest task of this name, so only that one can be a dead letter.
+      selection.sequences = {finished_->entry.sequence};
     }
     const auto self = shared_from_this();
     ScanDeadLetters(
@@ -69,12 +82,26 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     }
     const Time now = engine_.now();
     if (letter_) {
-      return respond_(OkResponse(ExplainDeadLetter(name_.queue, *letter_, now, responses_)));
+      responses::Task task = ExplainDeadLetter(name_.queue, *letter_, now, responses_);
+      if (finished_) task.key = finished_->entry.key();
+      return respond_(OkResponse(task));
     }
-    if (!completed_) return respond_(ErrorResponse(not_found_));
-    responses::Task task = CompletedTaskResponse(name_.queue, *completed_);
+    if (!completed_ && !finished_) return respond_(ErrorResponse(NotInHistory()));
+    responses::Task task = finished_ ? FinishedTaskResponse(*finished_)
+                                     : CompletedTaskResponse(name_.queue, *completed_);
+    if (completed_ && task.url == "") {
+      task.method = core::MethodName(completed_->method);
+      task.url = completed_->url;
+    }
     task.now = TimeText(now);
     respond_(OkResponse(task));
+  }
+
+  [[nodiscard]] Status NotInHistory() const {
+    if (!history_kept_since_) return not_found_;
+    return NotFound(
+        "{}; the history, which begins at {}, has no such task, but it does not name purged tasks",
+        Message(not_found_), TimeText(*history_kept_since_));
   }
 
   void Submit(engine::Command command, void (TaskSearch::*next)(const engine::Reply&)) {
@@ -91,6 +118,8 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
   const Respond respond_;
   Status not_found_;  // says whether the task has ever existed
   std::optional<core::CompletedTask> completed_;
+  std::optional<engine::HistoryRow> finished_;
+  std::optional<Time> history_kept_since_;
   std::optional<core::DeadLetter> letter_;
 };
 

@@ -2,7 +2,7 @@
 #pragma once
 
 // Explains a task by its name, also after it has ended. A name can be used again, so a live task
-// comes first, and then the latest of the dead letters and the last completed tasks.
+// comes first, and then the latest of the dead letters, the last completed tasks and the history.
 //
 // Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
 // Failure: errors are JSON responses.

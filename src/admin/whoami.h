@@ -18,6 +18,7 @@ namespace sluice::admin {
 inline constexpr std::size_t kCallerProjectsMax = 1000;
 
 /// `caller` is null without access control.
-void ShowCaller(const access::CallerPtr& caller, Overview& overview, const Respond& respond);
+void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview& overview,
+                const Respond& respond);
 
 }  // namespace sluice::admin

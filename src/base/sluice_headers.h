@@ -2,7 +2,7 @@
 #pragma once
 
 // The headers through which clients use Sluice's extensions of Cloud Tasks
-// (docs/reference/flow-control.md).
+// (flow-control.md, history.md and signatures.md in docs/reference).
 
 #include <cstddef>
 #include <string_view>
@@ -15,6 +15,15 @@ inline constexpr std::string_view kKeyLimitsHeader = "Sluice-Key-Limits";
 // Header overrides of a queue.
 inline constexpr std::string_view kFlowControlHeader = "Sluice-Flow-Control";
 inline constexpr std::string_view kQueueOptionsHeader = "Sluice-Queue";
+
+// A header of a task, or a header override.
+inline constexpr std::string_view kSignHeader = "Sluice-Sign";
+
+// Standard Webhooks defines these.
+inline constexpr std::string_view kWebhookIdHeader = "webhook-id";
+inline constexpr std::string_view kWebhookTimestampHeader = "webhook-timestamp";
+inline constexpr std::string_view kWebhookSignatureHeader = "webhook-signature";
+inline constexpr std::string_view kSecretPrefix = "whsec_";
 
 inline constexpr std::size_t kFlowKeyBytesMax = 256;
 

@@ -32,9 +32,12 @@
 #include "cli/remote/queues.h"
 #include "cli/remote/shards.h"
 #include "cli/remote/subscriptions.h"
+#include "cli/remote/task_bulk.h"
+#include "cli/remote/task_history.h"
 #include "cli/remote/tasks.h"
 #include "cli/remote/topics.h"
 #include "cli/remote/wait.h"
+#include "cli/serve/secret.h"
 #include "cli/serve/serve.h"
 #include "cli/serve/token.h"
 #include "cli/sink/sink.h"
@@ -149,6 +152,8 @@ class Commands {
     CLI::App* tasks = app->add_subcommand("tasks", "Create, list, show, run and delete tasks.");
     tasks->require_subcommand(1);
     tasks_.AddTo(tasks);
+    history_.AddTo(tasks);
+    bulk_.AddTo(tasks);
     dead_letters_.AddTo(tasks);
     topics_.AddTo(app);
     subscriptions_.AddTo(app);
@@ -158,6 +163,7 @@ class Commands {
     wait_.AddTo(app);
     work_.AddTo(app);
     token_.AddTo(app);
+    secret_.AddTo(app);
     cluster_.AddTo(app);
     shards_.AddTo(app);
   }
@@ -172,6 +178,8 @@ class Commands {
       return Explain(server_, names_.Resource(explained_), message_, explains_as_json_);
     if (queues_.is_chosen()) return queues_.Run();
     if (tasks_.is_chosen()) return tasks_.Run();
+    if (history_.is_chosen()) return history_.Run();
+    if (bulk_.is_chosen()) return bulk_.Run();
     if (dead_letters_.is_chosen()) return dead_letters_.Run();
     if (topics_.is_chosen()) return topics_.Run();
     if (subscriptions_.is_chosen()) return subscriptions_.Run();
@@ -181,6 +189,7 @@ class Commands {
     if (wait_.is_chosen()) return wait_.Run();
     if (work_.is_chosen()) return work_.Run();
     if (token_.is_chosen()) return token_.Run();
+    if (secret_.is_chosen()) return secret_.Run();
     if (cluster_.is_chosen()) return cluster_.Run();
     if (shards_.is_chosen()) return shards_.Run();
     if (*version_) fmt::print("{}\n", VersionLine());
@@ -202,6 +211,8 @@ class Commands {
   ShortNames names_;
   QueueCommands queues_;
   TaskCommands tasks_;
+  HistoryCommands history_;
+  BulkCommands bulk_;
   DeadLetterCommands dead_letters_;
   TopicCommands topics_;
   SubscriptionCommands subscriptions_;
@@ -211,6 +222,7 @@ class Commands {
   WaitCommand wait_;
   WorkCommands work_;
   TokenCommands token_;
+  SecretCommands secret_;
   ClusterCommands cluster_;
   ShardsCommand shards_;
 };

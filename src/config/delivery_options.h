@@ -19,6 +19,7 @@ struct DeliveryOptions {
   std::string ca;  // empty: the system's
   std::string client_cert;
   std::string client_key;
+  std::string signing_secrets;
   std::size_t response_bytes_max = 1024;
 };
 

@@ -111,6 +111,9 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  &O::delivery, &D::client_cert));
   add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
                  &O::delivery, &D::client_key));
+  add(TextOption("dispatch.signing_secrets", "FILE",
+                 "Secrets for tasks with the header Sluice-Sign; reloaded when the file changes.",
+                 &O::delivery, &D::signing_secrets));
   add(IntegerOption("dispatch.response_bytes_max", 0, kKeptResponseBytesMax,
                     "Bytes of the response body that a failed attempt or push keeps; 0 keeps no "
                     "responses.",

@@ -65,6 +65,14 @@ void AddTaskLimits(std::vector<Option>* table) {
   add(IntegerOption("limits.purge_rows_max", 1, 100'000,
                     "Purged or expired tasks removed in one step.", &O::limits,
                     &L::purge_rows_max));
+  add(DurationOption(
+      "history.retention", absl::ZeroDuration(), absl::Hours(24 * 3650),
+      "How long the history keeps a finished task; 0s turns the history off and erases it.",
+      &O::limits, &L::history_retention));
+  add(IntegerOption(
+      "history.bytes_max", 0, std::int64_t{1} << 40,
+      "Maximum size of the history of all queues; with in_memory, the default is 8 MiB.",
+      &O::limits, &L::history_bytes_max));
 }
 
 void AddMessaging(std::vector<Option>* table) {

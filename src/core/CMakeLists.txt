@@ -58,6 +58,7 @@ sluice_library(sluice_core
     tasks/flow_status.cc
     tasks/flow_turns.cc
     tasks/google_rules.cc
+    tasks/history.cc
     tasks/lifecycle.cc
     tasks/machine.cc
     tasks/minute_counter.cc
@@ -73,6 +74,8 @@ sluice_library(sluice_core
     tasks/queue_options.cc
     tasks/queue_scheduler.cc
     tasks/retry.cc
+    tasks/sign_header.cc
+    tasks/signing.cc
     tasks/target.cc
     tasks/target_config.cc
     tasks/task_commands.cc

@@ -45,6 +45,7 @@ RemovalDescription DescribeRemoval(RemovalCause cause) {
 
 void Removals::Add(RemovalCause cause, std::string_view resource, std::uint64_t count) {
   if (count == 0) return;
+  total_ += count;
   auto found = counts_.find(resource);
   if (found == counts_.end()) found = counts_.emplace(resource, RemovalCounts{}).first;
   found->second.at(static_cast<std::size_t>(cause)) += count;

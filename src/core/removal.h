@@ -72,9 +72,12 @@ class Removals {
   void Add(RemovalCause cause, std::string_view resource, std::uint64_t count = 1);
   /// Returns the sums and resets them.
   std::vector<Removal> Take();
+  /// The sum of all counts so far, which Take does not reset.
+  [[nodiscard]] std::uint64_t total() const { return total_; }
 
  private:
   std::map<std::string, RemovalCounts, std::less<>> counts_;
+  std::uint64_t total_ = 0;
 };
 
 /// The other terms of the equation accepted = waiting + completed + removed, for one kind of work.

@@ -66,4 +66,11 @@ std::string_view HeaderLines::Value(std::size_t index) const {
 
 char* HeaderLines::Line(std::size_t index) { return text_.data() + entries_[index].offset; }
 
+std::optional<std::string_view> HeaderLines::Find(std::string_view name) const {
+  for (std::size_t left = count(); left > 0; --left) {
+    if (IsSameHeader(Name(left - 1), name)) return Value(left - 1);
+  }
+  return std::nullopt;
+}
+
 }  // namespace sluice::dispatch

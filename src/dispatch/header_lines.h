@@ -8,6 +8,7 @@
 // rejects headers with line breaks and other invalid bytes.
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,8 @@ class HeaderLines {
   void Remove(std::string_view name);
 
   [[nodiscard]] bool Has(std::string_view name) const;
+  /// The value of the last header with this name.
+  [[nodiscard]] std::optional<std::string_view> Find(std::string_view name) const;
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
   [[nodiscard]] std::string_view Name(std::size_t index) const;
   [[nodiscard]] std::string_view Value(std::size_t index) const;

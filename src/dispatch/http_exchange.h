@@ -31,6 +31,7 @@ struct HttpRequestParts {
   std::string_view body;  // sent with POST, PUT and PATCH only; must live as long as the exchange
   Duration deadline;      // for the whole request, DNS lookup included; real time
   bool may_redirect = true;  // false: a redirect is the result, even if the client follows others
+  bool is_signed = false;
 };
 
 struct HttpResult {

@@ -9,10 +9,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/redact.h"
 #include "dispatch/delivery_marks.h"
 #include "dispatch/redirect.h"
 #include "dispatch/retry_after.h"
 #include "dispatch/url.h"
+#include "dispatch/webhook_signature.h"
 #include "sluice/env/system.h"
 #include "sluice/status.h"
 
@@ -127,6 +129,7 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   parts_.url.clear();
   parts_.body = {};
   parts_.may_redirect = true;
+  parts_.is_signed = false;
   const Status status = exchange_->Describe(&parts_);
   if (!status.ok()) {
     result_ = {.message = Bounded(std::string(Message(status)))};
@@ -301,6 +304,8 @@ bool HttpTransfer::ApplyRedirect() {
     parts_.body = {};
     headers_.Remove("Content-Type");
   }
+  if (parts_.is_signed && !(redirect->is_same_origin && redirect->is_body_kept))
+    RemoveSignature(&headers_);
   if (!redirect->is_same_origin) {
     headers_.Remove("Authorization");
     headers_.Remove("Cookie");
@@ -358,6 +363,11 @@ core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
   response->content_type = HeaderStart(easy_, "Content-Type", kKeptContentTypeBytesMax);
   response->location = HeaderStart(easy_, "Location", kKeptLocationBytesMax);
   response->body = body_start_;
+  for (std::size_t i = 0; i < headers_.count(); ++i) {
+    if (!IsCredentialHeader(headers_.Name(i))) continue;
+    RedactCredential(headers_.Value(i), &response->body);
+    RedactCredential(headers_.Value(i), &response->location);
+  }
   return response;
 }
 

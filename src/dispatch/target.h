@@ -17,6 +17,8 @@
 
 namespace sluice::dispatch {
 
+class SigningSecrets;
+
 struct TargetOptions {
   AppEngineTable app_engine;
   /// For App Engine tasks that set none.
@@ -24,6 +26,7 @@ struct TargetOptions {
   /// An empty path or query in a queue's override clears the task's.
   bool empty_override_clears = false;
   Compatibility compatibility;
+  const SigningSecrets* signing_secrets = nullptr;  // null: there are none
 };
 
 struct Target {

@@ -6,7 +6,10 @@
 #include <utility>
 #include <variant>
 
+#include "base/sluice_headers.h"
 #include "dispatch/request_headers.h"
+#include "dispatch/webhook_signature.h"
+#include "sluice/env/system.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -61,6 +64,14 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     parts->may_redirect = target.may_redirect;
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));
+    if (parts->headers.Has(kSignHeader)) {
+      // Receivers compare the timestamp with the real time, even if ours is virtual.
+      const Status status =
+          SignRequest(start_, targets_->signing_secrets, env::SystemClock().Now(), parts);
+      if (!status.ok())
+        return FailedPrecondition("nothing was sent, because the request cannot be signed: {}",
+                                  Message(status));
+    }
     return AddToken(&parts->headers);
   }
 

@@ -17,6 +17,7 @@ inline constexpr std::uint32_t kFormatWithTraces = 2;
 inline constexpr std::uint32_t kFormatWithResponses = 4;
 inline constexpr std::uint32_t kFormatWithIdBlocks = 5;  // see Lane::BeginIdsIfAllowed
 inline constexpr std::uint32_t kFormatWithFlows = 5;     // see core::TaskMachine::AllowFlowRecords
+inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;  // and with signatures
 static_assert(kFormatWithIdBlocks == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.

@@ -17,6 +17,7 @@
 #include "absl/functional/any_invocable.h"
 #include "base/names.h"
 #include "core/tasks/machine.h"
+#include "engine/history_query.h"
 #include "engine/message_commands.h"
 #include "sluice/status.h"
 
@@ -86,6 +87,17 @@ struct DeleteTask {
 struct RunTask {
   TaskName name;
 };
+struct ExpediteTask {
+  TaskName name;
+};
+/// As core::TaskMachine::AddTasks.
+struct AddTasks {
+  QueueName queue;
+  std::vector<core::BatchTask> tasks;
+};
+struct ReadHistory {
+  HistoryQuery query;
+};
 struct ExplainTask {
   TaskName name;
 };
@@ -128,9 +140,10 @@ struct CollectStats {
 using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
                  ResumeQueue, DisableQueue, PurgeQueue, SetAccessPolicy, CreateTask, CreateTasks,
-                 RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExplainTask,
-                 ListTasks, ListKeys, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters,
-                 DeleteDeadLetters, CollectStats, MessageCommand>;
+                 RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExpediteTask,
+                 AddTasks, ReadHistory, ExplainTask, ListTasks, ListKeys, ListCompletedTasks,
+                 ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
+                 MessageCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
@@ -152,10 +165,11 @@ struct NamedStats {
 
 /// DeleteQueue and DeleteTask return nothing, ListQueues, ListCompletedTasks and CollectStats a
 /// vector, all others the resource.
-using AnyResult = std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
-                               std::vector<core::Queue>, std::vector<NamedStats>,
-                               core::DeadLetterStep, std::vector<core::CompletedTask>,
-                               core::BatchResult, core::Operation, core::KeyPage, MessageResult>;
+using AnyResult =
+    std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
+                 std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
+                 std::vector<core::CompletedTask>, core::BatchResult, core::Operation,
+                 core::KeyPage, HistoryPage, std::vector<Status>, MessageResult>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);
@@ -163,6 +177,9 @@ struct Result : AnyResult {
   Result& operator=(const Result&);
   Result& operator=(Result&&) noexcept;
   ~Result();
+
+  /// The unfinished tasks, dead letters and messages that the command has removed.
+  std::uint64_t removed = 0;
 };
 using Reply = StatusOr<Result>;
 

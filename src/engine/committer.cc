@@ -15,6 +15,10 @@ namespace sluice::engine {
 namespace {
 
 constexpr std::chrono::seconds kFlushCheckInterval{1};
+/// Removed history frees its space only after a flush. While space is tight, an early flush follows
+/// the first request to remove some, and later requests wait for the regular one.
+constexpr std::uint64_t kChecksPerSpaceRequest = 40;
+constexpr std::uint64_t kCheckWithEarlyFlush = 2;
 /// In a cluster, so much is synced early: the disk is then done at about the same time as the
 /// journal.
 constexpr std::uint64_t kUnsyncedBytesMax = 1u << 20;
@@ -227,10 +231,15 @@ void Committer::FlushNow() {
 
 void Committer::WatchSpace() {
   bool is_low = log_.stats().is_space_low;
+  bool is_tight = is_low;
+  const std::uint64_t bytes_wanted = 2 * options_.free_bytes_reserve;
   if (files_ != nullptr && !is_low) {
     const StatusOr<std::uint64_t> free = files_->FreeBytes(log_dir_);
     is_low = free.ok() && *free < options_.free_bytes_reserve;
+    is_tight = free.ok() && *free < bytes_wanted;
   }
+  tight_space_checks_ = is_tight ? tight_space_checks_ + 1 : 0;
+  if (tight_space_checks_ % kChecksPerSpaceRequest == 1) inbox_.PutEvent(SpaceNeeded{bytes_wanted});
   if (is_low == is_space_low_) return;
   is_space_low_ = is_low;
   inbox_.PutEvent(SpaceChanged{is_low});
@@ -253,7 +262,9 @@ void Committer::RunFlushes() {
       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(flush_mutex_) { return is_flush_stopping_; })) {
     WatchSpace();
     WatchCpu();
-    const bool is_due = std::chrono::steady_clock::now() >= next && bytes_since_flush_ > 0;
+    const bool is_early = tight_space_checks_ == kCheckWithEarlyFlush && !is_space_low_;
+    const bool is_due =
+        (is_early || std::chrono::steady_clock::now() >= next) && bytes_since_flush_ > 0;
     if (!is_due && bytes_since_flush_ < options_.flush_log_bytes) continue;
     next = std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
     FlushNow();

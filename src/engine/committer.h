@@ -130,6 +130,7 @@ class Committer {
 
   // Of the thread that flushes.
   bool is_space_low_ = false;
+  std::uint64_t tight_space_checks_ = 0;  // consecutive ones
   std::optional<env::CpuTimes> cpu_times_;
   bool is_cpu_scarce_ = true;  // as the lane assumes at its start
 

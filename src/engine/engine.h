@@ -86,6 +86,8 @@ class EngineListener {
   virtual ~EngineListener() = default;
   /// True: the disk is nearly full, and new work is refused. False: it no longer is.
   virtual void OnSpaceLow(bool is_low) = 0;
+  /// History was removed early, because the disk is filling up.
+  virtual void OnHistoryTrimmed(std::uint64_t bytes) = 0;
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) = 0;
   /// Repeated with each attempt to read them.
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
@@ -118,6 +120,8 @@ struct EngineMetrics {
   std::uint64_t inbox_commands = 0;
   std::uint64_t overlay_keys = 0;
   std::int32_t in_flight = 0;
+  std::uint64_t history_bytes = 0;
+  std::optional<Time> history_kept_since;
   bool is_space_low = false;
   Duration clock_ahead;  // of the engine's time; negative: the clock is behind
   log::Stats log;

@@ -36,6 +36,10 @@ struct AttemptFinished {
 struct SpaceChanged {
   bool is_low = false;
 };
+/// The disk will soon be full, so the history has to shrink.
+struct SpaceNeeded {
+  std::uint64_t bytes = 0;
+};
 struct CpuChanged {
   bool is_scarce = false;
 };
@@ -50,7 +54,7 @@ struct LaneCall {
   std::function<void(Lane&)> run;
 };
 using LaneEvent = std::variant<Committed, Applied, ReadResult, AttemptFinished, PushFinished,
-                               SpaceChanged, CpuChanged, DispatchStarted, LaneCall>;
+                               SpaceChanged, SpaceNeeded, CpuChanged, DispatchStarted, LaneCall>;
 
 struct InboundCommand {
   InboundCommand(Command&& its_command, Done&& its_done)

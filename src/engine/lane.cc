@@ -21,7 +21,7 @@ bool NeedsSpace(const Command& command) {
                    CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
                    SetMessagePolicy, RedriveMessages>(*message);
   }
-  return IsOneOf<CreateTask, CreateTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
+  return IsOneOf<CreateTask, CreateTasks, AddTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
                  RedriveDeadLetters>(command);
 }
 
@@ -139,6 +139,7 @@ void Lane::OnRead(ReadResult result, const env::ClockReading& clock) {
 void Lane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome,
                              const env::ClockReading& clock) {
   Observe(clock);
+  BeginIdsIfAllowed(clock);
   tasks_.OnAttemptFinished(id, outcome);
 }
 

@@ -111,6 +111,8 @@ class Lane {
 
   /// While set, new work is refused with RESOURCE_EXHAUSTED (rule 5: full disk).
   void set_is_space_low(bool is_low) { is_space_low_ = is_low; }
+  [[nodiscard]] TaskHistory& history() { return tasks_.history(); }
+
   /// Nothing is sent before StartDispatch, other than attempts that a command asks for.
   void HoldDispatch();
   void StartDispatch(const env::ClockReading& clock);

@@ -115,6 +115,9 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
     is_space_low_ = space->is_low;
     lane_.set_is_space_low(space->is_low);
     if (listener_ != nullptr) listener_->OnSpaceLow(space->is_low);
+  } else if (auto* needed = std::get_if<SpaceNeeded>(&event)) {
+    const std::uint64_t bytes = lane_.history().FreeSpace(needed->bytes);
+    if (bytes > 0 && listener_ != nullptr) listener_->OnHistoryTrimmed(bytes);
   } else if (auto* cpu = std::get_if<CpuChanged>(&event)) {
     pacer_.set_is_cpu_scarce(cpu->is_scarce);
   } else if (std::holds_alternative<DispatchStarted>(event)) {
@@ -188,6 +191,8 @@ void LaneThread::PublishMetrics() {
   metrics_.messages = lane_.message_stats();
   metrics_.overlay_keys = lane_.overlay_keys();
   metrics_.in_flight = lane_.in_flight();
+  metrics_.history_bytes = lane_.history().bytes();
+  metrics_.history_kept_since = lane_.history().KeptSince(lane_.now());
   metrics_.is_space_low = is_space_low_;
   metrics_.clock_ahead = lane_.time().clock_ahead();
 }

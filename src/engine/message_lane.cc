@@ -238,7 +238,9 @@ void MessageLane::Handle(MessageCommand command, Done done) {
 }
 
 void MessageLane::Run(WaitingCommand work) {
+  const std::uint64_t removed_before = effects_.removals.total();
   std::optional<Reply> reply = std::visit(CommandRunner(*this, work.done), work.command);
+  if (reply && reply->ok()) (*reply)->removed = effects_.removals.total() - removed_before;
   if (reply && !reply->ok() && core::IsColdRead(reply->status())) {
     cold_.push_back(std::move(work));
   } else if (reply) {
@@ -361,9 +363,12 @@ void MessageLane::OnFoundByTime(const core::FindByTime& query,
   const auto unstored = first_unstored_.find(query.query);
   if (!first && unstored != first_unstored_.end()) first = unstored->second;
   first_unstored_.erase(query.query);
+  const std::uint64_t removed_before = effects_.removals.total();
   machine_.TimeFound(query, first, now());
   if (const auto seek = seeks_.find(query.query); seek != seeks_.end()) {
-    context_.outbox.AddReply(std::move(seek->second), ToMessageReply(absl::OkStatus()));
+    Reply reply = ToMessageReply(absl::OkStatus());
+    reply->removed = effects_.removals.total() - removed_before;
+    context_.outbox.AddReply(std::move(seek->second), std::move(reply));
     seeks_.erase(seek);
   }
 }

@@ -31,9 +31,13 @@ struct PendingKeyList {
   FlowRead read;
   Done done;
 };
-using PendingTaskRead =
-    std::variant<ColdCommand, PendingList, PendingKeyList, core::LoadWindow, core::LoadTurns,
-                 core::LoadTasks, core::FindOldest, core::FindPurged, core::FindTombstones>;
+struct PendingHistory {
+  Done done;
+};
+
+using PendingTaskRead = std::variant<ColdCommand, PendingList, PendingKeyList, PendingHistory,
+                                     core::LoadWindow, core::LoadTurns, core::LoadTasks,
+                                     core::FindOldest, core::FindPurged, core::FindTombstones>;
 using PendingRead = std::variant<PendingTaskRead, MessageRead>;
 
 class PendingReads {

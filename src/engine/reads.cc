@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "engine/merged_reads.h"
 #include "engine/require.h"
 #include "engine/task_records.h"
 #include "sluice/time.h"
@@ -14,7 +15,6 @@
 namespace sluice::engine {
 namespace {
 
-constexpr std::size_t kScanChunkRows = 256;
 /// A load returns tasks of up to this size in total. It leaves the others in the cache of the
 /// store.
 constexpr std::size_t kLoadedBytesMax = 256u << 10;
@@ -44,42 +44,6 @@ store::KeyRange RangeOf(const core::FindTombstones& r) {
   return store::ExpiryRange(ToMicros(r.from), ToMicros(r.until) + 1);
 }
 
-// Visits the rows of the store, merged with the changes of the overlay, in key order until the
-// visitor returns false. Returns true when the range was read to its end.
-bool MergedScan(const store::Store& store, const Capture& overlay, store::KeyRange range,
-                const store::RowVisitor& visit) {
-  auto changed = overlay.lower_bound(range.from);
-  const auto changed_end = overlay.lower_bound(range.to);
-  bool wants_more = true;
-  const auto visit_changes_before = [&](std::string_view key) {
-    for (; wants_more && changed != changed_end && changed->first < key; ++changed) {
-      if (changed->second) wants_more = visit(changed->first, *changed->second);
-    }
-  };
-  bool is_complete = false;
-  while (wants_more && !is_complete) {
-    std::string last;
-    is_complete = Require(store.Scan({range.from, range.to, kScanChunkRows, kListBytesMax},
-                                     [&](std::string_view key, std::string_view value) {
-                                       last = key;
-                                       visit_changes_before(key);
-                                       if (!wants_more) return false;
-                                       if (changed != changed_end && changed->first == key) {
-                                         if (changed->second)
-                                           wants_more = visit(key, *changed->second);
-                                         ++changed;
-                                       } else {
-                                         wants_more = visit(key, value);
-                                       }
-                                       return wants_more;
-                                     }),
-                          "scanning the store");
-    if (!is_complete && !last.empty()) range.from = store::KeyAfter(last);
-  }
-  if (wants_more) visit_changes_before(range.to);
-  return wants_more;
-}
-
 void Warm(const store::Store& store, std::string_view key) {
   std::string value;
   Require(store.Get(key, store::ReadMode::kBlocking, &value), "reading the store");
@@ -88,17 +52,9 @@ void Warm(const store::Store& store, std::string_view key) {
 // From the overlay, otherwise from the store. A task without a progress record is as created.
 core::TaskProgress ReadProgress(const store::Store& store, const Capture& overlay,
                                 core::Incarnation queue, const core::TaskBody& body) {
-  const std::string key = store::ProgressKey(queue, body.sequence);
-  std::string value;
-  bool is_found = false;
-  if (const auto it = overlay.find(key); it != overlay.end()) {
-    is_found = it->second.has_value();
-    if (is_found) value = *it->second;
-  } else {
-    is_found = Require(store.Get(key, store::ReadMode::kBlocking, &value), "reading the store") ==
-               store::Lookup::kFound;
+  if (const auto value = MergedGet(store, overlay, store::ProgressKey(queue, body.sequence))) {
+    return Require(DecodeProgress(*value), "decoding a task's progress");
   }
-  if (is_found) return Require(DecodeProgress(value), "decoding a task's progress");
   core::TaskProgress progress;
   progress.schedule_time = body.schedule_time;
   return progress;
@@ -248,6 +204,8 @@ class Runner {
     }
   }
 
+  void Run(const HistoryRead& read) { result_.history = RunHistoryRead(store_, overlay_, read); }
+
   void Run(const MessageRead& read) { result_.messages = RunMessageRead(store_, log_, read); }
 
   const store::Store& store_;
@@ -262,8 +220,11 @@ void CaptureFor(const Overlay& overlay, ReadRequest* request) {
   std::visit(
       [&](const auto& what) {
         using What = std::decay_t<decltype(what)>;
-        if constexpr (!std::is_same_v<What, WarmRead> && !std::is_same_v<What, core::LoadTasks> &&
-                      !std::is_same_v<What, MessageRead>) {
+        if constexpr (std::is_same_v<What, HistoryRead>) {
+          CaptureHistory(overlay, what, &request->overlay);
+        } else if constexpr (!std::is_same_v<What, WarmRead> &&
+                             !std::is_same_v<What, core::LoadTasks> &&
+                             !std::is_same_v<What, MessageRead>) {
           overlay.CaptureRange(RangeOf(what), &request->overlay);
         }
         if constexpr (std::is_same_v<What, ListRead>) {

@@ -18,6 +18,7 @@
 
 #include "core/tasks/effects.h"
 #include "core/tasks/machine.h"
+#include "engine/history_reads.h"
 #include "engine/message_reads.h"
 #include "engine/overlay.h"
 #include "log/log.h"
@@ -44,8 +45,9 @@ struct WarmRead {
 
 struct ReadRequest {
   std::uint64_t id = 0;  // chosen by the lane
-  std::variant<WarmRead, ListRead, FlowRead, core::LoadWindow, core::LoadTurns, core::LoadTasks,
-               core::FindOldest, core::FindPurged, core::FindTombstones, MessageRead>
+  std::variant<WarmRead, ListRead, FlowRead, HistoryRead, core::LoadWindow, core::LoadTurns,
+               core::LoadTasks, core::FindOldest, core::FindPurged, core::FindTombstones,
+               MessageRead>
       what;
   Capture overlay;
 };
@@ -60,6 +62,7 @@ struct ReadResult {
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged
   std::vector<core::TaskMachine::Tombstone> tombstones;
+  HistoryPage history;     // HistoryRead
   MessagesFound messages;  // MessageRead
 };
 

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "core/cold_read.h"
+#include "engine/cluster_format.h"
 #include "engine/restore_tasks.h"
 
 namespace sluice::engine {
@@ -37,12 +38,15 @@ Reply ToReply(const Status& status) {
 }  // namespace
 
 TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const LaneContext& context)
-    : context_(context), ledger_(ledger), machine_(limits, ledger, effects_) {}
+    : context_(context),
+      ledger_(ledger),
+      machine_(limits, ledger, effects_),
+      history_(limits, context.overlay) {}
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
   machine_.Start(now());
-  return absl::OkStatus();
+  return history_.Recover(store);
 }
 
 // --- Commands ---
@@ -93,6 +97,13 @@ class TaskLane::CommandRunner {
   Reply operator()(const GetTask& c) { return ToReply(m_.GetTask(c.name, now_)); }
   Reply operator()(const DeleteTask& c) { return ToReply(m_.DeleteTask(c.name, now_)); }
   Reply operator()(const RunTask& c) { return ToReply(m_.RunTask(c.name, now_)); }
+  Reply operator()(const ExpediteTask& c) { return ToReply(m_.ExpediteTask(c.name, now_)); }
+  Reply operator()(const AddTasks& c) {
+    SLUICE_ASSIGN_OR_RETURN(std::vector<Status> outcomes, m_.AddTasks(c.queue, c.tasks, now_));
+    lane_.stats_.tasks_created +=
+        static_cast<std::uint64_t>(std::ranges::count_if(outcomes, &Status::ok));
+    return Result(std::move(outcomes));
+  }
   Reply operator()(const ExplainTask& c) { return ToReply(m_.ExplainTask(c.name, now_)); }
   Reply operator()(const ListCompletedTasks& c) { return ToReply(m_.CompletedTasks(c.queue)); }
   Reply operator()(const ListDeadLetters& c) {
@@ -116,6 +127,7 @@ class TaskLane::CommandRunner {
   }
   Reply operator()(const ListTasks&) { return Internal("a listing runs as a read"); }
   Reply operator()(const ListKeys&) { return Internal("a listing runs as a read"); }
+  Reply operator()(const ReadHistory&) { return Internal("a listing runs as a read"); }
   Reply operator()(const MessageCommand&) { return Internal("runs in the message lane"); }
 
  private:
@@ -127,12 +139,18 @@ class TaskLane::CommandRunner {
 void TaskLane::Handle(Command&& command, Done&& done) {
   if (const auto* list = std::get_if<ListTasks>(&command)) return BeginList(*list, std::move(done));
   if (const auto* list = std::get_if<ListKeys>(&command)) return BeginList(*list, std::move(done));
+  if (auto* read = std::get_if<ReadHistory>(&command)) {
+    return BeginHistoryRead(std::move(read->query), std::move(done));
+  }
   Run(command, done, 0);
 }
 
 void TaskLane::Run(Command& command, Done& done, int tries) {
   if (tries >= kColdTriesMax) ledger_.set_read_mode(store::ReadMode::kBlocking);
+  const std::uint64_t removed_before = effects_.removals.total();
   Reply reply = std::visit(CommandRunner(*this), command);
+  if (reply.ok()) reply->removed = effects_.removals.total() - removed_before;
+  WriteHistory();
   ledger_.set_read_mode(store::ReadMode::kMemoryOnly);
   std::vector<std::string> cold = ledger_.TakeColdKeys();
   if (!reply.ok() && core::IsColdRead(reply.status())) {
@@ -187,6 +205,21 @@ void TaskLane::BeginList(const ListKeys& list, Done done) {
   context_.reads.Request(read, PendingKeyList{read, std::move(done)});
 }
 
+void TaskLane::BeginHistoryRead(HistoryQuery query, Done done) {
+  WriteHistory();
+  HistoryRead read{std::move(query)};
+  Status missing = InvalidArgument("a search of the history needs a queue");
+  for (const QueueName& name : read.query.queues) {
+    const StatusOr<core::Queue> queue = machine_.GetQueue(name);
+    if (queue.ok()) read.queues.emplace(queue->incarnation, name);
+    missing = queue.status();
+  }
+  if (read.queues.empty()) return context_.outbox.AddReply(std::move(done), missing);
+  read.query.from = std::max(read.query.from, history_.KeptSince(sure_now()).value_or(now()));
+  PlanHistoryRead(history_.buckets(), &read);
+  context_.reads.Request(std::move(read), PendingHistory{std::move(done)});
+}
+
 void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
   TaskPage page{std::move(result.tasks), 0};
   for (core::Task& task : page.tasks) task.queue_targets = list.read.listing.targets;
@@ -216,6 +249,12 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
                 std::move(list.done),
                 ToReply(machine_.DescribeKeys(list.read.queue, list.read.selection,
                                               std::move(result.flows), result.is_complete, now())));
+          },
+          [&](PendingHistory& search) {
+            HistoryPage& page = result.history;
+            page.is_enabled = history_.is_enabled() && context_.host.format() >= kFormatWithHistory;
+            page.kept_since = history_.KeptSince(sure_now());
+            context_.outbox.AddReply(std::move(search.done), Result(std::move(page)));
           },
           [&](core::LoadTurns& load) {
             WithBlockingReads(
@@ -251,6 +290,7 @@ void TaskLane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome&
                           outcome.http_status >= 200 && outcome.http_status < 300;
   ++(is_success ? stats_.attempts_succeeded : stats_.attempts_failed);
   machine_.AttemptFinished(id, outcome, now());
+  WriteHistory();
 }
 
 void TaskLane::FinishRound() {
@@ -260,6 +300,7 @@ void TaskLane::FinishRound() {
     machine_.EvictFlows();
   }
   DrainEffects();
+  history_.Trim(sure_now());
 }
 
 template <typename T>
@@ -268,7 +309,17 @@ void TaskLane::RequestReads(std::vector<T>& requests) {
   requests.clear();
 }
 
+// This also runs after each command and outcome, so that kept requests count towards the size of
+// the open frame.
+void TaskLane::WriteHistory() {
+  history_.Append(effects_.history);
+  effects_.history.clear();
+  for (const core::Incarnation queue : effects_.erased_queues) history_.EraseQueue(queue);
+  effects_.erased_queues.clear();
+}
+
 void TaskLane::DrainEffects() {
+  WriteHistory();
   RequestReads(effects_.window_loads);
   for (const core::LoadTasks& load : effects_.task_loads) ledger_.BeginLoad(load);
   RequestReads(effects_.task_loads);

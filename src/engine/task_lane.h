@@ -14,6 +14,7 @@
 #include "engine/lane_context.h"
 #include "engine/lane_stats.h"
 #include "engine/store_ledger.h"
+#include "engine/task_history.h"
 
 namespace sluice::engine {
 
@@ -48,19 +49,23 @@ class TaskLane {
   void set_end_observer(EndObserver observer) { end_observer_ = std::move(observer); }
 
   [[nodiscard]] Time NextDeadline() const {
-    return is_dispatching_ ? machine_.NextDeadline() : absl::InfiniteFuture();
+    if (!is_dispatching_) return absl::InfiniteFuture();
+    return std::min(machine_.NextDeadline(), history_.NextExpiry() + context_.time.doubt().span);
   }
   [[nodiscard]] const core::TaskMachine& machine() const { return machine_; }
+  [[nodiscard]] TaskHistory& history() { return history_; }
   [[nodiscard]] const TaskStats& stats() const { return stats_; }
 
  private:
   class CommandRunner;
 
   [[nodiscard]] Time now() const { return context_.time.now(); }
+  [[nodiscard]] Time sure_now() const { return context_.time.doubt().Sure(now()); }
   /// `tries`: how often the command has met a cold record.
   void Run(Command& command, Done& done, int tries);
   void BeginList(const ListTasks& list, Done done);
   void BeginList(const ListKeys& list, Done done);
+  void BeginHistoryRead(HistoryQuery query, Done done);
   void ReplyWithPage(PendingList& list, ReadResult& result);
   /// Takes the task over unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
@@ -72,6 +77,7 @@ class TaskLane {
   template <typename Work>
   void WithBlockingReads(const Work& work);
   void DrainEffects();
+  void WriteHistory();
   template <typename T>
   void RequestReads(std::vector<T>& requests);
 
@@ -79,6 +85,7 @@ class TaskLane {
   StoreLedger& ledger_;
   core::Effects effects_;
   core::TaskMachine machine_;
+  TaskHistory history_;
   bool is_dispatching_ = true;
   bool is_stopping_ = false;
   TaskStats stats_;

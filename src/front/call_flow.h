@@ -50,6 +50,10 @@ class CallFlow {
   /// Ends a call with its result. Request and response may be destroyed when it returns.
   void End(const Context& context, Status status) {
     if (access_ != nullptr) access_->Ended(*context.method);
+    if (observer_ != nullptr && context.method->is_administrative &&
+        (status.ok() || context.call->change().removed > 0)) {
+      observer_->Changed({context.method, context.resource}, *context.call);
+    }
     if (gate_ == nullptr) return Respond(context, std::move(status));
     gate_->After(CallInfo{context.method, context.resource}, status,
                  [this, context, status](Status verdict) {

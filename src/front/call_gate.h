@@ -8,11 +8,14 @@
 // thread-safe and must not block.
 // Ownership: they outlive the service.
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string_view>
 
 #include "absl/functional/any_invocable.h"
 #include "access/call_rules.h"
+#include "front/client_address.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -24,6 +27,26 @@ struct Caller;
 }
 
 namespace sluice::front {
+
+/// Whether a method appears in the audit log. All do, except reads and the ordinary traffic of
+/// producers and consumers.
+[[nodiscard]] constexpr bool IsAdministrative(std::string_view method) {
+  constexpr std::array kOthers{"Get",
+                               "List",
+                               "Test",
+                               "Validate",
+                               "Wait",
+                               "CreateTask",
+                               "BatchCreateTasks",
+                               "BufferTask",
+                               "Publish",
+                               "Pull",
+                               "StreamingPull",
+                               "Acknowledge",
+                               "ModifyAckDeadline"};
+  return std::ranges::none_of(
+      kOthers, [method](std::string_view prefix) { return method.starts_with(prefix); });
+}
 
 /// A method of a service. There is one constant object for each, so methods compare by address.
 struct Method {
@@ -38,6 +61,7 @@ struct Method {
   std::string_view service;                // "google.cloud.tasks.v2.CloudTasks"
   std::string_view name;                   // "CreateTask"
   const access::CallRule* rule = nullptr;  // what callers need; null: nobody may call it
+  bool is_administrative = IsAdministrative(name);
 };
 
 /// `resource` is the resource name in the request (the parent, for creating and listing). It is not
@@ -66,14 +90,24 @@ class CallGate {
 [[nodiscard]] Status DropCall();
 [[nodiscard]] bool IsDropCall(const Status& status);
 
+class Call;
+
 class CallObserver {
  public:
   virtual ~CallObserver() = default;
 
   /// A call has arrived. The returned value, such as a time, is passed to Finished.
   virtual std::uint64_t Started(const Method& method) = 0;
+  /// An administrative call has taken effect, even if the gate then hides that from the client.
+  virtual void Changed(const CallInfo& /*info*/, const Call& /*call*/) {}
   /// Called before the response is sent.
   virtual void Finished(const Method& method, std::uint64_t started, absl::StatusCode code) = 0;
+};
+
+/// What an administrative call has done, for the audit log.
+struct CallChange {
+  std::string resource;       // for requests that name only the parent of a new resource
+  std::uint64_t removed = 0;  // as in engine::Result
 };
 
 /// A unary call, implemented by the transports.
@@ -91,12 +125,20 @@ class Call {
   [[nodiscard]] virtual const access::Caller* caller() const { return nullptr; }
   [[nodiscard]] virtual const google::protobuf::Message* request() const { return nullptr; }
 
+  [[nodiscard]] virtual ClientAddress address() const { return {}; }
+
+  [[nodiscard]] CallChange& change() { return change_; }
+  [[nodiscard]] const CallChange& change() const { return change_; }
+
   /// Ends the call. Must be called exactly once, from any thread. OK sends the response, DropCall()
   /// aborts the call. Request, response and the call itself may be destroyed when it returns.
   virtual void Finish(Status status) = 0;
 
  protected:
   ~Call() = default;
+
+ private:
+  CallChange change_;
 };
 
 }  // namespace sluice::front

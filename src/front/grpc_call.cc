@@ -82,7 +82,9 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
       : GrpcUnaryCall(call),
         method_(method),
         trace_parent_(ValidTraceParent(call->request_headers().Find(kTraceParentHeader))),
-        caller_(CallerFrom(call->caller())) {}
+        caller_(CallerFrom(call->caller())),
+        address_{call->peer().address,
+                 std::string(call->request_headers().Find(kForwardedForHeader))} {}
 
   [[nodiscard]] bool IsCancelled() const override { return is_cancelled(); }
   [[nodiscard]] Duration TimeLeft() const override {
@@ -91,6 +93,7 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
   }
   [[nodiscard]] std::string_view TraceParent() const override { return trace_parent_; }
   [[nodiscard]] const access::Caller* caller() const override { return caller_.get(); }
+  [[nodiscard]] ClientAddress address() const override { return address_; }
   [[nodiscard]] const ProtoMessage* request() const override { return messages_->request(); }
   void Finish(Status status) override {
     status_ = std::move(status);
@@ -113,6 +116,7 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
   const UnaryMethod& method_;
   const std::string trace_parent_;
   const access::CallerPtr caller_;
+  const ClientAddress address_;
   Status status_;
   std::unique_ptr<Messages> messages_;  // null until the request arrives: idle calls stay small
 };

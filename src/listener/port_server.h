@@ -104,6 +104,8 @@ class PortServer : private ConnectionSink {
   /// Reads the certificate and key files again, for new connections. Does nothing without TLS.
   /// Errors: INVALID_ARGUMENT naming the file or the fault; the old certificate remains in use.
   Status ReloadTls();
+  /// The context of new connections; null without TLS.
+  std::shared_ptr<const net::TlsServerContext> tls_context();
 
   [[nodiscard]] ListenerStats stats() const;
 
@@ -114,7 +116,6 @@ class PortServer : private ConnectionSink {
  private:
   explicit PortServer(const PortServerOptions& options);
   void Take(AcceptedConnection connection) override;
-  std::shared_ptr<const net::TlsServerContext> tls_context();
 
   const Duration drain_deadline_;
   const std::optional<TlsFiles> tls_files_;

@@ -137,7 +137,8 @@ StatusOr<std::shared_ptr<const TlsServerContext>> TlsServerContext::Make(
     SLUICE_RETURN_IF_ERROR(UseClientAuthorities(client_authorities_pem, context.get()));
   }
   SSL_CTX_set_alpn_select_cb(context.get(), &ChooseProtocol, nullptr);
-  return std::shared_ptr<const TlsServerContext>(new TlsServerContext(std::move(context)));
+  return std::shared_ptr<const TlsServerContext>(
+      new TlsServerContext(std::move(context), certificate_chain_pem));
 }
 
 std::unique_ptr<ByteStream> TlsServerContext::Accept(UniqueFd socket) const {

@@ -18,6 +18,7 @@
 #include <string>
 
 #include "net/byte_stream.h"
+#include "net/certificate_expiry.h"
 #include "net/tls_context.h"
 #include "net/unique_fd.h"
 #include "sluice/status.h"
@@ -37,10 +38,15 @@ class TlsServerContext {
   /// `socket` is non-blocking.
   [[nodiscard]] std::unique_ptr<ByteStream> Accept(UniqueFd socket) const;
 
+  /// When the first certificate of the chain expires.
+  [[nodiscard]] std::optional<absl::Time> expiry() const { return expiry_; }
+
  private:
-  explicit TlsServerContext(SslContextPtr context) : context_(std::move(context)) {}
+  TlsServerContext(SslContextPtr context, std::string_view chain_pem)
+      : context_(std::move(context)), expiry_(CertificateExpiry(chain_pem)) {}
 
   const SslContextPtr context_;
+  const std::optional<absl::Time> expiry_;
 };
 
 }  // namespace sluice::net

@@ -19,6 +19,12 @@ struct UnavailableShard {
   SLUICE_RESPONSE_FIELDS(name, reason);
 };
 
+struct Grant {
+  std::vector<std::string> permissions;
+  std::vector<std::string> resources;
+  SLUICE_RESPONSE_FIELDS(permissions, resources);
+};
+
 /// `whoami`
 struct Caller {
   bool access_control = false;
@@ -26,7 +32,10 @@ struct Caller {
   std::vector<std::string> projects;
   std::optional<std::string> identity;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
-  SLUICE_RESPONSE_FIELDS(access_control, all_projects, projects, identity, unavailable_shards);
+  std::optional<std::vector<Grant>> grants;
+  std::optional<bool> iam_policies;
+  SLUICE_RESPONSE_FIELDS(access_control, all_projects, projects, identity, unavailable_shards,
+                         grants, iam_policies);
 };
 
 /// `GET history`

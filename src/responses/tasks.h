@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "responses/common.h"
+#include "responses/server.h"
 
 namespace sluice::responses {
 
@@ -116,10 +117,16 @@ struct Task {
   std::optional<double> latency_seconds;
   std::optional<std::int64_t> http_status;
   std::optional<DeadLetter> dead_letter;
+  // These come from the history. The entry of a purge has the name of the queue.
+  std::optional<std::string> history_id;
+  std::optional<std::string> destination;
+  std::optional<bool> replayable;
+  std::optional<std::uint64_t> purged_tasks;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
-                         http_status, dead_letter);
+                         http_status, dead_letter, history_id, destination, replayable,
+                         purged_tasks);
 };
 
 /// `tasks:list`
@@ -128,6 +135,42 @@ struct TaskPage {
   std::vector<Task> tasks;
   std::optional<std::string> next_page_token;
   SLUICE_RESPONSE_FIELDS(now, tasks, next_page_token);
+};
+
+/// `tasks:history`
+struct TaskHistory {
+  std::string now;
+  bool enabled = false;
+  std::vector<Task> tasks;
+  std::optional<std::string> kept_since;
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(now, enabled, tasks, kept_since, next_page_token);
+};
+
+/// `tasks:find`
+struct FoundTasks {
+  std::string now;
+  std::vector<Task> tasks;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(now, tasks, unavailable_shards);
+};
+
+/// `tasks:select`
+struct SelectedTasks {
+  std::vector<std::string> ids;
+  // Tasks that match, but that a replay leaves out.
+  std::uint64_t without_request = 0;
+  std::uint64_t earlier_replays = 0;
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token);
+};
+
+/// `tasks:delete`, `tasks:expedite` and `tasks:replay`
+struct TasksChanged {
+  std::uint64_t changed = 0;
+  std::uint64_t skipped = 0;
+  std::uint64_t missing = 0;
+  SLUICE_RESPONSE_FIELDS(changed, skipped, missing);
 };
 
 struct QueueFailure {

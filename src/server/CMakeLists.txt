@@ -28,7 +28,9 @@ sluice_library(sluice_server
     shard_parts.cc
     shard_store.cc
     shared_issuer.cc
+    signing_file.cc
     start_check.cc
+    upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka
     sluice_journal_postgres sluice_pages sluice_store_rocksdb)

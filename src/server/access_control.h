@@ -51,6 +51,7 @@ class AccessControl {
   [[nodiscard]] front::EntryGuard* guard() { return &guard_; }
   [[nodiscard]] front::CallAccess* calls() { return &calls_; }
   [[nodiscard]] front::RefusalStats stats() const { return refusals_.stats(); }
+  [[nodiscard]] bool has_failed_source() const { return sources_.has_failed(); }
 
  private:
   void Warn(const front::Refusal& refusal);

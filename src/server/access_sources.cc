@@ -90,6 +90,8 @@ void AccessSources::RefreshAll(bool is_forced) {
     if (is_forced || IsDue(source)) Reload(&source, is_forced);
     ExpireIfStale(&source);
   }
+  has_failed_ =
+      std::ranges::any_of(sources_, [](const Source& each) { return !each.last_error.empty(); });
 }
 
 bool AccessSources::IsDue(const Source& source) const {

@@ -11,6 +11,7 @@
 // A missing or empty source revokes its tokens or keys. After other errors the last valid ones
 // remain in use, keys only until they reach access.keys_max_age.
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ class AccessSources {
   Status Load();
   /// Reloads all sources in the background.
   void Refresh();
+  /// Whether the last read of any source has failed.
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:
   struct Source {
@@ -70,6 +73,7 @@ class AccessSources {
   env::FileSystem& files_;
   telemetry::Logger& log_;
   std::vector<Source> sources_;
+  std::atomic<bool> has_failed_ = false;
   env::ThreadPool reader_{{.name = "access"}};
 };
 

@@ -7,6 +7,7 @@
 //   log/     the log (src/log)
 //   store/   RocksDB (src/store)
 //   shards.json        the state of a shard that is a single server (src/shards)
+//   last-backup        an empty file whose time is that of the last backup (upkeep.h)
 //   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
 // Only the server's user can read its content. The directory itself keeps the mode with which it
 // was created.

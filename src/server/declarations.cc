@@ -26,7 +26,7 @@ config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::En
   return report;
 }
 
-void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+bool ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
                             telemetry::Logger& log) {
   const config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
   for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
@@ -36,6 +36,7 @@ void ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine
   for (const std::string& failure : report.failures) {
     log.Error("resource_refused", {{"reason", failure}});
   }
+  return report.failures.empty();
 }
 
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,

@@ -95,6 +95,7 @@ dispatch::TargetOptions TargetOptionsOf(const Context& context) {
   targets.app_engine_deadline = options.app_engine_dispatch_deadline;
   targets.empty_override_clears = options.dispatch_empty_override_clears;
   targets.compatibility = context.compatibility;
+  targets.signing_secrets = context.signing_file->secrets();
   return targets;
 }
 
@@ -104,6 +105,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.is_dispatching = false;  // until the port is bound
   engine.is_time_virtual = options.virtual_time;
   engine.limits = options.limits;
+  engine.limits.signing_secrets = context.signing_file->secrets();
   engine.message_limits = options.message_limits;
   engine.limits.compatibility = engine.message_limits.compatibility = context.compatibility;
   engine.log.durability = options.durability;
@@ -176,6 +178,15 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
   return std::nullopt;
 }
 
+std::optional<Failure> LoadSigningSecrets(Context& context, PartObjects& objects) {
+  context.signing_file = objects.Make<SigningFile>(context.options.delivery.signing_secrets,
+                                                   *context.host.files, *context.host.log);
+  if (const Status status = context.signing_file->Load(); !status.ok())
+    return SettingsFailure(status);
+  context.signing_file->Watch();
+  return std::nullopt;
+}
+
 std::optional<Failure> MakeLogWriter(Context& context, PartObjects& objects) {
   context.log_writer = MakeThread(objects, "log-writer");
   context.compatibility = Compatibility(
@@ -202,6 +213,8 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
   context.readiness =
       objects.Make<Readiness>(*context.host.log, *context.log_writer, *context.clock);
+  context.audit_log = objects.Make<telemetry::AuditLog>(*context.rpc_recorder, *context.host.log,
+                                                        *context.log_writer);
   context.engine_dependencies->dispatcher =
       objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
   return std::nullopt;

@@ -24,6 +24,7 @@
 #include "server/parts.h"
 #include "server/process_stats.h"
 #include "server/reset.h"
+#include "server/upkeep.h"
 
 namespace sluice::server {
 namespace {
@@ -66,6 +67,7 @@ telemetry::MetricsInput CollectStats(const Context& context) {
   if (context.faults != nullptr) input.fault_calls_held = context.faults->held_count();
   if (context.cluster_api != nullptr) input.cluster = context.cluster_api->stats();
   if (context.shard != nullptr) input.shards = context.shard->api().stats();
+  input.upkeep = ReadUpkeep(context);
   input.process = ReadProcessStats(context.start_time);
   input.version = context.host.version;
   return input;
@@ -87,7 +89,7 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   const front::TasksDependencies tasks{context.engine,
                                        context.clock,
                                        context.faults,
-                                       context.rpc_recorder,
+                                       context.audit_log,
                                        options.tokens_service_accounts,
                                        access,
                                        context.compatibility,
@@ -106,7 +108,7 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   services.locations = objects.Make<front::LocationsService>(tasks, options.locations);
   services.operations = objects.Make<front::OperationsService>(tasks);
   services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
-      context.engine, context.clock, context.schema_worker, context.faults, context.rpc_recorder,
+      context.engine, context.clock, context.schema_worker, context.faults, context.audit_log,
       ack_ids, pubsub, access, options.tokens_service_accounts});
   services.projects = objects.Make<front::ProjectsService>(access);
   services.firebase =
@@ -160,15 +162,18 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.removals = &context.readiness->removals();
   api.worker = context.worker;
   api.backup_worker = context.backup_worker;
+  api.on_backup = [&context] { RecordBackup(context); };
+  api.audit_log = context.audit_log;
   api.log = context.host.log;
   api.outbound_policy = context.settings.delivery.policy;
   api.cluster = context.cluster_api;
   if (context.shard != nullptr) api.shards = &context.shard->api();
   if (context.memory_engine != nullptr) {
-    api.reset = [&context] { return ResetServer(context); };
+    api.reset = std::bind_front(ResetServer, std::ref(context));
     api.request_stop = context.host.request_stop;
   }
   api.allows_remote_reset = context.options.allow_remote_reset;
+  api.has_policies = context.options.access.iam_policies;
   api.is_open_to_all = !context.settings.is_access_controlled();
   context.admin_api = objects.Make<admin::HttpApi>(std::move(api));
   return std::nullopt;

@@ -6,6 +6,7 @@
 //
 // Threading: the server's thread.
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <optional>
@@ -36,7 +37,9 @@
 #include "server/readiness.h"
 #include "server/settings.h"
 #include "server/shard_member.h"
+#include "server/signing_file.h"
 #include "sluice/env/mutex.h"
+#include "telemetry/audit_log.h"
 #include "telemetry/history.h"
 #include "telemetry/rpc_recorder.h"
 
@@ -66,6 +69,8 @@ struct Context {
   bool is_standby = options.cluster.is_on();
   log::RecoveryReport recovery;
   config::ApplyReport applied;
+  std::atomic<bool> has_config_reload_failed = false;
+  std::atomic<bool> has_tls_reload_failed = false;
 
   DataDirectory* data = nullptr;                                // null with in_memory
   engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
@@ -76,6 +81,8 @@ struct Context {
   admin::FaultInjector* faults = nullptr;      // null without enable_fault_injection
   telemetry::RpcRecorder* rpc_recorder = nullptr;
 
+  telemetry::AuditLog* audit_log = nullptr;
+  SigningFile* signing_file = nullptr;
   dispatch::KeyRing* keys = nullptr;
   dispatch::TokenIssuer* issuer = nullptr;
   env::ThreadPool* token_worker = nullptr;
@@ -115,6 +122,7 @@ struct Context {
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);
 std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects);
 std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects);
+std::optional<Failure> LoadSigningSecrets(Context& context, PartObjects& objects);
 std::optional<Failure> MakeLogWriter(Context& context, PartObjects& objects);
 std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects);
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects);

@@ -57,6 +57,12 @@ void Readiness::OnSpaceLow(bool is_low) {
   });
 }
 
+void Readiness::OnHistoryTrimmed(std::uint64_t bytes) {
+  writer_.Post([this, bytes] {
+    log_.Warn("history_trimmed", {{"bytes", bytes}, {"reason", "the disk is nearly full"}});
+  });
+}
+
 void Readiness::OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) {
   writer_.Post([this, letters] {
     log_.Warn("dead_letters_unread",
@@ -120,24 +126,27 @@ void Readiness::OnTaskGaveUp(const core::TaskGaveUp& task) {
     });
   }
   tasks_.Warn(queue, [queue, task](telemetry::Logger& log) {
-    log.Warn("task_gave_up", {{"queue", queue},
-                              {"task", task.body->task_id},
-                              {"attempts", task.dispatch_count},
-                              {"url", telemetry::UrlForLog(task.body->request.url)},
-                              {"last", task.last.message},
-                              {"response", admin::ResponseExcerpt(task.response)}});
+    log.Warn("task_gave_up",
+             {{"queue", queue},
+              {"task", task.body->task_id},
+              {"attempts", task.dispatch_count},
+              {"url", telemetry::UrlForLog(task.body->request.url)},
+              {"last", task.last.message},
+              {"response", admin::ResponseExcerpt(task.response,
+                                                  task.body->request.url + task.path_override)}});
   });
 }
 
 void Readiness::OnPushFailed(const core::FailedPush& push) {
   const std::string subscription = push.subscription.ToString();
   pushes_.Warn(subscription, [subscription, push](telemetry::Logger& log) {
-    log.Warn("push_failed", {{"subscription", subscription},
-                             {"endpoint", telemetry::UrlForLog(push.endpoint)},
-                             {"status", push.outcome.http_status},
-                             {"reason", admin::NameOf(push.outcome.kind)},
-                             {"message", push.outcome.message},
-                             {"response", admin::ResponseExcerpt(push.outcome.response)}});
+    log.Warn("push_failed",
+             {{"subscription", subscription},
+              {"endpoint", telemetry::UrlForLog(push.endpoint)},
+              {"status", push.outcome.http_status},
+              {"reason", admin::NameOf(push.outcome.kind)},
+              {"message", push.outcome.message},
+              {"response", admin::ResponseExcerpt(push.outcome.response, push.endpoint)}});
   });
 }
 

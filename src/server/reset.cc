@@ -37,7 +37,7 @@ StatusOr<core::Removals> RemovalsOfReset(engine::Engine& engine) {
 
 }  // namespace
 
-StatusOr<std::vector<std::string>> ResetServer(Context& context) {
+StatusOr<std::vector<std::string>> ResetServer(Context& context, std::uint64_t* removed_count) {
   const env::MutexLock lock(context.declarations_mutex);
   // First, so that no call which a rule delays reaches the new engine.
   if (context.faults != nullptr) context.faults->Reset();
@@ -52,6 +52,7 @@ StatusOr<std::vector<std::string>> ResetServer(Context& context) {
     if (context.access != nullptr) context.access->ForgetResources();
     context.readiness->removals().ForgetLosses();
   }));
+  *removed_count = removed.total();
   for (const core::Removal& removal : removed.Take()) context.readiness->OnWorkRemoved(removal);
   context.host.log->Info("reset");
   for (const std::string& failure : failures) {

@@ -15,6 +15,6 @@ namespace sluice::server {
 
 /// Returns the errors of declared resources that could not be created, as at the start.
 /// Requires: context.memory_engine. Errors: UNAVAILABLE if the server is stopping.
-StatusOr<std::vector<std::string>> ResetServer(Context& context);
+StatusOr<std::vector<std::string>> ResetServer(Context& context, std::uint64_t* removed_count);
 
 }  // namespace sluice::server

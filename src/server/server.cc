@@ -122,6 +122,8 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       // Stops after the dispatchers, which then drop the attempts that still wait for a token, and
       // before anything is destroyed: its jobs call the dispatchers and the cluster node.
       {.start = OpenTokenIssuer, .stop = [](Context& context) { context.token_worker->Stop(); }},
+      // The dispatchers and the engine read them.
+      {.start = LoadSigningSecrets},
       // The dispatchers report differences from Google to it. The event log stops its thread.
       {.start = MakeLogWriter},
       // They run until the engine has stopped waiting for attempts, and report no outcome to a
@@ -191,11 +193,18 @@ std::optional<Failure> Server::TakeOver() {
 void Server::ReloadTls() {
   const std::string& certificate = context_.options.tls_cert;
   if (certificate.empty()) return;
-  if (const Status status = context_.port->ReloadTls(); status.ok()) {
+  const Status status = context_.port->ReloadTls();
+  context_.has_tls_reload_failed = !status.ok();
+  if (status.ok()) {
     context_.host.log->Info("tls_reloaded", {{"certificate", certificate}});
   } else {
     context_.host.log->Error("tls_reload_refused", {{"reason", Message(status)}});
   }
+}
+
+void Server::RefuseReload(const Status& error) {
+  context_.has_config_reload_failed = true;
+  context_.host.log->Error("reload_refused", {{"reason", Message(error)}});
 }
 
 void Server::Reload(const Settings& settings) {
@@ -215,13 +224,15 @@ void Server::Reload(const Settings& settings) {
     lock.Lock();
   }
   if (context_.is_standby) {
+    context_.has_config_reload_failed = false;
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
     config::Config own = OwnDeclarations(context_);
     config::KeepPauses(previous, &own);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
-    ApplyDeclaredMessaging(own, *context_.engine, log);
+    const bool is_applied = ApplyDeclaredMessaging(own, *context_.engine, log);
+    context_.has_config_reload_failed = !is_applied || !report.failures.empty();
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {
     log.Warn("option_needs_restart", {{"key", "access.bindings"}});

@@ -42,6 +42,8 @@ class Server {
   /// Applies the declared resources; a standby does so when it takes over. Changed server options
   /// are logged and ignored.
   void Reload(const Settings& settings);
+  /// Reports settings that could not be loaded.
+  void RefuseReload(const Status& error);
 
   /// Accepts no new calls, gives calls and attempts in flight `shutdown_grace` to finish and the
   /// last attempts up to one more second, then makes everything durable. An owner waits for its

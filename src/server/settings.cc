@@ -12,6 +12,8 @@
 namespace sluice::server {
 namespace {
 
+constexpr std::size_t kHistoryBytesInMemory = 8u << 20;
+
 Status ApplyFlags(const FlagValues& flags, config::ServerOptions* options) {
   for (const auto& [key, value] : flags) {
     const config::Option* option = config::FindOption(key);
@@ -38,8 +40,12 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
                                              const ReadVariable& read_variable,
                                              const FlagValues& flags) {
   StatusOr<config::ServerOptions> options = Overridden({}, file, read_variable, flags);
-  if (!options.ok() || !options->strict) return options;
-  return Overridden(config::StrictDefaults(), file, read_variable, flags);
+  if (!options.ok()) return options;
+  config::ServerOptions defaults =
+      options->strict ? config::StrictDefaults() : config::ServerOptions();
+  if (options->in_memory && !flags.contains("data_dir"))
+    defaults.limits.history_bytes_max = kHistoryBytesInMemory;
+  return Overridden(std::move(defaults), file, read_variable, flags);
 }
 
 Status LoadShardSettings(env::FileSystem& files, Settings* settings) {

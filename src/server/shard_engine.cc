@@ -21,19 +21,20 @@ concept NeedsNoGuard = kIsAnyOf<
     engine::ResumeQueue, engine::DisableQueue, engine::PurgeQueue, engine::SetAccessPolicy,
     engine::CreateTask, engine::CreateTasks, engine::RecordOperation, engine::GetOperation,
     engine::GetTask, engine::DeleteTask, engine::RunTask, engine::ExplainTask, engine::ListTasks,
-    engine::ListKeys, engine::ListCompletedTasks, engine::ListDeadLetters,
-    engine::RedriveDeadLetters, engine::DeleteDeadLetters, engine::CollectStats, engine::GetTopic,
-    engine::ListTopics, engine::DeleteTopic, engine::ListTopicSubscriptions,
-    engine::ListTopicSnapshots, engine::Publish, engine::GetSubscription, engine::ListSubscriptions,
-    engine::DeleteSubscription, engine::DetachSubscription, engine::Pull, engine::Acknowledge,
-    engine::ModifyAckDeadlines, engine::ReturnMessages, engine::OpenStream, engine::SetStreamLease,
-    engine::StreamWritten, engine::CloseStream, engine::UpdateSnapshot, engine::GetSnapshot,
-    engine::ListSnapshots, engine::DeleteSnapshot, engine::GetSchema, engine::ListSchemas,
-    engine::CommitSchema, engine::RollbackSchema, engine::DeleteSchemaRevision,
-    engine::DeleteSchema, engine::GetMessagePolicy, engine::SetMessagePolicy,
-    engine::CollectMessageStats, engine::PeekMessages, engine::ExplainSubscription,
-    engine::ExplainTopic, engine::TailMessages, engine::RedriveMessages, engine::DeleteMessages,
-    engine::ListResourceNames, engine::ExemptFromExpiration>;
+    engine::ListKeys, engine::ExpediteTask, engine::AddTasks, engine::ReadHistory,
+    engine::ListCompletedTasks, engine::ListDeadLetters, engine::RedriveDeadLetters,
+    engine::DeleteDeadLetters, engine::CollectStats, engine::GetTopic, engine::ListTopics,
+    engine::DeleteTopic, engine::ListTopicSubscriptions, engine::ListTopicSnapshots,
+    engine::Publish, engine::GetSubscription, engine::ListSubscriptions, engine::DeleteSubscription,
+    engine::DetachSubscription, engine::Pull, engine::Acknowledge, engine::ModifyAckDeadlines,
+    engine::ReturnMessages, engine::OpenStream, engine::SetStreamLease, engine::StreamWritten,
+    engine::CloseStream, engine::UpdateSnapshot, engine::GetSnapshot, engine::ListSnapshots,
+    engine::DeleteSnapshot, engine::GetSchema, engine::ListSchemas, engine::CommitSchema,
+    engine::RollbackSchema, engine::DeleteSchemaRevision, engine::DeleteSchema,
+    engine::GetMessagePolicy, engine::SetMessagePolicy, engine::CollectMessageStats,
+    engine::PeekMessages, engine::ExplainSubscription, engine::ExplainTopic, engine::TailMessages,
+    engine::RedriveMessages, engine::DeleteMessages, engine::ListResourceNames,
+    engine::ExemptFromExpiration>;
 
 /// Checks the references of a command. Returns the name that it may create, or an empty one.
 class CommandInspector {

@@ -22,6 +22,7 @@
 #include "server/membership.h"
 #include "server/memory_engine.h"
 #include "server/node_tls.h"
+#include "server/signing_file.h"
 #include "telemetry/compatibility_log.h"
 
 namespace sluice::server {
@@ -74,10 +75,12 @@ bool MayHaveData(const config::ServerOptions& options, const env::FileSystem& fi
 /// An empty engine in memory, with the limits of the server. It sends nothing.
 StatusOr<std::unique_ptr<MemoryEngine>> MakeTrialEngine(const config::ServerOptions& options,
                                                         const Compatibility& compatibility,
+                                                        const SigningFile& signing,
                                                         env::Clock& clock) {
   engine::Options trial;
   trial.is_dispatching = false;
   trial.limits = options.limits;
+  trial.limits.signing_secrets = signing.secrets();
   trial.message_limits = options.message_limits;
   trial.limits.compatibility = trial.message_limits.compatibility = compatibility;
   trial.log.segment_bytes_first = kTrialSegmentBytes;
@@ -110,7 +113,9 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   env::InlineExecutor at_once;
   telemetry::CompatibilityLog differences(log, at_once);
   const Compatibility compatibility(options.strict, &differences);
-  const auto trial = MakeTrialEngine(options, compatibility, clock);
+  SigningFile signing(options.delivery.signing_secrets, files, log);
+  if (const Status status = signing.Load(); !status.ok()) return {SettingsFailure(status)};
+  const auto trial = MakeTrialEngine(options, compatibility, signing, clock);
   if (!trial.ok()) return {DataFailure("memory", trial.status())};
   IgnoreError(config::CheckMessaging(settings.config.messaging, options.pubsub, compatibility),
               "LoadSettings has refused what is an error");

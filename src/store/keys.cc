@@ -302,6 +302,7 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
       return PrefixRange(OfIncarnation(family, incarnation));
     case Family::kCluster:
     case Family::kExpiry:
+    case Family::kHistory:
     case Family::kMeta:
     case Family::kOperation:
     case Family::kQueue:

@@ -43,6 +43,7 @@ enum class Family : char {
   kSchema = 'V',        // schema name
   kTurn = 'W',          // incarnation, time, ticket: the key of a flow
   kExpiry = 'X',        // time, incarnation, task id: when a tombstone ends
+  kHistory = 'Y',       // finished tasks; engine/history_records.h has the fields
   kSnapshot = 'Z',      // snapshot name
 };
 

@@ -8,7 +8,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(spdlog REQUIRED)
 sluice_library(sluice_telemetry
   SOURCES
-    attempt_log.cc compatibility_log.cc history.cc logging.cc metric_page.cc metric_table.cc metrics.cc
+    attempt_log.cc audit_log.cc compatibility_log.cc history.cc logging.cc metric_page.cc metric_table.cc metrics.cc
     removal_log.cc rpc_recorder.cc warning_limiter.cc
   DEPS
     sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/split_mix.h"
+#include "base/url_host.h"
 #include "telemetry/logging.h"
 
 namespace sluice::telemetry {
@@ -33,15 +34,9 @@ std::string_view OutcomeName(core::AttemptOutcome::Kind kind) {
 }  // namespace
 
 std::string UrlForLog(std::string_view url) {
-  url = url.substr(0, url.find_first_of("?#"));
-  const std::size_t authority = url.find("://");
-  if (authority == std::string_view::npos) return std::string(url);
-  const std::size_t host = authority + 3;
-  const std::size_t path = url.find('/', host);
-  // Removes user and password, which end at the last @ of the authority.
-  const std::size_t at = url.substr(0, path).rfind('@');
-  if (at == std::string_view::npos || at < host) return std::string(url);
-  return std::string(url.substr(0, host)).append(url.substr(at + 1));
+  if (url.starts_with('/')) return {};  // the relative URI of an App Engine task
+  const UrlParts parts = SplitUrlLeniently(url);
+  return fmt::format("{}{}", parts.prefix, parts.HostAndPort());
 }
 
 void AttemptLog::Start(core::StartAttempt attempt, Finished finished) {

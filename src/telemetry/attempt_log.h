@@ -44,7 +44,7 @@ class AttemptLog final : public engine::Dispatcher {
   std::atomic<std::uint64_t> dropped_ = 0;
 };
 
-/// Scheme, host, port and path of a URL.
+/// Scheme, host and port of a URL. Many webhook URLs have a secret in their path.
 [[nodiscard]] std::string UrlForLog(std::string_view url);
 
 }  // namespace sluice::telemetry

@@ -60,7 +60,7 @@ TEST_F(AttemptLogTest, ASampledAttemptIsOneLineWithoutSecrets) {
   EXPECT_TRUE(Start(1, 1, log));
   EXPECT_THAT(lines_, ElementsAre("1970-01-01T00:00:00Z INFO attempt "
                                   "queue=projects/p/locations/l/queues/q task=t attempt=2 "
-                                  "url=http://h:1/p outcome=response status=200 message=\"\""));
+                                  "url=http://h:1 outcome=response status=200 message=\"\""));
 }
 
 TEST_F(AttemptLogTest, TheRatioDecidesHowManyAreLogged) {
@@ -80,12 +80,12 @@ TEST_F(AttemptLogTest, LinesAreDroppedAndCountedWhileTheLogBlocks) {
   EXPECT_THAT(lines_[0], HasSubstr("WARN attempt_lines_dropped count=3"));
 }
 
-TEST(UrlForLog, QueryFragmentAndCredentialsAreRemoved) {
-  EXPECT_EQ(UrlForLog("https://h/p?a=b"), "https://h/p");
-  EXPECT_EQ(UrlForLog("https://h/p#f"), "https://h/p");
-  EXPECT_EQ(UrlForLog("https://u:p@h:8/x@y"), "https://h:8/x@y");
+TEST(UrlForLog, PathQueryFragmentAndCredentialsAreRemoved) {
+  EXPECT_EQ(UrlForLog("https://h/p?a=b"), "https://h");
+  EXPECT_EQ(UrlForLog("https://h/p#f"), "https://h");
+  EXPECT_EQ(UrlForLog("https://u:p@h:8/x@y"), "https://h:8");
   EXPECT_EQ(UrlForLog("https://u:p@x@h"), "https://h");
-  EXPECT_EQ(UrlForLog("h/p"), "h/p");
+  EXPECT_EQ(UrlForLog("/p"), "");
 }
 
 }  // namespace

@@ -32,6 +32,9 @@ void AddEngine(const engine::EngineMetrics& engine, Page* page) {
   page->Set("sluice_store_memory_bytes", engine.store.memory_bytes);
   page->Set("sluice_store_disk_bytes", engine.store.disk_bytes);
   page->Set("sluice_store_unflushed_bytes", engine.store.unflushed_bytes);
+  page->Set("sluice_history_bytes", engine.history_bytes);
+  if (engine.history_kept_since)
+    page->Set("sluice_history_oldest_timestamp_seconds", Seconds(*engine.history_kept_since));
   page->Set("sluice_disk_space_low", engine.is_space_low ? 1 : 0);
   page->Set("sluice_clock_ahead_seconds", absl::ToDoubleSeconds(engine.clock_ahead));
   page->Set("sluice_tasks_created_total", engine.tasks_created);
@@ -82,6 +85,8 @@ void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
     page->Set("sluice_queue_dead_letters", queue.stats.dead_letter_count, labels);
     page->Set("sluice_queue_dead_letter_bytes", queue.stats.dead_letter_bytes, labels);
     page->Set("sluice_queue_attempts_in_flight", queue.stats.in_flight, labels);
+    page->Set("sluice_queue_attempts_succeeded_total", queue.stats.activity.succeeded, labels);
+    page->Set("sluice_queue_attempts_failed_total", queue.stats.activity.failed, labels);
     page->Set("sluice_queue_tokens", std::floor(queue.stats.tokens), labels);
     page->Set("sluice_queue_effective_rate", queue.stats.effective_rate, labels);
     page->Set("sluice_queue_executed_last_minute", queue.stats.executed_last_minute, labels);
@@ -209,6 +214,17 @@ void AddShards(const ShardStats& shards, Page* page) {
   }
 }
 
+void AddUpkeep(const UpkeepStats& upkeep, Page* page) {
+  for (const auto& [source, has_failed] : upkeep.reload_failed) {
+    page->Set("sluice_reload_failed", has_failed ? 1 : 0, {{"source", source}});
+  }
+  for (const auto& [certificate, time] : upkeep.certificate_expiry) {
+    page->Set("sluice_certificate_expiry_timestamp_seconds", Seconds(time),
+              {{"certificate", certificate}});
+  }
+  page->Set("sluice_last_backup_timestamp_seconds", Seconds(upkeep.last_backup));
+}
+
 void AddProcess(const MetricsInput& input, Page* page) {
   page->Set("process_resident_memory_bytes", input.process.resident_bytes);
   page->Set("process_cpu_seconds_total", input.process.cpu_seconds);
@@ -234,6 +250,7 @@ std::string RenderMetrics(MetricsInput input) {
   AddDispatch(input.dispatch, &page);
   AddConnections(input.connections, &page);
   AddRpcs(input, &page);
+  AddUpkeep(input.upkeep, &page);
   AddProcess(input, &page);
   return page.Text();
 }

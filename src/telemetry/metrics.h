@@ -6,6 +6,7 @@
 // Pure functions; any thread.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -50,6 +51,12 @@ struct ShardStats {
   std::vector<std::pair<std::string, bool>> agreeing = {};  // by shard
 };
 
+struct UpkeepStats {
+  std::map<std::string, bool> reload_failed;  // by source
+  std::map<std::string, Time> certificate_expiry;
+  Time last_backup = absl::UnixEpoch();
+};
+
 struct MetricsInput {
   bool has_engine = true;  // false: the next three are not known
   engine::EngineMetrics engine;
@@ -64,6 +71,7 @@ struct MetricsInput {
   std::uint64_t fault_calls_held = 0;
   std::optional<ClusterStats> cluster;
   std::optional<ShardStats> shards;
+  UpkeepStats upkeep;
   ProcessStats process;
   std::string version;
 };

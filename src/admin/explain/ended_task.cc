@@ -13,6 +13,30 @@
 #include "base/value_text.h"
 
 namespace sluice::admin {
+namespace {
+
+std::string DescribeEnd(const core::HistoryEntry& entry) {
+  const std::string time = TimeText(entry.end_time);
+  const std::string attempts = Counted(entry.dispatch_count, "attempt");
+  if (entry.end == core::TaskEnd::kPurged)
+    return fmt::format("a purge removed {} at {}", Counted(entry.purged_count, "task"), time);
+  if (entry.end == core::TaskEnd::kDone)
+    return fmt::format("it completed with HTTP {} at {}, after {}", entry.http_status, time,
+                       attempts);
+  const char* const what = entry.end == core::TaskEnd::kDeleted   ? "it was deleted"
+                           : entry.end == core::TaskEnd::kExpired ? "it expired"
+                                                                  : "its retries were exhausted";
+  const std::string end = fmt::format("{} at {}, after {}", what, time, attempts);
+  if (entry.http_status != 0)
+    return fmt::format("{}; last failure: HTTP {}", end, entry.http_status);
+  const bool is_timeout =
+      entry.code == static_cast<std::int32_t>(absl::StatusCode::kDeadlineExceeded);
+  return entry.code == 0
+             ? end
+             : fmt::format("{}; last failure: {}", end, is_timeout ? "timeout" : "no connection");
+}
+
+}  // namespace
 
 responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::DeadLetter& letter,
                                          bool is_full, ResponseAccess responses) {
@@ -72,8 +96,37 @@ responses::Task CompletedTaskResponse(const QueueName& queue, const core::Comple
   result.http_status = task.http_status;
   result.dispatch_count = task.dispatch_count;
   result.attempts.emplace();
-  result.summary = fmt::format("it completed with HTTP {} at {}, after {}", task.http_status,
-                               TimeText(task.end_time), Counted(task.dispatch_count, "attempt"));
+  result.summary = DescribeEnd({.end_time = task.end_time,
+                                .dispatch_count = task.dispatch_count,
+                                .http_status = task.http_status});
+  return result;
+}
+
+responses::Task FinishedTaskResponse(const engine::HistoryRow& row) {
+  const core::HistoryEntry& entry = row.entry;
+  responses::Task result;
+  result.history_id = std::to_string(row.number);
+  result.state = ChoiceNames(kTaskOutcomes)[static_cast<std::size_t>(entry.end)];
+  result.summary = DescribeEnd(entry);
+  result.end_time = TimeText(entry.end_time);
+  result.create_time = result.end_time;
+  result.method = entry.body == nullptr ? "" : core::MethodName(entry.body->request.method);
+  result.url = entry.body == nullptr ? "" : entry.body->request.url;
+  result.replayable = entry.body != nullptr;
+  result.attempts.emplace();
+  if (entry.end == core::TaskEnd::kPurged) {
+    result.name = row.queue.ToString();
+    result.purged_tasks = entry.purged_count;
+    return result;
+  }
+  result.name = TaskName{row.queue, entry.task_id}.ToString();
+  result.key = entry.key();
+  result.destination = entry.destination;
+  result.create_time = TimeText(entry.create_time);
+  result.dispatch_count = entry.dispatch_count;
+  if (entry.http_status != 0) result.http_status = entry.http_status;
+  if (entry.http_status != 0 || entry.code != 0)
+    result.latency_seconds = absl::ToDoubleSeconds(entry.latency);
   return result;
 }
 

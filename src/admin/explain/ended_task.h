@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Presents tasks that have ended: dead letters, and the last completed tasks of a queue.
+// Presents tasks that have ended: dead letters, the last completed tasks, and the history.
 //
 // Pure functions; any thread.
 
@@ -9,6 +9,7 @@
 #include "base/names.h"
 #include "core/tasks/activity.h"
 #include "core/tasks/model.h"
+#include "engine/history_query.h"
 #include "responses/tasks.h"
 #include "sluice/time.h"
 
@@ -26,5 +27,10 @@ namespace sluice::admin {
 
 [[nodiscard]] responses::Task CompletedTaskResponse(const QueueName& queue,
                                                     const core::CompletedTask& task);
+
+/// In the order of core::TaskEnd.
+inline constexpr std::string_view kTaskOutcomes = "COMPLETED|DELETED|PURGED|EXPIRED|EXHAUSTED";
+
+[[nodiscard]] responses::Task FinishedTaskResponse(const engine::HistoryRow& row);
 
 }  // namespace sluice::admin

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/printable.h"
+#include "base/redact.h"
 #include "base/text.h"
 
 namespace sluice::admin {
@@ -80,13 +81,17 @@ std::optional<responses::TargetResponse> TargetResponseOf(const core::SharedResp
   return result;
 }
 
-std::string ResponseExcerpt(const core::SharedResponse& response) {
+std::string ResponseExcerpt(const core::SharedResponse& response, std::string_view url) {
   if (response == nullptr) return "";
+  const auto redacted = [url](std::string text) {
+    RedactUrlSecrets(url, &text);
+    return text;
+  };
   if (response->body.empty() && !response->location.empty()) {
-    return "Location: " + OneLine(response->location, false);
+    return "Location: " + OneLine(redacted(response->location), false);
   }
   if (std::string text = DescribeCompression(response->body); !text.empty()) return text;
-  return OneLine(response->body, response->is_truncated);
+  return OneLine(redacted(response->body), response->is_truncated);
 }
 
 std::string DescribeResponse(std::int32_t http_status, const core::SharedResponse& response,
@@ -98,7 +103,7 @@ std::string DescribeResponse(std::int32_t http_status, const core::SharedRespons
     return fmt::format("HTTP {}, a redirect to {}", http_status,
                        OneLine(response->location, false));
   }
-  const std::string excerpt = is_readable ? ResponseExcerpt(response) : "";
+  const std::string excerpt = is_readable ? ResponseExcerpt(response, /*url=*/"") : "";
   return fmt::format("HTTP {}{}{}{}", http_status, is_redirect ? ", a redirect" : "",
                      excerpt.empty() ? "" : ": ", excerpt);
 }

@@ -21,8 +21,10 @@ enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };
 [[nodiscard]] std::optional<responses::TargetResponse> TargetResponseOf(
     const core::SharedResponse& response, ResponseAccess access);
 
-/// The start of the body on one line, for the server's log; empty if there is none.
-[[nodiscard]] std::string ResponseExcerpt(const core::SharedResponse& response);
+/// The start of the body on one line, for the server's log; empty if there is none. Error pages
+/// often quote the path of `url`, which is hidden.
+[[nodiscard]] std::string ResponseExcerpt(const core::SharedResponse& response,
+                                          std::string_view url);
 
 /// One line of valid UTF-8 without control characters, such as
 /// `HTTP 422: {"error":"unsupported currency"}` or `HTTP 302, a redirect to /login`.

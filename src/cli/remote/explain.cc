@@ -51,15 +51,16 @@ void PrintExplainedName(const std::string& name, const char* label,
 void PrintTask(const responses::Task& response) {
   PrintExplainedName(response.name, "state", response.state);
   PrintWaits(response.waits, response.summary);
-  if (response.url) {
+  if (!responses::OrEmpty(response.url).empty()) {
     PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
   }
+  if (response.destination) PrintLine("  destination {}", *response.destination);
   if (response.key) PrintLine("  key {}", *response.key);
   const std::string state = response.state.value_or("");
   if (response.dead_letter) {
     PrintLine("  dead letter {}, ended {}", response.dead_letter->id,
               response.dead_letter->end_time);
-  } else if (state != "COMPLETED") {
+  } else if (!response.end_time) {
     PrintLine("  schedule time {}, {}", response.schedule_time.value_or(""),
               Counted(response.dispatch_count, "attempt"));
   }

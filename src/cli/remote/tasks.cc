@@ -219,6 +219,8 @@ CommandResult TaskCommands::ShowEnded(const std::string& task, const Status& mis
     return NotFound("task {} no longer exists: it completed at {} with HTTP {}", task,
                     explanation.end_time.value_or(""), explanation.http_status.value_or(0));
   }
+  if (explanation.history_id)
+    return NotFound("task {} no longer exists: {}", task, explanation.summary);
   const std::string& id = OrEmpty(explanation.dead_letter).id;
   if (id.empty()) return missing;
   SLUICE_RETURN_IF_ERROR(

@@ -103,14 +103,10 @@ void PrintStartupMessage(const server::Settings& settings, const server::Server&
   }
 }
 
-void Reload(const FlagValues& flags, env::FileSystem& files, telemetry::Logger& log,
-            server::Server& server) {
+void Reload(const FlagValues& flags, env::FileSystem& files, server::Server& server) {
   server.ReloadTls();  // first: an error in the file must not keep an expired certificate in use
   const StatusOr<server::Settings> settings = Load(flags, files);
-  if (!settings.ok()) {
-    log.Error("reload_refused", {{"reason", Message(settings.status())}});
-    return;
-  }
+  if (!settings.ok()) return server.RefuseReload(settings.status());
   server.Reload(*settings);
 }
 
@@ -216,7 +212,7 @@ ExitCode Serve(const FlagValues& flags) {
   Event event = signals.Wait();
   for (; event != Event::kStop && event != Event::kHandOver; event = signals.Wait()) {
     if (event == Event::kReload) {
-      Reload(flags, files, log, server);
+      Reload(flags, files, server);
       continue;
     }
     if (const auto failure = server.TakeOver()) return FailServer(*failure);

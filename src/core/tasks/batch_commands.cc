@@ -110,4 +110,18 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   return result;
 }
 
+StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
+                                       const std::vector<BatchTask>& tasks, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  Plans plans;
+  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, now, &plans));
+  std::vector<Status> outcomes;
+  for (std::size_t i = 0; i < tasks.size(); ++i) {
+    outcomes.push_back(plans[i].status());
+    if (plans[i].ok()) AddPlanned(state, *queue, *std::move(plans[i]), tasks[i].task.request, now);
+  }
+  UpdateTimer(state, *queue);
+  return outcomes;
+}
+
 }  // namespace sluice::core

@@ -15,4 +15,7 @@ namespace sluice::core {
 StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
                                   const std::vector<BatchTask>& tasks, Time now);
 
+StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
+                                       const std::vector<BatchTask>& tasks, Time now);
+
 }  // namespace sluice::core

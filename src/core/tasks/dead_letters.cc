@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/dead_letters.h"
 
+#include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
@@ -63,8 +64,10 @@ void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence) 
 
 void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& task,
                        const TaskProgress& progress, TaskEnd end, Time now) {
-  const bool is_kept =
-      Store(state, queue.incarnation(), {.end_time = now, .task = {task.body, progress}}, end);
+  const DeadLetter letter{.end_time = now, .task = {task.body, progress}};
+  const bool is_kept = Store(state, queue.incarnation(), letter, end);
+  RecordRemoval(state, queue, letter.task, end);
+  const UriOverride& uri = queue.queue.config.targets.http().uri;
   state.effects.gave_up.push_back(
       {.queue = queue.queue.name,
        .body = task.body,
@@ -72,7 +75,8 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
        .last = progress.last_attempt ? progress.last_attempt->status : AttemptStatus{},
        .response = progress.past.empty() ? nullptr : progress.past.back().response,
        .end = end,
-       .is_kept = is_kept});
+       .is_kept = is_kept,
+       .path_override = fmt::format("/{}?{}", uri.path.value_or(""), uri.query.value_or(""))});
   if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
   CountRemoval(
       state, queue.incarnation(),

@@ -18,6 +18,7 @@
 
 #include "core/removal.h"
 #include "core/tasks/flow_record.h"
+#include "core/tasks/history_entry.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
@@ -87,9 +88,6 @@ struct FindTombstones {
   std::size_t rows_max = 0;
 };
 
-/// Why a task ended.
-enum class TaskEnd : std::uint8_t { kDone, kDeleted, kPurged, kExpired, kExhausted, kQueueDeleted };
-
 /// For metrics, logs and the simulator's checks; needs no answer. A deleted queue reports one with
 /// sequence zero for all of its tasks.
 struct TaskEnded {
@@ -107,7 +105,8 @@ struct TaskGaveUp {
   AttemptStatus last;                 // of the last attempt whose outcome is known
   SharedResponse response = nullptr;  // to that attempt
   TaskEnd end = TaskEnd::kExhausted;
-  bool is_kept = false;  // as a dead letter
+  bool is_kept = false;            // as a dead letter
+  std::string path_override = {};  // the queue's, as `/PATH?QUERY`, which the log must not show
 };
 
 /// Something that a client has probably not intended. For logs; needs no answer.
@@ -129,6 +128,9 @@ struct Effects {
   std::vector<TaskEnded> ended;
   std::vector<TaskGaveUp> gave_up;
   std::vector<QueueWarning> warnings;
+  /// The engine writes these two to the frame that has the changes which caused them.
+  std::vector<HistoryEntry> history;
+  std::vector<Incarnation> erased_queues;
   Removals removals;
 
   void Clear() {
@@ -142,6 +144,8 @@ struct Effects {
     ended.clear();
     gave_up.clear();
     warnings.clear();
+    history.clear();
+    erased_queues.clear();
     removals = {};
   }
 };

@@ -123,6 +123,15 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
   SaveCounters(state, queue);
 }
 
+void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time) {
+  Flow& flow = FlowOf(queue, *task.body);
+  flow.oldest_due.reset();
+  flow.window.Erase(KeyOf(task));
+  TaskProgress progress = task.progress;
+  progress.schedule_time = schedule_time;
+  ScheduleRetry(state, queue, task, progress);
+}
+
 void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd end, Time now) {
   // A copy, since `task` may be part of the InFlightTask that is removed below.
   const Task ended = task;  // NOLINT(performance-unnecessary-copy-initialization)

@@ -27,6 +27,9 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
 void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
                    const TaskProgress& progress);
 
+/// Changes the schedule time of a task that is not in flight.
+void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time);
+
 /// Ends a live task. A name that the user chose stays reserved for the queue's tombstone_ttl from
 /// `now`. Outcomes of open attempts will be ignored.
 void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd end, Time now);

@@ -172,6 +172,13 @@ Status TaskMachine::DeleteTask(const TaskName& name, Time now) {
 StatusOr<Task> TaskMachine::RunTask(const TaskName& name, Time now) {
   return core::RunTask(impl_->state, name, impl_->Tick(now));
 }
+Status TaskMachine::ExpediteTask(const TaskName& name, Time now) {
+  return core::ExpediteTask(impl_->state, name, impl_->Tick(now));
+}
+StatusOr<std::vector<Status>> TaskMachine::AddTasks(const QueueName& queue,
+                                                    const std::vector<BatchTask>& tasks, Time now) {
+  return core::AddTasks(impl_->state, queue, tasks, impl_->Tick(now));
+}
 StatusOr<BatchResult> TaskMachine::CreateTasks(const Operation& call,
                                                const std::vector<BatchTask>& tasks, Time now) {
   return core::CreateTasks(impl_->state, call, tasks, impl_->Tick(now));

@@ -66,8 +66,9 @@ class TaskMachine {
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
-  /// Whether the records of flow control may be written, which is the default. Otherwise the
-  /// feature is off. It can be allowed at any time, but forbidden only before Start.
+  /// Whether the records of flow control may be written, which is the default. Otherwise that
+  /// feature, the history and signatures are off. It can be allowed at any time, but forbidden only
+  /// before Start.
   void AllowFlowRecords(bool is_allowed);
 
   // --- Queues ---
@@ -103,6 +104,8 @@ class TaskMachine {
   Status DeleteTask(const TaskName& name, Time now);
   /// Starts an attempt now, regardless of schedule, rate, concurrency and pause.
   StatusOr<Task> RunTask(const TaskName& name, Time now);
+  /// Makes a task due now. Unlike with RunTask, the limits of its queue and its key still apply.
+  Status ExpediteTask(const TaskName& name, Time now);
   StatusOr<Explanation> ExplainTask(const TaskName& name, Time now);
 
   // --- Batches. Any of them may return ColdRead(). ---
@@ -114,6 +117,9 @@ class TaskMachine {
   /// of this call, but only a failure in the stored operation.
   StatusOr<BatchResult> CreateTasks(const Operation& call, const std::vector<BatchTask>& tasks,
                                     Time now);
+  /// Creates tasks in their order, without an operation, and returns the outcome of each.
+  StatusOr<std::vector<Status>> AddTasks(const QueueName& queue,
+                                         const std::vector<BatchTask>& tasks, Time now);
   /// Stores the operation of a batch whose tasks had a command each; repeated calls are as above.
   StatusOr<Operation> RecordOperation(const Operation& operation, Time now);
   /// Errors: NOT_FOUND.

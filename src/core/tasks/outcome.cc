@@ -9,6 +9,7 @@
 #include "core/tasks/dispatch.h"
 #include "core/tasks/flow_limits.h"
 #include "core/tasks/flow_turns.h"
+#include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/retry.h"
 #include "core/tasks/throttle.h"
@@ -256,6 +257,8 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     if (IsSuccess(outcome)) {
       queue->activity.Succeeded(in_flight.task, outcome.http_status,
                                 finished->attempt.dispatch_time, now);
+      RecordSuccess(state, *queue, in_flight.task, outcome.http_status,
+                    now - finished->attempt.dispatch_time);
       EndTask(state, *queue, in_flight.task, TaskEnd::kDone, now);
     } else {
       AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);

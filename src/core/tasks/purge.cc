@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/tasks/flow_turns.h"
+#include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
@@ -55,6 +56,7 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
 
   state.effects.removals.Add(RemovalCause::kTaskPurged, queue.queue.name.ToString(),
                              queue.counters.task_count);
+  RecordPurge(state, queue);
   queue.counters.task_count = 0;
   queue.in_flight_tasks.clear();
   queue.attempts_of_live_tasks = 0;

@@ -11,6 +11,7 @@
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/purge.h"
 #include "core/tasks/queue_config.h"
+#include "core/tasks/signing.h"
 #include "core/tasks/task_lookup.h"
 
 namespace sluice::core {
@@ -46,6 +47,7 @@ void RemoveQueue(MachineState& state, QueueRuntime& queue, RemovalCause of_tasks
     state.effects.removals.Add(of_dead_letters, name, letters->heads.size());
   }
   state.ledger.EraseQueue(queue.queue);
+  state.effects.erased_queues.push_back(queue.incarnation());
   if (queue.counters.task_count > 0) {
     state.effects.ended.push_back(TaskEnded{.queue = queue.incarnation(),
                                             .sequence = 0,
@@ -95,6 +97,7 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
 
   Queue queue{.name = name, .config = config};
   SLUICE_RETURN_IF_ERROR(ActivateOptions(state, {}, &queue));
+  SLUICE_RETURN_IF_ERROR(CheckQueueSigning(state, queue, {}));
   ReportReusedName(state, name, now);
   if (reserved_until.has_value()) {
     state.catalogue.Release(name);
@@ -113,6 +116,7 @@ StatusOr<Queue> UpdateQueue(MachineState& state, const QueueName& name, const Qu
   SLUICE_ASSIGN_OR_RETURN(changed.config, MergeQueueConfig(name, queue->queue.config, patch,
                                                            state.limits, /*is_new=*/false));
   SLUICE_RETURN_IF_ERROR(ActivateOptions(state, queue->queue.config.targets, &changed));
+  SLUICE_RETURN_IF_ERROR(CheckQueueSigning(state, changed, queue->queue.config.targets));
   ChangeQueue(state, *queue, std::move(changed));
   SaveCounters(state, *queue);
   UpdateTimer(state, *queue);

@@ -107,6 +107,11 @@ Status ApplyFlowSetting(const HeaderSetting& setting, QueueOptions* options) {
 }
 
 Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
+  if (setting.name() == "history") {
+    options->keeps_requests = setting.value() == "full";
+    if (options->keeps_requests || setting.value() == "basic") return {};
+    return setting.Invalid("the value must be basic or full");
+  }
   const Duration deadline = ParseDurationText(setting.value()).value_or(absl::ZeroDuration());
   if (deadline < kQueueDeadlineMin || deadline > kQueueDeadlineMax) {
     return setting.Invalid(fmt::format("the value must be a duration from {} to {}",
@@ -141,7 +146,7 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   }
   if (const Header* header = FindHeader(overrides, kQueueOptionsHeader)) {
     SLUICE_RETURN_IF_ERROR(ForEachSetting(
-        kQueueOptionsHeader, header->value, {"deadline"},
+        kQueueOptionsHeader, header->value, {"deadline", "history"},
         [&](const HeaderSetting& setting) { return ApplyQueueSetting(setting, &options); }));
   }
   return options;

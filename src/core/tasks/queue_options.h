@@ -29,6 +29,7 @@ struct QueueOptions {
   bool throttles_queue = false;
   // From Sluice-Queue.
   std::optional<Duration> deadline;
+  bool keeps_requests = false;  // in the history
 
   friend bool operator==(const QueueOptions&, const QueueOptions&) = default;
 };

@@ -53,7 +53,7 @@ struct MachineState {
     return doubt.SureSince(progress.first_dispatch_time.value_or(now), now);
   }
 
-  /// False while the cluster may have nodes that cannot read the records of flow control.
+  /// False while the cluster may have nodes without flow control, the history and signatures.
   bool can_store_flows = true;
   [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
     return can_store_flows || queue.takes_turns();

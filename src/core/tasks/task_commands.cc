@@ -8,8 +8,10 @@
 #include "base/url_host.h"
 #include "core/tasks/dispatch.h"
 #include "core/tasks/flow_control.h"
+#include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/queue_config.h"
+#include "core/tasks/signing.h"
 
 namespace sluice::core {
 
@@ -57,6 +59,7 @@ StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewT
   }
   SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue_name, task, now));
   SLUICE_ASSIGN_OR_RETURN(plan.name, FindFreeName(state, queue, task.task_id));
+  SLUICE_RETURN_IF_ERROR(CheckTaskSigning(state, queue.queue, task.request));
   SLUICE_ASSIGN_OR_RETURN(plan.key, PlanKey(state, queue, task.request));
   plan.dispatch_deadline = task.has_default_deadline
                                ? queue.options.deadline.value_or(task.dispatch_deadline)
@@ -113,6 +116,7 @@ StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now
 
 Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
+  RecordRemoval(state, *found.queue, found.task, TaskEnd::kDeleted);
   EndTask(state, *found.queue, found.task, TaskEnd::kDeleted, now);
   state.effects.removals.Add(RemovalCause::kTaskDeleted, name.queue.ToString());
   UpdateTimer(state, *found.queue);
@@ -131,6 +135,14 @@ StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
   started.queue_targets = found.queue->queue.config.targets;
   UpdateTimer(state, *found.queue);
   return started;
+}
+
+Status ExpediteTask(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
+  if (found.task.progress.schedule_time <= now) return {};  // it is due or in flight
+  Reschedule(state, *found.queue, found.task, now);
+  UpdateTimer(state, *found.queue);
+  return {};
 }
 
 StatusOr<TaskListing> BeginListing(const MachineState& state, const QueueName& name, Time now) {

@@ -33,6 +33,7 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpReq
 StatusOr<Task> CreateTask(MachineState& state, const QueueName& name, NewTask& task, Time now);
 StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now);
 Status DeleteTask(MachineState& state, const TaskName& name, Time now);
+Status ExpediteTask(MachineState& state, const TaskName& name, Time now);
 StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now);
 StatusOr<TaskListing> BeginListing(const MachineState& state, const QueueName& name, Time now);
 

@@ -36,6 +36,12 @@ std::string DestinationKey(const HttpRequest& request, const QueueTargets& targe
   return key;
 }
 
+std::string_view CustomKey(const HttpRequest& request) {
+  const Header* const header = FindHeader(request.headers, kKeyHeader);
+  if (header == nullptr || header->value.size() > kFlowKeyBytesMax) return {};
+  return header->value;
+}
+
 StatusOr<TaskKey> KeyOfRequest(const HttpRequest& request, const QueueTargets& targets) {
   TaskKey result;
   if (const Header* limits = FindHeader(request.headers, kKeyLimitsHeader)) {

@@ -22,6 +22,9 @@ struct TaskKey {
 /// or the App Engine service. It is never empty.
 [[nodiscard]] std::string DestinationKey(const HttpRequest& request, const QueueTargets& targets);
 
+/// The value of Sluice-Key, also in a queue that ignores it; empty if it is missing or too long.
+[[nodiscard]] std::string_view CustomKey(const HttpRequest& request);
+
 /// Errors: INVALID_ARGUMENT for an invalid Sluice-Key or Sluice-Key-Limits.
 [[nodiscard]] StatusOr<TaskKey> KeyOfRequest(const HttpRequest& request,
                                              const QueueTargets& targets);

@@ -30,6 +30,8 @@ inline constexpr Duration kScheduleAheadSlack = absl::Seconds(10);
 /// How long Google reserves the name of a deleted queue.
 inline constexpr Duration kGoogleQueueNameReservation = absl::Hours(24 * 3);
 
+class SecretDirectory;
+
 /// Server-wide settings of the task service.
 struct TaskLimits {
   double dispatches_per_second_max = 500;          // highest rate a queue may ask for
@@ -55,10 +57,18 @@ struct TaskLimits {
   // Operations of batch calls, stored for kOperationTtl; the oldest are evicted.
   std::size_t operations_max = 10'000;
   std::size_t operation_bytes_max = 64u << 20;
-  bool throttles = true;  // an overloaded target slows its queue down
+  // The history of all queues together. Zero in either of them turns it off.
+  Duration history_retention = absl::Hours(24 * 7);
+  std::size_t history_bytes_max = 128u << 20;
+  const SecretDirectory* signing_secrets = nullptr;  // null: there are none
+  bool throttles = true;                             // an overloaded target slows its queue down
   /// A purge replaces the queue with an empty one, without reserved names and dead letters.
   bool is_purge_complete = false;
   Compatibility compatibility;
+
+  [[nodiscard]] bool has_history() const {
+    return history_retention > absl::ZeroDuration() && history_bytes_max > 0;
+  }
 };
 
 /// Attempts beyond `in_flight_max` that RunTask may start.

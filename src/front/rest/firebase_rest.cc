@@ -54,6 +54,7 @@ class EnqueueCall final : public Call {
   [[nodiscard]] Duration TimeLeft() const override { return call_.TimeLeft(); }
   [[nodiscard]] std::string_view TraceParent() const override { return call_.TraceParent(); }
   [[nodiscard]] const access::Caller* caller() const override { return call_.caller(); }
+  [[nodiscard]] ClientAddress address() const override { return call_.address(); }
   [[nodiscard]] const google::protobuf::Message* request() const override { return &request_; }
 
   void Finish(Status status) override {

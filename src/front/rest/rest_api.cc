@@ -57,7 +57,7 @@ class RestCall final : public Call {
  public:
   RestCall(env::Executor* worker, net::HttpResponder responder, const ProtoMessage& request,
            const ProtoMessage& response, JsonStyle style, std::string wrap,
-           std::string_view trace_parent, const std::shared_ptr<const void>& caller)
+           std::string_view trace_parent, const net::HttpRequest& http)
       : worker_(worker),
         responder_(std::move(responder)),
         request_(request.New()),
@@ -65,12 +65,14 @@ class RestCall final : public Call {
         style_(style),
         wrap_(std::move(wrap)),
         trace_parent_(trace_parent),
-        caller_(CallerFrom(caller)) {}
+        caller_(CallerFrom(http.caller)),
+        address_(ClientAddress::Of(http)) {}
 
   ProtoMessage& mutable_request() { return *request_; }
   ProtoMessage& response() { return *response_; }
   [[nodiscard]] const ProtoMessage* request() const override { return request_.get(); }
   [[nodiscard]] const access::Caller* caller() const override { return caller_.get(); }
+  [[nodiscard]] ClientAddress address() const override { return address_; }
 
   // The HTTP layer does not report disconnected clients; the command is executed and its response
   // discarded.
@@ -107,6 +109,7 @@ class RestCall final : public Call {
   const std::string wrap_;
   const std::string trace_parent_;
   const access::CallerPtr caller_;
+  const ClientAddress address_;
 };
 
 /// Parses the body into `message` or the field `body_field` of it.
@@ -245,7 +248,7 @@ void RestApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
     const std::string* const trace = request.FindHeader(kTraceParentHeader);
     auto call = std::make_unique<RestCall>(
         worker_, std::move(responder), *method.request, *method.response, style, route.wrap,
-        trace == nullptr ? std::string_view() : ValidTraceParent(*trace), request.caller);
+        trace == nullptr ? std::string_view() : ValidTraceParent(*trace), request);
     const Status status =
         is_raw ? route.fill(request, *bindings, &call->mutable_request())
                : FillRequest(request, route.body, *bindings, *parameters, &call->mutable_request());

@@ -39,6 +39,14 @@ inline bool EndIfCancelled(CallFlow& flow, const CallFlow::Context& context) {
   return true;
 }
 
+inline void NoteChange(const engine::Result& result, CallChange* change) {
+  change->removed += result.removed;
+  if (const auto* queue = std::get_if<core::Queue>(&result))
+    change->resource = queue->name.ToString();
+  const auto* schema = std::get_if<core::Schema>(std::get_if<engine::MessageResult>(&result));
+  if (schema != nullptr) change->resource = schema->name;
+}
+
 /// Submits a command unless the client has cancelled the call. An error ends the call and names the
 /// resource `subject_of(code)`. After success, `then(context, result)` must end the call.
 template <typename SubjectOf, typename Then>
@@ -51,6 +59,7 @@ void SubmitCommand(engine::Engine& engine, CallFlow& flow, const CallFlow::Conte
       const Subject subject = subject_of(reply.status().code());
       return flow.End(context, WithResourceInfo(reply.status(), subject.type, subject.name));
     }
+    if (context.method->is_administrative) NoteChange(*reply, &context.call->change());
     then(context, *reply);
   });
 }

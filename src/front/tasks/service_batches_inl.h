@@ -310,6 +310,7 @@ void TasksService<Api>::Delete(const Context& context, const std::shared_ptr<Del
                                     .code = static_cast<std::int32_t>(outcome.code()),
                                     .message = std::string(sluice::Message(outcome))});
     }
+    context.call->change().removed = deletion->outcomes.size() - operation.failures.size();
     engine_->Submit(engine::RecordOperation{std::move(operation)},
                     [this, context, deletion, &response](engine::Reply reply) {
                       if (!reply.ok()) return flow_.End(context, reply.status());

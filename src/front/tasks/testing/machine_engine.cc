@@ -73,6 +73,14 @@ struct TaskCommandRunner {
   engine::Reply operator()(engine::ExplainTask& c) {
     return ToTaskReply(machine.ExplainTask(c.name, now));
   }
+  engine::Reply operator()(engine::ExpediteTask& c) {
+    return ToTaskReply(machine.ExpediteTask(c.name, now));
+  }
+  engine::Reply operator()(engine::AddTasks& c) {
+    return ToTaskReply(machine.AddTasks(c.queue, c.tasks, now));
+  }
+  /// Without a store, the history is off.
+  engine::Reply operator()(engine::ReadHistory&) { return engine::Result(engine::HistoryPage{}); }
   engine::Reply operator()(engine::ListKeys&) { return Internal("listing keys needs a store"); }
   engine::Reply operator()(engine::ListCompletedTasks& c) {
     return ToTaskReply(machine.CompletedTasks(c.queue));

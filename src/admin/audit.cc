@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/audit.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "front/access/entry_guard.h"
+#include "telemetry/audit_log.h"
+
+namespace sluice::admin {
+namespace {
+
+std::string WorkCountHeader(WorkChange change) {
+  return change == WorkChange::kRemoved ? "Sluice-Removed" : "Sluice-Queued";
+}
+
+std::uint64_t WorkCountIn(const net::HttpResponse& response, WorkChange change) {
+  const auto header =
+      std::ranges::find(response.headers, WorkCountHeader(change), &net::HttpHeader::name);
+  return header == response.headers.end() ? 0
+                                          : ParseNumber<std::uint64_t>(header->value).value_or(0);
+}
+
+/// Such as `queues:purge`, `reset` or `faults/3:delete`.
+std::string AuditAction(const net::HttpRequest& request) {
+  constexpr std::string_view kPrefix = "/admin/v1/";
+  return request.path.substr(request.path.starts_with(kPrefix) ? kPrefix.size() : 1) +
+         (request.method == "DELETE" ? ":delete" : "");
+}
+
+class AuditedResponse final : public net::HttpResponder::Target {
+ public:
+  AuditedResponse(telemetry::AuditEvent event, telemetry::AuditLog& log, net::HttpResponder next)
+      : event_(std::move(event)), log_(log), next_(std::move(next)) {}
+
+  void Respond(net::HttpResponse response) override {
+    event_.removed = WorkCountIn(response, WorkChange::kRemoved);
+    event_.queued = WorkCountIn(response, WorkChange::kQueued);
+    if (response.status == 200 || event_.removed + event_.queued > 0)
+      log_.Record(std::move(event_));
+    next_.Send(std::move(response));
+  }
+  void WhenClientLeaves(std::function<void()> callback) override {
+    next_.WhenClientLeaves(std::move(callback));
+  }
+
+ private:
+  telemetry::AuditEvent event_;
+  telemetry::AuditLog& log_;
+  net::HttpResponder next_;
+};
+
+}  // namespace
+
+net::HttpResponse WithWorkCount(WorkChange change, std::uint64_t count,
+                                net::HttpResponse response) {
+  response.headers.push_back({WorkCountHeader(change), std::to_string(count)});
+  return response;
+}
+
+net::HttpResponder Audited(const net::HttpRequest& request, const access::RouteRule& rule,
+                           telemetry::AuditLog& log, net::HttpResponder responder) {
+  telemetry::AuditEvent event{
+      .caller = telemetry::CallerName(front::CallerFrom(request.caller).get()),
+      .address = front::ClientAddress::Of(request),
+      .action = AuditAction(request),
+      .resource = front::ResourceOfRoute(request, rule)};
+  return net::HttpResponder(
+      std::make_shared<AuditedResponse>(std::move(event), log, std::move(responder)));
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What the selection and the actions agree on. Pure functions; any thread.
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+
+namespace sluice::admin {
+
+inline constexpr std::size_t kBatchIdsMax = 500;
+/// Separates the id of the original task from the rest of a replayed task's id.
+inline constexpr std::string_view kReplayMark = "-sluice-replay-";
+
+/// The member `ids` of a request. Errors: INVALID_ARGUMENT.
+inline StatusOr<std::vector<std::string>> BatchIdsIn(const nlohmann::json& json) {
+  const nlohmann::json ids = json.value("ids", nlohmann::json());
+  if (!ids.is_array() || ids.empty() || ids.size() > kBatchIdsMax ||
+      !std::ranges::all_of(ids, &nlohmann::json::is_string)) {
+    return InvalidArgument("ids: must be a list of 1 to {} strings", kBatchIdsMax);
+  }
+  return ids.get<std::vector<std::string>>();
+}
+
+}  // namespace sluice::admin

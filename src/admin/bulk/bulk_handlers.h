@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The routes of bulk actions. A client first reads all pages of `tasks:select`, which gives it the
+// count, and then passes the ids of each page to the action's route. The server keeps no state in
+// between, and each call can be repeated. The handlers follow the rules of handlers.h.
+
+#include "admin/handlers.h"
+
+namespace sluice::admin::handlers {
+
+void SelectTasks(Context& api, const Request& request, const Respond& respond);
+void DeleteTasks(Context& api, const Request& request, const Respond& respond);
+void ExpediteTasks(Context& api, const Request& request, const Respond& respond);
+void ReplayTasks(Context& api, const Request& request, const Respond& respond);
+
+}  // namespace sluice::admin::handlers

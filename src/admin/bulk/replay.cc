@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `tasks:replay` creates tasks from entries of the history. The name of each derives from the entry
+// and the replay's id. A repeated call therefore finds it in the queue or, once the reservation of
+// the name has ended, in the history, which keeps it longer than the original.
+
+#include <set>
+
+#include "admin/audit.h"
+#include "admin/bulk/batch.h"
+#include "admin/bulk/bulk_handlers.h"
+#include "base/text.h"
+#include "responses/tasks.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+constexpr std::size_t kReplayIdBytesMax = 64;
+/// Leaves room for the mark, the replay's id and a sequence within kTaskIdLengthMax.
+constexpr std::size_t kOriginalIdBytesKept = 400;
+constexpr std::size_t kEntriesPerReplayStep = 100;
+
+struct ReplayRequest {
+  QueueName queue;
+  std::string replay_id;
+  std::set<engine::HistoryNumber> numbers;
+};
+
+StatusOr<ReplayRequest> ParseReplayRequest(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
+                          ParseObject(body, {"queue", "ids", "replay_id"}));
+  ReplayRequest request;
+  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(request.replay_id, OptionalText(json, "replay_id"));
+  if (request.replay_id.size() > kReplayIdBytesMax ||
+      !TaskName::Parse(request.queue.ToString() + "/tasks/" + request.replay_id).ok()) {
+    return InvalidArgument("replay_id: must have 1 to {} letters, digits, hyphens or underscores",
+                           kReplayIdBytesMax);
+  }
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIdsIn(json));
+  for (const std::string& id : ids) {
+    const auto number = ParseNumber<engine::HistoryNumber>(id);
+    if (!number) return InvalidArgument("ids: \"{}\" is not the id of a history entry", id);
+    request.numbers.insert(*number);
+  }
+  return request;
+}
+
+/// The id includes the sequence, because several finished tasks can have had the same name.
+core::NewTask ReplayedTask(const core::TaskBody& original, std::string_view replay_id) {
+  return {.task_id = fmt::format("{}{}{}-{}", original.task_id.substr(0, kOriginalIdBytesKept),
+                                 kReplayMark, replay_id, original.sequence),
+          .dispatch_deadline = original.dispatch_deadline,
+          .request = original.request,
+          .retry = original.retry};
+}
+
+/// A running request, which takes the oldest entries first. Its callbacks keep it alive.
+class Replay : public std::enable_shared_from_this<Replay> {
+ public:
+  Replay(const Context& api, ReplayRequest request, Respond respond)
+      : api_(api),
+        request_(std::move(request)),
+        requested_(request_.numbers.size()),
+        respond_(std::move(respond)) {}
+
+  void Step() {
+    if (request_.numbers.empty()) {
+      result_.missing = requested_ - result_.changed - result_.skipped;
+      return Finish(OkResponse(result_));
+    }
+    engine::HistoryQuery query{.queues = {request_.queue},
+                               .numbers = {request_.numbers.begin(), request_.numbers.end()},
+                               .count_max = kEntriesPerReplayStep};
+    Submit(engine::ReadHistory{std::move(query)}, &Replay::OnOriginals);
+  }
+
+ private:
+  void OnOriginals(const engine::HistoryPage& page) {
+    auto& left = request_.numbers;
+    left.erase(left.begin(), page.next == 0 ? left.end() : left.lower_bound(page.next));
+    engine::HistoryQuery earlier{.queues = {request_.queue}};
+    for (const engine::HistoryRow& row : page.rows) {
+      if (row.entry.body == nullptr) continue;
+      tasks_.push_back({.task = ReplayedTask(*row.entry.body, request_.replay_id)});
+      earlier.task_ids.push_back(tasks_.back().task.task_id);
+    }
+    if (tasks_.empty()) return Step();
+    Submit(engine::ReadHistory{std::move(earlier)}, &Replay::OnEarlierReplays);
+  }
+
+  void OnEarlierReplays(const engine::HistoryPage& page) {
+    for (const engine::HistoryRow& row : page.rows) {
+      result_.skipped += std::erase_if(tasks_, [&row](const core::BatchTask& each) {
+        return each.task.task_id == row.entry.task_id;
+      });
+    }
+    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {})}, &Replay::OnAdded);
+  }
+
+  void OnAdded(const std::vector<Status>& outcomes) {
+    Status error;
+    for (const Status& outcome : outcomes) {
+      ++(outcome.ok() ? result_.changed : result_.skipped);
+      if (!absl::IsAlreadyExists(outcome)) error.Update(outcome);
+    }
+    error.ok() ? Step() : Finish(ErrorResponse(error));
+  }
+
+  void Finish(Response response) const {
+    respond_(WithWorkCount(WorkChange::kQueued, result_.changed, std::move(response)));
+  }
+
+  template <typename T>
+  void Submit(engine::Command command, void (Replay::*next)(const T&)) {
+    SubmitOne<T>(api_, std::move(command), std::bind_front(&Replay::Finish, shared_from_this()),
+                 std::bind_front(next, shared_from_this()));
+  }
+
+  const Context& api_;
+  ReplayRequest request_;  // with the numbers that are left
+  const std::uint64_t requested_;
+  const Respond respond_;
+  std::vector<core::BatchTask> tasks_;  // of the current step
+  responses::TasksChanged result_;
+};
+
+}  // namespace
+
+void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
+  StatusOr<ReplayRequest> parsed = ParseReplayRequest(request.body);
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  std::make_shared<Replay>(api, *std::move(parsed), respond)->Step();
+}
+
+}  // namespace sluice::admin::handlers

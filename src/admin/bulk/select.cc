@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `tasks:select`. Each call makes one bounded read, so its page may be empty without being the
+// last.
+
+#include "admin/bulk/batch.h"
+#include "admin/bulk/bulk_handlers.h"
+#include "admin/dead_letter_request.h"
+#include "admin/task_selection.h"
+#include "base/value_text.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+enum class BulkAction : std::uint8_t { kDelete, kExpedite, kRedrive, kReplay };
+constexpr std::string_view kBulkActions = "delete|expedite|redrive|replay";
+
+constexpr std::size_t kTasksPerSelection = 2000;
+/// The ids of a page have to fit into the body of the action's request.
+constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
+
+responses::SelectedTasks WaitingIds(const TaskSelection& selection, const engine::TaskPage& page,
+                                    Time due_after) {
+  responses::SelectedTasks result;
+  core::Sequence next = page.next_after;
+  std::size_t bytes = 0;
+  for (const core::Task& task : page.tasks) {
+    const core::TaskBody& body = *task.body;
+    if (task.progress.schedule_time <= due_after) continue;
+    if (!selection.Selects(body, task.queue_targets, body.create_time)) continue;
+    result.ids.push_back(body.task_id);
+    bytes += body.task_id.size();
+    if (result.ids.size() == kBatchIdsMax || bytes > kBatchIdBytesMax) {
+      next = body.sequence;
+      break;
+    }
+  }
+  // Tasks are listed in the order of creation.
+  const bool is_past_range = next == page.next_after && !page.tasks.empty() &&
+                             page.tasks.back().body->create_time >= selection.before;
+  if (next != 0 && !is_past_range) result.next_page_token = std::to_string(next);
+  return result;
+}
+
+Status SelectWaiting(const Context& api, const TaskSelection& selection, Time due_after,
+                     const Respond& respond) {
+  SLUICE_ASSIGN_OR_RETURN(const core::Sequence after, selection.Position(0));
+  SubmitOne<engine::TaskPage>(api, engine::ListTasks{selection.queue, after, kTasksPerSelection},
+                              respond, [=](const engine::TaskPage& page) {
+                                respond(OkResponse(WaitingIds(selection, page, due_after)));
+                              });
+  return {};
+}
+
+responses::SelectedTasks DeadLetterIds(const TaskSelection& selection,
+                                       const core::QueueTargets& targets,
+                                       const core::DeadLetterStep& step) {
+  responses::SelectedTasks result;
+  for (const core::DeadLetter& letter : step.letters) {
+    if (!selection.Selects(*letter.task.body, targets, letter.end_time)) continue;
+    result.ids.push_back(std::to_string(letter.task.body->sequence));
+  }
+  if (step.next) result.next_page_token = PageTokenOf(*step.next);
+  return result;
+}
+
+Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
+                         const Respond& respond) {
+  engine::ListDeadLetters list{
+      selection.queue,
+      {.ended_from = selection.from, .ended_before = selection.before, .count_max = kBatchIdsMax}};
+  if (!selection.page_token.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(list.selection.after, ParseDeadLetterCursor(selection.page_token));
+  }
+  SubmitOne<core::Queue>(
+      api, engine::GetQueue{selection.queue}, respond, [=, &api](const core::Queue& queue) {
+        SubmitOne<core::DeadLetterStep>(api, list, respond, [=](const core::DeadLetterStep& step) {
+          respond(OkResponse(DeadLetterIds(selection, queue.config.targets, step)));
+        });
+      });
+  return {};
+}
+
+Response ReplayableIds(const engine::HistoryPage& page) {
+  if (!page.is_enabled) {
+    return ErrorResponse(FailedPrecondition(
+        "this server keeps no history: it is turned off, or the cluster's format is below 5"));
+  }
+  responses::SelectedTasks result;
+  for (const engine::HistoryRow& row : page.rows) {
+    if (row.entry.task_id.find(kReplayMark) != std::string::npos) {
+      ++result.earlier_replays;
+    } else if (row.entry.body == nullptr) {
+      ++result.without_request;
+    } else {
+      result.ids.push_back(std::to_string(row.number));
+    }
+  }
+  if (page.next != 0) result.next_page_token = std::to_string(page.next);
+  return OkResponse(result);
+}
+
+Status SelectFinished(const Context& api, const TaskSelection& selection, const Respond& respond) {
+  SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(kBatchIdsMax));
+  if (query.end == core::TaskEnd::kPurged) {
+    return InvalidArgument(
+        "outcome: purged tasks cannot be replayed, because the history keeps only their number");
+  }
+  query.end = query.end.value_or(core::TaskEnd::kDone);
+  SubmitOne<engine::HistoryPage>(
+      api, engine::ReadHistory{std::move(query)}, respond,
+      [respond](const engine::HistoryPage& page) { respond(ReplayableIds(page)); });
+  return {};
+}
+
+Status BeginSelection(const Context& api, const Request& request, const Respond& respond) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
+                          ParseObject(request.body, {"queue", "action", "key", "outcome", "from",
+                                                     "before", "page_token"}));
+  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(json));
+  SLUICE_ASSIGN_OR_RETURN(const std::string name, OptionalText(json, "action"));
+  const StatusOr<std::size_t> index = ParseChoice(name, kBulkActions);
+  if (!index.ok()) return InvalidArgument("action: {}", Message(index.status()));
+  const auto action = static_cast<BulkAction>(*index);
+  if (action == BulkAction::kReplay) return SelectFinished(api, selection, respond);
+  if (selection.outcome) return InvalidArgument("outcome: only a replay selects by outcome");
+  if (action != BulkAction::kRedrive) {
+    const Time due_after =
+        action == BulkAction::kExpedite ? api.parts.engine->now() : absl::InfinitePast();
+    return SelectWaiting(api, selection, due_after, respond);
+  }
+  if (!Allows(api, request, "sluice.deadLetters.list", selection.queue.ToString())) {
+    return absl::PermissionDeniedError(
+        "selecting dead letters needs the permission sluice.deadLetters.list");
+  }
+  return SelectDeadLetters(api, selection, respond);
+}
+
+}  // namespace
+
+void SelectTasks(Context& api, const Request& request, const Respond& respond) {
+  const Status status = BeginSelection(api, request, respond);
+  if (!status.ok()) respond(ErrorResponse(status));
+}
+
+}  // namespace sluice::admin::handlers

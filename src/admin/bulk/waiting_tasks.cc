@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `tasks:delete` and `tasks:expedite`. A task that has ended since it was selected is skipped.
+
+#include "admin/audit.h"
+#include "admin/bulk/batch.h"
+#include "admin/bulk/bulk_handlers.h"
+#include "responses/tasks.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+/// The first command checks that the queue exists, and each of the others changes a task.
+template <typename TaskCommand>
+StatusOr<std::vector<engine::Command>> CommandsForIds(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "ids"}));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIdsIn(json));
+  std::vector<engine::Command> commands = Commands(engine::GetQueue{queue});
+  for (const std::string& id : ids) {
+    SLUICE_ASSIGN_OR_RETURN(TaskName name, TaskName::Parse(queue.ToString() + "/tasks/" + id));
+    commands.emplace_back(TaskCommand{std::move(name)});
+  }
+  return commands;
+}
+
+void ChangeTasks(const Context& api, StatusOr<std::vector<engine::Command>> commands,
+                 WorkChange change, const Respond& respond) {
+  if (!commands.ok()) return respond(ErrorResponse(commands.status()));
+  SubmitAll(*api.parts.engine, *api.parts.worker, *std::move(commands),
+            [change, respond](const std::vector<engine::Reply>& replies) {
+              responses::TasksChanged result;
+              for (const engine::Reply& reply : std::span(replies).subspan(1)) {
+                ++(reply.ok() ? result.changed : result.skipped);
+              }
+              Status error = replies[0].status();
+              error.Update(FirstErrorExceptNotFound(replies));
+              respond(WithWorkCount(change, result.changed,
+                                    error.ok() ? OkResponse(result) : ErrorResponse(error)));
+            });
+}
+
+}  // namespace
+
+void DeleteTasks(Context& api, const Request& request, const Respond& respond) {
+  ChangeTasks(api, CommandsForIds<engine::DeleteTask>(request.body), WorkChange::kRemoved, respond);
+}
+
+void ExpediteTasks(Context& api, const Request& request, const Respond& respond) {
+  ChangeTasks(api, CommandsForIds<engine::ExpediteTask>(request.body), WorkChange::kQueued,
+              respond);
+}
+
+}  // namespace sluice::admin::handlers

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/remote/task_bulk.h"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <iostream>
+
+#include "absl/strings/ascii.h"
+#include "base/counted.h"
+#include "cli/common/flags.h"
+#include "cli/common/output.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/admin_listing.h"
+
+namespace sluice::cli {
+
+struct BulkAction {
+  const char* name;
+  const char* help;
+  const char* noun;
+  const char* event;  // to which the time range refers
+  const char* participle;
+  const char* why_skipped;
+};
+
+namespace {
+
+constexpr BulkAction kBulkReplay{
+    "replay",        "Send finished tasks again; the queue needs Sluice-Queue: history=full.",
+    "finished task", "ended",
+    "replayed",      "already replayed with this --replay-id; another id sends them again"};
+constexpr BulkAction kBulkRedrive{
+    "redrive",  "Return dead letters to their queue as new tasks.",  "dead letter", "ended",
+    "redriven", "gone in the meantime, or their task name is in use"};
+constexpr BulkAction kBulkExpedite{
+    "expedite",     "Make waiting tasks due now. Rate limits still apply.",
+    "delayed task", "were created",
+    "made due",     "ended in the meantime"};
+constexpr BulkAction kBulkDelete{"delete",  "Delete waiting tasks.", "waiting task", "were created",
+                                 "deleted", "ended in the meantime"};
+
+constexpr auto kBulkProgressInterval = std::chrono::seconds(5);
+
+}  // namespace
+
+void BulkCommands::AddTo(CLI::App* tasks) {
+  CLI::App* const bulk = tasks->add_subcommand(
+      "bulk", "Replay, redrive, expedite or delete tasks by key and time range.");
+  bulk->require_subcommand(1);
+  for (const BulkAction* action : {&kBulkReplay, &kBulkRedrive, &kBulkExpedite, &kBulkDelete}) {
+    CLI::App* const command = bulk->add_subcommand(action->name, action->help);
+    command->callback([this, action] { action_ = action; });
+    selection_.AddTo(command, action->event);
+    if (action == &kBulkReplay) {
+      selection_.AddOutcomeTo(
+          command, "Replay completed (the default), exhausted, expired or deleted tasks");
+      command->add_option("--replay-id", replay_id_, "A task is replayed only once for each id")
+          ->capture_default_str();
+    }
+    command->add_flag("--all", is_all_, "Select without a key or a time range")
+        ->excludes("--key", "--from", "--before");
+    command->add_flag("--dry-run", is_dry_run_, "Only count the tasks");
+    command->add_flag("--yes", is_confirmed_, "Do not ask for confirmation");
+    AddJsonFlag(command, &is_json_);
+    AddServerOption(command, &server_);
+  }
+}
+
+CommandResult BulkCommands::Run() const {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json request, selection_.Request());
+  if (request.size() == 1 && !is_all_)
+    return InvalidArgument("select tasks with --key, --from or --before, or with --all");
+  SLUICE_ASSIGN_OR_RETURN(const Batches batches, Select(request));
+  if (!is_json_) PrintLine("{} selected", Counted(batches.count, action_->noun));
+  FlushOutput();
+  responses::TasksChanged total;
+  Status status;
+  if (!is_dry_run_ && batches.count > 0) {
+    SLUICE_RETURN_IF_ERROR(Confirm());
+    status = Apply(request["queue"], batches, &total);
+  }
+  Report(batches.count, total);
+  if (!status.ok())
+    return Status(status.code(),
+                  fmt::format("{}; run the command again to continue", Message(status)));
+  const bool is_incomplete = total.missing > 0 || (action_ == &kBulkRedrive && total.skipped > 0);
+  return is_incomplete ? ExitCode::kFailure : ExitCode::kOk;
+}
+
+StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) const {
+  request["action"] = action_->name;
+  Batches batches;
+  std::atomic<std::uint64_t> shown = 0;
+  const StatusLine progress(
+      {.text = [&shown] { return fmt::format("counting: {}", shown.load()); }});
+  std::uint64_t without_request = 0;
+  std::uint64_t earlier_replays = 0;
+  for (bool has_more = true; has_more;) {
+    SLUICE_ASSIGN_OR_RETURN(auto page,
+                            PostAdmin<responses::SelectedTasks>(server_, "tasks:select", request));
+    shown = batches.count += page.ids.size();
+    if (!page.ids.empty()) batches.ids.push_back(std::move(page.ids));
+    without_request += page.without_request;
+    earlier_replays += page.earlier_replays;
+    has_more = page.next_page_token.has_value();
+    request["page_token"] = page.next_page_token.value_or("");
+  }
+  if (action_ == &kBulkReplay) std::ranges::reverse(batches.ids);  // the history is newest first
+  if (earlier_replays > 0)
+    PrintError("leaving out {} that a replay created", Counted(earlier_replays, "task"));
+  if (without_request == 0) return batches;
+  const Status problem = FailedPrecondition(
+      "{} cannot be replayed, because the queue did not have the header override Sluice-Queue: "
+      "history=full at the time",
+      Counted(without_request, "task"));
+  if (batches.count == 0) return problem;
+  PrintError("{}", Message(problem));
+  return batches;
+}
+
+Status BulkCommands::Confirm() const {
+  if (is_confirmed_) return {};
+  if (is_json_ || ::isatty(STDIN_FILENO) == 0)
+    return InvalidArgument("nothing was changed; add --yes to {} them", action_->name);
+  fmt::print(stderr, "Do you want to {} them? [y/N] ", action_->name);
+  std::string answer;
+  std::getline(std::cin, answer);
+  answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer));
+  return answer == "y" || answer == "yes" ? Status() : Cancelled("nothing was changed");
+}
+
+Status BulkCommands::Apply(const std::string& queue, const Batches& batches,
+                           responses::TasksChanged* total) const {
+  std::atomic<std::uint64_t> done = 0;
+  const auto text = [&] { return fmt::format("{} of {} done", done.load(), batches.count); };
+  const StatusLine progress({.text = text});
+  auto next_line = std::chrono::steady_clock::now() + kBulkProgressInterval;
+  for (const std::vector<std::string>& ids : batches.ids) {
+    SLUICE_ASSIGN_OR_RETURN(const auto result, ApplyBatch({{"queue", queue}, {"ids", ids}}));
+    total->changed += result.changed;
+    total->skipped += result.skipped;
+    total->missing += result.missing;
+    done += ids.size();
+    if (progress.is_live() || std::chrono::steady_clock::now() < next_line) continue;
+    next_line += kBulkProgressInterval;
+    PrintError("{}", text());
+  }
+  return {};
+}
+
+StatusOr<responses::TasksChanged> BulkCommands::ApplyBatch(nlohmann::json request) const {
+  if (action_ == &kBulkReplay) request["replay_id"] = replay_id_;
+  if (action_ != &kBulkRedrive) {
+    return PostAdmin<responses::TasksChanged>(server_, fmt::format("tasks:{}", action_->name),
+                                              request, /*has_timeout=*/false);
+  }
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto result, PostAdmin<responses::DeadLettersRedriven>(server_, "dead-letters:redrive",
+                                                                   request, /*has_timeout=*/false));
+  return responses::TasksChanged{.changed = result.redriven,
+                                 .skipped = request["ids"].size() - result.redriven};
+}
+
+void BulkCommands::Report(std::uint64_t selected, const responses::TasksChanged& total) const {
+  if (is_json_) {
+    nlohmann::json result = responses::ToJson(total);
+    result["selected"] = selected;
+    return PrintJson(result);
+  }
+  if (is_dry_run_ || selected == 0) return;
+  PrintLine("{} {}", total.changed, action_->participle);
+  if (total.skipped > 0) PrintLine("{} skipped: {}", total.skipped, action_->why_skipped);
+  if (total.missing > 0) PrintLine("{} not replayed: no longer in the history", total.missing);
+  FlushOutput();
+}
+
+}  // namespace sluice::cli

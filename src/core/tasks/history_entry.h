@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What the history keeps of a finished task. The core produces entries, and the engine stores them
+// (engine/task_history.h).
+//
+// Plain values; any thread.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/tasks/model.h"
+
+namespace sluice::core {
+
+/// Why a task ended. The history stores these values.
+enum class TaskEnd : std::uint8_t { kDone, kDeleted, kPurged, kExpired, kExhausted, kQueueDeleted };
+
+struct HistoryEntry {
+  Incarnation queue = 0;
+  TaskEnd end = TaskEnd::kDone;
+  Time end_time;
+  /// A purge is one entry for all of its tasks, and has none of the fields that follow.
+  std::uint64_t purged_count = 0;
+
+  Sequence sequence = 0;
+  std::string task_id;
+  std::string destination;
+  std::string custom_key;  // empty: the key is the destination
+  Time create_time;
+  std::int32_t dispatch_count = 0;
+  // The last attempt whose outcome is known. Without one, all three are zero.
+  std::int32_t http_status = 0;
+  std::int32_t code = 0;  // google.rpc.Code
+  Duration latency;
+  std::shared_ptr<const TaskBody> body;  // null unless the queue keeps requests
+
+  [[nodiscard]] const std::string& key() const {
+    return custom_key.empty() ? destination : custom_key;
+  }
+};
+
+}  // namespace sluice::core

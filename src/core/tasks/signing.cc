@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/signing.h"
+
+#include "base/sluice_headers.h"
+#include "core/tasks/queue_options.h"
+#include "core/tasks/sign_header.h"
+
+namespace sluice::core {
+namespace {
+
+Status CheckSignHeader(const MachineState& state, const QueueName& queue, const Header& header) {
+  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header.value));
+  if (!state.can_store_flows) {
+    return FailedPrecondition(
+        "{} needs cluster format 5; upgrade all nodes, and then run `sluice cluster raise-format`",
+        kSignHeader);
+  }
+  const SecretDirectory* const secrets = state.limits.signing_secrets;
+  for (const SecretReference& each : references) {
+    if (secrets == nullptr || !secrets->Has(each.name, queue))
+      return UnknownSecret(each.name, queue);
+  }
+  // The result does not matter, because strict mode signs too.
+  static_cast<void>(state.limits.compatibility.Follow(
+      "signature", "Google does not sign requests, and sends Sluice-Sign to the target"));
+  return {};
+}
+
+Status CheckWebhookIdIn(const std::vector<Header>& headers) {
+  const Header* const id = FindHeader(headers, kWebhookIdHeader);
+  return id == nullptr ? Status() : CheckWebhookId(id->value);
+}
+
+}  // namespace
+
+Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request) {
+  if (const Header* header = FindHeader(request.headers, kSignHeader)) {
+    SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+  } else if (FindHeader(queue.config.targets.http().headers, kSignHeader) == nullptr) {
+    return {};
+  }
+  return CheckWebhookIdIn(request.headers);
+}
+
+Status CheckQueueSigning(const MachineState& state, const Queue& queue,
+                         const QueueTargets& before) {
+  const std::vector<Header>& overrides = queue.config.targets.http().headers;
+  const Header* const header = FindHeader(overrides, kSignHeader);
+  if (header == nullptr || overrides == before.http().headers) return {};
+  SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+  return CheckWebhookIdIn(overrides);
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Refuses tasks and queues that ask for a signature which the server could not compute.
+//
+// Threading: one thread. Failure: INVALID_ARGUMENT for a malformed header; FAILED_PRECONDITION for
+// an unknown secret, and while a cluster may have nodes that would send the task unsigned.
+
+#include "core/tasks/state.h"
+
+namespace sluice::core {
+
+Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request);
+
+/// `before` has the queue's header overrides before the update.
+Status CheckQueueSigning(const MachineState& state, const Queue& queue, const QueueTargets& before);
+
+}  // namespace sluice::core

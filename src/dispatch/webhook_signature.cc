@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dispatch/webhook_signature.h"
+
+#include <array>
+
+#include "absl/strings/escaping.h"
+#include "base/hmac.h"
+#include "base/sluice_headers.h"
+
+namespace sluice::dispatch {
+namespace {
+
+std::string DefaultWebhookId(std::string_view queue, const core::TaskBody& task) {
+  constexpr std::size_t kIdBytes = 16;
+  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  const std::string text =
+      fmt::format("{}/tasks/{} {}", queue, task.task_id, ToMicros(task.create_time));
+  std::array<char, EVP_MAX_MD_SIZE> digest{};
+  SLUICE_CHECK(EVP_Digest(text.data(), text.size(), reinterpret_cast<unsigned char*>(digest.data()),
+                          nullptr, kSha256, nullptr) == 1,
+               "OpenSSL has SHA-256");
+  return "msg_" + absl::BytesToHexString({digest.data(), kIdBytes});
+}
+
+}  // namespace
+
+Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
+                   HttpRequestParts* request) {
+  HeaderLines& headers = request->headers;
+  SLUICE_ASSIGN_OR_RETURN(const auto references,
+                          core::ParseSignHeader(headers.Find(kSignHeader).value_or("")));
+  const std::string queue = attempt.queue.ToString();
+  const std::optional<std::string_view> own_id = headers.Find(kWebhookIdHeader);
+  const std::string id =
+      own_id ? std::string(*own_id) : DefaultWebhookId(queue, *attempt.task.body);
+  SLUICE_RETURN_IF_ERROR(core::CheckWebhookId(id));
+  const std::string timestamp = std::to_string(absl::ToUnixSeconds(now));
+  const std::string_view body = HasBody(request->method) ? request->body : "";
+
+  thread_local Hmac hmac;
+  std::string signatures;
+  for (const core::SecretReference& reference : references) {
+    const auto line = secrets == nullptr ? nullptr : secrets->Find(reference.name, queue);
+    if (line == nullptr) return core::UnknownSecret(reference.name, attempt.queue);
+    for (const std::string& secret : line->secrets) {
+      signatures += signatures.empty() ? "v1," : " v1,";
+      signatures += absl::Base64Escape(
+          hmac.Of(DeriveSigningKey(secret, reference.label), {id, ".", timestamp, ".", body}));
+    }
+  }
+  headers.Remove(kSignHeader);
+  RemoveSignature(&headers);
+  request->is_signed = true;
+  SLUICE_RETURN_IF_ERROR(headers.Add(kWebhookIdHeader, id));
+  SLUICE_RETURN_IF_ERROR(headers.Add(kWebhookTimestampHeader, timestamp));
+  return headers.Add(kWebhookSignatureHeader, signatures);
+}
+
+void RemoveSignature(HeaderLines* headers) {
+  headers->Remove(kWebhookIdHeader);
+  headers->Remove(kWebhookTimestampHeader);
+  headers->Remove(kWebhookSignatureHeader);
+}
+
+}  // namespace sluice::dispatch

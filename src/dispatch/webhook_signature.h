@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Signs an attempt in the format of Standard Webhooks (docs/reference/signatures.md).
+//
+// Threading: any thread.
+
+#include "core/tasks/effects.h"
+#include "dispatch/http_exchange.h"
+#include "dispatch/signing_secrets.h"
+
+namespace sluice::dispatch {
+
+/// Replaces the request's Sluice-Sign with the three headers of a signature. Method, body and the
+/// other headers must be final. `secrets` may be null. After an error, the request must not be
+/// sent.
+Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
+                   HttpRequestParts* request);
+
+void RemoveSignature(HeaderLines* headers);
+
+}  // namespace sluice::dispatch

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The keys and records of the history, byte for byte as docs/format/history.md describes them.
+//
+// Pure functions; any thread. Failure: as in task_records.h.
+
+#include <string>
+#include <string_view>
+
+#include "engine/history_query.h"
+#include "sluice/status.h"
+#include "store/keys.h"
+
+namespace sluice::engine {
+
+/// Consecutive entries of all queues with their indexes, which one range deletion removes.
+struct HistoryBucket {
+  HistoryNumber first = 0;  // also identifies the bucket
+  HistoryNumber last = 0;
+  Time first_time;
+  Time last_time;
+  std::uint64_t bytes = 0;
+};
+
+/// No entry that ends at `time` or later has a lower number.
+[[nodiscard]] HistoryNumber HistoryNumberAt(Time time);
+
+[[nodiscard]] std::string BucketKey(HistoryNumber bucket);
+[[nodiscard]] store::KeyRange AllBucketKeys();
+[[nodiscard]] store::KeyRange BucketContent(HistoryNumber bucket);
+
+// Each key of a bucket's content is one of these prefixes, followed by the address of an entry.
+// The indexes contain hashes, so a reader has to compare the entry's own text.
+[[nodiscard]] std::string EntryPrefix(HistoryNumber bucket);
+[[nodiscard]] std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key);
+[[nodiscard]] std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id);
+
+/// Within a queue, the newest entry sorts first.
+struct HistoryAddress {
+  core::Incarnation queue = 0;
+  HistoryNumber number = 0;
+};
+[[nodiscard]] std::string HistoryKey(std::string prefix, HistoryAddress address);
+[[nodiscard]] store::KeyRange HistoryRange(const std::string& prefix, core::Incarnation queue,
+                                           HistoryNumber newest, HistoryNumber oldest);
+// These two take any key of a bucket's content.
+[[nodiscard]] HistoryAddress AddressInHistoryKey(std::string_view key);
+[[nodiscard]] std::string EntryKeyFor(std::string_view key);
+
+[[nodiscard]] std::string EncodeBucket(const HistoryBucket& bucket);
+[[nodiscard]] StatusOr<HistoryBucket> DecodeBucket(std::string_view value);
+
+[[nodiscard]] std::string EncodeHistoryEntry(const core::HistoryEntry& entry);
+[[nodiscard]] StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue,
+                                                              std::string_view value);
+
+}  // namespace sluice::engine

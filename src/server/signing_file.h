@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads dispatch.signing_secrets, and reloads the file when it changes.
+//
+// Threading: Load and Watch from the server's thread; the rest from any.
+// Ownership: the file system and the log outlive it.
+// Failure: a reload that fails is logged once, and the previous secrets stay in use.
+
+#include <atomic>
+#include <string>
+
+#include "dispatch/signing_secrets.h"
+#include "env/file_system.h"
+#include "env/thread_pool.h"
+#include "telemetry/logging.h"
+
+namespace sluice::server {
+
+class SigningFile {
+ public:
+  /// With an empty path, there are no secrets.
+  SigningFile(std::string path, env::FileSystem& files, telemetry::Logger& log)
+      : path_(std::move(path)), files_(files), log_(log) {}
+  SigningFile(const SigningFile&) = delete;
+  SigningFile& operator=(const SigningFile&) = delete;
+  ~SigningFile() { reader_.Stop(); }
+
+  /// Errors: INVALID_ARGUMENT naming the file.
+  Status Load();
+  void Watch();
+
+  [[nodiscard]] const dispatch::SigningSecrets* secrets() const { return &secrets_; }
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
+
+ private:
+  void Poll();
+  Status Apply();
+
+  const std::string path_;
+  env::FileSystem& files_;
+  telemetry::Logger& log_;
+  dispatch::SigningSecrets secrets_;
+  StatusOr<std::string> content_;  // of the last read
+  bool is_pending_ = false;        // `content_` has not been applied
+  std::atomic<bool> has_failed_ = false;
+  env::ThreadPool reader_{{.name = "secrets"}};
+};
+
+}  // namespace sluice::server

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/upkeep.h"
+
+#include <sys/stat.h>
+
+#include "listener/port_server.h"
+#include "net/certificate_expiry.h"
+#include "server/access_control.h"
+#include "server/data_directory.h"
+#include "server/signing_file.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::size_t kCertificateFileBytesMax = 1u << 20;
+
+std::string BackupMarkPath(const Context& context) {
+  return env::JoinPath(context.data->path(), "last-backup");
+}
+
+}  // namespace
+
+void RecordBackup(const Context& context) {
+  if (context.data == nullptr) return;
+  const Status status = env::WriteFileAtomically(*context.host.files, BackupMarkPath(context), "");
+  if (!status.ok()) context.host.log->Warn("backup_time_not_saved", {{"reason", Message(status)}});
+}
+
+telemetry::UpkeepStats ReadUpkeep(const Context& context) {
+  telemetry::UpkeepStats stats;
+  stats.reload_failed = {
+      {"config", context.has_config_reload_failed},
+      {"tls", context.has_tls_reload_failed},
+      {"access", context.access != nullptr && context.access->has_failed_source()},
+      {"signing_secrets", context.signing_file->has_failed()}};
+  struct stat mark = {};
+  if (context.data != nullptr && ::stat(BackupMarkPath(context).c_str(), &mark) == 0) {
+    stats.last_backup = absl::FromTimeT(mark.st_mtime);
+  }
+  if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
+    stats.certificate_expiry["server"] = *tls->expiry();
+  }
+  // libcurl reads this file for each connection, so it has the certificate that is in use.
+  if (const std::string& path = context.options.delivery.client_cert; !path.empty()) {
+    const auto pem = env::ReadFile(*context.host.files, path, kCertificateFileBytesMax);
+    stats.certificate_expiry["dispatch"] =
+        net::CertificateExpiry(pem.value_or("")).value_or(absl::UnixEpoch());
+  }
+  return stats;
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The state of what an operator has to renew or repeat: certificates, backups and reloaded files.
+//
+// Threading: any thread that may wait for the disk.
+
+#include "server/parts.h"
+#include "telemetry/metrics.h"
+
+namespace sluice::server {
+
+/// Records the time of a backup, as the modification time of an empty file in the data directory.
+void RecordBackup(const Context& context);
+
+[[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
+
+}  // namespace sluice::server

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Writes the event `audit` for each administrative change. It observes the calls of the public
+// APIs; the admin API reports its own requests.
+//
+// Threading: any thread; never blocks. Ownership: the dependencies outlive it, and it outlives the
+// writer's jobs. Failure: if nothing reads the log, events are dropped and counted.
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "env/executor.h"
+#include "front/call_gate.h"
+#include "telemetry/logging.h"
+
+namespace sluice::telemetry {
+
+struct AuditEvent {
+  std::string caller;
+  front::ClientAddress address;
+  std::string action;
+  std::string resource;  // empty: the server
+  std::uint64_t removed = 0;
+  std::uint64_t queued = 0;  // redriven, replayed or made due
+};
+
+/// The member, or `anonymous`. `caller` is null without access control.
+[[nodiscard]] std::string CallerName(const access::Caller* caller);
+
+class AuditLog final : public front::CallObserver {
+ public:
+  /// `next` gets the start and the end of every call.
+  AuditLog(front::CallObserver& next, Logger& log, env::Executor& writer)
+      : next_(next), log_(log), writer_(writer) {}
+
+  void Record(AuditEvent event);
+
+  std::uint64_t Started(const front::Method& method) override { return next_.Started(method); }
+  void Changed(const front::CallInfo& info, const front::Call& call) override;
+  void Finished(const front::Method& method, std::uint64_t started,
+                absl::StatusCode code) override {
+    next_.Finished(method, started, code);
+  }
+
+ private:
+  void Write(const AuditEvent& event);
+
+  front::CallObserver& next_;
+  Logger& log_;
+  env::Executor& writer_;
+  std::atomic<int> waiting_ = 0;
+  std::atomic<std::uint64_t> dropped_ = 0;
+};
+
+}  // namespace sluice::telemetry
