@@ -27,6 +27,7 @@ bool HasHeader(const HttpRequest& request, std::string_view name, std::string_vi
   return value != nullptr && value->find(part) != std::string::npos;
 }
 
+/// `target` is relative, because a proxy may serve the pages below a path prefix.
 HttpResponse Redirect(int status, std::string_view target) {
   HttpResponse response;
   response.status = status;
@@ -63,7 +64,7 @@ bool Pages::IsBrowser(const HttpRequest& request) {
   return HasHeader(request, "Accept", "text/html");
 }
 
-HttpResponse Pages::RedirectToPages() { return Redirect(302, "/ui/"); }
+HttpResponse Pages::RedirectToPages() { return Redirect(302, "ui/"); }
 
 HttpResponse Pages::Settings() const {
   HttpResponse response;
@@ -79,7 +80,7 @@ HttpResponse Pages::Respond(const HttpRequest& request) const {
     response.headers.push_back({"Allow", "GET, HEAD"});
     return response;
   }
-  if (request.path == "/ui") return Redirect(301, "/ui/");
+  if (request.path == "/ui") return Redirect(301, "ui/");
   if (request.path == kSettingsPath) return Settings();
   const auto files = Files();
   const auto file = std::find_if(files.begin(), files.end(),

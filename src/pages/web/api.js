@@ -10,6 +10,8 @@ import {Problem} from './text.js';
  * @typedef {{
  *   'overview': Overview, 'history': Admin.ResourceHistory, 'tasks:list': Admin.TaskPage,
  *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged,
+ *   'tasks:history': Admin.TaskHistory, 'tasks:find': Admin.FoundTasks, 'tasks:select': Admin.SelectedTasks,
+ *   'tasks:replay': Admin.TasksChanged, 'tasks:expedite': Admin.TasksChanged, 'tasks:delete': Admin.TasksChanged,
  *   'dead-letters:list': Admin.DeadLetterPage, 'dead-letters:groups': Admin.DeadLetterGroups,
  *   'dead-letters:redrive': Admin.DeadLettersRedriven, 'dead-letters:delete': Admin.DeadLettersDeleted,
  *   'messages:peek': Admin.MessagePage, 'messages:tail': Admin.TailPage, 'messages:groups': Admin.MessageGroups,
@@ -36,7 +38,8 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
   if (token.get()) headers.Authorization = `Bearer ${token.get()}`;
   let response, text;
   try {
-    response = await fetch(path, {
+    // The path is relative to /ui/, because a proxy may serve everything below a prefix.
+    response = await fetch(`..${path}`, {
       method,
       headers,
       body: body && JSON.stringify(body),

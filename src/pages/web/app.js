@@ -15,6 +15,7 @@ import {chooseProject, identify, logOut, session} from './session.js';
 import {askForProject, sidebar} from './sidebar.js';
 import {subscription} from './subscription.js';
 import {task} from './task.js';
+import {taskFinder} from './task_finder.js';
 import {capitalised, Problem} from './text.js';
 import {topic} from './topic.js';
 import {button, empty, heading} from './widgets.js';
@@ -25,6 +26,7 @@ const PAGES = {
   queues,
   queue,
   task,
+  'find-task': taskFinder,
   topics,
   topic,
   subscriptions,

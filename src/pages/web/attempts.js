@@ -5,6 +5,7 @@ import {curlCommand} from './curl.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {copy, payload} from './payload.js';
+import {secretsButton, shownRequest, shownUrl} from './secrets.js';
 import {latency, sentence} from './text.js';
 import {ago, badge, button, card, clipped, facts} from './widgets.js';
 
@@ -35,7 +36,7 @@ export const responseCell = (attempt) =>
   attempt ? h('span', {class: 'inline'}, httpBadge(attempt.http_status), wordsOf(attempt) && clipped(wordsOf(attempt))) : '–';
 
 /** The method and URL of a task in a cell. @param {Admin.Task | Admin.DeadLetter} task */
-export const targetCell = ({method, url}) => clipped(`${method} ${url.replace(/^https?:\/\//, '')}`);
+export const targetCell = ({method, url}) => clipped(`${method} ${shownUrl(url).replace(/^https?:\/\//, '')}`);
 
 /** @param {Attempt} attempt @param {string} now */
 function responseView(attempt, now) {
@@ -102,13 +103,17 @@ export function attemptsView(attempts, now, otherwise) {
 }
 
 /** @param {string} method @param {string} url */
-export const requestLine = (method, url) => h('p', {class: 'request'}, h('b', {}, method), ' ', url);
+export const requestLine = (method, url) => h('p', {class: 'request'}, h('b', {}, method), ' ', shownUrl(url));
 
-/** @param {import('./curl.js').Request} request @param {(string | false | undefined)[]} notes what the server adds or changes */
-export const requestCard = (request, notes) =>
-  card(
+/** @param {import('./curl.js').Request} original @param {(string | false | undefined)[]} notes what the server adds or changes */
+export function requestCard(original, notes) {
+  const request = shownRequest(original);
+  return card(
     'Request',
-    /^https?:/i.test(request.url) && button('Copy as curl', () => copy(curlCommand(request), 'command'), {icon: 'copy'}),
+    [
+      secretsButton(original, request),
+      /^https?:/i.test(request.url) && button('Copy as curl', () => copy(curlCommand(request), 'command'), {icon: 'copy'}),
+    ],
     h(
       'div',
       {class: 'body'},
@@ -123,3 +128,4 @@ export const requestCard = (request, notes) =>
       notes.map((note) => note && h('p', {class: 'note'}, icon('info'), note)),
     ),
   );
+}

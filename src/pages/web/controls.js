@@ -149,7 +149,7 @@ export class Tabs {
   /** @param {Record<string, [string, () => import('./live.js').Part]>} tabs the title and the maker of each */
   constructor(tabs) {
     this.choice = new Choice('Tab', Object.fromEntries(Object.entries(tabs).map(([key, [title]]) => [key, title])), () => {
-      remember({find: '', state: '', cause: ''});
+      remember({find: '', state: '', cause: '', outcome: ''});
       this.part = tabs[this.choice.value][1]();
       live.refresh();
     });
@@ -164,11 +164,12 @@ export class Tabs {
     this.loadedPart = part;
   }
 
-  /** @param {Record<string, number>} [counts] */
-  view(counts) {
+  /** @param {Record<string, number>} [counts] @param {Child} [tools] shown above the part */
+  view(counts, tools) {
     const isLoaded = this.loadedPart === this.part;
     return [
       this.choice.buttons('tabs', counts),
+      [tools].flat().some(Boolean) && h('div', {class: 'actions'}, tools),
       h('div', {key: this.choice.value, class: 'tab stack', 'aria-busy': String(!isLoaded)}, isLoaded && this.part.view()),
     ];
   }

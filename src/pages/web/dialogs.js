@@ -10,9 +10,10 @@ import {messageOf, notice} from './live.js';
  * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean, hint?: string,
  *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean}} Field
  * @typedef {Record<string, string>} Values
+ * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success.
  * @typedef {{title: string, text?: string, quote?: string, fields?: Field[], action: string, isDangerous?: boolean,
- *   submit: (values: Values) => Promise<string>}} Prompt
+ *   submit: (values: Values, report: Report) => Promise<string>}} Prompt
  */
 
 /** @param {Field} field @param {Record<string, unknown>} attributes */
@@ -96,8 +97,10 @@ export function ask(prompt) {
       isBusy = true;
       draw('');
       try {
-        resolve(await prompt.submit(valuesOf(/** @type {HTMLFormElement} */ (event.target), fields)));
+        const values = valuesOf(/** @type {HTMLFormElement} */ (event.target), fields);
+        resolve(await prompt.submit(values, (progress) => draw('', progress)));
         dialog.close();
+        dialog.remove(); // before the close event, because another dialog may follow at once
       } catch (error) {
         isBusy = false;
         if (dialog.open) return draw(messageOf(error));
@@ -105,8 +108,8 @@ export function ask(prompt) {
         resolve();
       }
     };
-    /** @param {string} error */
-    const draw = (error) =>
+    /** @param {string} error @param {string} [progress] */
+    const draw = (error, progress) =>
       render(
         dialog,
         h(
@@ -115,6 +118,7 @@ export function ask(prompt) {
           h('h2', {id: 'question'}, prompt.title),
           body,
           errorView(error),
+          progress && h('p', {class: 'banner info', role: 'status'}, icon('clock'), progress),
           h(
             'div',
             {class: 'actions'},

@@ -100,11 +100,11 @@ export const groupsView = (source, found, shownMax, show, then) =>
             {class: 'actions'},
             show(group),
             selection && [
-              action(`Redrive ${count(group.count)}`, () => redriveLetters(source, selection, then), {
+              action(['sluice.deadLetters.redrive', source.name], `Redrive ${count(group.count)}`, () => redriveLetters(source, selection, then), {
                 icon: 'redrive',
                 style: 'primary',
               }),
-              action('', () => deleteLetters(source, selection, then), {
+              action(['sluice.deadLetters.delete', source.name], '', () => deleteLetters(source, selection, then), {
                 icon: 'trash',
                 style: 'quiet',
                 label: `Delete ${count(group.count)} with this cause`,
@@ -194,13 +194,13 @@ export class LetterList {
         h('a', {href: letter.href}, name),
         ...letter.cells,
         [
-          action('', () => redriveLetters(source, selection, unselect), {
+          action(['sluice.deadLetters.redrive', source.name], '', () => redriveLetters(source, selection, unselect), {
             icon: 'redrive',
             style: 'quiet',
             label: `Redrive ${name}`,
           }),
-          action('', () => source.edit(id), {icon: 'edit', style: 'quiet', label: `Edit ${name}`}),
-          action('', () => deleteLetters(source, selection, unselect), {icon: 'trash', style: 'quiet', label: `Delete ${name}`}),
+          action(['sluice.deadLetters.redrive', source.name], '', () => source.edit(id), {icon: 'edit', style: 'quiet', label: `Edit ${name}`}),
+          action(['sluice.deadLetters.delete', source.name], '', () => deleteLetters(source, selection, unselect), {icon: 'trash', style: 'quiet', label: `Delete ${name}`}),
         ],
       ],
     };
@@ -208,8 +208,8 @@ export class LetterList {
 
   /** @param {string} text @param {Selection} selection */
   bulk = (text, selection) => [
-    action(`Redrive ${text}`, () => redriveLetters(this.source, selection, this.restart), {icon: 'redrive'}),
-    action(`Delete ${text}`, () => deleteLetters(this.source, selection, this.restart), {style: 'danger'}),
+    action(['sluice.deadLetters.redrive', this.source.name], `Redrive ${text}`, () => redriveLetters(this.source, selection, this.restart), {icon: 'redrive'}),
+    action(['sluice.deadLetters.delete', this.source.name], `Delete ${text}`, () => deleteLetters(this.source, selection, this.restart), {style: 'danger'}),
   ];
 
   causes() {

@@ -4,7 +4,7 @@
 import {explainTopic, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {cache} from './live.js';
+import {address, cache} from './live.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session, shownProjects} from './session.js';
@@ -26,7 +26,8 @@ const TOPIC_CALLS_MAX = 50;
 export const NO_MATCH = empty('search', 'Nothing matches this search');
 
 /** @param {string} noun @param {() => Promise<string | void>} create */
-const createButton = (noun, create) => action(`Create ${noun}`, create, {icon: 'plus', style: 'primary'});
+const createButton = (noun, create) =>
+  action([`${noun === 'queue' ? 'cloudtasks' : 'pubsub'}.${noun}s.create`], `Create ${noun}`, create, {icon: 'plus', style: 'primary'});
 
 /** @param {'queue' | 'subscription'} noun @param {Record<string, string>} orders @returns {Page} */
 function overviewList(noun, orders) {
@@ -67,7 +68,13 @@ function overviewList(noun, orders) {
                 : 'A subscription keeps each message of a topic until a receiver acknowledges it.',
             );
       return [
-        heading({title, actions: createButton(noun, isQueues ? createQueue : createSubscription)}),
+        heading({
+          title,
+          actions: [
+            isQueues && h('a', {class: 'button', href: address('find-task')}, 'Find a task'),
+            createButton(noun, isQueues ? createQueue : createSubscription),
+          ],
+        }),
         h(
           'div',
           {class: 'card'},

@@ -119,9 +119,9 @@ function inSubscription(name, id) {
     const source = messageLetters(name, () => go('dead-letters', {name}));
     const selection = {which: {ids: [id]}, count: 1, names: [title]};
     return [
-      action('Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
-      action('Edit and republish', () => source.edit(id), {icon: 'edit'}),
-      action('Delete', () => deleteLetters(source, selection), {style: 'danger'}),
+      action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
+      action(['sluice.deadLetters.redrive', source.name], 'Edit and republish', () => source.edit(id), {icon: 'edit'}),
+      action(['sluice.deadLetters.delete', source.name], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
   };
   return {

@@ -110,9 +110,9 @@ class Overview {
           `${counted(queues.tasks, 'task')} and ${counted(subscriptions.backlog, 'message')} in the backlog, ` +
           `${count(queues.in_flight + subscriptions.leased)} in flight`,
         actions: [
-          action('Create queue', createQueue, {icon: 'plus'}),
-          action('Create topic', createTopic, {icon: 'plus'}),
-          action('Create subscription', createSubscription, {icon: 'plus'}),
+          action(['cloudtasks.queues.create'], 'Create queue', createQueue, {icon: 'plus'}),
+          action(['pubsub.topics.create'], 'Create topic', createTopic, {icon: 'plus'}),
+          action(['pubsub.subscriptions.create'], 'Create subscription', createSubscription, {icon: 'plus'}),
         ],
       }),
       attention.length

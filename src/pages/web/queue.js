@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queue: why it waits, its charts, tasks, keys, dead letters and settings.
+// Queue: why it waits, its charts, tasks, keys, dead letters, history and settings.
 
 import {explainQueue, notLoaded, optional, rows, tasksPath} from './api.js';
+import {bulkButton} from './bulk.js';
 import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
+import {HistoryList} from './history_list.js';
 import {KeyList} from './key_list.js';
 import {LetterList} from './letter_list.js';
 import {address, cache, parameter} from './live.js';
@@ -39,6 +41,7 @@ class Queue {
     ],
     'keys': ['Keys', () => new KeyList(this.name)],
     'dead-letters': ['Dead letters', () => new LetterList(taskLetters(this.name))],
+    'history': ['History', () => new HistoryList(this.name)],
     'settings': ['Settings', () => settingsTab(QUEUE_SETTINGS, () => tasksPath(this.name))],
   });
 
@@ -65,7 +68,7 @@ class Queue {
         queue.status === 'HEALTHY' && queue.waits.length === 1 && queue.waits[0].reason === 'RATE'
           ? h('p', {}, `Tasks are due, but max_dispatches_per_second allows only ${rate(queue.configured_rate)}.`)
           : reasonsOf(queue, queue.now),
-      remedy: isLimited && action('Change limits', () => editQueue(name)),
+      remedy: isLimited && action(['cloudtasks.queues.update', name], 'Change limits', () => editQueue(name)),
       evidence: [
         failure &&
           (queue.status !== 'HEALTHY' || failure.text !== group?.text) &&
@@ -84,6 +87,15 @@ class Queue {
     });
   }
 
+  bulkButtons() {
+    const {name, queue} = this;
+    const tab = this.tabs.choice.value;
+    if (tab === 'dead-letters') return queue.dead_letters > 0 && bulkButton('redrive', name, {});
+    if (!queue.tasks || (tab !== 'tasks' && tab !== 'keys')) return null;
+    const preset = {key: tab === 'keys' ? parameter('find') : ''};
+    return [bulkButton('expedite', name, preset), bulkButton('delete', name, preset)];
+  }
+
   view() {
     const {name, queue} = this;
     const isPaused = queue.state !== 'RUNNING';
@@ -94,15 +106,16 @@ class Queue {
         badge: statusBadge(queue.status),
         trail: [h('a', {href: address('queues')}, 'Queues'), placeOf(name)],
         actions: [
-          action('Create task', () => createTask(name), {icon: 'plus', style: !isPaused ? 'primary' : undefined}),
+          action(['cloudtasks.tasks.create', name], 'Create task', () => createTask(name), {icon: 'plus', style: !isPaused ? 'primary' : undefined}),
           action(
+            ['cloudtasks.queues.pause', name],
             isPaused ? 'Resume' : 'Pause',
             () => setRunning(name, isPaused),
             isPaused ? {icon: 'play', style: 'primary'} : {icon: 'pause'},
           ),
-          action('Edit', () => editQueue(name), {icon: 'edit'}),
-          action('Purge', () => purgeQueue(name), {style: 'danger'}),
-          action('Delete', () => deleteQueue(name), {style: 'danger'}),
+          action(['cloudtasks.queues.update', name], 'Edit', () => editQueue(name), {icon: 'edit'}),
+          action(['cloudtasks.queues.purge', name], 'Purge', () => purgeQueue(name), {style: 'danger'}),
+          action(['cloudtasks.queues.delete', name], 'Delete', () => deleteQueue(name), {style: 'danger'}),
         ],
       }),
       this.why(),
@@ -114,7 +127,7 @@ class Queue {
           queue.status === 'THROTTLED' ? `throttled to ${rate(queue.effective_rate)} of ${rate(limit)}` : `limit ${rate(limit)}`,
         latencyNote: `${count(queue.in_flight)} of ${count(queue.max_concurrent_dispatches)} in flight`,
       }),
-      this.tabs.view({'tasks': queue.tasks, 'dead-letters': queue.dead_letters}),
+      this.tabs.view({'tasks': queue.tasks, 'dead-letters': queue.dead_letters}, this.bulkButtons()),
     ];
   }
 }

@@ -34,7 +34,12 @@ export const QUEUE_SETTINGS = [
     placeholder: "The queue's",
     hint: 'Such as "rate=5/s concurrency=2", "ordered" or "off".',
   },
-  {...headerOverride('Sluice-Queue'), label: 'Options', placeholder: 'None', hint: 'Such as "deadline=30s" for each attempt.'},
+  {
+    ...headerOverride('Sluice-Queue'),
+    label: 'Options',
+    placeholder: 'None',
+    hint: 'Such as "deadline=30s" for each attempt, or "history=full" for replays.',
+  },
   {
     name: 'retryConfig.maxAttempts',
     label: 'Maximum attempts',
@@ -128,7 +133,7 @@ export async function deleteQueue(name) {
     isDangerous: true,
     text:
       `This permanently deletes the queue ${idOf(name)} in ${placeOf(name)}, with ${counted(queue.tasks, 'task')} and ` +
-      `${counted(queue.dead_letters, 'dead letter')}.`,
+      `${counted(queue.dead_letters, 'dead letter')}. Its history is deleted too.`,
     async submit() {
       await call('DELETE', tasksPath(name));
       go('queues');

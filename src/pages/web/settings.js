@@ -4,6 +4,7 @@
 import {get, optional} from './api.js';
 import {h, lines} from './dom.js';
 import {jsonView} from './payload.js';
+import {secretsButton, shownResource} from './secrets.js';
 import {durationText, pairsText, parseDuration, parsePairs, Problem} from './text.js';
 import {card, facts, refused} from './widgets.js';
 
@@ -81,8 +82,9 @@ export function applyChanges(settings, values, before = {}) {
   return {resource, paths: [...new Set(changed.map((each) => each.path ?? each.name))]};
 }
 
-/** @param {Setting[]} settings @param {Json} resource */
-function settingsView(settings, resource) {
+/** @param {Setting[]} settings @param {Json} original */
+function settingsView(settings, original) {
+  const resource = shownResource(original);
   /** @type {{title: string, list: [string, import('./dom.js').Child][]}[]} */
   const groups = [];
   for (const each of settings) {
@@ -101,7 +103,7 @@ function settingsView(settings, resource) {
       {class: 'stack'},
       groups.map(({title, list}) => card(title, null, facts(list))),
     ),
-    card('As the API returns it', null, h('div', {class: 'body'}, jsonView(resource))),
+    card('As the API returns it', secretsButton(original, resource), h('div', {class: 'body'}, jsonView(resource))),
   );
 }
 

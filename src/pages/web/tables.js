@@ -43,7 +43,7 @@ export const queueTable = (queues, otherwise) =>
           figure(row.in_flight),
           [queueRate(row), h('small', {}, `of ${rate(row.max_dispatches_per_second)}`)],
           row.dead_letters ? link('dead-letters', row.name, h('span', {class: 'count'}, count(row.dead_letters))) : figure(0),
-          action('', () => setRunning(row.name, isPaused), {
+          action(['cloudtasks.queues.pause', row.name], '', () => setRunning(row.name, isPaused), {
             icon: isPaused ? 'play' : 'pause',
             style: 'quiet',
             label: `${isPaused ? 'Resume' : 'Pause'} ${idOf(row.name)}`,

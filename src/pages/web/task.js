@@ -8,8 +8,9 @@ import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, cache, go, parameter} from './live.js';
 import {deleteTask, runTask} from './queue_actions.js';
+import {secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
-import {count, counted, date, idOf, latency, parentOf, relative} from './text.js';
+import {count, counted, date, idOf, latency, parentOf, relative, sentence} from './text.js';
 import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
 import {action, card, empty, facts, heading, link, refused} from './widgets.js';
 
@@ -19,6 +20,9 @@ import {action, card, empty, facts, heading, link, refused} from './widgets.js';
 
 const REQUEST_MS = 60_000;
 
+/** Whether only a summary of the task is left. @param {Details} task */
+const isFinished = (task) => task.state === 'COMPLETED' || Boolean(task.history_id);
+
 /** The attempts that the server knows of, the latest first. @param {Details} task */
 function attemptsOf(task) {
   /** @type {import('./attempts.js').Attempt[]} */
@@ -26,8 +30,9 @@ function attemptsOf(task) {
   const last = attempts.at(-1);
   if (last && !last.http_status) last.message ??= task.last_message ?? task.last_attempt?.response_status?.message;
   if (task.state === 'IN_FLIGHT') attempts.push({isInFlight: true, time: task.last_attempt.dispatch_time});
-  if (task.state === 'COMPLETED') {
-    attempts.push({isSuccess: true, time: task.end_time, http_status: task.http_status, latency_seconds: task.latency_seconds});
+  if (task.latency_seconds !== undefined) {
+    const isSuccess = task.state === 'COMPLETED';
+    attempts.push({isSuccess, time: task.end_time, http_status: task.http_status, latency_seconds: task.latency_seconds});
   }
   const total = Math.max(task.dispatch_count, attempts.length);
   return attempts.reverse().map((each, i) => /** @type {import('./attempts.js').Attempt} */ ({...each, title: `Attempt ${total - i}`}));
@@ -77,18 +82,17 @@ class Task {
 
   async load() {
     const task = await this.find();
-    if (task.state !== 'COMPLETED')
-      this.request = await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
+    this.request = isFinished(task) ? {} : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
     this.task = task;
   }
 
   actions() {
     const {name, queue, task} = this;
-    if (task.state === 'COMPLETED') return null;
+    if (isFinished(task)) return null;
     if (task.state !== 'DEAD_LETTER') {
       return [
-        action('Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
-        action('Delete', () => deleteTask(name, () => go('queue', {name: queue})), {style: 'danger'}),
+        action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
+        action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(name, () => go('queue', {name: queue})), {style: 'danger'}),
       ];
     }
     const source = taskLetters(queue, (successor) =>
@@ -96,9 +100,9 @@ class Task {
     );
     const selection = {which: {ids: [task.id]}, count: 1, names: [this.title]};
     return [
-      action('Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
-      action('Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
-      action('Delete', () => deleteLetters(source, selection), {style: 'danger'}),
+      action(['sluice.deadLetters.redrive', queue], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
+      action(['sluice.deadLetters.redrive', queue], 'Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
+      action(['sluice.deadLetters.delete', queue], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
   }
 
@@ -114,6 +118,7 @@ class Task {
         text: h('p', {}, `The target responded with ${task.http_status} after ${latency(task.latency_seconds)}.`),
       });
     }
+    if (isFinished(task)) return whyPanel({tone, headline: 'Not completed', text: h('p', {}, sentence(task.summary, task.now))});
     const failure = attempts.find((each) => !each.isInFlight);
     const words =
       failure &&
@@ -142,13 +147,13 @@ class Task {
     }
     return card(
       'Request',
-      null,
+      secretsButton(task.url, shownUrl(task.url)),
       h(
         'div',
         {class: 'body'},
-        requestLine(task.method, task.url),
-        task.state === 'COMPLETED'
-          ? h('p', {class: 'soft'}, 'The headers and body of a completed task are not kept.')
+        task.url && requestLine(task.method, task.url),
+        isFinished(task)
+          ? h('p', {class: 'soft'}, task.replayable ? 'The history keeps this request for a replay.' : 'The headers and body are not kept.')
           : refused(request),
       ),
     );
@@ -188,7 +193,8 @@ class Task {
               ['Due', !task.end_time && when(task.schedule_time)],
               ['Ended', when(task.end_time)],
               ['Attempts', count(task.dispatch_count)],
-              ['Key', task.key],
+              ['Key', task.key && h('a', {href: address('queue', {name: this.queue, tab: 'history', find: task.key})}, task.key)],
+              ['Destination', task.destination],
               ['Dispatch deadline', deadline !== '0s' && deadline],
               ['Dead letter id', task.id],
               ['Full name', h('code', {}, this.name)],

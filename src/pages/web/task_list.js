@@ -45,8 +45,8 @@ function backlogTable(tasks, now, otherwise) {
         responseCell(row.attempts.at(-1)),
         targetCell(row),
         [
-          action('', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${idOf(row.name)}`}),
-          action('', () => deleteTask(row.name), {icon: 'trash', style: 'quiet', label: `Delete ${idOf(row.name)}`}),
+          action(['cloudtasks.tasks.run', row.name], '', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${idOf(row.name)}`}),
+          action(['cloudtasks.tasks.delete', row.name], '', () => deleteTask(row.name), {icon: 'trash', style: 'quiet', label: `Delete ${idOf(row.name)}`}),
         ],
       ],
     })),
@@ -134,7 +134,7 @@ export class TaskList {
       h('div', {class: 'head'}, this.state.buttons(), this.search.view()),
       (state === 'COMPLETED' ? completedTable : backlogTable)(tasks, now, this.nothing()),
       this.pager.view(
-        state === 'COMPLETED' && tasks.length > 0 && 'A queue remembers its last 100 completed tasks.',
+        state === 'COMPLETED' && tasks.length > 0 && 'These are at most the last 100 since the server started. The History tab has more.',
         !tasks.length,
       ),
     );

@@ -61,7 +61,7 @@ class Topic {
 
   view() {
     const {name, topic, list} = this;
-    const subscribe = action('Create subscription', () => createSubscription(name), {icon: 'plus'});
+    const subscribe = action(['pubsub.subscriptions.create'], 'Create subscription', () => createSubscription(name), {icon: 'plus'});
     return [
       heading({
         title: this.title,
@@ -71,9 +71,9 @@ class Topic {
           topic.last_publish_time && [', the last one ', ago(topic.last_publish_time, topic.now)],
         ],
         actions: [
-          action('Publish', () => publish(name), {icon: 'send', style: 'primary'}),
-          action('Edit', () => editTopic(name), {icon: 'edit'}),
-          action('Delete', () => deleteTopic(name), {style: 'danger'}),
+          action(['pubsub.topics.publish', name], 'Publish', () => publish(name), {icon: 'send', style: 'primary'}),
+          action(['pubsub.topics.update', name], 'Edit', () => editTopic(name), {icon: 'edit'}),
+          action(['pubsub.topics.delete', name], 'Delete', () => deleteTopic(name), {style: 'danger'}),
         ],
       }),
       topic.subscriptions

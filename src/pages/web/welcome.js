@@ -64,7 +64,7 @@ export function welcome() {
         'queue',
         'Send HTTP requests',
         'A queue calls your service at the rate that you choose, retries failures, and keeps their responses.',
-        action('Create queue', createQueue, {icon: 'plus', style: 'primary'}),
+        action(['cloudtasks.queues.create'], 'Create queue', createQueue, {icon: 'plus', style: 'primary'}),
         [`sluice queues create webhooks${flags(project)}`, taskCommand(`projects/${project}/locations/local/queues/webhooks`)],
       ),
       path(
@@ -72,8 +72,8 @@ export function welcome() {
         'Publish messages',
         'A topic passes each message to its subscriptions, which keep it until a receiver acknowledges it.',
         [
-          action('Create topic', createTopic, {icon: 'plus', style: 'primary'}),
-          action('Create subscription', createSubscription, {icon: 'plus'}),
+          action(['pubsub.topics.create'], 'Create topic', createTopic, {icon: 'plus', style: 'primary'}),
+          action(['pubsub.subscriptions.create'], 'Create subscription', createSubscription, {icon: 'plus'}),
         ],
         [
           `sluice topics create orders${flags(project)}`,

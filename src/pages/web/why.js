@@ -81,6 +81,8 @@ const TONES = {
   RETRYING: 'warn',
   DEAD_LETTER: 'bad',
   COMPLETED: 'good',
+  EXHAUSTED: 'bad',
+  EXPIRED: 'warn',
 };
 /** @type {Record<Tone, import('./icons.js').Icon>} */
 const ICONS = {good: 'check', warn: 'clock', bad: 'alert', calm: 'pause', info: 'clock'};

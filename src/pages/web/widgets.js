@@ -4,6 +4,7 @@
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {act, address} from './live.js';
+import {may} from './permissions.js';
 import {session} from './session.js';
 import {date, idOf, placeOf, relative} from './text.js';
 
@@ -24,9 +25,9 @@ export const button = (text, onclick, look = {}) =>
     text,
   );
 
-/** A button that changes something on the server. Read-only pages have none.
- * @param {string} text @param {() => Promise<string | void>} run @param {Look} [look] */
-export const action = (text, run, look) => session.hasActions && button(text, () => act(run), look);
+/** A button that changes something on the server. Read-only pages have none, and neither has a viewer who lacks `need`.
+ * @param {import('./permissions.js').Need} need @param {string} text @param {() => Promise<string | void>} run @param {Look} [look] */
+export const action = (need, text, run, look) => session.hasActions && may(need) && button(text, () => act(run), look);
 
 /** A link to the page of a resource. @param {string} page @param {string} name @param {Child} [text] */
 export const link = (page, name, text = idOf(name)) => h('a', {href: address(page, {name})}, text);

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// Bulk actions on the tasks of a queue. A form selects them by key and time, and a confirmation shows their number and then
+// the progress. Only the tasks that were counted are changed.
+
+import {command, explainQueue, query} from './api.js';
+import {ask} from './dialogs.js';
+import {count, counted, later, parseDuration, Problem} from './text.js';
+import {action} from './widgets.js';
+
+/**
+ * @typedef {import('./dialogs.js').Values} Values
+ * @typedef {import('./dialogs.js').Report} Report
+ * @typedef {keyof typeof ACTIONS} Kind
+ */
+
+const ACTIONS = {
+  replay: {
+    permission: 'sluice.history.replay',
+    verb: 'Replay',
+    done: 'Replayed',
+    noun: 'finished task',
+    event: 'Ended',
+    consequence: 'Each is copied into a new task, oldest first. The limits of the queue apply.',
+    skipped: 'already replayed with this replay id',
+  },
+  redrive: {
+    permission: 'sluice.deadLetters.redrive',
+    verb: 'Redrive',
+    done: 'Redrove',
+    noun: 'dead letter',
+    event: 'Ended',
+    consequence: 'Each is due immediately, with its attempts reset. The limits of the queue apply.',
+    skipped: 'gone in the meantime, or another task has the name',
+  },
+  expedite: {
+    permission: 'cloudtasks.tasks.run',
+    verb: 'Expedite',
+    done: 'Expedited',
+    noun: 'delayed task',
+    event: 'Created',
+    consequence: 'Each is due immediately, whatever its schedule time or backoff. The limits of the queue apply.',
+    skipped: 'ended in the meantime',
+  },
+  delete: {
+    permission: 'cloudtasks.tasks.delete',
+    verb: 'Delete',
+    done: 'Deleted',
+    noun: 'waiting task',
+    event: 'Created',
+    consequence: 'These tasks will not be sent.',
+    skipped: 'ended in the meantime',
+  },
+};
+
+export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Exhausted', EXPIRED: 'Expired', DELETED: 'Deleted'};
+
+/** @param {string} event @param {Values} values @returns {import('./dialogs.js').Field[]} */
+export const rangeFields = (event, {from, before}) => [
+  {name: 'from', label: `${event} from`, value: from, placeholder: 'The beginning', hint: 'An age such as 2h, or a time.', isHalf: true},
+  {name: 'before', label: `${event} before`, value: before, placeholder: 'Now', hint: 'Such as 2030-01-31 10:00, in local time.', isHalf: true},
+];
+
+/** The values of `rangeFields` in RFC 3339. Ages go by the server's clock. @param {string} queue @param {Values} values */
+export async function rangeOf(queue, {from, before}) {
+  const {now} = await explainQueue(queue);
+  /** @param {string} text */
+  const timeOf = (text) => {
+    if (!/^\d{4}-/.test(text)) return text && later(now, -parseDuration(text));
+    const time = new Date(text.includes(':') ? text.replace(' ', 'T') : `${text}T00:00`);
+    if (Number.isNaN(time.getTime())) throw new Problem(`"${text}" is not a time such as 2030-01-31 10:00.`);
+    return time.toISOString();
+  };
+  const range = {from: timeOf(from), before: timeOf(before)};
+  if (range.before && range.from > range.before) throw new Problem('The time range ends before it begins.');
+  return range;
+}
+
+/** @param {Kind} kind @param {string} queue @param {Values} values @param {Report} report */
+async function select(kind, queue, values, report) {
+  const request = {queue, action: kind, key: values.key, outcome: values.outcome, ...(await rangeOf(queue, values))};
+  /** @type {string[][]} */
+  const batches = [];
+  let [total, withoutRequest, replays, token] = [0, 0, 0, ''];
+  do {
+    const page = await query('tasks:select', {...request, page_token: token});
+    if (page.ids.length) batches.push(page.ids);
+    total += page.ids.length;
+    withoutRequest += page.without_request;
+    replays += page.earlier_replays;
+    token = page.next_page_token ?? '';
+    report(`Counted ${count(total)} so far.`);
+  } while (token);
+  if (kind === 'replay') batches.reverse(); // the history is newest first
+  const remarks =
+    (withoutRequest ? ` ${counted(withoutRequest, 'task')} cannot be replayed, because the queue did not have the option history=full.` : '') +
+    (replays ? ` This leaves out ${counted(replays, 'task')} that a replay created.` : '');
+  if (!total) throw new Problem(`No ${ACTIONS[kind].noun} is selected.${remarks}`);
+  return {batches, total, remarks, key: values.key, replayId: values.replay_id};
+}
+
+/** @param {Kind} kind @param {{queue: string, ids: string[], replay_id?: string}} request @returns {Promise<Admin.TasksChanged>} */
+async function applyBatch(kind, request) {
+  if (kind !== 'redrive') return command(`tasks:${kind}`, request);
+  const {redriven} = await command('dead-letters:redrive', request);
+  return {changed: redriven, skipped: request.ids.length - redriven, missing: 0};
+}
+
+/** @param {Kind} kind @param {string} queue @param {Awaited<ReturnType<typeof select>>} selection */
+function confirmAndApply(kind, queue, {batches, total, remarks, key, replayId}) {
+  const words = ACTIONS[kind];
+  const title = `${words.verb} ${counted(total, words.noun)}`;
+  let [changed, skipped, missing] = [0, 0, 0];
+  return ask({
+    title: `${title} of ${key || 'all keys'}?`,
+    action: title,
+    isDangerous: kind === 'delete',
+    text: words.consequence + remarks,
+    // After an error, submitting again continues with the batch that failed.
+    async submit(_values, report) {
+      for (; batches.length; batches.shift()) {
+        report(`${count(changed + skipped + missing)} of ${count(total)} done.`);
+        const result = await applyBatch(kind, {queue, ids: batches[0], replay_id: replayId});
+        changed += result.changed;
+        skipped += result.skipped;
+        missing += result.missing;
+      }
+      return (
+        `${words.done} ${counted(changed, words.noun)}.` +
+        (skipped ? ` Skipped ${count(skipped)}: ${words.skipped}.` : '') +
+        (missing ? ` ${count(missing)} had left the history.` : '')
+      );
+    },
+  });
+}
+
+/** @param {Kind} kind @param {string} queue @param {Values} preset */
+async function runBulkAction(kind, queue, preset) {
+  const {verb, noun, event} = ACTIONS[kind];
+  /** @type {import('./dialogs.js').Field[]} */
+  const replayFields = [
+    {name: 'outcome', label: 'Outcome', choices: OUTCOMES, value: preset.outcome in OUTCOMES ? preset.outcome : 'COMPLETED', isHalf: true},
+    {name: 'replay_id', label: 'Replay id', value: '1', required: true, hint: 'A task is replayed only once for each id.', isHalf: true},
+  ];
+  /** @type {Awaited<ReturnType<typeof select>> | undefined} */
+  let selection;
+  await ask({
+    title: `${verb} ${noun}s`,
+    action: 'Count',
+    fields: [
+      {name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: 'The Sluice-Key, or else the host and port.'},
+      ...rangeFields(event, preset),
+      ...(kind === 'replay' ? replayFields : []),
+    ],
+    async submit(values, report) {
+      selection = await select(kind, queue, values, report);
+      return '';
+    },
+  });
+  return selection && confirmAndApply(kind, queue, selection);
+}
+
+/** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form */
+export const bulkButton = (kind, queue, preset) =>
+  action([ACTIONS[kind].permission, queue], `${ACTIONS[kind].verb} by key or time`, () => runBulkAction(kind, queue, preset));

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// The finished tasks of a queue by key, outcome and time, newest first.
+
+import {notLoaded, optional, query, rows} from './api.js';
+import {httpBadge} from './attempts.js';
+import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
+import {Choice, Pager, Search} from './controls.js';
+import {ask} from './dialogs.js';
+import {h} from './dom.js';
+import {count, counted, date, latency} from './text.js';
+import {statusBadge} from './why.js';
+import {ago, button, clipped, empty, link, refused, table} from './widgets.js';
+
+const COLUMNS = [
+  {title: 'Task', style: 'name'},
+  {title: 'Outcome'},
+  {title: 'Key', style: 'wide'},
+  {title: 'Response'},
+  {title: 'Attempts', style: 'n'},
+  {title: 'Latency', style: 'n'},
+  {title: 'Ended', style: 'n'},
+];
+
+/** @param {Admin.Task} task @param {string} now */
+const cellsOf = (task, now) => [
+  task.purged_tasks ? counted(task.purged_tasks, 'task') : link('task', task.name),
+  statusBadge(task.state),
+  task.key ? clipped(task.key) : '–',
+  task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),
+  task.purged_tasks ? '–' : count(task.dispatch_count),
+  task.latency_seconds === undefined ? '–' : latency(task.latency_seconds),
+  ago(task.end_time, now),
+];
+
+export class HistoryList {
+  pager = new Pager();
+  search = new Search('Filter by key', 'Filter by exact key', this.pager.restart);
+  outcome = new Choice('Outcome', {'': 'All outcomes', ...OUTCOMES, 'PURGED': 'Purged'}, this.pager.restart);
+  range = {from: '', before: ''};
+  /** @type {import('./api.js').Optional<Admin.TaskHistory>} */
+  found = notLoaded();
+
+  /** @param {string} queue */
+  constructor(queue) {
+    this.queue = queue;
+  }
+
+  get filter() {
+    return {key: this.search.value, outcome: this.outcome.value, ...this.range};
+  }
+
+  async load() {
+    const {filter} = this;
+    const {token} = this.pager;
+    const page = await optional(query('tasks:history', {queue: this.queue, ...filter, page_token: token}));
+    if (JSON.stringify(filter) !== JSON.stringify(this.filter)) return; // the next refresh has the new filter
+    this.pager.loaded(token, page.next_page_token);
+    if (!rows(page.tasks).length) this.pager.skip();
+    this.found = page;
+  }
+
+  askForRange = () =>
+    ask({
+      title: 'Filter by time',
+      action: 'Apply',
+      fields: rangeFields('Ended', this.range),
+      submit: async (values) => {
+        this.range = await rangeOf(this.queue, values);
+        this.pager.restart();
+        return '';
+      },
+    });
+
+  nothing() {
+    const {found} = this;
+    if (found.refusal) return refused(found);
+    if (!found.enabled) return empty('info', 'This server keeps no history', "It is turned off, or the cluster's format is below 5.");
+    if (found.next_page_token) return empty('search', 'Searching…');
+    return Object.values(this.filter).some(Boolean) ? empty('search', 'No finished task matches') : empty('clock', 'No finished tasks');
+  }
+
+  view() {
+    const {now, kept_since: since} = this.found;
+    const {from, before} = this.range;
+    const list = rows(this.found.tasks).map((task) => ({key: task.history_id, cells: cellsOf(task, now)}));
+    const range = [from && `from ${date(from)}`, before && `before ${date(before)}`].filter(Boolean).join(' and ');
+    return h(
+      'div',
+      {class: 'card'},
+      h(
+        'div',
+        {class: 'head'},
+        this.search.view(),
+        h(
+          'div',
+          {class: 'actions'},
+          this.outcome.list(),
+          button(range ? 'Change time range' : 'Any time', this.askForRange, {icon: 'clock'}),
+          bulkButton('replay', this.queue, this.filter),
+        ),
+      ),
+      table('Finished tasks', COLUMNS, list, this.nothing()),
+      this.pager.view(since && [range && `Showing tasks that ended ${range}. `, `The history begins at ${date(since)}.`]),
+    );
+  }
+}
