@@ -5,6 +5,7 @@ sluice_library(sluice_sim_world
     cluster.cc
     dead_letter_client.cc
     flow_workload.cc
+    history_checker.cc
     message_admin.cc
     message_checker.cc
     message_receivers.cc
@@ -97,7 +98,7 @@ endfunction()
 sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive hide-losses)
 if(NOT SLUICE_SANITIZE)
   foreach(run "ignore-keys;has overtaken" "ignore-key-rate;exceeds its rate" "ignore-key-concurrency;exceeds its concurrency"
-      "ignore-key-order;out of order")
+      "ignore-key-order;out of order" "forget-history;history lacks")
     list(POP_FRONT run rule failure)
     add_test(NAME simulation_of_flows_notices_${rule} COMMAND sluice_sim --clients flows --seeds 50 --sabotage ${rule})
     set_tests_properties(simulation_of_flows_notices_${rule} PROPERTIES

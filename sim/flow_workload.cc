@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/tasks/testing/flow_requests.h"
+#include "sim/history_checker.h"
 
 namespace sluice::sim {
 namespace {
@@ -71,6 +72,7 @@ class FlowWorkload final : public Workload {
   }
 
   void CheckFinalState() override {
+    history_.Check();
     for (const auto& [queue, receivers] : receivers_) {
       for (const auto& [url, receiver] : receivers) {
         if (!receiver.unfinished.empty())
@@ -198,18 +200,33 @@ class FlowWorkload final : public Workload {
         break;
     }
     world_.loop().At(world_.now() + latency,
-                     [this, &receiver, outcome, id = attempt.id,
-                      sequence = attempt.task.body->sequence, process = world_.process_id()] {
+                     [this, &receiver, outcome, attempt, sequence = attempt.task.body->sequence,
+                      process = world_.process_id()] {
                        if (process != world_.process_id() || !world_.server().is_running()) return;
                        world_.Trace("outcome of {}: {}", sequence, outcome.http_status);
                        --receiver.open;
                        receiver.idle_since = world_.now();
-                       if (outcome.http_status == 200) receiver.unfinished.erase(sequence);
-                       world_.server().FinishAttempt(id, outcome);
+                       if (outcome.http_status == 200) {
+                         receiver.unfinished.erase(sequence);
+                         history_.Succeeded(attempt);
+                       } else if (random_.OneIn(4)) {
+                         ExpediteLater({attempt.queue, attempt.task.body->task_id});
+                       }
+                       world_.server().FinishAttempt(attempt.id, outcome);
                      });
   }
 
+  /// No limit of a key may yield to this.
+  void ExpediteLater(const TaskName& name) {
+    world_.loop().At(world_.now() + random_.UpTo(absl::Seconds(2)), [this, name] {
+      if (is_draining_) return;
+      world_.Send("expedite " + name.task_id, engine::ExpediteTask{name},
+                  [](const engine::Reply&) {});
+    });
+  }
+
   World& world_;
+  HistoryChecker history_{world_};
   Random& random_;
   const Time chaos_end_;
   std::map<std::string, std::map<std::string, FlowReceiver>> receivers_;  // by queue and URL

@@ -3,7 +3,7 @@
 
 // Many receivers with different faults behind three queues: one with default settings, one with
 // limits for each key, and one with ordered keys. The receivers check fairness, rate, concurrency
-// and order from the requests that reach them.
+// and order from the requests that reach them, and the history must agree with them.
 
 #include <memory>
 

@@ -53,12 +53,17 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"ignore-key-rate", Sabotage::kIgnoreKeyRate},
       {"ignore-key-concurrency", Sabotage::kIgnoreKeyConcurrency},
       {"ignore-key-order", Sabotage::kIgnoreKeyOrder},
+      {"forget-history", Sabotage::kForgetHistory},
   };
   return all;
 }
 
 void TakeOutIgnored(Sabotage rule, engine::Command* command) {
   if (auto* create = std::get_if<engine::CreateQueue>(command)) TakeOutOfFlowControl(rule, create);
+  if (auto* read = std::get_if<engine::ReadHistory>(command)) {
+    if (rule == Sabotage::kForgetHistory && read->query.first != engine::kHistoryNumberMax)
+      read->query.first = 1;
+  }
   if (auto* redrive = std::get_if<engine::RedriveDeadLetters>(command)) {
     if (rule == Sabotage::kIgnoreRedrive) {
       *command = engine::DeleteDeadLetters{redrive->queue, redrive->selection};

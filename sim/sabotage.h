@@ -35,6 +35,7 @@ enum class Sabotage : std::uint8_t {
   kIgnoreKeyRate,
   kIgnoreKeyConcurrency,
   kIgnoreKeyOrder,
+  kForgetHistory,  // reads find only its first page
 };
 
 /// By name, as on the command line.

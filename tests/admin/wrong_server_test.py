@@ -24,7 +24,8 @@ COMMANDS = [
     *(f"{group} list" for group in ("queues", "topics", "subscriptions")),
     *(f"queues {verb} {QUEUE}" for verb in ("create", "show", "update --max-attempts 1", "pause", "resume", "purge", "delete",
                                              "keys", "purge --cancel-attempts")),
-    f"tasks create {QUEUE} http://127.0.0.1:1", f"tasks list {QUEUE}",
+    f"tasks create {QUEUE} http://127.0.0.1:1", f"tasks list {QUEUE}", f"tasks history {QUEUE}", "tasks find a",
+    *(f"tasks bulk {verb} {QUEUE} --all --yes" for verb in ("replay", "redrive", "expedite", "delete")),
     *(f"tasks {verb} {QUEUE}/tasks/a" for verb in ("show", "run", "delete")),
     *(f"topics {verb} {TOPIC}" for verb in ("create", "show", "update --message-retention-duration 1h", "delete", "tail")),
     *(f"subscriptions {verb} {SUBSCRIPTION}" for verb in (
@@ -77,7 +78,7 @@ class WrongServer(CommandTest):
         for words in pending:
             listed = self.sluice(*words, "--help").stdout.lower().partition("subcommands:")[2].split("\n\n")[0]
             pending += [[*words, name] for name in re.findall(r"^  (\S+)", listed, re.M)
-                        if name not in ("serve", "sink", "token", "version", "work")]
+                        if name not in ("secret", "serve", "sink", "token", "version", "work")]
             self.assertTrue(any(command.split()[:len(words)] == words for command in COMMANDS), words)
         self.assertIn(["tasks", "dead-letters", "redrive"], pending)
 

@@ -271,6 +271,12 @@ class Access(ClusterTest):
         self.assertEqual(self.standby.http("GET", "/admin/v1/cluster", headers=console)[0], 200)
         self.assertEqual(self.standby.http("POST", "/admin/v1/cluster:hand-over", {}, console)[0], 403)
 
+    def test_the_audit_log_of_the_owner_names_the_original_caller(self):
+        tasks_on(self.clients(self.standby).channel).resume_queue(name=QUEUE, metadata=[
+            ("authorization", f"Bearer {self.tokens['root']}"), ("x-forwarded-for", "192.0.2.1")])
+        event = r"audit caller=serviceAccount:root address=127.* action=ResumeQueue .* forwarded_for=192.0.2.1"
+        wait_until(lambda: re.search(event, self.cluster.nodes[0].output()), SOON, self.cluster.output)
+
     def test_the_owner_decides_who_reads_a_response(self):
         target = Target(answer=lambda _: (422, {}, b"why"))
         self.addCleanup(target.close)
@@ -365,6 +371,9 @@ class Changes(ClusterTest):
         self.sluice(old, "queues", "show", "mail-reloaded")
         self.assertIsNone(self.attempt(new).header("traceparent"))
         self.assertNotIn("response", self.failed_attempt(new))
+        self.assertIn("keeps no history", self.sluice(new, "tasks", "history", "mail", code=1))
+        with self.assertRaisesRegex(exceptions.FailedPrecondition, "needs cluster format 5"):
+            self.attempt(new, headers={"Sluice-Sign": "hooks"})
         self.assertIn(old.address, self.sluice(new, "cluster", "raise-format", code=1))
 
         old.stop()
@@ -374,6 +383,9 @@ class Changes(ClusterTest):
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")
         self.sluice(old, "cluster", "raise-format", "1", code=2)
+        self.sluice(new, "cluster", "hand-over")
+        cluster.settle()
+        self.assertRegex(self.sluice(new, "tasks", "history", "mail"), r"DELETED +\d+ +422")
 
         old.stop()
         alone = Server(self.BINARY, old.data_dir, "--cluster-detach").start()

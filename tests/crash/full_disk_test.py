@@ -19,7 +19,7 @@ import grpc
 from google.api_core import exceptions
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, PubsubTest, http_call, main, texts  # noqa: E402
+from pubsub import SOON, PubsubTest, http_call, main, metric, texts  # noqa: E402
 from server import Server, wait_until  # noqa: E402
 
 INSIDE = "SLUICE_TEST_DISK"
@@ -87,6 +87,20 @@ class FullDisk(PubsubTest):
         self.wait_ready(True)
         self.publish_once("yes")
         self.assertEqual(texts(self.pull_until(1)), ["yes"])
+
+    def test_a_filling_disk_loses_history_before_work_is_refused(self):
+        queue = "projects/p/locations/l/queues/hooks"
+        options = {"headerOverrides": [{"header": {"key": "Sluice-Queue", "value": "history=full"}}]}
+        http_call(self.server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue, "httpTarget": options})
+        http_call(self.server, "POST", f"/v2/{queue}:pause", {})
+        for _ in range(4):
+            task = {"httpRequest": {"url": "http://paused.test", "body": "eHh4" * 200_000}}
+            http_call(self.server, "DELETE", "/v2/" + http_call(self.server, "POST", f"/v2/{queue}/tasks", {"task": task})[1]["name"])
+        self.assertGreater(metric(self.server, "sluice_history_bytes"), 2_400_000)
+        self.leave_free(200)
+        wait_until(lambda: "history_trimmed" in self.server.output(), ENDS_SOON, self.server.output)
+        self.assertEqual(metric(self.server, "sluice_history_bytes"), 0)
+        self.assertNotIn("disk_space_low", self.server.output())
 
     def test_a_server_that_cannot_write_ends_and_comes_back_whole(self):
         self.new_pair()

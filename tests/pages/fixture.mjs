@@ -14,7 +14,7 @@ import {Server} from '../conformance/node/server.mjs';
 import {Browser} from './browser.mjs';
 import {Data, HOSTILE, Target} from './data.mjs';
 
-export const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}}});
+export const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, screenshots: {type: 'string'}}});
 process.env.SLUICE_BINARY = options.server;
 
 if (!Browser.isInstalled()) {
@@ -49,7 +49,7 @@ export async function startServer(...flags) {
   return servers.at(-1);
 }
 
-async function freePorts(count) {
+export async function freePorts(count) {
   const listeners = Array.from({length: count}, () => net.createServer().listen(0, '127.0.0.1'));
   await Promise.all(listeners.map((each) => once(each, 'listening')));
   const ports = listeners.map((each) => each.address().port);

@@ -7,6 +7,7 @@
 // FOLDER has the packages of tools/deps/pages. Exit code 77: there is no Chromium.
 // The suites run in this order: the last one looks at the resources of the others.
 import './story_suite.mjs';
+import './webhooks_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';
 import './shards_suite.mjs';

@@ -281,6 +281,19 @@ def make_keys(api, expected):
     expected["keys"] = [{field: key[field] for field in ("key", "tasks", "configured_rate", "ordered")} for key in keys]
 
 
+def make_history(api, expected):
+    """A deleted task with its request, and a purge."""
+    override = {"header": {"key": "Sluice-Queue", "value": "history=full"}}
+    queue = api.tasks.create_queue(parent=PARENT, queue={"name": queue_name("history"), "http_target": {"header_overrides": [override]}})
+    api.tasks.pause_queue(name=queue.name)
+    request = {"url": "http://paused.test/hook", "headers": {"Sluice-Key": "acme"}, "body": b"kept"}
+    tasks = [api.tasks.create_task(parent=queue.name, task={"http_request": request}) for _ in range(3)]
+    api.tasks.delete_task(name=tasks[0].name)
+    api.tasks.purge_queue(name=queue.name)
+    rows = api.http("POST", "/admin/v1/tasks:history", {"queue": queue.name})["tasks"]
+    expected["history"] = [{field: value for field, value in row.items() if field != "summary"} for row in rows]
+
+
 def half_a_sink(binary, api, folder, mode):
     """A run that is killed when some of its tasks are there and some are not."""
     queue = queue_name(f"sink-{mode}")
@@ -321,6 +334,7 @@ def main():
     make_queues(life.api, expected)
     make_tasks(life.api, expected)
     make_keys(life.api, expected)
+    make_history(life.api, expected)
     make_topics(life.api, expected)
     use_messages(life.api, expected)
     then = life.end()

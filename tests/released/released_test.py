@@ -98,7 +98,7 @@ class Check:
         begin = datetime.datetime.fromisoformat(self.expected["now"].replace("Z", "+00:00"))
         self.api.advance(to=(begin + datetime.timedelta(minutes=1)).isoformat().replace("+00:00", "Z"))
         self.everything_there()
-        for part in (self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
+        for part in (self.history, self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
                      self.pushes, self.dead_letters, self.sending, self.keys):
             try:
                 part()
@@ -186,6 +186,19 @@ class Check:
         self.that("and comes when it is due", not due and "did not arrive")
         if due and "trace" in self.expected:  # not stored before records of version 2
             self.that("with the trace of its creation", holds(due.header("traceparent"), self.expected["trace"]))
+
+    def history(self):
+        """Entries are found through both indexes, and can be replayed."""
+        if "history" not in self.expected:  # the version had none
+            return
+        queue = f"{PARENT}/queues/history"
+        purge, deleted = self.expected["history"]
+        for members, rows in ({}, [purge, deleted]), ({"key": "acme"}, [deleted]):
+            self.that("the history", holds(self.api.http("POST", "/admin/v1/tasks:history", {"queue": queue, **members})["tasks"], rows))
+        self.that("an entry by name", holds(self.api.http("GET", f"/admin/v1/explain/{deleted['name']}"), deleted))
+        self.api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [deleted["history_id"]], "replay_id": "1"})
+        [copy] = self.api.tasks.list_tasks(request={"parent": queue, "response_view": "FULL"})
+        self.that("the replayed body", holds(copy.http_request.body, b"kept"))
 
     def keys(self):
         """Keys keep their tasks, limits and order."""

@@ -54,11 +54,13 @@ class Identity(ShardCase):
         plain, with_certificate = (ssl.create_default_context(cafile=authority.certificate) for _ in range(2))
         with_certificate.load_cert_chain(*authority.sign("shop", "DNS:shop"))
         root = {"Authorization": f"Bearer {TOKEN}"}
+        peers = []
 
         def call(method, path, body=None, context=plain, headers=None):
             connection = http.client.HTTPSConnection(shards["main"].address, context=context, timeout=SOON)
             self.addCleanup(connection.close)
             connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", **(headers or {})})
+            peers.append("%s:%d" % connection.sock.getsockname())
             response = connection.getresponse()
             return response.status, json.load(response)
 
@@ -67,6 +69,14 @@ class Identity(ShardCase):
         self.assertEqual(call("POST", f"/v2/{LOCATION}/queues", created)[0], 401)
         self.assertEqual(call("POST", f"/v2/{LOCATION}/queues", created, with_certificate)[0], 403)
         self.assertEqual(call("POST", f"/v2/{LOCATION}/queues", created, headers=root)[0], 200)
+        self.assertEqual(call("POST", f"/v2/{queue('q-a')}:pause", {"name": queue("q-a")}, headers=root)[0], 200)
+        event = f"audit caller=serviceAccount:root address={peers[-1]} action=PauseQueue"
+        wait_until(lambda: event in shards["a"].output(), SOON, shards.output)
+        task = {"name": f"{queue('q-a')}/tasks/invoice", "httpRequest": {"url": "http://paused.test"}}
+        call("POST", f"/v2/{queue('q-a')}/tasks", {"task": task}, headers=root)
+        call("POST", "/admin/v1/tasks:delete", {"queue": queue("q-a"), "ids": ["invoice"]}, headers=root)
+        [found] = call("POST", "/admin/v1/tasks:find", {"id": "invoice"}, with_certificate)[1]["tasks"]
+        self.assertEqual((found["name"], found["state"]), (task["name"], "DELETED"))
         self.assertEqual(call("GET", f"/v2/{queue('q-a')}", context=with_certificate)[0], 200)
         status, listed = call("GET", f"/v2/{LOCATION}/queues", context=with_certificate)
         self.assertEqual((status, [each["name"] for each in listed["queues"]]), (200, [queue("q-a")]))

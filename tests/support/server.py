@@ -199,6 +199,17 @@ class Target:
         with self._lock:
             return len(self.requests)
 
+    def wait_for(self, count):
+        """Returns the requests once there are at least `count`."""
+        wait_until(lambda: self.count() >= count, READY_SECONDS, lambda: f"{self.count()} of {count} requests have arrived")
+        return list(self.requests)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()
+
     def close(self):
         with contextlib.suppress(OSError):
             self._server.socket.shutdown(socket.SHUT_RDWR)  # wakes the thread, which would poll after half a second

@@ -25,6 +25,7 @@ export class Server {
   #process;
   #options;
   port = 0;
+  log = '';
 
   // `options` are those of `sluice serve`.
   constructor(...options) {
@@ -39,7 +40,8 @@ export class Server {
         process.env.SLUICE_BINARY,
         ['serve', '--listen', `127.0.0.1:${this.port}`, '--data-dir', path.join(this.#folder, 'data'),
          '--port-file', portFile, ...this.#options],
-        {stdio: 'ignore'});
+        {stdio: ['ignore', 'ignore', 'pipe']});
+    this.#process.stderr.on('data', (chunk) => (this.log += chunk));
     await waitUntil(() => fs.existsSync(portFile) && fs.readFileSync(portFile, 'utf8').trim() !== '',
                     () => 'the server did not get ready');
     this.port = Number(fs.readFileSync(portFile, 'utf8'));

@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""What the log and the metrics tell an operator, and what they keep secret.
+
+    tests/admin/audit_test.py --server build/sluice
+"""
+
+import json
+import pathlib
+import re
+import signal
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import grpc  # noqa: E402
+import requests  # noqa: E402
+from certificates import Authority  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
+from google.cloud import tasks_v2  # noqa: E402
+from pubsub import SOON, main, metric  # noqa: E402
+from server import Target, wait_until  # noqa: E402
+
+ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"
+HOOKS = f"{QUEUES}/hooks"
+
+
+class Audit(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {name: self.sluice("token", "create", name, "--file", "tokens").stdout.strip() for name in ("admin", "reader", "monitor")}
+        bindings = [{"role": name, "members": [f"serviceAccount:{name}"], "resources": [HOOKS if name == "reader" else "*"]} for name in self.tokens]
+        config = self.write("config.json", json.dumps({"access": {"tokens": str(self.folder / "tokens"), "bindings": bindings}}))
+        self.serve("--config", config, "--log-format", "json")
+        self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", self.tokens["admin"]))
+
+    def send(self, role, path, body=None):
+        return requests.request("GET" if body is None else "POST", f"http://{self.server.address}{path}", json=body, timeout=SOON,
+                                headers={"Authorization": f"Bearer {self.tokens[role]}"})
+
+    def fill(self, ids, queue="hooks"):
+        for each in ids:
+            self.sluice("tasks", "create", queue, NOWHERE, "--id", each, "--delay", "1h")
+
+    def events(self):
+        self.server.stop()
+        events = [json.loads(line) for line in self.read("data.out").splitlines() if '"audit"' in line]
+        self.assertEqual({(each["caller"], each["address"].partition(":")[0]) for each in events}, {("serviceAccount:admin", "127.0.0.1")})
+        return [(each["action"], each["resource"].rpartition("/")[2], each["removed"], each["queued"]) for each in events]
+
+    def test_changes_of_queues_from_all_apis(self):
+        self.sluice("queues", "create", "hooks")
+        self.sluice("queues", "pause", "hooks")
+        self.fill("abcdef")
+        self.sluice("tasks", "bulk", "expedite", "hooks", "--all", "--yes")
+        self.sluice("tasks", "delete", "hooks/a")
+        self.send("admin", f"/v2beta3/{HOOKS}/tasks:batchDelete", {"names": [f"{HOOKS}/tasks/{each}" for each in "abc"]})
+        self.assertEqual(self.send("reader", f"/v2/{HOOKS}:purge", {}).status_code, 403)
+        with grpc.insecure_channel(self.server.address) as channel:
+            purge = channel.unary_unary("/google.cloud.tasks.v2.CloudTasks/PurgeQueue", tasks_v2.PurgeQueueRequest.serialize)
+            purge(tasks_v2.PurgeQueueRequest(name=HOOKS), metadata=[("authorization", f"Bearer {self.tokens['admin']}")])
+        for ids, command in ("gh", "queues purge hooks --cancel-attempts"), ("i", "tasks bulk delete hooks --all --yes"), ("j", "queues delete hooks"):
+            self.fill(ids)
+            self.sluice(*command.split())
+        self.sluice("queues", "delete", "hooks", code=1)
+        self.sluice("backup", "copy")
+        self.assertEqual(self.events(), [
+            ("CreateQueue", "hooks", 0, 0), ("PauseQueue", "hooks", 0, 0), ("tasks:expedite", "hooks", 0, 6), ("DeleteTask", "a", 1, 0),
+            ("BatchDeleteTasks", "hooks", 2, 0), ("PurgeQueue", "hooks", 3, 0), ("queues:purge", "hooks", 2, 0),
+            ("tasks:delete", "hooks", 1, 0), ("DeleteQueue", "hooks", 1, 0), ("backup", "", 0, 0)])
+
+    def test_changes_of_subscriptions(self):
+        self.sluice("topics", "create", "orders")
+        self.sluice("subscriptions", "create", "billing", "--topic", "orders")
+        for change in (lambda: self.sluice("subscriptions", "purge", "billing"),
+                       lambda: self.send("admin", "/admin/v1/messages:delete", {"subscription": "projects/local/subscriptions/billing", "all": True}),
+                       lambda: self.sluice("subscriptions", "delete", "billing")):
+            self.sluice("publish", "orders", "-", text="a\nb\n")
+            change()
+        self.assertEqual(self.events(), [("CreateTopic", "orders", 0, 0), ("CreateSubscription", "billing", 0, 0), ("Seek", "billing", 2, 0),
+                                         ("messages:delete", "billing", 2, 0), ("DeleteSubscription", "billing", 2, 0)])
+
+    def test_roles_limit_the_search_and_the_bulk_actions(self):
+        self.sluice("queues", "create", "hooks", "other")
+        for queue in "hooks", "other":
+            self.fill("ab", queue)
+            self.sluice("tasks", "delete", f"{queue}/b")
+        for each in "ab":
+            self.assertEqual([len(self.send(role, "/admin/v1/tasks:find", {"id": each}).json()["tasks"]) for role in self.tokens], [2, 1, 0])
+        for verb in "replay", "delete", "expedite":
+            self.assertEqual(self.send("reader", f"/admin/v1/tasks:{verb}", {"queue": HOOKS, "ids": ["1"]}).status_code, 403)
+        paths = "/metrics", "/healthz", f"/v2/{HOOKS}", f"/admin/v1/explain/{HOOKS}"
+        self.assertEqual([self.send("monitor", path).status_code for path in paths], [200, 200, 403, 403])
+
+    def test_a_damaged_token_file_shows_in_the_metrics(self):
+        self.write("tokens", "nonsense")
+        wait_until(lambda: 'sluice_reload_failed{source="access"} 1' in self.send("monitor", "/metrics").text, SOON, self.server.output)
+
+
+class Secrets(CommandTest):
+    def test_an_echo_reveals_neither_the_path_in_the_log_nor_the_token_in_the_response(self):
+        secret = "q7Zk2LmX9pTb4VwR8sNc1YdE"
+        echo = self.enterContext(Target(lambda request: (500, {}, f"Cannot POST {request.path} as {request.header('Authorization')}".encode())))
+        url = f"{echo.url}/services/{secret}"
+        self.serve("--topics", "orders", "--log-level", "debug", "--dispatch-response-bytes-max", "200")
+        self.call("POST", f"/v2/{QUEUES}", {"name": HOOKS, "retryConfig": {"maxAttempts": 1}, "stackdriverLoggingConfig": {"samplingRatio": 1}})
+        self.sluice("tasks", "create", "hooks", url, "--id", "a", "--oidc-service-account-email", "a@example.com")
+        self.call("PUT", "/v1/projects/local/subscriptions/push", {
+            "topic": "projects/local/topics/orders", "pushConfig": {"pushEndpoint": url, "oidcToken": {"serviceAccountEmail": "a@example.com"}}})
+        self.sluice("publish", "orders", "x")
+        for event in "task_gave_up", "push_failed", " attempt ":
+            self.wait_for(event, "data.out")
+        self.assertNotIn(secret, self.read("data.out"))
+        for name in f"{HOOKS}/tasks/a", "subscriptions/push":
+            explanation = self.sluice("explain", name).stdout
+            self.assertIn("as Bearer [hidden]", explanation)
+            self.assertNotIn("eyJ", explanation)
+        self.assertEqual(metric(self.server, "sluice_queue_attempts_failed_total", HOOKS), 1)
+
+
+class Upkeep(CommandTest):
+    def test_backups_reloads_and_certificates(self):
+        authority = Authority(self.folder, "authority")
+        certificate, key = authority.sign("server")
+        config = self.write("config.yaml", "")
+        flags = ["--config", config, "--queues", "hooks", "--tls-cert", certificate, "--tls-key", key,
+                 "--dispatch-client-cert", certificate, "--dispatch-client-key", key]
+        self.serve(*flags)
+        self.assertEqual(metric(self.server, "sluice_last_backup_timestamp_seconds"), 0)
+        self.sluice("backup", "copy")
+        self.serve(*flags)
+        self.assertAlmostEqual(metric(self.server, "sluice_last_backup_timestamp_seconds"), time.time(), delta=120)
+
+        expiry = int(time.time()) + 3600
+        authority.set_expiry(certificate, expiry)
+        for text, key_text, failed in ("queues: [", "", [1, 1]), ("", key.read_text(), [0, 0]):
+            config.write_text(text)
+            key.write_text(key_text)
+            self.server.process.send_signal(signal.SIGHUP)
+            wait_until(lambda: [metric(self.server, "sluice_reload_failed", each) for each in ("config", "tls")] == failed,
+                       SOON, self.server.output)
+        for use in "server", "dispatch":
+            self.assertEqual(metric(self.server, "sluice_certificate_expiry_timestamp_seconds", use), expiry)
+        for name in re.findall(r"sluice_(?:reload|last_backup|certificate|queue_attempts)\w+", ALERTS.read_text()):
+            self.assertIn(f"\n{name}", self.call("GET", "/metrics"))
+
+
+if __name__ == "__main__":
+    main(CommandTest)

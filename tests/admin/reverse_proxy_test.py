@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""All kinds of clients work through nginx with the configuration of the manual.
+
+    tests/admin/reverse_proxy_test.py --server build/sluice
+"""
+
+import pathlib
+import queue
+import socket
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import grpc  # noqa: E402
+import requests  # noqa: E402
+from certificates import Authority  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
+from google import pubsub_v1  # noqa: E402
+from google.api_core import exceptions  # noqa: E402
+from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport  # noqa: E402
+from ports import free_ports  # noqa: E402
+from pubsub import SOON, main  # noqa: E402
+from server import wait_until  # noqa: E402
+
+NGINX = pathlib.Path(__file__).resolve().parents[1] / "support/nginx"
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+class ReverseProxy(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.spawn("serve", "--in-memory", "--listen", "127.0.0.1:0", "--port-file", "port", "--queues", "hooks",
+                   "--topics", "orders:billing", "--http-allowed-hosts", "sluice.example.com")
+        wait_until(lambda: self.read("port"), SOON, lambda: self.read("out"))
+        self.direct = f"127.0.0.1:{self.read('port').strip()}"
+        authority = Authority(self.folder, "authority")
+        self.ca = authority.certificate
+        [port] = free_ports(1)
+        nginx = self.enterContext(subprocess.Popen([NGINX, self.folder, str(port), self.direct, *authority.sign("proxy")]))
+        self.addCleanup(nginx.kill)
+        wait_until(lambda: is_listening(port), SOON, lambda: "nginx did not start")
+        self.address = f"127.0.0.1:{port}"
+        self.environment.update(SLUICE_SERVER=f"https://{self.address}", SSL_CERT_FILE=str(self.ca))
+
+    def send(self, method, path, **options):
+        return requests.request(method, f"https://{self.address}{path}", verify=self.ca, timeout=SOON, **options)
+
+    def test_commands(self):
+        self.sluice("queues", "pause", "hooks")
+        self.sluice("tasks", "create", "hooks", NOWHERE, "--body", "-", text="x" * 900_000)
+        # nginx closes a connection after 1,000 requests.
+        self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", NOWHERE, text="{}\n" * 2500)
+        self.assertEqual(self.rows("explain", "queues/hooks")[0]["tasks"], 2501)
+        self.sluice("publish", "orders", "hello")
+        self.spawn("consume", "billing", "--", "tee", "received")
+        self.wait_for("hello", "received")
+
+    def test_googles_grpc_client(self):
+        channel = self.enterContext(grpc.secure_channel(self.address, grpc.ssl_channel_credentials(self.ca.read_bytes())))
+        subscriber = pubsub_v1.SubscriberClient(transport=SubscriberGrpcTransport(channel=channel))
+        name = "projects/local/subscriptions/billing"
+        sent = queue.SimpleQueue()
+        self.addCleanup(sent.put, None)
+        sent.put(pubsub_v1.StreamingPullRequest(subscription=name, stream_ack_deadline_seconds=60))
+        self.sluice("publish", "orders", "hello")
+        [received] = next(subscriber.streaming_pull(iter(sent.get, None), timeout=SOON)).received_messages
+        self.assertEqual(received.message.data, b"hello")
+        subscriber.delete_subscription(subscription=name, metadata=[("x-forwarded-for", "192.0.2.1")])
+        self.assertRaises(exceptions.NotFound, subscriber.get_subscription, subscription=name)
+        self.wait_for(f"action=DeleteSubscription resource={name} removed=1 queued=0 forwarded_for=127.0.0.1\n")
+
+    def test_the_console_and_rest_with_and_without_a_prefix(self):
+        site = {"Host": "sluice.example.com", "Origin": "https://sluice.example.com"}
+        for prefix in "", "/sluice":
+            for path in "", "/", "/ui":
+                self.assertEqual(self.send("GET", prefix + path, headers={"Accept": "text/html"}).url, f"https://{self.address}{prefix}/ui/")
+            self.assertEqual(self.send("POST", f"{prefix}/v2/{QUEUES}/hooks:pause", json={}, headers=site).json()["state"], "PAUSED")
+
+    def test_a_forwarded_request_is_not_local(self):
+        self.assertIn("without a proxy", self.sluice("backup", "copy", code=1).stderr)
+        for path in "/reset", "/shutdown":
+            self.assertEqual(self.send("POST", path).status_code, 403)
+        self.sluice("publish", "orders", "hello")
+        self.assertEqual(requests.post(f"http://{self.direct}/reset", timeout=SOON).status_code, 200)
+        self.wait_for('action=reset resource="" removed=1')
+
+
+if __name__ == "__main__":
+    main(CommandTest)
