@@ -17,6 +17,10 @@ if(NOT SLUICE_CORE_ONLY)
     SOURCES access_check.cc "${PROJECT_SOURCE_DIR}/src/access/testing/token_signer.cc"
     DEPS sluice_access sluice_front sluice_proto_messages fmt::fmt)
   sluice_executable(sluice_bench_outbound SOURCES outbound_check.cc DEPS sluice_dispatch)
+  sluice_executable(sluice_bench_signature SOURCES signature.cc DEPS sluice_dispatch)
+  if(SLUICE_JEMALLOC_LIBRARY)  # the allocator of the server
+    target_link_libraries(sluice_bench_signature PRIVATE "${SLUICE_JEMALLOC_LIBRARY}")
+  endif()
   sluice_executable(sluice_bench_dispatch SOURCES dispatch_alone.cc DEPS sluice_dispatch)
   find_package(CLI11 REQUIRED)
   sluice_executable(sluice_bench_create_load

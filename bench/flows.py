@@ -10,7 +10,7 @@ import pathlib
 import statistics
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from broker_rounds import OURS, Result, median, ratio
@@ -57,9 +57,10 @@ def bench_bad_receivers(rig: Rig, judge: Judge) -> None:
     judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 100, at_most=True)
 
 
-def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str) -> Result:
+def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str, settings: Mapping[str, object] | None = None) -> Result:
     """Creates a backlog whose tasks have different values of `header`, restarts the server, and delivers it."""
-    with rig.receivers(Load("one host", 0, 1, ["-timeout=20m"])) as (urls, wait_for), rig.server(binary, CONFIG) as server:
+    config = {**CONFIG, **(settings or {})}
+    with rig.receivers(Load("one host", 0, 1, ["-timeout=20m"])) as (urls, wait_for), rig.server(binary, config) as server:
         fill(rig, server, urls, count, f"--http.headers.{header}", "${key}")
         create_cpu, create_mb = rig.cpu_seconds(server.process.pid), peak_mb(server.process.pid)
         server.stop()
@@ -105,9 +106,13 @@ def bench_slow_push(rig: Rig, judge: Judge) -> None:
         judge("duration, s", time.monotonic() - begin, 60, at_most=True)
 
 
-def parts(judge: Judge, cpu_seconds: Callable[[int], float]) -> dict[str, Callable[[Any], None]]:
+PARTS = {"flow-receivers": bench_bad_receivers, "flow-one": bench_one_destination, "flow-keys": bench_many_keys,
+         "flow-push": bench_slow_push}
+
+
+def with_rig(parts: Mapping[str, Callable[[Rig, Judge], None]], judge: Judge,
+             cpu_seconds: Callable[[int], float]) -> dict[str, Callable[[Any], None]]:
     def part(run: Callable[[Rig, Judge], None]) -> Callable[[Any], None]:
         return lambda b: run(Rig(b, cpu_seconds), judge) if b.has_peer("Go", GO) else None
 
-    return {"flow-receivers": part(bench_bad_receivers), "flow-one": part(bench_one_destination),
-            "flow-keys": part(bench_many_keys), "flow-push": part(bench_slow_push)}
+    return {name: part(run) for name, run in parts.items()}
