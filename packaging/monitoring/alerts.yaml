@@ -30,6 +30,34 @@ groups:
         annotations:
           summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` shows why"
 
+      - alert: SluiceQueueFailing
+        expr: rate(sluice_queue_attempts_failed_total[15m]) > rate(sluice_queue_attempts_succeeded_total[15m])
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most attempts of {{ $labels.queue }} fail; `sluice explain {{ $labels.queue }}` shows the last response"
+
+      - alert: SluiceReloadFailed
+        expr: sluice_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not reload its {{ $labels.source }} files, and may not start with them; see its log"
+
+      # This assumes daily backups, and ignores a node that has never written one.
+      - alert: SluiceBackupOverdue
+        expr: time() - (sluice_last_backup_timestamp_seconds > 0) > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.instance }} is more than a day old"
+
+      - alert: SluiceCertificateExpiring
+        expr: sluice_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 14 days; renew it and send SIGHUP"
+
       - alert: SluiceTasksGiveUp
         expr: increase(sluice_tasks_ended_total{end="exhausted"}[15m]) > 0
         labels: {severity: warning}
