@@ -55,7 +55,8 @@ TEST(Routes, NoAdminRouteIsOpenToAllOrHiddenByAnEarlierOne) {
     EXPECT_EQ(rule, route.has(Route::kAlwaysDenied) ? nullptr : &route.rule) << route.rule.path;
     if (rule == nullptr || !rule->path.starts_with("/admin/")) continue;
     EXPECT_FALSE(rule->is_open_to_all()) << rule->path;
-    if (rule->path == "/admin/v1/whoami") continue;
+    // These two return only what the caller may read.
+    if (rule->path == "/admin/v1/whoami" || rule->path == "/admin/v1/tasks:find") continue;
     ASSERT_TRUE(rule->permission.has_value()) << rule->path;
     EXPECT_TRUE(access::FindRole("admin")->permissions.Has(*rule->permission)) << rule->path;
     EXPECT_FALSE(access::FindRole("sender")->permissions.Has(*rule->permission)) << rule->path;

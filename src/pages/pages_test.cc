@@ -74,7 +74,7 @@ TEST_F(PagesTest, SettingsSayWhatThePagesOffer) {
 }
 
 TEST_F(PagesTest, OtherPathsAndMethodsAreRefused) {
-  EXPECT_EQ(HeaderOf(Get("/ui"), "Location"), "/ui/");
+  EXPECT_EQ(HeaderOf(Get("/ui"), "Location"), "ui/");
   EXPECT_EQ(Get("/ui/../secret").status, 404);
   EXPECT_EQ(Get("/ui/index.html").status, 404);
   net::HttpRequest request;

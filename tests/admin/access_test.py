@@ -437,7 +437,9 @@ class Responses(OwnServer):
     def test_whoami_names_the_caller_and_its_projects(self):
         for who, is_all, projects in [("root", True, ["p", "secret"]), ("team", False, ["p"]),
                                       ("viewer", True, ["other"]), ("shop", False, ["shop"]), ("nobody", False, [])]:
-            self.assertEqual(json.loads(self.expect(200, who, "GET", "/admin/v1/whoami")), {
+            viewer = json.loads(self.expect(200, who, "GET", "/admin/v1/whoami"))
+            self.assertEqual(bool(viewer.pop("grants")), who != "nobody")
+            self.assertEqual(viewer, {
                 "access_control": True, "identity": f"serviceAccount:{who}", "all_projects": is_all,
                 "projects": projects})
         self.expect(401, "sluice_wrong", "GET", "/admin/v1/whoami")

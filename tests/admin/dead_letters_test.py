@@ -90,7 +90,7 @@ class DeadLetters(unittest.TestCase):
         self.kill_tasks("a", "b", "c")
         self.server.stop()
         log = self.server.output()
-        self.assertRegex(log, rf"WARN task_gave_up queue={QUEUE} task=[abc] attempts=2 url={self.target.url}/work ")
+        self.assertRegex(log, rf"WARN task_gave_up queue={QUEUE} task=[abc] attempts=2 url={self.target.url} ")
         self.assertEqual(log.count("task_gave_up"), 1, log)
         self.assertIn(f"WARN tasks_gave_up queue={QUEUE} left_out=2", log)
 

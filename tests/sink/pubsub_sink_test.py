@@ -342,7 +342,9 @@ class PubsubSinkTest(SinkFixture):
         wait_until(leased, SOON, lambda: "nothing is received")
         self.stop_sink(process)
         created = sum(sink.bodies(self.api, self.queue).values())
-        self.assertEqual(len(self.pull_until(1800 - created, seconds=5)), 1800 - created)
+        # A fast sink may have finished before the signal arrived.
+        left = self.pull_until(1800 - created, seconds=5) if created < 1800 else self.pull()
+        self.assertEqual(len(left), 1800 - created)
 
 
 class ForgottenNamesTest(SinkFixture):
