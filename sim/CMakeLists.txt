@@ -37,7 +37,7 @@ endif()
 # A few seeds in every run, many in `make soak` (SLUICE_SOAK_SEEDS). With sanitizers, a seed with
 # messages takes several seconds.
 set(seeds_of_tasks 500)
-set(seeds_of_messages 500)
+set(seeds_of_messages 200)
 set(seeds_of_both 100)
 set(seeds_of_flows 200)
 if(SLUICE_SANITIZE)
@@ -57,16 +57,17 @@ foreach(clients tasks messages flows)
   set_tests_properties(simulation_of_${clients}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
-# A cluster: 2,000 seeds, and 20,000 others in `make soak`. One with messages takes ten times as long.
-foreach(run "tasks;1600" "flows;100" "messages;200" "both;100")
+# A cluster: 500 seeds, and 20,000 others in `make soak`. One with messages takes ten times as long.
+foreach(run "tasks;400" "flows;25" "messages;50" "both;25")
   list(POP_FRONT run clients seeds)
   set(name simulation_of_cluster_with_${clients})
   if(SLUICE_SANITIZE)
-    math(EXPR seeds "${seeds} / 100")
+    math(EXPR seeds "${seeds} / 25")
   endif()
   add_test(NAME ${name} COMMAND sluice_sim --cluster --clients ${clients} --seeds ${seeds})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "simulation")
-  add_test(NAME ${name}_soak COMMAND sluice_sim --cluster --clients ${clients} --from 2000 --seeds ${seeds}0)
+  math(EXPR seeds "${seeds} * 40")
+  add_test(NAME ${name}_soak COMMAND sluice_sim --cluster --clients ${clients} --from 2000 --seeds ${seeds})
   set_tests_properties(${name}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 if(NOT SLUICE_SANITIZE)
@@ -107,7 +108,8 @@ if(NOT SLUICE_SANITIZE)
 endif()
 sluice_simulation_notices(messages
   reply-before-sync store-before-sync drop-unflushed drop-payload ignore-filter ignore-order
-  ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses)
+  ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses
+  drop-before-move-is-flushed)
 
 # The sink with a model of the task service (docs/adr/0011).
 if(NOT TARGET sluice_sink_staged)

@@ -29,7 +29,7 @@ std::map<std::string, std::string> ReplicatedRows(const store::Store& store) {
   const auto scanned = store.Scan({"", "\xff", SIZE_MAX}, [&](auto key, std::string_view value) {
     const auto family = static_cast<store::Family>(key.front());
     const bool is_local = family == store::Family::kMeta || family == store::Family::kMessages;
-    rows.emplace(key, is_local ? "" : value);
+    if (key != store::kNeededSegmentsKey) rows.emplace(key, is_local ? "" : value);
     return true;
   });
   SLUICE_CHECK(scanned.ok(), "the model store can be read");
@@ -206,8 +206,8 @@ class Cluster final : public Deployment {
   [[nodiscard]] bool HaveStandbysAll() const {
     if (owner_ == nullptr) return false;
     const auto rows = ReplicatedRows(owner_->store());
-    return std::ranges::all_of(nodes_, [&](const SimNode* node) {
-      return node == owner_ || (ReplicatedRows(node->store()) == rows && node->is_log_unneeded());
+    return std::ranges::all_of(nodes_, [&](SimNode* node) {
+      return node == owner_ || (ReplicatedRows(node->store()) == rows && node->IsLogUnneeded());
     });
   }
 

@@ -78,7 +78,7 @@ class MessageWorkload final : public Workload {
     admin_.DeleteTopics();
     world_.RunUntil(world_.now() + kCleanupTime);
     if (!world_.ok()) return;
-    if (world_.server().payload_from() != log::kBeginning) {
+    if (world_.server().HasLiveMessages()) {
       world_.Fail("the log is retained for messages of deleted topics");
     }
     for (const store::Family family :

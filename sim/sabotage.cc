@@ -37,6 +37,7 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"reply-before-sync", Sabotage::kReplyBeforeSync},
       {"store-before-sync", Sabotage::kStoreBeforeSync},
       {"drop-unflushed", Sabotage::kDropUnflushed},
+      {"drop-before-move-is-flushed", Sabotage::kDropBeforeMoveIsFlushed},
       {"drop-payload", Sabotage::kDropPayload},
       {"hide-losses", Sabotage::kHideLosses},
       {"any-predecessor", Sabotage::kAnyPredecessor},

@@ -14,11 +14,12 @@ namespace sluice::sim {
 enum class Sabotage : std::uint8_t {
   kNone,
   // The engine violates a rule of ARCHITECTURE.md.
-  kReplyBeforeSync,  // rule 2
-  kStoreBeforeSync,  // rule 1
-  kDropUnflushed,    // rule 6: deletes segments that the store still needs
-  kDropPayload,      // rule 6: deletes segments with retained messages
-  kHideLosses,       // rule 9
+  kReplyBeforeSync,          // rule 2
+  kStoreBeforeSync,          // rule 1
+  kDropUnflushed,            // rule 6: deletes segments that the store still needs
+  kDropPayload,              // rule 6: deletes segments with retained messages
+  kDropBeforeMoveIsFlushed,  // rule 6: deletes a segment before its copied messages are durable
+  kHideLosses,               // rule 9
   // A cluster violates a rule of src/journal/README.md.
   kAnyPredecessor,
   kIgnoreLease,

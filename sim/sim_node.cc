@@ -58,11 +58,6 @@ void SimNode::HandOver(std::string successor) {
   Tick();
 }
 
-bool SimNode::is_log_unneeded() const {
-  return replica_ && replica_->is_synced() &&
-         *replica_->UnneededThrough() == replica_->recovered().log->stats().end;
-}
-
 // --- The member ---
 
 void SimNode::Tick() {
@@ -124,10 +119,7 @@ void SimNode::SyncLater() {
 
 Status SimNode::SyncAsStandby() {
   SLUICE_RETURN_IF_ERROR(replica_->Sync());
-  if (!world_.random().OneIn(4)) return absl::OkStatus();
-  SLUICE_ASSIGN_OR_RETURN(const log::Position unneeded, replica_->UnneededThrough());
-  SLUICE_RETURN_IF_ERROR(model_store().Flush());
-  return local_log().DropBefore(unneeded);
+  return world_.random().OneIn(4) ? FlushAndCompact() : absl::OkStatus();
 }
 
 void SimNode::TakeOver() {
@@ -167,7 +159,7 @@ void SimNode::LogSentFrame() {
       engine::WithJournalPosition(sent_.frame.journal_position, sent_payload_, &sent_.places));
   if (!position.ok()) return Exit();
   sent_.position = *position;
-  lane().OnCommitted(sent_.frame.number, *position);
+  lane().OnCommitted(sent_.frame.number);
   unsynced_.push_back(std::move(sent_));
   SyncLater();
 }

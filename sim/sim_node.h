@@ -43,7 +43,9 @@ class SimNode final : public SimServer,
   /// Requires: is_up().
   [[nodiscard]] std::uint64_t epoch() const { return member_->end().terms.epoch; }
   /// Whether it is a standby that may delete all of its log.
-  [[nodiscard]] bool is_log_unneeded() const;
+  [[nodiscard]] bool IsLogUnneeded() {
+    return replica_ && replica_->is_synced() && !HasLiveMessages();
+  }
 
  private:
   void AppendFrame(const engine::Frame& frame) override;

@@ -5,12 +5,18 @@
 #include <utility>
 
 #include "engine/inbox.h"
+#include "log/format.h"
 #include "store/keys.h"
 
 namespace sluice::sim {
 namespace {
 
 constexpr char kLogDir[] = "log";
+
+log::Position FlushedPosition(const store::ModelStore& store) {
+  const std::optional<std::string> meta = *store.GetFlushed(store::kMetaKey);
+  return meta ? engine::DecodeMeta(*meta)->applied : log::kBeginning;
+}
 
 void DrawMessageOptions(Random& random, engine::LaneOptions* lane) {
   lane->message_cache_bytes = random.Pick<std::size_t>(1, 3000, 64u << 20);
@@ -96,6 +102,10 @@ StatusOr<engine::Recovered> SimServer::RecoverData() {
   SLUICE_ASSIGN_OR_RETURN(engine::Recovered recovered,
                           engine::Recover(disk_, kLogDir, log_options, store_, random_.Bits()));
   log_ = recovered.log;
+  compactor_ = std::make_unique<engine::Compactor>(
+      engine::CompactorOptions{.slack_bytes = random_.Pick<std::uint64_t>(0, 0, 65536),
+                               .work_bytes = random_.Pick<std::int64_t>(4096, 1 << 20)},
+      store_, *log_);
   is_exiting_ = false;
   return recovered;
 }
@@ -104,8 +114,7 @@ Status SimServer::StartLane(const engine::Checkpoint& checkpoint) {
   lane_ =
       std::make_unique<engine::Lane>(options_.lane, store_, static_cast<engine::LaneHost&>(*this));
   lane_->set_end_observer(receivers_.on_end);
-  payload_from_ = log::kBeginning;
-  SLUICE_RETURN_IF_ERROR(lane_->Recover(checkpoint, log_->stats().end, ReadClock()));
+  SLUICE_RETURN_IF_ERROR(lane_->Recover(checkpoint, ReadClock()));
   accounts_.Open(*lane_);
   return absl::OkStatus();
 }
@@ -114,6 +123,8 @@ void SimServer::Kill(bool is_power_cut) {
   process_.End();
   cold_commands_ = cold_commands();
   lane_.reset();
+  compactor_.reset();
+  if (std::exchange(has_unflushed_moves_, false)) ++crashes_in_compaction_;
   log_.reset();
   clock_ahead_ = absl::ZeroDuration();
   timer_at_ = absl::InfiniteFuture();
@@ -216,7 +227,7 @@ void SimServer::AppendFrame(const engine::Frame& frame) {
   const StatusOr<log::Position> position = log_->Append(engine::EncodeFrame(frame, &places));
   if (!position.ok()) return Exit();
   if (options_.sabotage == Sabotage::kReplyBeforeSync) {
-    lane_->OnCommitted(frame.number, *position);
+    lane_->OnCommitted(frame.number);
     Round();
   }
   if (options_.sabotage == Sabotage::kStoreBeforeSync) {
@@ -233,7 +244,7 @@ void SimServer::SyncFrame(const LoggedFrame& logged) {
   if (!log_->Sync().ok()) return Exit();
   is_sync_pending_ = false;
   if (options_.sabotage != Sabotage::kReplyBeforeSync) {
-    lane_->OnCommitted(logged.frame.number, logged.position);
+    lane_->OnCommitted(logged.frame.number);
   }
   ApplyLater(logged);
   if (random_.OneIn(8) && !log_->Seal().ok()) return Exit();
@@ -253,24 +264,34 @@ void SimServer::ApplyNext() {
       store_.Apply(engine::BatchForStore(logged.frame, logged.places, logged.position));
   SLUICE_CHECK(status.ok(), "the model store accepts every batch");
   lane_->OnApplied(logged.frame.number);
-  if (random_.OneIn(6)) MaybeFlush();
+  if (random_.OneIn(6) && !FlushAndCompact().ok()) Exit();
   Round();
 }
 
-void SimServer::MaybeFlush() {
-  if (options_.sabotage == Sabotage::kDropUnflushed) {
-    if (!log_->DropBefore(log_->stats().end).ok()) Exit();
-    return;
+Status SimServer::FlushAndCompact() {
+  if (options_.sabotage == Sabotage::kDropUnflushed) return log_->DropBefore(log_->stats().end);
+  const std::uint64_t before = compactor_->evacuated_count();
+  SLUICE_CHECK(compactor_->Compact().ok(), "the records of messages must decode");
+  evacuated_segments_ += compactor_->evacuated_count() - before;
+  has_unflushed_moves_ = compactor_->evacuated_count() > before;
+  if (options_.sabotage == Sabotage::kDropBeforeMoveIsFlushed) {
+    // The frames of these segments are flushed, so only the copies of their messages are at risk.
+    log::NeededSegments needed = *engine::ReadNeededSegments(store_);
+    needed.all_from = std::min(needed.all_from, log::SegmentOf(FlushedPosition(store_)));
+    std::erase_if(needed.older, [&](std::uint32_t number) { return number >= needed.all_from; });
+    SLUICE_RETURN_IF_ERROR(log_->DropAllBut(needed));
   }
   store_.FlushSome(random_.Bits());
-  const auto raw = store_.GetFlushed(store::kMetaKey);
-  if (!raw.ok() || !*raw) return;
-  const StatusOr<engine::Meta> meta = engine::DecodeMeta(**raw);
-  SLUICE_CHECK(meta.ok(), "the meta record must decode");
-  const bool has_payload =
-      payload_from_ != log::kBeginning && options_.sabotage != Sabotage::kDropPayload;
-  const log::Position unneeded = has_payload ? payload_from_ - 1 : meta->applied;
-  if (!log_->DropBefore(std::min(meta->applied, unneeded)).ok()) Exit();
+  has_unflushed_moves_ &= store_.unflushed_count() > 0;
+  if (options_.sabotage == Sabotage::kDropPayload) return log_->DropBefore(FlushedPosition(store_));
+  return compactor_->DeleteSegments();
+}
+
+bool SimServer::HasLiveMessages() {
+  do {
+    SLUICE_CHECK(compactor_->Compact().ok(), "the records of messages must decode");
+  } while (compactor_->has_work());
+  return !compactor_->live().by_topic.empty();
 }
 
 void SimServer::Read(engine::ReadRequest request) {
@@ -298,7 +319,5 @@ void SimServer::OnWorkRemoved(const core::Removal& removal) {
                          !core::DescribeRemoval(removal.cause).is_requested;
   if (!is_hidden) accounts_.OnRemoved(removal);
 }
-
-void SimServer::TrimLogBefore(log::Position before) { payload_from_ = before; }
 
 }  // namespace sluice::sim

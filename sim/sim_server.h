@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/compactor.h"
 #include "engine/lane.h"
 #include "engine/recovery.h"
 #include "env/sim/file_system.h"
@@ -91,8 +92,11 @@ class SimServer : private engine::LaneHost {
   void FinishPush(core::PushId id, core::PushOutcome outcome);
 
   [[nodiscard]] const ServerOptions& options() const { return options_; }
-  /// The oldest position in the log with a retained message; kBeginning: there is none.
-  [[nodiscard]] log::Position payload_from() const { return payload_from_; }
+  /// Whether compaction finds any message that it must keep. Requires: the process runs.
+  [[nodiscard]] bool HasLiveMessages();
+  /// Segments whose messages were moved, and crashes before such a segment was deleted.
+  [[nodiscard]] std::uint64_t evacuated_segments() const { return evacuated_segments_; }
+  [[nodiscard]] std::uint64_t crashes_in_compaction() const { return crashes_in_compaction_; }
   [[nodiscard]] const store::Store& store() const { return store_; }
   /// Commands that had to wait for a read from the store, over all processes.
   [[nodiscard]] std::uint64_t cold_commands() const {
@@ -112,6 +116,8 @@ class SimServer : private engine::LaneHost {
   /// Makes the frame durable, tells the lane, and calls ApplyLater.
   virtual void AppendFrame(const engine::Frame& frame);
   void ApplyLater(LoggedFrame logged);
+  /// Compacts the log. The flush is partial, so a crash can interrupt the work at any batch.
+  Status FlushAndCompact();
   void Round();
   void Exit();
 
@@ -126,12 +132,10 @@ class SimServer : private engine::LaneHost {
   void Read(engine::ReadRequest request) override;
   void StartAttempt(core::StartAttempt attempt) override;
   void StartPush(core::StartPush push) override;
-  void TrimLogBefore(log::Position before) override;
   void OnWorkRemoved(const core::Removal& removal) override;
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
-  void MaybeFlush();
   [[nodiscard]] env::ClockReading ReadClock() const {
     return {loop_.now() + clock_ahead_, loop_.now() - absl::UnixEpoch()};
   }
@@ -152,7 +156,10 @@ class SimServer : private engine::LaneHost {
   std::unique_ptr<engine::Lane> lane_;
   std::deque<LoggedFrame> to_apply_;
   WorkAccounts accounts_;
-  log::Position payload_from_ = log::kBeginning;
+  std::unique_ptr<engine::Compactor> compactor_;
+  bool has_unflushed_moves_ = false;
+  std::uint64_t evacuated_segments_ = 0;
+  std::uint64_t crashes_in_compaction_ = 0;
   Duration clock_ahead_;
   Time timer_at_ = absl::InfiniteFuture();
   bool is_round_posted_ = false;

@@ -50,6 +50,8 @@ class Simulation {
     world_.RunUntil(start_ + kChaosTime);
     if (world_.ok()) Drain();
     world_.report().counts["cold task commands"] += world_.server().cold_commands();
+    world_.report().counts["segments compacted"] += world_.server().evacuated_segments();
+    world_.report().counts["crashes during compaction"] += world_.server().crashes_in_compaction();
     return world_.report();
   }
 

@@ -44,9 +44,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not reload its {{ $labels.source }} files, and may not start with them; see its log"
 
-      # This assumes daily backups, and ignores a node that has never written one.
+      - alert: SluiceBackupFailed
+        expr: sluice_backup_failed == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backups of {{ $labels.instance }} are failing; see backup_failed in its log"
+
+      # This is for a daily `sluice backup` without backup.to. It ignores a node that has never written one.
       - alert: SluiceBackupOverdue
-        expr: time() - (sluice_last_backup_timestamp_seconds > 0) > 26 * 3600
+        expr: time() - (sluice_last_backup_timestamp_seconds > 0) > 26 * 3600 unless sluice_backup_failed
         labels: {severity: warning}
         annotations:
           summary: "The last backup of {{ $labels.instance }} is more than a day old"

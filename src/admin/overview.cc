@@ -112,9 +112,13 @@ Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& ro
   return selection;
 }
 
+std::string NamePrefixOf(const OverviewRequest& request) {
+  return request.project.empty() ? "" : "projects/" + request.project + "/";
+}
+
 std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
                                       const telemetry::RemovalLog& removals) {
-  const std::string prefix = request.project.empty() ? "" : "projects/" + request.project + "/";
+  const std::string prefix = NamePrefixOf(request);
   std::vector<responses::Loss> losses;
   for (const auto& [removal, last_time] : removals.RecentLosses()) {
     const core::RemovalDescription cause = core::DescribeRemoval(removal.cause);
@@ -132,11 +136,31 @@ std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
   return losses;
 }
 
+std::vector<responses::SpaceHolder> SpaceOf(const OverviewRequest& request,
+                                            const engine::SpaceUse& use) {
+  using Kind = engine::SpaceHolder::Kind;
+  const std::string prefix = NamePrefixOf(request);
+  std::vector<responses::SpaceHolder> rows;
+  for (const engine::SpaceHolder& holder : use.holders) {
+    const bool is_topic = holder.kind == Kind::kTopic;
+    if (is_topic == (request.kind == RowKind::kQueues) || !holder.resource.starts_with(prefix))
+      continue;
+    rows.push_back({.kind = "history", .bytes = holder.bytes});
+    if (holder.kind == Kind::kHistory) continue;
+    rows.back().kind = is_topic ? "topic" : "queue";
+    rows.back().resource = holder.resource;
+    if (!holder.held_by.empty() && holder.held_by.starts_with(prefix))
+      rows.back().held_by = holder.held_by;
+  }
+  return rows;
+}
+
 /// Sets the fields that both kinds of overview have.
 template <typename Row, typename Page>
-void SetHead(const OverviewRequest& request, Selection<Row>& selection, Time now,
-             const telemetry::RemovalLog* removals, Page* page) {
-  page->now = TimeText(now);
+void SetHead(const OverviewRequest& request, Selection<Row>& selection,
+             const engine::Engine& engine, const telemetry::RemovalLog* removals, Page* page) {
+  page->now = TimeText(engine.now());
+  page->space = SpaceOf(request, engine.Metrics().space);
   page->count = selection.count;
   page->projects = std::move(selection.projects);
   page->losses =
@@ -256,7 +280,7 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
         page.dead_letters += row.stats.dead_letter_count;
         return true;
       });
-  SetHead(request, selection, engine_.now(), removals_, &page);
+  SetHead(request, selection, engine_, removals_, &page);
   std::vector<engine::Command> commands;
   std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {
@@ -291,7 +315,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
         page.leased += row.leased;
         return true;
       });
-  SetHead(request, selection, engine_.now(), removals_, &page);
+  SetHead(request, selection, engine_, removals_, &page);
   std::vector<engine::Command> commands;
   std::vector<TopicName> topics;
   for (const SubscriptionStats* row : selection.page) {

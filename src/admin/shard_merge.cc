@@ -57,10 +57,12 @@ Page MergePages(const ByShard<Page>& pages, std::vector<Row> Page::* rows, std::
   Page merged;
   merged.projects = AllProjects(pages);
   auto& losses = merged.losses.emplace();
+  auto& space = merged.space.emplace();
   std::multimap<std::pair<std::uint64_t, std::string>, Row> sorted;
   for (const auto& [shard, page] : pages) {
     merged.now = page.now;
     merged.count += page.count;
+    if (page.space) space.insert(space.end(), page.space->begin(), page.space->end());
     if (page.losses) losses.insert(losses.end(), page.losses->begin(), page.losses->end());
     for (const Row& row : page.*rows) sorted.emplace(SortKeyOf(row), row)->second.shard = shard;
   }

@@ -178,6 +178,13 @@ Status CheckOptions(const ServerOptions& options) {
   SLUICE_RETURN_IF_ERROR(
       CheckOwnIssuer(options.access, IssuerUrl(options, options.listen.front().port)));
   SLUICE_RETURN_IF_ERROR(options.cluster.is_on() ? CheckNode(options) : CheckAlone(options));
+  if (options.backup.to.empty() && options.backup != BackupOptions()) {
+    return InvalidArgument(
+        "backup.interval and backup.keep need backup.to, the folder for the backups");
+  }
+  if (!options.backup.to.empty() && options.in_memory) {
+    return InvalidArgument("backup.to cannot be used with in_memory, which has no data to back up");
+  }
   if (!options.in_memory && options.data_dir.empty()) {
     return InvalidArgument("data_dir is empty; name a folder or set in_memory");
   }

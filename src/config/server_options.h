@@ -44,6 +44,13 @@ struct ListenAddress {
   friend bool operator==(const ListenAddress&, const ListenAddress&) = default;
 };
 
+struct BackupOptions {
+  std::string to;  // empty: no scheduled backups
+  Duration interval = absl::Hours(24);
+  std::size_t keep = 7;
+  friend bool operator==(const BackupOptions&, const BackupOptions&) = default;
+};
+
 struct ServerOptions {
   std::string config;  // the configuration file; empty: none
   std::vector<ListenAddress> listen = {ListenAddress{}};
@@ -64,6 +71,7 @@ struct ServerOptions {
   bool in_memory = false;
   log::Durability durability = log::Durability::kSync;
   std::vector<log::Position> accept_log_loss;  // from the error message about the damage
+  BackupOptions backup;
   ClusterOptions cluster;
   ShardOptions shard;
   Duration shutdown_grace = absl::Seconds(10);

@@ -28,6 +28,7 @@ sluice_library(sluice_core
     messages/recovery.cc
     messages/redelivery.cc
     messages/redrive.cc
+    messages/release.cc
     messages/schema.cc
     messages/schema_commands.cc
     messages/seek.cc

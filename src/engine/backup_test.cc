@@ -42,6 +42,7 @@ class OneFileStore final : public store::Store {
   StatusOr<bool> Scan(const store::ScanRange&, const store::RowVisitor&) const override {
     return true;
   }
+  std::uint64_t ApproximateBytes(const store::KeyRange&) const override { return 0; }
   Status Flush() override { return absl::OkStatus(); }
   StatusOr<std::optional<std::string>> GetFlushed(std::string_view) const override {
     return std::optional<std::string>();

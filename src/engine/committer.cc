@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "engine/space_holders.h"
 #include "env/file_system.h"
 #include "env/thread_name.h"
 #include "store/keys.h"
@@ -15,6 +16,8 @@ namespace sluice::engine {
 namespace {
 
 constexpr std::chrono::seconds kFlushCheckInterval{1};
+constexpr Duration kCompactionPause = absl::Milliseconds(100);  // while work remains
+constexpr Duration kSpaceHoldersInterval = absl::Seconds(10);
 /// Removed history frees its space only after a flush. While space is tight, an early flush follows
 /// the first request to remove some, and later requests wait for the regular one.
 constexpr std::uint64_t kChecksPerSpaceRequest = 40;
@@ -139,7 +142,7 @@ void Committer::Write(Frame frame) {
   item.bytes = payload.size();
   // The frame is durable. The lane gets this event before the store gets the frame, so that
   // Applied never overtakes Committed.
-  inbox_.PutEvent(Committed{item.frame.number, item.position});
+  inbox_.PutEvent(Committed{item.frame.number});
   unsynced_bytes_ += payload.size();
   unsynced_.push_back(std::move(item));
   if (replication_ == nullptr) PassToStore();
@@ -216,17 +219,27 @@ void Committer::RunApplies() {
   }
 }
 
-void Committer::FlushNow() {
-  bytes_since_flush_ = 0;
-  RequireOk(store_.Flush(), "flushing the store");
-  const StatusOr<std::optional<std::string>> raw = store_.GetFlushed(store::kMetaKey);
-  if (!raw.ok()) EndProcess("reading back the flushed position", raw.status());
-  if (!*raw) return;
-  const StatusOr<Meta> meta = DecodeMeta(**raw);
-  if (!meta.ok()) EndProcess("reading back the flushed position", meta.status());
-  const log::Position floor = log_floor_;
-  const log::Position unneeded = floor == log::kBeginning ? meta->applied : floor - 1;
-  RequireOk(log_.DropBefore(std::min(meta->applied, unneeded)), "dropping log segments");
+void Committer::FlushAndCompact(bool must_flush) {
+  if (must_flush) bytes_since_flush_ = 0;
+  RequireOk(compactor_.Run(must_flush), "flushing the store and compacting the log");
+  const std::uint64_t reclaimable = compactor_.ReclaimableBytes();
+  const env::MutexLock lock(space_mutex_);
+  space_use_.reclaimable_log_bytes = reclaimable;
+  space_use_.live_message_bytes = 0;
+  for (const auto& [topic, bytes] : compactor_.live().by_topic)
+    space_use_.live_message_bytes += bytes;
+}
+
+void Committer::UpdateSpaceHolders() {
+  StatusOr<std::vector<SpaceHolder>> holders = FindSpaceHolders(store_, compactor_.live());
+  RequireOk(holders.status(), "reading the store");
+  const env::MutexLock lock(space_mutex_);
+  space_use_.holders = *std::move(holders);
+}
+
+SpaceUse Committer::space_use() const {
+  const env::MutexLock lock(space_mutex_);
+  return space_use_;
 }
 
 void Committer::WatchSpace() {
@@ -242,7 +255,11 @@ void Committer::WatchSpace() {
   if (tight_space_checks_ % kChecksPerSpaceRequest == 1) inbox_.PutEvent(SpaceNeeded{bytes_wanted});
   if (is_low == is_space_low_) return;
   is_space_low_ = is_low;
-  inbox_.PutEvent(SpaceChanged{is_low});
+  if (is_low) {
+    RequireOk(compactor_.Count().status(), "reading the store");
+    UpdateSpaceHolders();
+  }
+  inbox_.PutEvent(SpaceChanged{is_low, DescribeSpaceHolders(space_use().holders)});
 }
 
 void Committer::WatchCpu() {
@@ -255,19 +272,32 @@ void Committer::RunFlushes() {
   env::NameThisThread("store-flush");
   cpu_times_ = env::ReadCpuTimes();
   const env::MutexLock lock(flush_mutex_);
-  auto next =
-      std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
+  env::MonotonicTime flush_at =
+      env::After(std::chrono::steady_clock::now(), options_.flush_interval);
+  env::MonotonicTime watch_at;
+  env::MonotonicTime holders_at;
+  Duration pause = absl::FromChrono(kFlushCheckInterval);
   while (!flush_changed_.WaitFor(
-      flush_mutex_, absl::FromChrono(kFlushCheckInterval),
+      flush_mutex_, pause,
       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(flush_mutex_) { return is_flush_stopping_; })) {
-    WatchSpace();
-    WatchCpu();
+    const env::MutexUnlock unlock(flush_mutex_);
+    const env::MonotonicTime now = std::chrono::steady_clock::now();
+    pause = absl::FromChrono(kFlushCheckInterval);
+    if (now >= watch_at) {
+      watch_at = now + kFlushCheckInterval;
+      WatchSpace();
+      WatchCpu();
+    }
     const bool is_early = tight_space_checks_ == kCheckWithEarlyFlush && !is_space_low_;
     const bool is_due =
-        (is_early || std::chrono::steady_clock::now() >= next) && bytes_since_flush_ > 0;
-    if (!is_due && bytes_since_flush_ < options_.flush_log_bytes) continue;
-    next = std::chrono::steady_clock::now() + absl::ToChronoMicroseconds(options_.flush_interval);
-    FlushNow();
+        is_early || now >= flush_at || bytes_since_flush_ >= options_.flush_log_bytes;
+    if (is_due) flush_at = env::After(now, options_.flush_interval);
+    if (!is_due && !compactor_.has_work() && tight_space_checks_ == 0) continue;
+    FlushAndCompact(is_due && bytes_since_flush_ > 0);
+    if (compactor_.has_work()) pause = kCompactionPause;
+    if (now < holders_at) continue;
+    holders_at = env::After(now, kSpaceHoldersInterval);
+    UpdateSpaceHolders();
   }
 }
 
@@ -298,7 +328,7 @@ void Committer::Stop() {
   }
   flush_changed_.NotifyOne();
   flushes_.join();
-  FlushNow();
+  FlushAndCompact(/*must_flush=*/true);
 }
 
 }  // namespace sluice::engine

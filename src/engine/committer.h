@@ -2,7 +2,7 @@
 #pragma once
 
 // Writes frames to disk. One thread appends and syncs them, a second one applies them to the store,
-// a third flushes the store, deletes old log segments, and watches free space and CPU time. The
+// a third flushes the store, compacts the log, and watches free space and CPU time. The
 // lane gets an event after the sync and one after the store has the frame.
 //
 // At light load, waking a thread costs more than its work. So the lane's thread writes a small
@@ -30,6 +30,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "engine/compactor.h"
 #include "engine/frame.h"
 #include "engine/inbox.h"
 #include "engine/replication.h"
@@ -53,6 +54,7 @@ struct CommitterOptions {
   /// Below this many free bytes the disk counts as full. The rest is reserved for deletes, outcomes
   /// and compactions of the store.
   std::uint64_t free_bytes_reserve = 128u << 20;
+  CompactorOptions compactor = {};
 };
 
 /// Since the start of the process.
@@ -84,10 +86,8 @@ class Committer {
   /// and ends the threads. No Commit after it.
   void Stop();
 
-  /// As LaneHost::TrimLogBefore. Takes effect with the next flush of the store, and never
-  /// deletes what the store has not flushed.
-  void TrimLogBefore(log::Position position) { log_floor_ = position; }
-
+  /// Any thread.
+  [[nodiscard]] SpaceUse space_use() const;
   [[nodiscard]] CommitterStats stats() const { return {frames_, frame_bytes_}; }
 
  private:
@@ -106,7 +106,8 @@ class Committer {
   void PassToStore();
   void RunApplies();
   void RunFlushes();
-  void FlushNow();
+  void FlushAndCompact(bool must_flush);
+  void UpdateSpaceHolders();
   void WatchSpace();
   void WatchCpu();
 
@@ -126,9 +127,12 @@ class Committer {
   std::atomic<std::uint64_t> frames_ = 0;
   std::atomic<std::uint64_t> frame_bytes_ = 0;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
-  std::atomic<log::Position> log_floor_ = log::kBeginning;
+
+  mutable env::Mutex space_mutex_;
+  SpaceUse space_use_ ABSL_GUARDED_BY(space_mutex_);
 
   // Of the thread that flushes.
+  Compactor compactor_{options_.compactor, store_, log_};
   bool is_space_low_ = false;
   std::uint64_t tight_space_checks_ = 0;  // consecutive ones
   std::optional<env::CpuTimes> cpu_times_;

@@ -20,6 +20,7 @@
 #include "engine/commands.h"
 #include "engine/lane_stats.h"
 #include "engine/message_reads.h"
+#include "engine/space_use.h"
 #include "log/log.h"
 #include "sluice/status.h"
 #include "store/store.h"
@@ -50,6 +51,8 @@ struct Options {
   Duration unawaited_frame_delay = absl::Milliseconds(20);
   /// Below this many free bytes on the log's device new work is refused (rule 5).
   std::uint64_t free_bytes_reserve = 128u << 20;
+  /// Whether that refusal names the largest queues and topics, which any caller can then see.
+  bool names_space_holders = false;
   /// When false, nothing is sent before StartDispatch: a server that finds its port in use must
   /// not have used up attempts.
   bool is_dispatching = true;
@@ -85,7 +88,8 @@ class EngineListener {
  public:
   virtual ~EngineListener() = default;
   /// True: the disk is nearly full, and new work is refused. False: it no longer is.
-  virtual void OnSpaceLow(bool is_low) = 0;
+  /// `holders` names what occupies the most space, and may be empty.
+  virtual void OnSpaceLow(bool is_low, const std::string& holders) = 0;
   /// History was removed early, because the disk is filling up.
   virtual void OnHistoryTrimmed(std::uint64_t bytes) = 0;
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) = 0;
@@ -124,6 +128,7 @@ struct EngineMetrics {
   std::optional<Time> history_kept_since;
   bool is_space_low = false;
   Duration clock_ahead;  // of the engine's time; negative: the clock is behind
+  SpaceUse space;        // as of the last flush
   log::Stats log;
   store::StoreStats store;
 };

@@ -18,6 +18,7 @@ constexpr std::size_t kBatchHeaderBytes = 20;
 constexpr std::uint8_t kReplicatedFrameVersion = 2;
 // As version 1, with Checkpoint::next_id.
 constexpr std::uint8_t kFrameVersionWithIds = 3;
+constexpr std::uint8_t kMovedLocationVersion = 2;
 
 std::uint64_t PayloadBytesOf(const TopicMessages& messages) {
   std::uint64_t bytes = 0;
@@ -72,11 +73,21 @@ static void Fields(Codec& c, FieldRef<Codec, LogLocation> location) {
   c.Varint(location.offset);
   c.Varint(location.bytes);
   c.U32(location.checksum);
+  if (c.version() >= kMovedLocationVersion) c.Bytes(location.moved);
 }
 
-std::string EncodeLogLocation(const LogLocation& location) { return EncodeRecord(location); }
+LogLocation MovedLocation(const TopicMessages& messages) {
+  LogLocation location;
+  PutMessages(messages, &location.moved, &location);
+  location.moved.erase(0, std::exchange(location.offset, 0));
+  return location;
+}
+
+std::string EncodeLogLocation(const LogLocation& location) {
+  return EncodeRecord(location, 0, location.is_moved() ? kMovedLocationVersion : kRecordVersion);
+}
 StatusOr<LogLocation> DecodeLogLocation(std::string_view value) {
-  return DecodeRecord<LogLocation>("messages", value);
+  return DecodeRecord<LogLocation>("messages", value, kMovedLocationVersion);
 }
 
 std::string EncodeFrame(const Frame& frame, std::vector<LogLocation>* locations) {

@@ -51,8 +51,15 @@ struct LogLocation {
   std::uint64_t offset = 0;  // in the frame's payload
   std::uint64_t bytes = 0;
   std::uint32_t checksum = 0;  // CRC-32C of those bytes
+  /// The bytes themselves, once compaction has moved them into the record. `frame` and `offset` are
+  /// then zero.
+  std::string moved = {};
+
+  [[nodiscard]] bool is_moved() const { return !moved.empty(); }
   friend bool operator==(const LogLocation&, const LogLocation&) = default;
 };
+/// Returns a location that contains the messages.
+[[nodiscard]] LogLocation MovedLocation(const TopicMessages& messages);
 [[nodiscard]] std::string EncodeLogLocation(const LogLocation& location);
 [[nodiscard]] StatusOr<LogLocation> DecodeLogLocation(std::string_view value);
 

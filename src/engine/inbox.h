@@ -24,7 +24,6 @@ namespace sluice::engine {
 
 struct Committed {
   FrameNumber frame = 0;
-  log::Position position = log::kBeginning;
 };
 struct Applied {
   FrameNumber frame = 0;
@@ -35,6 +34,7 @@ struct AttemptFinished {
 };
 struct SpaceChanged {
   bool is_low = false;
+  std::string holders = {};  // from DescribeSpaceHolders
 };
 /// The disk will soon be full, so the history has to shrink.
 struct SpaceNeeded {

@@ -40,8 +40,7 @@ Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host
       messages_(options.message_limits, options.message_cache_bytes,
                 {overlay_, time_, reads_, outbox_, host}) {}
 
-Status Lane::Recover(const Checkpoint& checkpoint, log::Position log_end,
-                     const env::ClockReading& clock) {
+Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& clock) {
   time_.Start({.last = checkpoint.time, .ended_by = checkpoint.tombstone_floor}, clock);
   tasks_.SetClockDoubt(time_.doubt());
   messages_.SetClockDoubt(time_.doubt());
@@ -52,7 +51,7 @@ Status Lane::Recover(const Checkpoint& checkpoint, log::Position log_end,
   // Until a frame with the epoch of this start is on disk, the next start could use the same
   // epoch, and the leases of both would look alike. The first reply waits for this one.
   RequestFrame();
-  SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint, log_end));
+  SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint));
   messages_.AddDowntime(time_.TakeDowntime());
   closed_sequence_ = tasks_.machine().next_sequence();
   if (checkpoint.next_id != 0) BeginIds(checkpoint.next_id, clock);
@@ -110,9 +109,11 @@ void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock
 bool Lane::IsRefusedForSpace(const Command& command, Status* status) const {
   if (!NeedsSpace(command)) return false;
   if (is_space_low_) {
+    const bool has_names = options_.names_space_holders && !space_holders_.empty();
     *status = ResourceExhausted(
         "the disk of the data directory is full: new work is refused until space is free; deletes, "
-        "acknowledgements and running tasks go on");
+        "acknowledgements and running tasks go on{}",
+        has_names ? ". The largest holders of space are " + space_holders_ : "");
     return true;
   }
   if (overlay_.bytes() > options_.overlay_bytes_max) {
@@ -190,10 +191,9 @@ Checkpoint Lane::CheckpointNow() const {
           .next_id = has_id_blocks() ? next_id : 0};
 }
 
-void Lane::OnCommitted(FrameNumber frame, log::Position position) {
+void Lane::OnCommitted(FrameNumber frame) {
   SLUICE_CHECK(frame == closed_ && committed_ + 1 == frame, "frames commit one at a time");
   committed_ = frame;
-  messages_.OnCommitted(position);
 }
 
 void Lane::OnApplied(FrameNumber frame) {

@@ -52,6 +52,7 @@ struct LaneOptions {
   /// The clock is moved by hand, and never wrong.
   bool is_time_virtual = false;
   std::uint64_t random_seed = 0;
+  bool names_space_holders = false;  // as in engine::Options
 };
 
 class Lane {
@@ -61,9 +62,8 @@ class Lane {
   Lane& operator=(const Lane&) = delete;
 
   /// Loads the state that is kept in memory from the store, which must hold everything that the
-  /// log holds up to `log_end`, and starts the machines. Errors: those of the records.
-  Status Recover(const Checkpoint& checkpoint, log::Position log_end,
-                 const env::ClockReading& clock);
+  /// log holds, and starts the machines. Errors: those of the records.
+  Status Recover(const Checkpoint& checkpoint, const env::ClockReading& clock);
 
   /// Runs one command; `done` is called when its reply may leave. Requires: WantsCommands().
   /// May move from `command` and `done`.
@@ -82,7 +82,7 @@ class Lane {
   void PutRecord(std::string key, std::string value, Outbox::Action done);
 
   /// The frame is durable. What waited for it leaves in the next FinishRound.
-  void OnCommitted(FrameNumber frame, log::Position position);
+  void OnCommitted(FrameNumber frame);
   /// The store has the frame and all before it.
   void OnApplied(FrameNumber frame);
   void OnRead(ReadResult result, const env::ClockReading& clock);
@@ -111,6 +111,7 @@ class Lane {
 
   /// While set, new work is refused with RESOURCE_EXHAUSTED (rule 5: full disk).
   void set_is_space_low(bool is_low) { is_space_low_ = is_low; }
+  void set_space_holders(std::string holders) { space_holders_ = std::move(holders); }
   [[nodiscard]] TaskHistory& history() { return tasks_.history(); }
 
   /// Nothing is sent before StartDispatch, other than attempts that a command asks for.
@@ -164,6 +165,7 @@ class Lane {
   std::uint64_t epoch_ = 0;
   core::Sequence closed_sequence_ = 0;  // the next task sequence when the last frame was closed
   bool is_space_low_ = false;
+  std::string space_holders_;
 
   FrameNumber closed_ = 0;     // last frame handed to Commit
   FrameNumber committed_ = 0;  // last frame known to be durable

@@ -28,9 +28,6 @@ class LaneHost {
   virtual void CancelAttempts(const QueueName& /*queue*/) {}
   /// The lease of the message is durable as far as it is recorded. Result: OnPushFinished.
   virtual void StartPush(core::StartPush push) = 0;
-  /// No message in frames before this position will be read again. log::kBeginning: no message
-  /// in the whole log will.
-  virtual void TrimLogBefore(log::Position position) = 0;
   /// False while another node may have taken over: nothing leaves the lane, not even the reply to a
   /// read. The host starts a round when it becomes true again. `passed`: as in env::ClockReading.
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }

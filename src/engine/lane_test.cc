@@ -28,7 +28,6 @@ class HeldHost : public LaneHost {
   void Read(ReadRequest request) override { reads.push_back(std::move(request)); }
   void StartAttempt(core::StartAttempt attempt) override { attempts.push_back(std::move(attempt)); }
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
-  void TrimLogBefore(log::Position) override {}
 
   std::vector<Frame> frames;
   std::vector<ReadRequest> reads;
@@ -45,7 +44,7 @@ class LaneTest : public testing::Test {
     EXPECT_TRUE(log.ok()) << log.status();
     log_ = *std::move(log);
     lane_.emplace(LaneOptions{}, store_, host_);
-    EXPECT_TRUE(lane_->Recover(Checkpoint{}, log::kBeginning, kNow).ok());
+    EXPECT_TRUE(lane_->Recover(Checkpoint{}, kNow).ok());
     Settle();
   }
 
@@ -59,7 +58,7 @@ class LaneTest : public testing::Test {
 
   void CommitNext() {
     ASSERT_FALSE(host_.frames.empty());
-    lane_->OnCommitted(host_.frames.front().number, host_.frames.front().number);
+    lane_->OnCommitted(host_.frames.front().number);
     ASSERT_TRUE(
         store_.Apply(BatchForStore(host_.frames.front(), {}, host_.frames.front().number)).ok());
     applied_ = host_.frames.front().number;
@@ -335,7 +334,7 @@ TEST_F(LaneTest, AStartAfterADayFreesNamesAndEndsNoTask) {
   for (int n = 0; n < 2; ++n) {
     now_ += absl::Hours(239);
     lane_.emplace(LaneOptions{}, store_, host_);
-    ASSERT_TRUE(lane_->Recover(checkpoint_, log::kBeginning, now_).ok());
+    ASSERT_TRUE(lane_->Recover(checkpoint_, now_).ok());
     Settle();
     const auto kept = Send(GetTask{TaskName{kQueue, "kept"}});
     const auto again = Send(Create("done"));

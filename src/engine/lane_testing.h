@@ -27,7 +27,7 @@ inline WrittenFrame WriteFrame(const Frame& frame, log::Log& log, store::Store& 
   WrittenFrame written{.payload = EncodeFrame(frame, &locations)};
   written.position = log.Append(written.payload).value();
   EXPECT_TRUE(log.Sync().ok());
-  lane.OnCommitted(frame.number, written.position);
+  lane.OnCommitted(frame.number);
   EXPECT_TRUE(store.Apply(BatchForStore(frame, locations, written.position)).ok());
   lane.OnApplied(frame.number);
   lane.FinishRound(clock);

@@ -102,7 +102,7 @@ void LaneThread::Run() {
 
 void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
   if (auto* committed = std::get_if<Committed>(&event)) {
-    lane_.OnCommitted(committed->frame, committed->position);
+    lane_.OnCommitted(committed->frame);
   } else if (auto* applied = std::get_if<Applied>(&event)) {
     lane_.OnApplied(applied->frame);
   } else if (auto* read = std::get_if<ReadResult>(&event)) {
@@ -114,7 +114,8 @@ void LaneThread::OnEvent(LaneEvent& event, const env::ClockReading& now) {
   } else if (auto* space = std::get_if<SpaceChanged>(&event)) {
     is_space_low_ = space->is_low;
     lane_.set_is_space_low(space->is_low);
-    if (listener_ != nullptr) listener_->OnSpaceLow(space->is_low);
+    lane_.set_space_holders(space->holders);
+    if (listener_ != nullptr) listener_->OnSpaceLow(space->is_low, space->holders);
   } else if (auto* needed = std::get_if<SpaceNeeded>(&event)) {
     const std::uint64_t bytes = lane_.history().FreeSpace(needed->bytes);
     if (bytes > 0 && listener_ != nullptr) listener_->OnHistoryTrimmed(bytes);

@@ -37,18 +37,15 @@ MessageLane::MessageLane(const core::MessageLimits& limits, std::size_t cache_by
     : context_(context),
       ledger_(context.overlay, cache_bytes),
       machine_(limits, ledger_, effects_),
-      publish_times_(context.reads, context.outbox),
-      log_floor_(ledger_, context.reads, context.host) {}
+      publish_times_(context.reads, context.outbox) {}
 
 Time MessageLane::NextDeadline() const {
   const Time next = machine_.NextDeadline();
   return unreadable_.empty() ? next : std::min(next, unreadable_.front().first);
 }
 
-Status MessageLane::Recover(const store::Store& store, const Checkpoint& checkpoint,
-                            log::Position log_end) {
+Status MessageLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreMessages(store, checkpoint, &ledger_, &machine_));
-  SLUICE_RETURN_IF_ERROR(log_floor_.Recover(store, log_end));
   machine_.Start(now());
   return absl::OkStatus();
 }
@@ -288,10 +285,6 @@ void MessageLane::DrainEffects() {
   Notify(effects_.expired, &LaneHost::OnSubscriptionExpired);
   Notify(effects_.failed_pushes, &LaneHost::OnPushFailed);
   context_.Report(&effects_.removals);
-  for (const core::ReleasePayload& release : std::exchange(effects_.releases, {})) {
-    // The log may lose them only once it is durable that nobody needs them.
-    context_.outbox.AddAction([this, release] { log_floor_.Release(release); });
-  }
 }
 
 template <typename Event>
@@ -351,10 +344,8 @@ void MessageLane::OnRead(const MessageRead& read, MessagesFound& found) {
     OnLoaded(*load, found);
   } else if (const auto* query = std::get_if<core::FindByTime>(&read)) {
     OnFoundByTime(*query, found.first);
-  } else if (const auto* times = std::get_if<FindPublishTimes>(&read)) {
-    publish_times_.OnRead(*times, found.times);
   } else {
-    log_floor_.OnRead(std::get<FindLogPosition>(read), found.position);
+    publish_times_.OnRead(std::get<FindPublishTimes>(read), found.times);
   }
 }
 
@@ -374,9 +365,9 @@ void MessageLane::OnFoundByTime(const core::FindByTime& query,
 }
 
 void MessageLane::OnLoaded(const core::LoadMessages& load, const MessagesFound& found) {
-  const core::TopicExtent* extent = ledger_.FindExtent(load.topic);
   // The topic was deleted, or the message released, since the load began: nobody needs it.
-  if (extent == nullptr || load.sequence < extent->first_kept) return FinishLoad(load);
+  if (machine_.IsReleased(load.topic, load.sequence)) return FinishLoad(load);
+  const core::TopicExtent* extent = ledger_.FindExtent(load.topic);
   for (const core::MessageBatch& batch : found.batches) {
     if (batch.last() >= extent->first_kept) ledger_.cache().AddStored(load.topic, batch);
   }
@@ -414,19 +405,6 @@ void MessageLane::FinishLoad(const core::LoadMessages& load) {
   machine_.MessagesLoaded(load, now());
   // Also when the topic is gone: their callers wait for a reply.
   for (WaitingCommand& work : std::exchange(cold_, {})) Run(std::move(work));
-}
-
-// --- Frames ---
-
-std::vector<TopicMessages> MessageLane::CloseFrame() {
-  std::vector<TopicMessages> messages = ledger_.CloseFrame();
-  log_floor_.OnFrameClosed(messages);
-  return messages;
-}
-
-void MessageLane::OnApplied(FrameNumber frame) {
-  ledger_.cache().OnApplied(frame);
-  log_floor_.OnApplied();
 }
 
 }  // namespace sluice::engine

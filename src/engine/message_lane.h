@@ -20,7 +20,6 @@
 #include "engine/frame.h"
 #include "engine/lane_context.h"
 #include "engine/lane_stats.h"
-#include "engine/log_floor.h"
 #include "engine/message_ledger.h"
 #include "engine/message_reads.h"
 #include "engine/publish_times.h"
@@ -33,7 +32,7 @@ class MessageLane {
               const LaneContext& context);
 
   /// Loads the state from the store and starts the machine. Errors: those of the records.
-  Status Recover(const store::Store& store, const Checkpoint& checkpoint, log::Position log_end);
+  Status Recover(const store::Store& store, const Checkpoint& checkpoint);
   void Handle(MessageCommand command, Done done);
   void OnRead(const MessageRead& read, MessagesFound& found);
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome);
@@ -41,9 +40,8 @@ class MessageLane {
   void FinishRound();
 
   /// Ends the open frame and returns its messages.
-  std::vector<TopicMessages> CloseFrame();
-  void OnCommitted(log::Position position) { log_floor_.OnCommitted(position); }
-  void OnApplied(FrameNumber frame);
+  std::vector<TopicMessages> CloseFrame() { return ledger_.CloseFrame(); }
+  void OnApplied(FrameNumber frame) { ledger_.cache().OnApplied(frame); }
 
   /// See Lane::EndWaitingPulls.
   void EndWaitingPulls();
@@ -86,7 +84,6 @@ class MessageLane {
   StoreMessageLedger ledger_;
   core::MessageMachine machine_;
   PublishTimes publish_times_;
-  LogFloor log_floor_;
 
   absl::flat_hash_map<core::ReceiverId, Done> pulls_;
   absl::flat_hash_map<core::ReceiverId, std::shared_ptr<StreamSink>> streams_;

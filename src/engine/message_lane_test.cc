@@ -36,7 +36,7 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
     auto log = log::Log::Open(disk_, "log", {}, log::kBeginning, nothing, &report);
     EXPECT_TRUE(log.ok()) << log.status();
     log_ = *std::move(log);
-    Start(log::kBeginning);
+    Start();
     Expect(Send(CreateTopic{kTopic, {}}));
     core::SubscriptionConfig config;
     config.ack_deadline_seconds = 600;  // no lease ends while a test waits
@@ -44,12 +44,12 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
   }
 
   /// Starts a lane on the data written so far.
-  void Start(log::Position log_end) {
+  void Start() {
     LaneOptions options;
     options.message_cache_bytes = 1;                      // what is in the store is not in memory
     options.message_limits.pause_min = absl::Seconds(6);  // RunFor makes shorter steps
     lane_.emplace(options, store_, static_cast<LaneHost&>(*this));
-    EXPECT_TRUE(lane_->Recover(checkpoint_, log_end, now_).ok());
+    EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());
   }
 
   Slot Send(MessageCommand command) {
@@ -138,7 +138,6 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
   void Read(ReadRequest request) override { reads_.push_back(std::move(request)); }
   void StartAttempt(core::StartAttempt) override { FAIL() << "there are no tasks"; }
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
-  void TrimLogBefore(log::Position position) override { log_floor_ = position; }
   void OnUnreadableMessages(const UnreadableMessages&) override { ++unreadable_; }
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override {
     expired_.push_back(expired.name);
@@ -158,7 +157,6 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
   int unreadable_ = 0;
   std::vector<SubscriptionName> expired_;
   core::MessageSequence damaged_ = 0;  // cannot be read
-  log::Position log_floor_ = log::kBeginning;
 };
 
 // A message that a read could not find yet does not count as lost.
@@ -192,43 +190,6 @@ TEST_F(MessageLaneTest, ACommandThatWaitsForALoadIsAnsweredWhenItsTopicIsGone) {
   Settle();
   ASSERT_TRUE(snapshot->has_value()) << "nobody answers";
   EXPECT_TRUE(absl::IsNotFound((*snapshot)->status())) << (*snapshot)->status();
-}
-
-TEST_F(MessageLaneTest, TheLogIsTrimmedWhenMessagesAreAcknowledgedDuringTheSearch) {
-  Publish("one");
-  ASSERT_NE(log_floor_, log::kBeginning);
-  is_holding_reads_ = true;
-  Publish("two");
-  is_holding_reads_ = false;
-  const core::PulledMessages pulled = Pull();
-  ASSERT_EQ(pulled.messages.size(), 2u);
-  const core::PulledMessages first{pulled.subscription, {}, {pulled.messages[0]}};
-  const core::PulledMessages second{pulled.subscription, {}, {pulled.messages[1]}};
-  Acknowledge(first);
-  is_holding_reads_ = true;
-  RunFor(absl::Seconds(10));  // searches for the new log floor
-  RunReads();
-  Acknowledge(second);
-  RunFor(absl::Seconds(10));  // which requires another search
-  is_holding_reads_ = false;
-  AnswerReads();
-  Settle();
-  RunFor(absl::Minutes(1));
-  EXPECT_EQ(log_floor_, log::kBeginning);
-}
-
-TEST_F(MessageLaneTest, TheLogIsTrimmedWhenNewMessagesAreNotStored) {
-  Publish("one");
-  ASSERT_NE(log_floor_, log::kBeginning);
-  Expect(Send(DeleteSubscription{kSub}));
-  now_ = std::max(now_, lane_->NextDeadline());
-  lane_->FinishRound(now_);  // nobody needs it: that is being written
-  core::MessageWriter writer;
-  writer.Begin("");
-  writer.End("two");  // without a subscription it is not stored
-  Expect(Send(engine::Publish{kTopic, writer.Take(), {}}));
-  RunFor(absl::Minutes(1));
-  EXPECT_EQ(log_floor_, log::kBeginning);
 }
 
 TEST_F(MessageLaneTest, UnreadableMessagesAreRetriedAndBlockNobodyElse) {
@@ -282,7 +243,7 @@ TEST_F(MessageLaneTest, DowntimeDoesNotCountTowardsExpiration) {
   Expect(Send(CreateSubscription{kOther, kTopic, config}));
   Publish("kept");
   now_ += absl::Hours(24 * 3);
-  Start(log_->stats().end);
+  Start();
   RunFor(absl::Hours(1));
   EXPECT_EQ(Pull(kOther).messages.size(), 1u);
   EXPECT_TRUE(expired_.empty());

@@ -30,7 +30,6 @@ const core::TopicExtent* StoreMessageLedger::FindExtent(core::Incarnation topic)
 
 void StoreMessageLedger::EraseExtent(core::Incarnation topic) {
   extents_.erase(topic);
-  last_appended_.erase(topic);
   current_id_blocks_.erase(topic);
   overlay_.DeleteRange(store::IncarnationRange(Family::kIdBlock, topic));
   overlay_.Delete(store::IncarnationKey(Family::kExtent, topic));
@@ -116,7 +115,6 @@ void StoreMessageLedger::Append(core::Incarnation topic, const core::MessageBatc
   }
   open_[at->second].batches.push_back(batch);
   open_bytes_ += batch.payload->bytes().size();
-  last_appended_[topic] = batch.last();
   cache_.Add(topic, batch, overlay_.open_frame());
 }
 

@@ -50,18 +50,9 @@ class StoreMessageLedger final : public core::MessageLedger {
 
   void RestoreExtent(core::Incarnation topic, const core::TopicExtent& extent) {
     extents_[topic] = extent;
-    last_appended_[topic] = extent.first_kept > extent.end ? 0 : extent.end;
-  }
-  /// The last message of the topic that was written to the log; zero: none that is still kept.
-  [[nodiscard]] core::MessageSequence LastAppended(core::Incarnation topic) const {
-    const auto found = last_appended_.find(topic);
-    return found == last_appended_.end() ? 0 : found->second;
   }
   /// Null: the topic was deleted.
   [[nodiscard]] const core::TopicExtent* FindExtent(core::Incarnation topic) const;
-  [[nodiscard]] const absl::flat_hash_map<core::Incarnation, core::TopicExtent>& extents() const {
-    return extents_;
-  }
   [[nodiscard]] MessageCache& cache() { return cache_; }
   [[nodiscard]] std::size_t open_frame_bytes() const { return open_bytes_; }
   /// Ends the open frame and returns its messages.
@@ -74,7 +65,6 @@ class StoreMessageLedger final : public core::MessageLedger {
   absl::flat_hash_map<core::Incarnation, std::size_t> open_index_;
   std::size_t open_bytes_ = 0;
   absl::flat_hash_map<core::Incarnation, core::TopicExtent> extents_;
-  absl::flat_hash_map<core::Incarnation, core::MessageSequence> last_appended_;
   absl::flat_hash_map<core::Incarnation, core::IdBlock> current_id_blocks_;
 };
 

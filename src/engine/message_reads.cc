@@ -37,14 +37,6 @@ void VisitLocations(const store::Store& store, core::Incarnation topic,
   }
 }
 
-// Errors: NOT_FOUND when the log segment was deleted.
-StatusOr<std::vector<core::MessageBatch>> ReadBatches(const log::Log& log,
-                                                      const LogLocation& location) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string bytes,
-                          log.Read(location.frame, location.offset, location.bytes));
-  return DecodeMessages(location, bytes);
-}
-
 MessagesFound Perform(const store::Store& store, const log::Log& log,
                       const core::LoadMessages& read) {
   std::vector<LogLocation> locations;
@@ -83,22 +75,13 @@ MessagesFound Perform(const store::Store& store, const log::Log& log,
   const StatusOr<std::vector<core::MessageBatch>> batches = ReadBatches(log, *location);
   // If the messages were deleted, the caller starts after them anyway. If they cannot be read, it
   // starts with the first of them.
+  found.failure = batches.status();
   if (!batches.ok()) return found;
   for (const core::MessageBatch& batch : *batches) {
     if (batch.publish_time < read.time) continue;
     found.first = std::max(batch.first, read.from);
     break;
   }
-  return found;
-}
-
-MessagesFound Perform(const store::Store& store, const log::Log& /*log*/,
-                      const FindLogPosition& read) {
-  MessagesFound found;
-  VisitLocations(store, read.topic, read.first, [&](const LogLocation& location) {
-    found.position = location.frame;
-    return false;
-  });
   return found;
 }
 
@@ -118,9 +101,22 @@ MessagesFound Perform(const store::Store& store, const log::Log& /*log*/,
 
 }  // namespace
 
+StatusOr<std::vector<core::MessageBatch>> ReadBatches(const log::Log& log,
+                                                      const LogLocation& location) {
+  if (location.is_moved()) return DecodeMessages(location, location.moved);
+  SLUICE_ASSIGN_OR_RETURN(const std::string bytes,
+                          log.Read(location.frame, location.offset, location.bytes));
+  return DecodeMessages(location, bytes);
+}
+
 MessagesFound RunMessageRead(const store::Store& store, const log::Log& log,
                              const MessageRead& read) {
-  return std::visit([&](const auto& what) { return Perform(store, log, what); }, read);
+  const auto perform = [&](const auto& what) { return Perform(store, log, what); };
+  MessagesFound found = std::visit(perform, read);
+  // Compaction may have moved the messages between the read of the store and that of the log. They
+  // move only once.
+  if (!found.failure.ok()) found = std::visit(perform, read);
+  return found;
 }
 
 }  // namespace sluice::engine

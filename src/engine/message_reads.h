@@ -13,16 +13,11 @@
 #include <vector>
 
 #include "core/messages/effects.h"
+#include "engine/frame.h"
 #include "log/log.h"
 #include "store/store.h"
 
 namespace sluice::engine {
-
-/// Finds the frame with the first message of the topic at or after `first`.
-struct FindLogPosition {
-  core::Incarnation topic = 0;
-  core::MessageSequence first = 0;
-};
 
 /// Finds when messages were published, to within some milliseconds.
 struct FindPublishTimes {
@@ -34,8 +29,7 @@ struct FindPublishTimes {
   std::vector<Message> messages;
 };
 
-using MessageRead =
-    std::variant<core::LoadMessages, core::FindByTime, FindLogPosition, FindPublishTimes>;
+using MessageRead = std::variant<core::LoadMessages, core::FindByTime, FindPublishTimes>;
 
 /// Messages that cannot be read from the log, because it is damaged or a file cannot be opened.
 /// Subscriptions that need them wait. `is_lost`: they were in a part of the log whose loss the
@@ -48,14 +42,17 @@ struct UnreadableMessages {
 };
 
 struct MessagesFound {
-  Status failure;  // LoadMessages: why the first message cannot be read
+  Status failure;  // LoadMessages, FindByTime: why the first message cannot be read
   /// LoadMessages: without messages that were deleted in the meantime.
   std::vector<core::MessageBatch> batches;
   /// LoadMessages, FindByTime: the first matching message that the store has a location of.
   std::optional<core::MessageSequence> first;
-  std::optional<log::Position> position;   // FindLogPosition
   std::vector<std::optional<Time>> times;  // FindPublishTimes; nothing: deleted
 };
+
+/// Errors: NOT_FOUND when the log segment was deleted; DATA_LOSS.
+StatusOr<std::vector<core::MessageBatch>> ReadBatches(const log::Log& log,
+                                                      const LogLocation& location);
 
 MessagesFound RunMessageRead(const store::Store& store, const log::Log& log,
                              const MessageRead& read);

@@ -10,6 +10,7 @@
 #include "engine/frame.h"
 #include "engine/message_records.h"
 #include "engine/repair_changes.h"
+#include "engine/restore_messages.h"
 #include "engine/scan_family.h"
 #include "store/keys.h"
 
@@ -58,6 +59,7 @@ class MessageRepair {
     core::MessageSequence last = 0;   // the highest that any record mentions
     core::MessageSequence first = 0;  // the lowest in the log; zero: none
     Time last_time = absl::UnixEpoch();
+    core::SequenceSet released;
   };
   struct Delivery {
     FoundTopic* topic = nullptr;
@@ -72,13 +74,8 @@ class MessageRepair {
   }
 
   Status ReadResources() {
-    SLUICE_RETURN_IF_ERROR(ScanFamily(
-        store_, Family::kExtent, [this](std::string_view key, std::string_view value) -> Status {
-          SLUICE_ASSIGN_OR_RETURN(const core::Incarnation topic,
-                                  store::DecodeIncarnationKey(Family::kExtent, key));
-          SLUICE_ASSIGN_OR_RETURN(topics_[topic].extent, DecodeExtent(value));
-          return absl::OkStatus();
-        }));
+    SLUICE_ASSIGN_OR_RETURN(const auto extents, ReadExtents(store_));
+    for (const auto& [topic, extent] : extents) topics_[topic].extent = extent;
     SLUICE_RETURN_IF_ERROR(ScanFamily(
         store_, Family::kTopic, [this](std::string_view, std::string_view value) -> Status {
           SLUICE_ASSIGN_OR_RETURN(const core::Topic topic, DecodeTopic(value));
@@ -115,7 +112,7 @@ class MessageRepair {
     const bool is_lost = std::ranges::any_of(lost_, [&location](const auto& range) {
       return range.from <= location.frame && location.frame < range.to;
     });
-    if (is_lost) {
+    if (is_lost && !location.is_moved()) {
       ++lost_locations_;
       return changes_.Delete(key);
     }
@@ -128,6 +125,12 @@ class MessageRepair {
     SLUICE_ASSIGN_OR_RETURN(const store::DecodedTaskKey range,
                             store::DecodeSequenceKey(Family::kDone, key));
     SLUICE_ASSIGN_OR_RETURN(const core::MessageSequence last, DecodeDoneThrough(value));
+    if (const auto owner = topics_.find(range.incarnation);
+        owner != topics_.end() && owner->second.is_needed) {
+      owner->second.released.Add({range.sequence, last});
+      owner->second.last = std::max(owner->second.last, last);
+      return absl::OkStatus();
+    }
     const auto delivery = deliveries_.find(range.incarnation);
     if (delivery == deliveries_.end()) return RemoveDelivery(key);
     delivery->second.done.Add({range.sequence, last});
@@ -142,7 +145,8 @@ class MessageRepair {
     const auto delivery = deliveries_.find(message.incarnation);
     if (delivery == deliveries_.end()) return RemoveDelivery(key);
     FoundTopic& topic = *delivery->second.topic;
-    const bool is_kept = !topic.extent || message.sequence >= topic.extent->first_kept;
+    const bool is_kept = (!topic.extent || message.sequence >= topic.extent->first_kept) &&
+                         !topic.released.Contains(message.sequence);
     if (!is_kept || delivery->second.done.Contains(message.sequence)) return RemoveDelivery(key);
     topic.last = std::max(topic.last, message.sequence);
     SLUICE_ASSIGN_OR_RETURN(const core::DeliveryProgress progress, DecodeDeliveryProgress(value));

@@ -14,7 +14,6 @@ class NoHost final : public LaneHost {
   void Read(ReadRequest /*request*/) override { FAIL() << "the outbox reads nothing"; }
   void StartAttempt(core::StartAttempt /*attempt*/) override { FAIL() << "there is no attempt"; }
   void StartPush(core::StartPush /*push*/) override { FAIL() << "there is no push"; }
-  void TrimLogBefore(log::Position /*position*/) override {}
 };
 
 class OutboxTest : public testing::Test {

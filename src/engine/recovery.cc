@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/recovery.h"
 
+#include "engine/compactor.h"
 #include "engine/repair.h"
 #include "store/keys.h"
 
@@ -25,7 +26,9 @@ StatusOr<Recovered> Recover(env::FileSystem& files, const std::string& log_dir,
     is_new = false;
     return store.Apply(BatchForStore(frame, position));
   };
-  SLUICE_ASSIGN_OR_RETURN(recovered.log, log::Log::Open(files, log_dir, options, meta.applied,
+  log::Options log_options = options;
+  SLUICE_ASSIGN_OR_RETURN(log_options.needed, ReadNeededSegments(store));
+  SLUICE_ASSIGN_OR_RETURN(recovered.log, log::Log::Open(files, log_dir, log_options, meta.applied,
                                                         replay, &recovered.report));
   if (!recovered.report.lost.empty()) {
     SLUICE_RETURN_IF_ERROR(

@@ -37,7 +37,7 @@ class RepairHarness : private LaneHost {
     const auto nothing = [](log::Position, std::string_view) { return absl::OkStatus(); };
     log::RecoveryReport report;
     log_ = log::Log::Open(disk_, kLogDir, {}, log::kBeginning, nothing, &report).value();
-    Start(Checkpoint{}, log::kBeginning);
+    Start(Checkpoint{});
   }
 
   /// Runs random commands of clients.
@@ -68,7 +68,7 @@ class RepairHarness : private LaneHost {
     const Status repaired = RepairAfterLoss(*store_, lost, warnings);
     ASSERT_TRUE(repaired.ok()) << repaired;
     ++checkpoint.epoch;
-    Start(checkpoint, written_.back().position);
+    Start(checkpoint);
   }
 
   /// Runs until every task is sent; all attempts succeed.
@@ -227,11 +227,11 @@ class RepairHarness : private LaneHost {
     return std::get<std::vector<core::Subscription>>(std::get<MessageResult>(***slot));
   }
 
-  void Start(const Checkpoint& checkpoint, log::Position log_end) {
+  void Start(const Checkpoint& checkpoint) {
     LaneOptions options;
     options.message_cache_bytes = 1;  // messages come from the log
     lane_.emplace(options, *store_, static_cast<LaneHost&>(*this));
-    const Status recovered = lane_->Recover(checkpoint, log_end, now_);
+    const Status recovered = lane_->Recover(checkpoint, now_);
     ASSERT_TRUE(recovered.ok()) << recovered;
     lane_->FinishRound(now_);
     Settle();
@@ -268,7 +268,6 @@ class RepairHarness : private LaneHost {
     attempts_.push_back(std::move(attempt));
   }
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
-  void TrimLogBefore(log::Position) override {}
 
   std::mt19937_64 random_;
   Time now_ = absl::FromUnixSeconds(1'800'000'000);

@@ -31,10 +31,6 @@ class Replica {
   Status Sync();
   [[nodiscard]] bool is_synced() const { return unapplied_.empty(); }
 
-  /// Up to where the log is not needed, once the store is flushed as it is now (rule 6).
-  /// Requires: is_synced.
-  [[nodiscard]] StatusOr<log::Position> UnneededThrough() const;
-
   /// What a start on these data would find. Requires: is_synced.
   [[nodiscard]] const Recovered& recovered() const { return recovered_; }
 

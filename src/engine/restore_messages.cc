@@ -62,18 +62,36 @@ Status RestoreDeliveries(const store::Store& store, core::MessageMachine* machin
 
 }  // namespace
 
-Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
-                       StoreMessageLedger* ledger, core::MessageMachine* machine) {
-  machine->RestoreCounters(checkpoint.next_message_incarnation, checkpoint.epoch);
+StatusOr<std::map<core::Incarnation, core::TopicExtent>> ReadExtents(const store::Store& store) {
+  std::map<core::Incarnation, core::TopicExtent> extents;
   SLUICE_RETURN_IF_ERROR(ScanFamily(
       store, Family::kExtent, [&](std::string_view key, std::string_view value) -> Status {
         SLUICE_ASSIGN_OR_RETURN(const core::Incarnation topic,
                                 store::DecodeIncarnationKey(Family::kExtent, key));
-        SLUICE_ASSIGN_OR_RETURN(const core::TopicExtent extent, DecodeExtent(value));
-        ledger->RestoreExtent(topic, extent);
-        machine->RestoreExtent(topic, extent);
+        SLUICE_ASSIGN_OR_RETURN(extents[topic], DecodeExtent(value));
         return absl::OkStatus();
       }));
+  return extents;
+}
+
+Status ReadDoneRanges(const store::Store& store, core::Incarnation owner, core::SequenceSet* done) {
+  const auto add = [done](std::string_view key, std::string_view value) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const auto first, store::DecodeSequenceKey(Family::kDone, key));
+    SLUICE_ASSIGN_OR_RETURN(const core::MessageSequence last, DecodeDoneThrough(value));
+    done->Add({first.sequence, last});
+    return absl::OkStatus();
+  };
+  return ScanAll(store, store::IncarnationRange(Family::kDone, owner), add);
+}
+
+Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
+                       StoreMessageLedger* ledger, core::MessageMachine* machine) {
+  machine->RestoreCounters(checkpoint.next_message_incarnation, checkpoint.epoch);
+  SLUICE_ASSIGN_OR_RETURN(const auto extents, ReadExtents(store));
+  for (const auto& [topic, extent] : extents) {
+    ledger->RestoreExtent(topic, extent);
+    machine->RestoreExtent(topic, extent);
+  }
   SLUICE_RETURN_IF_ERROR(
       ReadIdBlocks(store, [&](core::Incarnation owner, const core::IdBlock& block) {
         if (ledger->FindExtent(owner) != nullptr) machine->RestoreIdBlock(owner, block);

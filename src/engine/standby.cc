@@ -11,8 +11,8 @@ namespace sluice::engine {
 Standby::Standby(const Options& options, Recovered recovered, store::Store& store, Duration now)
     : flush_log_bytes_(options.flush_log_bytes),
       flush_interval_(options.flush_interval),
-      store_(store),
       replica_(std::move(recovered), store),
+      compactor_(CompactorOptionsOf(options), store, *replica_.recovered().log),
       synced_at_(now),
       flushed_at_(now) {}
 
@@ -25,19 +25,14 @@ Status Standby::Tick(const env::Clock& clock) {
   if (clock.Read().passed < synced_at_ + kReplicaSyncInterval) return absl::OkStatus();
   SLUICE_RETURN_IF_ERROR(replica_.Sync());
   synced_at_ = clock.Read().passed;  // afterwards, so that a slow disk leaves time to read
-  const bool is_due = bytes_since_flush_ >= flush_log_bytes_ ||
-                      (bytes_since_flush_ > 0 && synced_at_ >= flushed_at_ + flush_interval_);
-  return is_due && !is_flushing_ ? BeginFlush(synced_at_) : absl::OkStatus();
-}
-
-Status Standby::BeginFlush(Duration now) {
-  SLUICE_ASSIGN_OR_RETURN(const log::Position unneeded, replica_.UnneededThrough());
-  flushed_at_ = now;
-  bytes_since_flush_ = 0;
+  const bool is_due =
+      bytes_since_flush_ >= flush_log_bytes_ || synced_at_ >= flushed_at_ + flush_interval_;
+  if (is_flushing_ || (!is_due && !compactor_.has_work())) return absl::OkStatus();
+  if (is_due) flushed_at_ = synced_at_;
+  const bool must_flush = is_due && std::exchange(bytes_since_flush_, 0) > 0;
   is_flushing_ = true;
-  flusher_.Post([this, unneeded, log = replica_.recovered().log] {
-    Status status = store_.Flush();
-    if (status.ok()) status = log->DropBefore(unneeded);
+  flusher_.Post([this, must_flush] {
+    const Status status = compactor_.Run(must_flush);
     if (!status.ok()) EndProcess("flushing the data of a standby", status);
     is_flushing_ = false;
   });

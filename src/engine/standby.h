@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// When the replica of a real standby is synced and flushed, and its old log segments are deleted.
+// When the replica of a real standby is synced and flushed, and its log is compacted.
 // Flushes have a thread of their own, so that the standby keeps up meanwhile.
 //
 // Threading: one thread at a time. Ownership: the store outlives it.
@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "engine/compactor.h"
 #include "engine/engine.h"
 #include "engine/replica.h"
 #include "env/thread_pool.h"
@@ -30,12 +31,10 @@ class Standby {
   StatusOr<Recovered> Finish();
 
  private:
-  Status BeginFlush(Duration now);
-
   const std::uint64_t flush_log_bytes_;
   const Duration flush_interval_;
-  store::Store& store_;
   Replica replica_;
+  Compactor compactor_;  // belongs to the flusher while `is_flushing_`
   Duration synced_at_;
   Duration flushed_at_;
   std::uint64_t bytes_since_flush_ = 0;

@@ -46,6 +46,7 @@ LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   lane.task_cache_bytes = options.task_cache_bytes;
   lane.message_cache_bytes = options.message_cache_bytes;
   lane.frame_bytes_soft_max = options.frame_bytes_soft_max;
+  lane.names_space_holders = options.names_space_holders;
   lane.is_time_virtual = options.is_time_virtual;
   if (!options.is_time_virtual) lane.message_limits.pause_min = 2 * LaneThread::kSleepMax;
   return lane;
@@ -82,12 +83,12 @@ class ThreadedEngine final : public Engine, private LaneHost {
   Status Start(const Recovered& recovered) {
     identity_key_ = recovered.checkpoint.generated_id_key;
     log_ = recovered.log;
-    SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, log_->stats().end, clock_.Read()));
+    SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, clock_.Read()));
     if (!options_.is_dispatching) lane_.HoldDispatch();
     committer_.emplace(CommitterOptions{options_.flush_log_bytes, options_.flush_interval,
-                                        options_.seal_after_idle, options_.free_bytes_reserve},
+                                        options_.seal_after_idle, options_.free_bytes_reserve,
+                                        CompactorOptionsOf(options_)},
                        *log_, *store_, inbox_, &files_, log_dir_, replication_);
-    committer_->TrimLogBefore(recovered_log_floor_);
     if (replication_ != nullptr) replication_->OnStarted(inbox_);
     lane_thread_.Start();
     return absl::OkStatus();
@@ -155,6 +156,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     m.frame_bytes = committed.frame_bytes;
     m.commands_refused = refused_;
     m.inbox_commands = inbox_.command_count();
+    m.space = committer_->space_use();
     m.log = log_->stats();
     m.store = store_->Stats();
     return m;
@@ -183,13 +185,6 @@ class ThreadedEngine final : public Engine, private LaneHost {
     push_dispatcher_->Start(std::move(push), [this, id](core::PushOutcome outcome) {
       inbox_.PutEvent(PushFinished{id, std::move(outcome)});
     });
-  }
-  void TrimLogBefore(log::Position position) override {
-    if (committer_) {
-      committer_->TrimLogBefore(position);
-    } else {
-      recovered_log_floor_ = position;  // Start passes it on
-    }
   }
   bool HasLease(Duration passed) const override {
     return replication_ == nullptr || replication_->HasLease(passed);
@@ -236,7 +231,6 @@ class ThreadedEngine final : public Engine, private LaneHost {
   Lane lane_;
   std::shared_ptr<log::Log> log_;
   std::uint64_t identity_key_ = 0;
-  log::Position recovered_log_floor_ = log::kBeginning;
   std::optional<Committer> committer_;
   env::ThreadPool readers_{{.name = "reader", .threads_max = kReaderThreads}};
   LaneThread lane_thread_;

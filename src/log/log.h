@@ -8,14 +8,15 @@
 // Positions are opaque and increase from frame to frame, with gaps. Position 0 is before the first
 // frame.
 //
-// Threading: one thread appends, syncs and seals; any thread may call `DropBefore`, `PinSegments`,
-// `Read` and `stats`.
+// Threading: one thread appends, syncs and seals; any thread may call the other methods.
 // Failure: after a failed write or sync every later call fails, and the caller must end the process
 // (ARCHITECTURE.md, rule 5). `Stats::is_space_low` reports a full disk early, while prepared
 // segments still take frames.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -42,6 +43,20 @@ enum class Durability : std::uint8_t {
           // to one second
 };
 
+/// The segments that the caller still needs. It keeps this durable before it passes it to
+/// DropAllBut, so that a later Open can tell a deleted segment from a missing one.
+struct NeededSegments {
+  std::uint32_t all_from = 0;
+  std::vector<std::uint32_t> older;  // in ascending order
+
+  /// The lowest needed segment whose number is at least `from`.
+  [[nodiscard]] std::uint32_t Next(std::uint32_t from) const {
+    const auto found = std::ranges::lower_bound(older, from);
+    return found != older.end() ? *found : std::max(from, all_from);
+  }
+  friend bool operator==(const NeededSegments&, const NeededSegments&) = default;
+};
+
 struct Options {
   Durability durability = Durability::kSync;
   std::uint64_t segment_bytes_first = 4u << 20;  // doubling from there
@@ -63,6 +78,7 @@ struct Options {
   std::uint64_t new_log_id = 0;
   /// Positions named by a DATA_LOSS message whose loss the operator accepts.
   std::vector<Position> accept_loss_at;
+  NeededSegments needed;
 };
 
 /// The result of opening a log.
@@ -126,6 +142,13 @@ class Log {
   /// Deletes the segments whose frames are all at or before `position`, except pinned ones. Waits
   /// for the disk. Errors: final.
   virtual Status DropBefore(Position position) = 0;
+  /// As DropBefore, for every segment that is not needed, also between needed ones.
+  virtual Status DropAllBut(const NeededSegments& needed) = 0;
+
+  /// The allocated bytes of each segment with frames, by its number.
+  [[nodiscard]] virtual std::map<std::uint32_t, std::uint64_t> SegmentSizes() const = 0;
+  /// The free space on the log's disk.
+  virtual StatusOr<std::uint64_t> FreeBytes() const = 0;
 
   struct PinnedFile {
     std::string name;

@@ -111,6 +111,9 @@ Status Recovery::CheckOlderSegments() {
       older.last = previous;
       continue;
     }
+    const bool has_gap = older.number + 1 < found_[i].number;
+    if (has_gap && options_.needed.Next(older.number + 1) >= found_[i].number)
+      continue;  // reclaimed
     SLUICE_ASSIGN_OR_RETURN(const bool is_known, EndsInLostMark(i - 1));
     if (is_known) continue;
     const std::string what = fmt::format(

@@ -73,6 +73,9 @@ class SegmentedLog : public Log {
   Status Sync() override;
   Status Seal() override;
   Status DropBefore(Position position) override;
+  Status DropAllBut(const NeededSegments& needed) override;
+  [[nodiscard]] std::map<std::uint32_t, std::uint64_t> SegmentSizes() const override;
+  StatusOr<std::uint64_t> FreeBytes() const override { return fs_.FreeBytes(dir_); }
   std::unique_ptr<Pin> PinSegments() override;
   StatusOr<std::string> Read(Position position, std::uint64_t offset,
                              std::uint64_t bytes) const override;
@@ -88,7 +91,7 @@ class SegmentedLog : public Log {
   Status AddFrame(FrameKind kind, std::string_view payload);
   Status WriteBuffered();
   Status SyncToDisk();
-  std::vector<std::uint32_t> TakeDeletable(Position position);
+  std::vector<std::uint32_t> TakeDeletable(const NeededSegments& needed);
 
   env::FileSystem& fs_;
   const std::string dir_;
@@ -109,7 +112,7 @@ class SegmentedLog : public Log {
 
   WriteBuffer buffer_;
 
-  env::Mutex drop_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);  // one DropBefore at a time
+  env::Mutex drop_mutex_ ABSL_ACQUIRED_BEFORE(mutex_);  // one DropAllBut at a time
 
   mutable env::Mutex readers_mutex_;
   // Open files by segment, the most recently used last.
@@ -295,7 +298,7 @@ Status SegmentedLog::Seal() {
   return SyncToDisk();
 }
 
-std::vector<std::uint32_t> SegmentedLog::TakeDeletable(Position position) {
+std::vector<std::uint32_t> SegmentedLog::TakeDeletable(const NeededSegments& needed) {
   const env::MutexLock lock(mutex_);
   std::uint32_t pinned = segments_.back().number;
   {
@@ -305,25 +308,44 @@ std::vector<std::uint32_t> SegmentedLog::TakeDeletable(Position position) {
   // The oldest segment must always have a frame on disk: if recovery can read none there, it
   // reports data loss.
   const bool has_current_synced = SegmentOf(synced_) == segments_.back().number;
-  std::size_t count = 0;
-  while (count + 1 < segments_.size() && segments_[count].number < pinned &&
-         segments_[count].last <= position &&
-         (count + 2 < segments_.size() || has_current_synced)) {
-    ++count;
+  if (!has_current_synced && segments_.size() > 1) {
+    pinned = std::min(pinned, segments_[segments_.size() - 2].number);
   }
   std::vector<std::uint32_t> numbers;
-  numbers.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) numbers.push_back(segments_[i].number);
-  segments_.erase(segments_.begin(), segments_.begin() + static_cast<std::ptrdiff_t>(count));
+  std::erase_if(segments_, [&](const Segment& segment) {
+    if (segment.number >= pinned || needed.Next(segment.number) == segment.number) return false;
+    numbers.push_back(segment.number);
+    return true;
+  });
   return numbers;
 }
 
 Status SegmentedLog::DropBefore(Position position) {
+  NeededSegments needed;
+  {
+    const env::MutexLock lock(mutex_);
+    for (const Segment& segment : segments_) {
+      needed.all_from = segment.number;
+      if (segment.last > position) break;
+    }
+  }
+  return DropAllBut(needed);
+}
+
+std::map<std::uint32_t, std::uint64_t> SegmentedLog::SegmentSizes() const {
+  std::map<std::uint32_t, std::uint64_t> sizes;
+  const env::MutexLock lock(mutex_);
+  for (const Segment& segment : segments_)
+    sizes.emplace_hint(sizes.end(), segment.number, segment.bytes);
+  return sizes;
+}
+
+Status SegmentedLog::DropAllBut(const NeededSegments& needed) {
   const env::MutexLock drop_lock(drop_mutex_);
   SLUICE_RETURN_IF_ERROR(CheckUsable());
-  for (const std::uint32_t number : TakeDeletable(position)) {
+  for (const std::uint32_t number : TakeDeletable(needed)) {
     ForgetReader(number);  // an open file cannot be freed gradually
-    // One at a time, oldest first, each removal synced: a crash leaves no gap.
+    // One at a time, oldest first, each removal synced: a crash in DropBefore leaves no gap.
     if (const Status removed = fs_.Remove(env::JoinPath(dir_, SegmentFileName(number)));
         !removed.ok()) {
       return Fail(removed);

@@ -24,6 +24,15 @@ struct Loss {
   SLUICE_RESPONSE_FIELDS(resource, kind, reason, count, last_time);
 };
 
+/// A queue, a topic or the history, with its share of the data directory.
+struct SpaceHolder {
+  std::string kind;
+  std::optional<std::string> resource;
+  std::uint64_t bytes = 0;
+  std::optional<std::string> held_by;
+  SLUICE_RESPONSE_FIELDS(kind, resource, bytes, held_by);
+};
+
 /// `overview` of queues.
 struct QueueOverview {
   std::string now;
@@ -35,10 +44,11 @@ struct QueueOverview {
   std::uint64_t dead_letters = 0;
   std::vector<Queue> queues;
   Added<std::vector<Loss>> losses;
+  Added<std::vector<SpaceHolder>> space;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
   SLUICE_RESPONSE_FIELDS(now, count, projects, tasks, in_flight, executed_last_minute, dead_letters,
-                         queues, losses, next_page_token, unavailable_shards);
+                         queues, losses, space, next_page_token, unavailable_shards);
 };
 
 /// `overview` of subscriptions.
@@ -50,9 +60,10 @@ struct SubscriptionOverview {
   std::uint64_t leased = 0;
   std::vector<Subscription> subscriptions;
   Added<std::vector<Loss>> losses;
+  Added<std::vector<SpaceHolder>> space;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
-  SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, subscriptions, losses,
+  SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, subscriptions, losses, space,
                          next_page_token, unavailable_shards);
 };
 

@@ -8,6 +8,7 @@ sluice_library(sluice_server
   SOURCES
     access_control.cc
     access_sources.cc
+    backup_schedule.cc
     data_directory.cc
     declarations.cc
     delivery_settings.cc

@@ -48,6 +48,10 @@ Status CheckNotAboveBackup(const env::FileSystem& files, const std::string& path
 
 }  // namespace
 
+bool DataDirectory::WasOpened(const env::FileSystem& files, const std::string& path) {
+  return !absl::IsNotFound(files.Stat(env::JoinPath(path, kLockName)).status());
+}
+
 std::optional<Failure> DataDirectory::Check(env::FileSystem& files, const std::string& path) {
   if (const auto stat = files.Stat(path); stat.ok() && !stat->is_directory) {
     return CannotUse(path, FailedPrecondition("{} is a file, not a directory", path),

@@ -33,6 +33,9 @@ class DataDirectory {
   /// Failures: those of Check; kDataInUse if another process has locked it; kOther for I/O errors.
   static std::variant<DataDirectory, Failure> Open(env::FileSystem& files, const std::string& path);
 
+  /// Whether a server has ever used `path` as its data directory.
+  static bool WasOpened(const env::FileSystem& files, const std::string& path);
+
   /// Removes the permissions of other users from the data, which a copy made with other tools may
   /// have. Errors: PERMISSION_DENIED for files of another user.
   Status RestrictToOwner() const;

@@ -21,9 +21,11 @@
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
+#include "server/backup_schedule.h"
 #include "server/memory_engine.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
+#include "server/upkeep.h"
 #include "sluice/env/system.h"
 #include "store/rocksdb_store.h"
 #include "telemetry/attempt_log.h"
@@ -103,6 +105,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   const config::ServerOptions& options = context.options;
   engine::Options engine;
   engine.is_dispatching = false;  // until the port is bound
+  engine.names_space_holders = !context.settings.is_access_controlled();
   engine.is_time_virtual = options.virtual_time;
   engine.limits = options.limits;
   engine.limits.signing_secrets = context.signing_file->secrets();
@@ -224,6 +227,10 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
   context.worker = MakeThread(objects, "worker");
   context.schema_worker = MakeThread(objects, "schemas");
   context.backup_worker = MakeThread(objects, "backup");
+  if (!context.options.backup.to.empty()) {
+    context.backup_schedule =
+        objects.Make<BackupSchedule>(context, [&context] { RecordBackup(context); });
+  }
   return std::nullopt;
 }
 

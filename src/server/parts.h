@@ -45,6 +45,7 @@
 
 namespace sluice::server {
 
+class BackupSchedule;
 /// What the process provides to a server.
 struct Host {
   telemetry::Logger* log = nullptr;
@@ -93,9 +94,10 @@ struct Context {
   Readiness* readiness = nullptr;
   Compatibility compatibility{options.strict};  // reports to the log once that exists
 
-  env::ThreadPool* worker = nullptr;         // of all services
-  env::ThreadPool* schema_worker = nullptr;  // a large publish takes seconds
-  env::ThreadPool* backup_worker = nullptr;  // also runs resets
+  env::ThreadPool* worker = nullptr;          // of all services
+  env::ThreadPool* schema_worker = nullptr;   // a large publish takes seconds
+  env::ThreadPool* backup_worker = nullptr;   // also runs resets
+  BackupSchedule* backup_schedule = nullptr;  // null without backup.to
 
   engine::Engine* engine = nullptr;
   MemoryEngine* memory_engine = nullptr;  // the same, or null without in_memory

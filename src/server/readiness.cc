@@ -42,15 +42,16 @@ void Readiness::Update() {
   net_->SetServing(is_active_ && !is_shard_waiting_ && !is_space_low_);
 }
 
-void Readiness::OnSpaceLow(bool is_low) {
+void Readiness::OnSpaceLow(bool is_low, const std::string& holders) {
   {
     const env::MutexLock lock(mutex_);
     is_space_low_ = is_low;
     Update();
   }
-  writer_.Post([this, is_low] {
+  writer_.Post([this, is_low, holders] {
     if (is_low) {
-      log_.Error("disk_space_low", {{"effect", "new work is refused; the server is not ready"}});
+      log_.Error("disk_space_low", {{"effect", "new work is refused; the server is not ready"},
+                                    {"largest", holders}});
     } else {
       log_.Info("disk_space_back", {{"effect", "new work is accepted again"}});
     }

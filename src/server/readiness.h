@@ -44,7 +44,7 @@ class Readiness final : public engine::EngineListener {
   void EndWarnings();
 
   // --- EngineListener ---
-  void OnSpaceLow(bool is_low) override;
+  void OnSpaceLow(bool is_low, const std::string& holders) override;
   void OnHistoryTrimmed(std::uint64_t bytes) override;
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override;
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "config/messaging_rules.h"
+#include "server/backup_schedule.h"
 #include "server/declarations.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
@@ -52,8 +53,15 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
 void BeginWork(Context& context) {
   context.history->Start();
   context.resource_history->Start();
-  if (!context.options.hold_deliveries) return context.engine->StartDispatch();
-  context.host.log->Warn("deliveries_held", {{"effect", "no tasks or pushes are sent"}});
+  if (context.options.hold_deliveries) {
+    context.host.log->Warn("deliveries_held", {{"effect", "no tasks or pushes are sent"}});
+    // A restored copy that is being inspected must not replace the backups of the original.
+    if (context.backup_schedule != nullptr)
+      context.host.log->Warn("backups_held", {{"reason", "hold_deliveries is set"}});
+    return;
+  }
+  context.engine->StartDispatch();
+  if (context.backup_schedule != nullptr) context.backup_schedule->Start();
 }
 
 std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {

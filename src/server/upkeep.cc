@@ -6,6 +6,7 @@
 #include "listener/port_server.h"
 #include "net/certificate_expiry.h"
 #include "server/access_control.h"
+#include "server/backup_schedule.h"
 #include "server/data_directory.h"
 #include "server/signing_file.h"
 
@@ -33,6 +34,8 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
       {"tls", context.has_tls_reload_failed},
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};
+  if (context.backup_schedule != nullptr)
+    stats.backup_failed = context.backup_schedule->has_failed();
   struct stat mark = {};
   if (context.data != nullptr && ::stat(BackupMarkPath(context).c_str(), &mark) == 0) {
     stats.last_backup = absl::FromTimeT(mark.st_mtime);

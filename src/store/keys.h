@@ -47,8 +47,10 @@ enum class Family : char {
   kSnapshot = 'Z',      // snapshot name
 };
 
-/// Holds the applied position. Every batch writes it.
+/// Holds the applied position. The batch of every frame writes it.
 inline constexpr std::string_view kMetaKey = "M";
+/// Lists the segments of the log that have not been reclaimed.
+inline constexpr std::string_view kNeededSegmentsKey = "Ms";
 
 [[nodiscard]] std::string QueueKey(std::string_view queue_name);
 [[nodiscard]] std::string ReservationKey(std::string_view queue_name);

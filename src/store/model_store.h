@@ -44,6 +44,10 @@ class ModelStore final : public Store {
   StatusOr<std::optional<std::string>> GetFlushed(std::string_view key) const override;
   /// Errors: UNIMPLEMENTED always: it has no files.
   Status Checkpoint(const std::string& dir) override;
+  /// It uses no disk space.
+  [[nodiscard]] std::uint64_t ApproximateBytes(const KeyRange& /*range*/) const override {
+    return 0;
+  }
   [[nodiscard]] StoreStats Stats() const override;
 
   /// Makes the oldest unflushed batches durable: none, some or all, chosen by `random`, any number.

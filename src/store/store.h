@@ -6,7 +6,7 @@
 // contains the log position that it brings the store to (kMetaKey). RocksDB is the real
 // implementation, ModelStore the simulated one; both pass store_contract.h.
 //
-// Threading: one thread calls `Apply` and `Flush`; any thread may read at the same time.
+// Threading: any thread. Concurrent calls of `Apply` take turns.
 // Failure: a write or background error is final: every later `Apply` fails and the process must end
 // (ARCHITECTURE.md, rule 5).
 
@@ -18,6 +18,7 @@
 
 #include "sluice/status.h"
 #include "store/batch.h"
+#include "store/keys.h"
 
 namespace sluice::store {
 
@@ -72,6 +73,9 @@ class Store {
   /// Writes a consistent copy of all applied batches to the new folder `dir`, which can be opened
   /// as a store. Errors: ALREADY_EXISTS, UNIMPLEMENTED.
   virtual Status Checkpoint(const std::string& dir) = 0;
+
+  /// Estimates the disk space of the range. Deleted records count until they are compacted.
+  [[nodiscard]] virtual std::uint64_t ApproximateBytes(const KeyRange& range) const = 0;
 
   [[nodiscard]] virtual StoreStats Stats() const = 0;
 };

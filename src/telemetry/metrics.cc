@@ -32,6 +32,8 @@ void AddEngine(const engine::EngineMetrics& engine, Page* page) {
   page->Set("sluice_store_memory_bytes", engine.store.memory_bytes);
   page->Set("sluice_store_disk_bytes", engine.store.disk_bytes);
   page->Set("sluice_store_unflushed_bytes", engine.store.unflushed_bytes);
+  page->Set("sluice_message_live_bytes", engine.space.live_message_bytes);
+  page->Set("sluice_log_reclaimable_bytes", engine.space.reclaimable_log_bytes);
   page->Set("sluice_history_bytes", engine.history_bytes);
   if (engine.history_kept_since)
     page->Set("sluice_history_oldest_timestamp_seconds", Seconds(*engine.history_kept_since));
@@ -222,6 +224,7 @@ void AddUpkeep(const UpkeepStats& upkeep, Page* page) {
     page->Set("sluice_certificate_expiry_timestamp_seconds", Seconds(time),
               {{"certificate", certificate}});
   }
+  if (upkeep.backup_failed) page->Set("sluice_backup_failed", *upkeep.backup_failed ? 1 : 0);
   page->Set("sluice_last_backup_timestamp_seconds", Seconds(upkeep.last_backup));
 }
 

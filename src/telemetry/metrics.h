@@ -54,6 +54,7 @@ struct ShardStats {
 struct UpkeepStats {
   std::map<std::string, bool> reload_failed;  // by source
   std::map<std::string, Time> certificate_expiry;
+  std::optional<bool> backup_failed;  // unset without scheduled backups
   Time last_backup = absl::UnixEpoch();
 };
 

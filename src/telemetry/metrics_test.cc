@@ -46,6 +46,10 @@ MetricsInput FullInput() {
   input.dispatch.latency[0].sum_us = 1'500'000;
   input.cluster = ClusterStats{.is_owner = true, .lag_records = {{"b:1", 3}}};
   input.shards = ShardStats{.list_version = 2, .agreeing = {{"main", true}}};
+  input.engine.history_kept_since = absl::FromUnixSeconds(1000);
+  input.upkeep = {.reload_failed = {{"tls", true}},
+                  .certificate_expiry = {{"server", absl::FromUnixSeconds(1000)}},
+                  .backup_failed = false};
   input.version = "1.2.3";
   return input;
 }

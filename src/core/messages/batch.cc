@@ -59,6 +59,12 @@ MessageView MessagePayload::At(std::size_t index) const {
   return {key, attributes, message.rest()};
 }
 
+std::shared_ptr<const MessagePayload> MessagePayload::Slice(std::size_t index,
+                                                            std::size_t count) const {
+  const std::size_t begin = index == 0 ? 0 : ends_[index - 1];
+  return *FromBytes(bytes_.substr(begin, ends_[index + count - 1] - begin));
+}
+
 void MessageWriter::Begin(std::string_view ordering_key) {
   head_.clear();
   attributes_.clear();

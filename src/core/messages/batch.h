@@ -50,6 +50,9 @@ class MessagePayload {
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   /// Requires: index < count().
   [[nodiscard]] MessageView At(std::size_t index) const;
+  /// Copies `count` messages, beginning at `index`. Requires: they exist, and count > 0.
+  [[nodiscard]] std::shared_ptr<const MessagePayload> Slice(std::size_t index,
+                                                            std::size_t count) const;
   /// Stored size of the message in bytes.
   [[nodiscard]] std::size_t SizeOf(std::size_t index) const {
     return ends_[index] - (index == 0 ? 0 : ends_[index - 1]);

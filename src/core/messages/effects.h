@@ -79,14 +79,6 @@ struct FindByTime {
   Time time;
 };
 
-/// No message of the topic before `first` will be read again. Once this is durable, they may be
-/// deleted from the disk.
-struct ReleasePayload {
-  Incarnation topic = 0;
-  MessageSequence first = 0;
-  bool is_topic_gone = false;
-};
-
 /// The dead letter topic of the subscription has no subscription itself, so nobody receives its
 /// dead letters. Reported when the policy is set, at a start, and for the first such message.
 struct UnreadDeadLetters {
@@ -116,7 +108,6 @@ struct MessageEffects {
   std::vector<StartPush> pushes;
   std::vector<LoadMessages> loads;
   std::vector<FindByTime> time_queries;
-  std::vector<ReleasePayload> releases;
   std::vector<UnreadDeadLetters> unread_dead_letters;
   std::vector<SubscriptionExpired> expired;
   std::vector<FailedPush> failed_pushes;

@@ -58,6 +58,7 @@ class MessageMachine {
   void RestoreSnapshot(const Snapshot& snapshot);
   /// Followed by the records of all subscriptions: ranges first, then progress.
   void RestoreSubscription(const Subscription& subscription);
+  /// `delivery` may also be a topic, whose released messages the range then has.
   void RestoreDone(Incarnation delivery, SequenceRange range);
   void RestoreProgress(Incarnation delivery, MessageSequence sequence,
                        const DeliveryProgress& progress);
@@ -189,6 +190,8 @@ class MessageMachine {
   // --- Results of effects. Unknown ones are ignored. ---
   /// The ledger has the message in memory, and perhaps some that follow, unless it was erased.
   void MessagesLoaded(const LoadMessages& request, Time now);
+  /// Whether the message will never be delivered again, so that it may be gone from the disk.
+  [[nodiscard]] bool IsReleased(Incarnation topic, MessageSequence sequence) const;
   /// The messages are lost, as after damage to the disk. Subscriptions continue after them.
   void MessagesLost(Incarnation topic, SequenceRange lost, Time now);
   /// `found`: nothing when all stored messages are older. Returns whether a client waits for it.

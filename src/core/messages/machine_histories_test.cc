@@ -97,7 +97,11 @@ class History {
     if (::testing::Test::HasFailure()) return;
     Finish();
     coverage.loads += harness_.loads();
-    coverage.released += harness_.releases().empty() ? 0 : 1;
+    coverage.released +=
+        std::ranges::any_of(harness_.ledger().extents(),
+                            [](const auto& each) { return each.second.first_kept > 1; })
+            ? 1
+            : 0;
   }
 
  private:

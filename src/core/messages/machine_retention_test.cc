@@ -25,7 +25,10 @@ using testing::TestSnapshot;
 using testing::TestSubscription;
 using testing::TestTopic;
 
-class Retention : public testing::TimedMessagesTest {};
+class Retention : public testing::TimedMessagesTest {
+ protected:
+  MessageSequence first_kept() { return harness_.ledger().extents().at(topic_).first_kept; }
+};
 
 // --- Retention and release ---
 
@@ -36,10 +39,9 @@ TEST_F(Retention, ThousandsOfMessagesAreReleasedBeforeTheMaintenance) {
   for (int i = 0; i < 3; ++i) harness_.Acknowledge("one", harness_.Pull("one"));
   harness_.Skip(absl::Milliseconds(100));
   for (int i = 0; i < 2; ++i) harness_.Acknowledge("two", harness_.Pull("two"));
-  EXPECT_THAT(harness_.releases(), IsEmpty()) << "the second subscription is done with too few";
+  EXPECT_EQ(first_kept(), 1u) << "the second subscription is done with too few";
   harness_.Acknowledge("two", harness_.Pull("two", 500));
-  ASSERT_THAT(harness_.releases(), SizeIs(1));
-  EXPECT_EQ(harness_.releases().back().first, 2501u);
+  EXPECT_EQ(first_kept(), 2501u);
   EXPECT_THAT(harness_.Pull("two"), SizeIs(500));
 }
 
@@ -53,9 +55,7 @@ TEST_F(Retention, MessagesAreReleasedOnceAllSubscriptionsAcknowledgedThem) {
   harness_.Acknowledge("two", harness_.Pull("two", 2));
   harness_.RunFor(absl::Seconds(5));
   EXPECT_EQ(stored(), 1u);
-  ASSERT_FALSE(harness_.releases().empty());
-  EXPECT_EQ(harness_.releases().back().topic, topic_);
-  EXPECT_EQ(harness_.releases().back().first, 3u);
+  EXPECT_EQ(first_kept(), 3u);
   ASSERT_TRUE(harness_.machine().DeleteSubscription(TestSubscription("two")).ok());
   harness_.RunFor(absl::Seconds(5));
   EXPECT_EQ(stored(), 0u);
@@ -80,7 +80,28 @@ TEST_F(Retention, MessagesAreKeptForASnapshotUntilItIsGone) {
   harness_.Settle();
   EXPECT_EQ(stored(), 0u);
   EXPECT_THAT(harness_.ledger().extents(), IsEmpty());
-  EXPECT_TRUE(harness_.releases().back().is_topic_gone);
+}
+
+TEST_F(Retention, MessagesAfterAWaitingOneAreReleasedUnlessASnapshotNeedsThem) {
+  harness_.machine().BeginIds(1);
+  harness_.MakeSubscription("sub", "top");
+  Publish({"a", "b", "c", "d"});
+  harness_.Pull("sub", 1);
+  harness_.Acknowledge("sub", harness_.Pull("sub", 1));
+  ASSERT_TRUE(harness_.CreateSnapshot("snap", "sub").ok());
+  harness_.Acknowledge("sub", harness_.Pull("sub", 1));
+  const auto released = [this] {
+    std::string flags;
+    for (MessageSequence each = 1; each <= 4; ++each)
+      flags += harness_.machine().IsReleased(topic_, each) ? 'x' : '-';
+    return flags;
+  };
+  harness_.RunFor(absl::Seconds(15));
+  EXPECT_EQ(released(), "-x--");
+  ASSERT_TRUE(harness_.machine().DeleteSnapshot(TestSnapshot("snap")).ok());
+  harness_.RunFor(absl::Seconds(15));
+  harness_.Restart();
+  EXPECT_EQ(released(), "-xx-");
 }
 
 TEST_F(Retention, UnacknowledgedMessagesExpire) {

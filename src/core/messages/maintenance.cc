@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/messages/release.h"
 #include "core/messages/seek.h"
 #include "core/messages/snapshot_commands.h"
 #include "core/messages/subscription_commands.h"
@@ -87,36 +88,6 @@ void QueryRetention(MessageState& s, TopicState& topic) {
   }
 }
 
-MessageSequence FirstNotDone(const std::vector<SequenceRange>& done) {
-  return done.empty() || done.front().first > 1 ? 1 : done.front().last + 1;
-}
-
-// The first message that a subscription, a snapshot or the topic's retention needs.
-MessageSequence FirstNeeded(const MessageState& s, const TopicState& topic) {
-  MessageSequence first = topic.extent.end + 1;
-  for (const auto& [incarnation, sub] : topic.readers) {
-    first = std::min(first, sub->machine->done().NextMissing(1));
-    if (sub->resource.config.retains_acked) first = std::min(first, sub->resource.retained_from);
-  }
-  if (TopicRetention(s, topic)) first = std::min(first, topic.retained_from);
-  if (topic.snapshots > 0) {
-    for (const auto& [name, snapshot] : s.snapshots) {
-      if (snapshot.topic_incarnation != topic.incarnation) continue;
-      first = std::min(first, FirstNotDone(snapshot.done));
-    }
-  }
-  return first;
-}
-
-void ReleaseMessages(MessageState& s, TopicState& topic) {
-  const MessageSequence first = FirstNeeded(s, topic);
-  if (first <= topic.extent.first_kept) return;
-  topic.extent.first_kept = first;
-  s.ledger.EraseMessages(topic.incarnation, first);
-  s.ledger.PutExtent(topic.incarnation, topic.extent);
-  s.effects.releases.push_back({.topic = topic.incarnation, .first = first});
-}
-
 }  // namespace
 
 void ReleaseEarly(MessageState& s, SubscriptionState& subscription) {
@@ -125,7 +96,7 @@ void ReleaseEarly(MessageState& s, SubscriptionState& subscription) {
   if (s.now < topic.next_early_release) return;
   if (subscription.machine->done().NextMissing(1) < worthwhile) return;
   topic.next_early_release = s.now + kEarlyReleaseInterval;
-  ReleaseMessages(s, topic);
+  ReleasePrefix(s, topic);
 }
 
 void RunMaintenance(MessageState& s) {
@@ -140,7 +111,8 @@ void RunMaintenance(MessageState& s) {
   for (const Incarnation incarnation : order) {
     TopicState& topic = *s.topics_by_incarnation.at(incarnation);
     QueryRetention(s, topic);
-    ReleaseMessages(s, topic);
+    ReleasePrefix(s, topic);
+    ReleaseGaps(s, topic);
     if (topic.tailed_until && *topic.tailed_until <= s.now) {
       topic.tailed_until.reset();
       s.tails.Erase(incarnation);

@@ -63,6 +63,11 @@ void MessageMachine::RestoreSubscription(const Subscription& subscription) {
 }
 
 void MessageMachine::RestoreDone(Incarnation delivery, SequenceRange range) {
+  const auto topic = state_->topics_by_incarnation.find(delivery);
+  if (topic != state_->topics_by_incarnation.end()) {
+    topic->second->released.Add(range);
+    return topic->second->ReleaseJournal(state_->ledger).RestoreDone(range);
+  }
   SubscriptionState& sub = *state_->restoring.at(delivery);
   sub.machine->RestoreDone(range);
   sub.journal.RestoreDone(range);
@@ -89,8 +94,10 @@ void MessageMachine::Start(Time now) {
       continue;
     }
     const TopicExtent& extent = sub->topic.extent;
-    // Filtered messages may not be recorded as done, but nothing before first_kept is stored.
+    // Filtered messages may not be recorded as done, but released ones are no longer stored.
     if (extent.first_kept > 1) sub->machine->RestoreDone({1, extent.first_kept - 1});
+    for (const SequenceRange& range : sub->topic.released.Ranges())
+      sub->machine->RestoreDone(range);
     sub->machine->SetTopicEnd(extent.end);
     ReportUnreadDeadLetters(s, *sub);
     MarkDue(s, *sub);

@@ -29,7 +29,7 @@ void RestartDelivery(const MessageState& s, SubscriptionState& sub, const Sequen
 }
 
 void ApplySeek(MessageState& s, SubscriptionState& sub, MessageSequence first) {
-  SequenceSet done;
+  SequenceSet done = sub.topic.released;
   const MessageSequence kept = sub.topic.extent.first_kept;
   first = std::max(first, kept);
   if (first > 1) done.Add({1, first - 1});
@@ -118,7 +118,7 @@ Status MessageMachine::SeekToSnapshot(const SubscriptionName& name, const Snapsh
         snapshot.ToString(), from->topic.ToString(), name.ToString());
   }
   RecordUse(s, *sub);
-  SequenceSet done;
+  SequenceSet done = sub->topic.released;
   if (sub->topic.extent.first_kept > 1) done.Add({1, sub->topic.extent.first_kept - 1});
   for (const SequenceRange& range : from->done) done.Add(range);
   RestartDelivery(s, *sub, done);

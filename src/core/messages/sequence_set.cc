@@ -45,6 +45,16 @@ std::uint64_t SequenceSet::CountBelow(MessageSequence sequence) const {
   return count;
 }
 
+std::uint64_t SequenceSet::CountWithin(SequenceRange range) const {
+  std::uint64_t count = 0;
+  auto at = last_by_first_.upper_bound(range.first);
+  if (at != last_by_first_.begin() && std::prev(at)->second >= range.first) --at;
+  for (; at != last_by_first_.end() && at->first <= range.last; ++at) {
+    count += std::min(at->second, range.last) + 1 - std::max(at->first, range.first);
+  }
+  return count;
+}
+
 std::vector<SequenceRange> SequenceSet::Ranges() const {
   std::vector<SequenceRange> ranges;
   ranges.reserve(last_by_first_.size());

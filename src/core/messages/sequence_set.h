@@ -37,6 +37,8 @@ class SequenceSet {
   [[nodiscard]] MessageSequence NextMissing(MessageSequence from) const;
   /// The number of sequences in the set that are below `sequence`.
   [[nodiscard]] std::uint64_t CountBelow(MessageSequence sequence) const;
+  /// The number of sequences in the set that are in `range`.
+  [[nodiscard]] std::uint64_t CountWithin(SequenceRange range) const;
   /// In ascending order; no two touch.
   [[nodiscard]] std::vector<SequenceRange> Ranges() const;
   [[nodiscard]] std::size_t range_count() const { return last_by_first_.size(); }

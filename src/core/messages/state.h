@@ -70,6 +70,19 @@ struct TopicState {
   UnsubscribedMessages unsubscribed;
   /// Until then, new messages are added to MessageState::tails.
   std::optional<Time> tailed_until;
+
+  /// Messages that are never delivered again, although older ones may be (release.h). They are
+  /// recorded like the acknowledgements of a subscription, under the topic's incarnation.
+  SequenceSet released;
+  std::optional<DeliveryJournal> release_journal;
+  MessageSequence end_at_last_release = 0;
+
+  DeliveryJournal& ReleaseJournal(MessageLedger& ledger) {
+    return release_journal ? *release_journal : release_journal.emplace(ledger, incarnation);
+  }
+  [[nodiscard]] bool IsReleased(MessageSequence sequence) const {
+    return sequence < extent.first_kept || released.Contains(sequence);
+  }
 };
 
 /// A stream or a waiting pull.

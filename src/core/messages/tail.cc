@@ -27,7 +27,9 @@ const MessageBatch* FindInTail(const MessageState& s, const TopicState& topic,
 // The first message at or after `from` that is stored or recent; after the end: none.
 MessageSequence NextAvailable(const MessageState& s, const TopicState& topic,
                               MessageSequence from) {
-  const MessageSequence stored = topic.lost.NextMissing(std::max(from, topic.extent.first_kept));
+  MessageSequence stored = std::max(from, topic.extent.first_kept);
+  while (!IsStored(topic, stored))
+    stored = topic.lost.NextMissing(topic.released.NextMissing(stored));
   const auto* recent = s.tails.Find(topic.incarnation);
   // The recent messages are consecutive, and end with the last one of the topic.
   return recent == nullptr ? stored : std::min(stored, std::max(from, recent->front().item.first));

@@ -57,7 +57,7 @@ std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& 
 }
 
 bool IsStored(const TopicState& topic, MessageSequence sequence) {
-  return sequence >= topic.extent.first_kept && !topic.lost.Contains(sequence);
+  return !topic.IsReleased(sequence) && !topic.lost.Contains(sequence);
 }
 
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence) {
@@ -119,7 +119,7 @@ void EraseTopicIfUnused(MessageState& s, TopicState& topic) {
   }
   const Incarnation incarnation = topic.incarnation;
   s.ledger.EraseExtent(incarnation);
-  s.effects.releases.push_back({.topic = incarnation, .first = 0, .is_topic_gone = true});
+  if (topic.release_journal) topic.release_journal->EraseAll();
   s.tails.Erase(incarnation);
   s.topics_by_incarnation.erase(incarnation);
 }
@@ -167,7 +167,7 @@ void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
     const MessageSequence next = topic.pending_loads.front();
     topic.pending_loads.pop_front();
     const bool is_needed =
-        next >= topic.extent.first_kept && s.ledger.FindBatch(topic.incarnation, next) == nullptr;
+        !topic.IsReleased(next) && s.ledger.FindBatch(topic.incarnation, next) == nullptr;
     if (is_needed) RequestLoad(s, topic, next);
   }
   for (const auto& [incarnation, sub] : topic.readers) {
@@ -175,6 +175,11 @@ void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
     sub->machine->RetryDeadLetters(s.now);
     MarkDue(s, *sub);
   }
+}
+
+bool MessageMachine::IsReleased(Incarnation topic, MessageSequence sequence) const {
+  const auto found = state_->topics_by_incarnation.find(topic);
+  return found == state_->topics_by_incarnation.end() || found->second->IsReleased(sequence);
 }
 
 void MessageMachine::MessagesLost(Incarnation topic, SequenceRange lost, Time now) {

@@ -12,6 +12,7 @@ import {lossesCard} from './losses.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session} from './session.js';
+import {spaceCard} from './space.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
 import {count, counted, idOf, placeOf} from './text.js';
 import {welcome} from './welcome.js';
@@ -99,6 +100,7 @@ class Overview {
     if (this.isEmpty) return welcome();
     const {queues, subscriptions, attention} = this;
     const losses = [queues.losses, subscriptions.losses].flatMap(rows);
+    const space = [queues.space, subscriptions.space].flatMap(rows);
     // Exhausted tasks need attention only for as long as their dead letters exist.
     const isFine = !this.isPartial && losses.every((loss) => loss.reason === 'exhausted');
     /** @param {string} page @param {number} n */
@@ -136,6 +138,7 @@ class Overview {
           empty('subscription', 'No subscriptions yet'),
         ),
       ),
+      space.length > 0 && spaceCard(space),
     ];
   }
 }

@@ -43,8 +43,11 @@ export const compact = (n) => COMPACT.format(n);
 /** `2.5/s` @param {number} n */
 export const rate = (n) => `${n >= 10 ? count(Math.round(n)) : ROUGH.format(n)}/s`;
 /** @param {number} n */
-export const size = (n) =>
-  n < 1024 ? counted(n, 'byte') : n < 2 ** 20 ? `${(n / 1024).toFixed(1)} KiB` : `${(n / 2 ** 20).toFixed(1)} MiB`;
+export function size(n) {
+  if (n < 1024) return counted(n, 'byte');
+  const power = Math.min(3, Math.floor(Math.log2(n) / 10));
+  return `${(n / 1024 ** power).toFixed(1)} ${'KMG'[power - 1]}iB`;
+}
 
 /** `3 min` @param {number} seconds */
 export function span(seconds) {

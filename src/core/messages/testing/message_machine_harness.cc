@@ -69,7 +69,6 @@ bool MessageMachineHarness::Drain() {
   }
   for (auto& each : std::exchange(effects_.pushes, {})) pushes_.push_back(std::move(each));
   for (auto& each : std::exchange(effects_.properties, {})) properties_.push_back(each);
-  for (auto& each : std::exchange(effects_.releases, {})) releases_.push_back(each);
   for (const LoadMessages& load : loads) {
     ++loads_;
     ledger_.Load(load);

@@ -101,7 +101,6 @@ class MessageMachineHarness {
   [[nodiscard]] std::optional<Status> EndOf(ReceiverId receiver) const;
   std::vector<StartPush>& pushes() { return pushes_; }
   std::vector<SendProperties>& properties() { return properties_; }
-  std::vector<ReleasePayload>& releases() { return releases_; }
   [[nodiscard]] int loads() const { return loads_; }
 
   MessageMachine& machine() { return *machine_; }
@@ -123,7 +122,6 @@ class MessageMachineHarness {
   std::map<ReceiverId, Status> ends_;
   std::vector<StartPush> pushes_;
   std::vector<SendProperties> properties_;
-  std::vector<ReleasePayload> releases_;
   int loads_ = 0;
 };
 

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Decides which messages of a topic can never be delivered again, and records that they are
+// released. The engine reclaims their disk space from these records alone (docs/adr/0032).
+
+#include "core/messages/state.h"
+
+namespace sluice::core {
+
+/// Releases the messages that precede the oldest one that is still needed.
+void ReleasePrefix(MessageState& s, TopicState& topic);
+
+/// Releases the unneeded messages between needed ones. Messages that were published since the
+/// previous call are left for the next one, because ReleasePrefix usually covers them by then.
+void ReleaseGaps(MessageState& s, TopicState& topic);
+
+}  // namespace sluice::core
