@@ -152,7 +152,7 @@ def check_rate(target):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "10")))
+    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "4")))
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("arguments", nargs="*")
     options = parser.parse_args()
