@@ -5,6 +5,7 @@
 //
 //   sluice_bench_deliver_load --target HOST:PORT [--messages N] [--batch N] [--body N]
 //       [--publishers N] [--streams N] [--rate N] [--topic NAME] [--subscription NAME]
+//       [--skip-one-in N]
 //
 // The topic and an empty subscription must exist. `rate` is the number of messages published per
 // second; the default is the maximum. Prints the line of latency_report.h, with the time from
@@ -41,6 +42,7 @@ struct Settings {
   int publishers = 8;
   int streams = 4;
   std::int64_t rate = 0;
+  std::int64_t skip_one_in = 0;  // one in so many messages is not acknowledged
 };
 
 std::shared_ptr<grpc::Channel> Connect(const std::string& target) {
@@ -94,17 +96,19 @@ class Load {
     const auto stream = stub->StreamingPull(&context);
     pubsub::StreamingPullRequest request;
     request.set_subscription(settings_.subscription);
-    request.set_stream_ack_deadline_seconds(60);
+    request.set_stream_ack_deadline_seconds(settings_.skip_one_in > 0 ? 600 : 60);
     stream->Write(request);
     {
       const std::lock_guard lock(mutex_);
       contexts_.push_back(&context);
     }
     pubsub::StreamingPullResponse response;
+    std::int64_t received = 0;
     while (stream->Read(&response)) {
       if (response.received_messages().empty()) continue;
       request.Clear();
       for (auto& message : *response.mutable_received_messages()) {
+        if (settings_.skip_one_in > 0 && ++received % settings_.skip_one_in == 0) continue;
         request.add_ack_ids(std::move(*message.mutable_ack_id()));
       }
       stream->Write(request);
@@ -163,6 +167,7 @@ int main(int argc, char** argv) {
   app.add_option("--publishers", s.publishers);
   app.add_option("--streams", s.streams);
   app.add_option("--rate", s.rate);
+  app.add_option("--skip-one-in", s.skip_one_in);
   CLI11_PARSE(app, argc, argv);
   return Load(s).Run();
 }

@@ -192,7 +192,7 @@ sluice_binary_test(conformance_google_sink_here
   LABELS conformance TIMEOUT 120)
 
 foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands parser_limits
-    audit flow_control history http_in_practice queue_faults removals reset restarts reverse_proxy signatures unique_ids wrong_server)
+    audit flow_control history http_in_practice queue_faults removals reset restarts reverse_proxy scheduled_backups signatures unique_ids wrong_server)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"
@@ -232,6 +232,13 @@ sluice_binary_test(disk_space_soak
     --server "$<TARGET_FILE:sluice>"
   LABELS soak-only TIMEOUT 3600)
 
+sluice_binary_test(compaction
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/compaction_test.py" --server "$<TARGET_FILE:sluice>"
+  LABELS crash TIMEOUT 300)
+sluice_binary_test(ninety_days_soak
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/ninety_days_test.py" --server "$<TARGET_FILE:sluice>"
+  LABELS soak-only TIMEOUT 3600)
+
 sluice_binary_test(log_loss
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/log_loss_test.py"
     --server "$<TARGET_FILE:sluice>"
@@ -269,19 +276,19 @@ sluice_binary_test(consume
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/consumer/consume_test.py"
     --server "$<TARGET_FILE:sluice>"
   LABELS conformance TIMEOUT 300)
-# SLUICE_SOAK_ROUNDS sets the number of kills; 10 without it.
+# SLUICE_SOAK_ROUNDS sets the number of kills; 4 without it.
 sluice_binary_test(kill_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/kill_test.py"
     --server "$<TARGET_FILE:sluice>"
   LABELS crash TIMEOUT 1800)
 
-# SLUICE_SOAK_ROUNDS sets the number of kills; 10 without it.
+# SLUICE_SOAK_ROUNDS sets the number of kills; 4 without it.
 sluice_binary_test(pubsub_kill_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/pubsub_kill_test.py"
     --server "$<TARGET_FILE:sluice>"
   LABELS crash TIMEOUT 1800)
 
-# SLUICE_SOAK_ROUNDS sets the number of stops; 10 without it.
+# SLUICE_SOAK_ROUNDS sets the number of stops; 4 without it.
 sluice_binary_test(stop_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/stop_test.py"
     --server "$<TARGET_FILE:sluice>"
@@ -309,7 +316,7 @@ sluice_binary_test(sink_pubsub_python
     --server "$<TARGET_FILE:sluice>"
   LABELS sink TIMEOUT 300)
 
-# SLUICE_SOAK_SINK_ROUNDS sets the number of rounds a mode; 10 without it.
+# SLUICE_SOAK_SINK_ROUNDS sets the number of rounds a mode; 4 without it.
 sluice_binary_test(sink_kill_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/crash/sink_kill_test.py"
     --server "$<TARGET_FILE:sluice>"
@@ -394,7 +401,7 @@ endforeach()
 sluice_executable(consumer_recording_consumer
   SOURCES consumer/recording_consumer.cc
   DEPS sluice_consumer)
-# SLUICE_SOAK_ROUNDS sets the number of kills; 10 without it.
+# SLUICE_SOAK_ROUNDS sets the number of kills; 4 without it.
 sluice_binary_test(consumer_kill_rounds
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/consumer/kill_test.py"
     --server "$<TARGET_FILE:sluice>" --consumer "$<TARGET_FILE:consumer_recording_consumer>"

@@ -109,7 +109,7 @@ RULES = [
     Rule("(released_)?work_queue.*", "server", WORK),
     Rule("released_command_lines|wrong_server", "server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
     Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", "server", API),
-    Rule(".*_rounds|full_disk|disk_space|log_loss|clock|released_data|unique_ids", "server",
+    Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|log_loss|clock|released_data|unique_ids", "server",
          f"{STORAGE} src/front src/server"),
     Rule("access.*|client_identity", "server", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("audit|flow_control|history|http_in_practice|signatures", "server", f"{ADMIN} {API}"),

@@ -4,10 +4,12 @@
 import os
 import pathlib
 import shutil
+import tempfile
 
 from cluster_case import ClusterCase, NodeClients
 from pubsub import PROJECT, backlog
 from server import wait_until
+from traffic import Traffic
 
 TOPIC, SUBSCRIPTION = f"{PROJECT}/topics/large", f"{PROJECT}/subscriptions/large"
 
@@ -37,6 +39,23 @@ class StandbyTest(ClusterCase):
         owner.stop()
         self.assertEqual(backlog(cluster.owner(), SUBSCRIPTION), 7)
         self.assertTrue(all(each.message.data == large for each in NodeClients(standby).pull(SUBSCRIPTION, 7)))
+
+    def test_a_standby_compacts_its_log_and_only_the_owner_writes_backups(self):
+        backups = self.enterContext(tempfile.TemporaryDirectory())
+        cluster = self.new_cluster(self.brokers.url(self.topic), "--backup-to", backups, size=2).start()
+        owner, (standby,) = cluster.owner(), cluster.standbys()
+        left = Traffic(owner.address).create("busy").pass_through("busy", 140)
+
+        def is_moved():
+            try:
+                return any(b"left " in path.read_bytes() for path in pathlib.Path(standby.data_dir, "store").glob("*.sst"))
+            except FileNotFoundError:
+                return False
+        wait_until(is_moved, 90, standby.output)
+        owner.stop()
+        self.assertEqual(Traffic(cluster.owner().address).bodies("busy", len(left)), [each.message.data for each in left])
+        self.assertEqual(len(os.listdir(backups)), 1)
+        self.assertNotIn("backup_", standby.output())
 
     def test_node_catches_up_from_the_backup_of_a_standby(self):
         cluster = self.start_cluster()

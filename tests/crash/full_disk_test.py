@@ -11,6 +11,7 @@ Requires Linux with user namespaces; exits with 77 (skipped) without them.
 
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -21,6 +22,7 @@ from google.api_core import exceptions
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from pubsub import SOON, PubsubTest, http_call, main, metric, texts  # noqa: E402
 from server import Server, wait_until  # noqa: E402
+from traffic import Traffic  # noqa: E402
 
 INSIDE = "SLUICE_TEST_DISK"
 DISK_MIB = 400
@@ -101,6 +103,23 @@ class FullDisk(PubsubTest):
         wait_until(lambda: "history_trimmed" in self.server.output(), ENDS_SOON, self.server.output)
         self.assertEqual(metric(self.server, "sluice_history_bytes"), 0)
         self.assertNotIn("disk_space_low", self.server.output())
+
+    def test_compaction_ends_the_refusal_of_a_nearly_full_disk(self):
+        self.wait_ready(True)
+        traffic = Traffic(self.server.address).create("busy")
+        forgotten = "projects/local/subscriptions/forgotten"
+        traffic.subscriber.create_subscription(name=forgotten, topic="projects/local/topics/busy")
+        left = traffic.pass_through("busy", 70)
+        self.leave_free(110)
+        self.wait_ready(False)
+        holder = rf"projects/local/topics/busy \(\d+ MiB, kept for {forgotten}\)"
+        with self.assertRaisesRegex(exceptions.ResourceExhausted, holder):
+            traffic.publish("busy", [b"no"])
+        wait_until(lambda: re.search(f"disk_space_low .*{holder}", self.server.output()), SOON, self.server.output)
+        traffic.subscriber.delete_subscription(subscription=forgotten)
+        wait_until(lambda: http_call(self.server, "GET", "/healthz")[0] == 200, ENDS_SOON, self.server.output)
+        self.kill_and_start()
+        self.assertEqual(Traffic(self.server.address).bodies("busy", len(left)), [each.message.data for each in left])
 
     def test_a_server_that_cannot_write_ends_and_comes_back_whole(self):
         self.new_pair()

@@ -193,3 +193,14 @@ test('credentials are masked until the viewer asks, and waiting tasks are expedi
   await tab.go(pageOf('task', `${queue}/tasks/t0`));
   await tab.says('It was deleted');
 });
+
+test('the overview names the subscription that holds the disk space', async () => {
+  const server = await startServer('--topics', 'events:forgotten');
+  const body = JSON.stringify({messages: [{data: base64('x'.repeat(2_000_000))}]});
+  const headers = {'Content-Type': 'application/json'};
+  assert.ok((await fetch(`http://${server.address}/v1/projects/local/topics/events:publish`, {method: 'POST', headers, body})).ok);
+  const tab = await open('#/', server.address);
+  // The server measures a second after its start, and then every 30 seconds.
+  await tab.page.getByText('Messages kept for the subscription forgotten').waitFor({timeout: 60_000});
+  await look(tab, 'disk-space');
+});
