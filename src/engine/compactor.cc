@@ -122,6 +122,8 @@ StatusOr<bool> Compactor::Compact() {
   SLUICE_ASSIGN_OR_RETURN(const bool is_counted, Count());
   if (!is_counted || !allows_gaps_) return false;
   SLUICE_RETURN_IF_ERROR(EvacuateSparseSegments());
+  const auto is_empty = [](const SegmentUse& segment) { return segment.live_bytes == 0; };
+  if (std::ranges::none_of(CompletedSegments(), is_empty)) return false;
 
   log::NeededSegments needed{.all_from = log::SegmentOf(counted_)};
   for (const auto& [number, bytes] : live_.by_segment) {

@@ -46,8 +46,8 @@ class Compactor {
 
   /// Updates `live`, as Compact does first. Returns false if more calls are needed for that.
   StatusOr<bool> Count();
-  /// Moves the live messages of the sparsest segments into the store, and records which segments
-  /// are still needed. Returns whether that record has changed.
+  /// Moves the live messages of the sparsest segments into the store. If a segment can then be
+  /// deleted, it records which ones are still needed. Returns whether that record has changed.
   StatusOr<bool> Compact();
   /// Deletes the segments that the flushed store does not need, unless a backup has pinned them.
   Status DeleteSegments();
