@@ -22,6 +22,7 @@ from unpacking import elf_files, library_search_path, run, unpack_image
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
+from certificates import Authority  # noqa: E402
 from server import Server, end_with_the_test, wait_until  # noqa: E402
 from shards import Shards  # noqa: E402
 
@@ -180,7 +181,10 @@ def test_virtual_time(sluice_server):
 
     def test_monitoring_uses_metrics_that_the_server_has(self):
         """Names of metrics, their labels, and the values of labels."""
-        shards = Shards(str(BINARY), {"main": None}, "--topics", "orders:worker", "--queues", "mail")
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        certificate, key = Authority(folder, "authority").sign("client")
+        shards = Shards(str(BINARY), {"main": None}, "--topics", "orders:worker", "--queues", "mail", "--backup-to", folder,
+                        "--dispatch-client-cert", certificate, "--dispatch-client-key", key)
         self.addCleanup(shards.close)
         server = shards.start()["main"]
         # Some metrics exist only with a backlog.

@@ -144,9 +144,8 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
   await tab.follow('mail');
   assert.equal(await tab.choice('Project').inputValue(), 'shop');
   await tab.says(/^guest$/);
-  await tab.press('Pause');
-  await tab.says('cloudtasks.queues.pause');
-  await tab.press('Dismiss');
+  await tab.page.getByRole('heading', {name: 'mail'}).waitFor();
+  assert.equal(await tab.page.getByRole('button', {name: 'Pause', exact: true}).count(), 0);
   await tab.follow('Dead letters');
   await tab.says('No dead letters');
   await tab.choice('Project').selectOption('Other…');

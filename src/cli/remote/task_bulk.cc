@@ -110,7 +110,7 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) con
   if (earlier_replays > 0)
     PrintError("leaving out {} that a replay created", Counted(earlier_replays, "task"));
   if (without_request == 0) return batches;
-  const Status problem = FailedPrecondition(
+  Status problem = FailedPrecondition(
       "{} cannot be replayed, because the queue did not have the header override Sluice-Queue: "
       "history=full at the time",
       Counted(without_request, "task"));
