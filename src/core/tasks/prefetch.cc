@@ -47,6 +47,8 @@ void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now) {
     if (keys.size() == PrefetchRows(state) || turn.time > now + kPrefetchAhead) break;
     keys.push_back(turn.key);
   }
+  // Loading a flow removes its turn from the window. Another one would stay at the front forever.
+  SLUICE_CHECK(FindFlow(queue, keys.front()) == nullptr, "a flow has two stored turns");
   if (!LoadFlow(state, queue, keys.front())) {
     queue.flows.is_loading_records = true;
     state.effects.task_loads.push_back(

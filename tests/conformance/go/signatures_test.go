@@ -15,6 +15,9 @@ import (
 
 // The reference verifier judges first attempts and late retries during a rotation.
 func TestSignatures(t *testing.T) {
+	if binary := os.Getenv("SLUICE_SHARD_BINARY"); binary != "" {
+		t.Setenv(binaryNamed, binary) // the stand-in for shards has neither commands nor virtual time
+	}
 	sluice := func(arguments ...string) string {
 		t.Helper()
 		command := exec.Command(os.Getenv(binaryNamed), arguments...)
