@@ -7,6 +7,7 @@
 #include "core/tasks/dispatch.h"
 #include "core/tasks/flow_cache.h"
 #include "core/tasks/flow_status.h"
+#include "core/tasks/flow_turns.h"
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/task_lookup.h"
 
@@ -44,7 +45,10 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
   } else if (flow.turn && flow.turn->time <= now && queue.counters.flow_count > 0) {
     waits->push_back({Reason::kTurn, std::nullopt});
   }
-  if (!is_in_window || queue.loading_front == key.sequence) {
+  // A queue whose keys take turns sends nothing while it reads whose turn is next.
+  const bool awaits_turns =
+      waits->empty() && queue.takes_turns() && FindNextTurn(state, queue).flow == nullptr;
+  if (!is_in_window || queue.loading_front == key.sequence || awaits_turns) {
     waits->push_back({Reason::kLoading, std::nullopt});
   }
 }
