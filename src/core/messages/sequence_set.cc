@@ -37,12 +37,7 @@ MessageSequence SequenceSet::NextMissing(MessageSequence from) const {
 }
 
 std::uint64_t SequenceSet::CountBelow(MessageSequence sequence) const {
-  std::uint64_t count = 0;
-  for (const auto& [first, last] : last_by_first_) {
-    if (first >= sequence) break;
-    count += std::min(last, sequence - 1) - first + 1;
-  }
-  return count;
+  return sequence > 1 ? CountWithin({1, sequence - 1}) : 0;
 }
 
 std::uint64_t SequenceSet::CountWithin(SequenceRange range) const {
