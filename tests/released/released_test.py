@@ -29,6 +29,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from clock_shift import day_after  # noqa: E402
 from server import Server, Target, wait_until  # noqa: E402
 
+CLOSED_PORT = 9
+
 
 def holds(actual, expected):
     """The first place where `actual` lacks something of `expected`; later versions may tell more."""
@@ -98,6 +100,8 @@ class Check:
         begin = datetime.datetime.fromisoformat(self.expected["now"].replace("Z", "+00:00"))
         self.api.advance(to=(begin + datetime.timedelta(minutes=1)).isoformat().replace("+00:00", "Z"))
         self.everything_there()
+        # The stored task names the ephemeral port of a former receiver, which another test may be using now.
+        self.redirect(f"{PARENT}/queues/retried", CLOSED_PORT)
         for part in (self.history, self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
                      self.pushes, self.dead_letters, self.sending, self.keys):
             try:
@@ -105,6 +109,11 @@ class Check:
             except Exception as error:  # the other parts are still reported
                 self.that(part.__name__, repr(error))
         return self.failed
+
+    def redirect(self, queue, port):
+        override = {"scheme": "HTTP", "host": "127.0.0.1", "port": port}
+        self.api.tasks.update_queue(queue={"name": queue, "http_target": {"uri_override": override}},
+                                    update_mask={"paths": ["http_target"]})
 
     def everything_there(self):
         state = self.api.state()
@@ -167,9 +176,7 @@ class Check:
         target = Target()
         queue = f"{PARENT}/queues/retried"
         before = self.api.tasks.get_task(name=f"{queue}/tasks/retried")
-        override = {"scheme": "HTTP", "host": "127.0.0.1", "port": port_of(target)}
-        self.api.tasks.update_queue(queue={"name": queue, "http_target": {"uri_override": override}},
-                                    update_mask={"paths": ["http_target"]})
+        self.redirect(queue, port_of(target))
         self.api.advance(by="1h")
         got = first(target, lambda each: each.path.startswith("/retried"))
         self.that("a half-retried task goes on", not got and "did not arrive")
@@ -220,9 +227,7 @@ class Check:
         target = Target()
         queue = f"{PARENT}/queues/letters"
         letters = self.api.letters(queue).get("dead_letters", [])
-        override = {"scheme": "HTTP", "host": "127.0.0.1", "port": port_of(target)}
-        self.api.tasks.update_queue(queue={"name": queue, "http_target": {"uri_override": override}},
-                                    update_mask={"paths": ["http_target"]})
+        self.redirect(queue, port_of(target))
         self.api.http("POST", "/admin/v1/dead-letters:redrive", {"queue": queue, "all": True})
         self.api.advance(by="10s")
         self.that("redriven dead letter", not first(target, lambda each: each.body == b"dead 0") and "did not arrive")
