@@ -111,6 +111,8 @@ sluice_simulation_notices(messages
   ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses
   drop-before-move-is-flushed)
 
+add_subdirectory(repair)
+
 # The sink with a model of the task service (docs/adr/0011).
 if(NOT TARGET sluice_sink_staged)
   return()

@@ -102,9 +102,9 @@ void SimNode::OnFailed(const Status& status) {
 
 // --- As a standby ---
 
-Status SimNode::OnFrame(std::string_view frame) {
+Status SimNode::OnFrame(const journal::Position& position, std::string_view frame) {
   SyncLater();
-  Status kept = replica_->Keep(member_->end(), frame);
+  Status kept = replica_->Keep(position, frame);
   if (!kept.ok() && !absl::IsDataLoss(kept)) Exit();  // a fault of the disk
   return kept;
 }

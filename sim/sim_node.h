@@ -55,7 +55,7 @@ class SimNode final : public SimServer,
   void OnRecord(journal::Offset offset, std::string_view record) override;
   void OnReadFailed(const Status& status) override { member_->OnReadFailed(status); }
 
-  Status OnFrame(std::string_view frame) override;
+  Status OnFrame(const journal::Position& position, std::string_view frame) override;
   void OnAccepted(journal::Kind kind) override;
   void OnFailed(const Status& status) override;
 

@@ -473,7 +473,7 @@ sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPul
   COMMAND "${suites}/java/run" "${SLUICE_DEPS_DIR}/java/lib" {server} ConformanceTest PubsubTest)
 
 # These have servers of their own and time limits, need root, or may compile the previous release.
-foreach(name network partition upgrade)
+foreach(name network partition repair upgrade)
   sluice_binary_test(cluster_${name}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/cluster/soak/${name}_test.py" -v
     ENVIRONMENT "SLUICE_BINARY=$<TARGET_FILE:sluice>"

@@ -79,6 +79,7 @@ RULES = [
 
     Rule("simulation_of_cluster_.*", "simulation", "src/engine src/journal", "sluice_sim"),
     Rule("simulation_of_.*", "simulation", STORAGE, "sluice_sim"),
+    Rule("repair_simulation.*", "simulation", "src/journal", "sluice_repair_sim"),
     Rule("sink_simulation.*", "simulation", "lib/sink", "sluice_sink_sim"),
     Rule("consumer_simulation.*", "simulation", "lib/consumer", "sluice_consumer_sim"),
     Rule("source_simulation.*", "simulation", "lib/runner", "sluice_source_sim"),

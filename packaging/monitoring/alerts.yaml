@@ -126,6 +126,26 @@ groups:
         annotations:
           summary: "No standby could take over from {{ $labels.instance }} at once; `sluice cluster` shows the nodes"
 
+      - alert: SluiceClusterNeedsRecovery
+        expr: max by (job, namespace, statefulset) (sluice_cluster_needs_recovery) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal of {{ or $labels.statefulset $labels.job }} has lost records; run `sluice cluster recover`"
+
+      - alert: SluiceNodeNeedsCopy
+        expr: sluice_cluster_needs_copy == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} still has no usable data; `sluice cluster` shows why"
+
+      - alert: SluiceClusterNotRestorable
+        expr: sluice_cluster_restorable == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no scheduled backup that is younger than the journal's retention"
+
       - alert: SluiceJournalHasForeignRecords
         expr: increase(sluice_cluster_foreign_records_total[15m]) > 0
         labels: {severity: warning}

@@ -7,7 +7,7 @@ set(SLUICE_SPEAKS_API ON)
 find_package(nlohmann_json REQUIRED)
 sluice_library(sluice_admin
   SOURCES
-    cluster_api.cc dead_letter_groups.cc dead_letter_request.cc dead_letter_scan.cc dead_letters.cc delivery_guard.cc
+    cluster_api.cc cluster_recovery.cc dead_letter_groups.cc dead_letter_request.cc dead_letter_scan.cc dead_letters.cc delivery_guard.cc
     explain/ended_task.cc explain/failure.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
     explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
@@ -16,8 +16,8 @@ sluice_library(sluice_admin
     explain/message_causes.cc explain/message_details.cc message_call.cc message_groups.cc message_handlers.cc
     message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
     audit.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc history_handlers.cc task_selection.cc
-    shard_api.cc shard_calls.cc shard_keys.cc shard_merge.cc shard_wait.cc
-  DEPS
+    shard_api.cc shard_calls.cc shard_check.cc shard_keys.cc shard_merge.cc shard_wait.cc
+  DEPS sluice_journal
     sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
     sluice_front_sharding sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/cluster_api.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
+#include "admin/cluster_recovery.h"
 #include "engine/cluster_node.h"
 #include "front/cluster/router.h"
 
@@ -58,8 +60,15 @@ Status ClusterApi::CheckReady() const {
     return Unavailable("this node is a standby; the cluster has no owner at the moment");
   }
   if (!parts_.router->is_serving()) return Unavailable("this node is taking over");
-  if (!view.has_lease) return Unavailable("the owner has no lease: its journal does not respond");
+  if (!view.has_lease) return front::cluster::NoLease();
   return {};
+}
+
+Status ClusterApi::CheckCanServe() const {
+  const engine::ClusterView view = parts_.node->view();
+  if (view.is_owner) return CheckReady();
+  SLUICE_RETURN_IF_ERROR(parts_.router->link().Find().status());
+  return view.has_caught_up ? Status() : Unavailable("this node is catching up with the journal");
 }
 
 telemetry::ClusterStats ClusterApi::stats() const {
@@ -70,7 +79,10 @@ telemetry::ClusterStats ClusterApi::stats() const {
                                 .format = view.format,
                                 .offset = view.offset,
                                 .foreign_records = view.foreign_records,
-                                .forwarded_calls = parts_.router->forwarded_count()};
+                                .forwarded_calls = parts_.router->forwarded_count(),
+                                .needs_recovery = view.needs_recovery,
+                                .needs_copy = view.standing == journal::Standing::kNeedsCopy,
+                                .is_restorable = view.is_owner && parts_.backups().restorable};
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
@@ -85,14 +97,25 @@ responses::Cluster ClusterApi::OwnView() const {
   const engine::ClusterView view = parts_.node->view();
   const NodeInfo& self = parts_.router->link().self();
   std::vector<responses::ClusterNode> nodes(
-      {ClusterNodeOf(self, view.is_owner ? "OWNER" : "STANDBY", view.offset)});
+      {ClusterNodeOf(self, NameOf(view.standing), view.offset)});
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
     nodes.push_back(ClusterNodeOf(standby.node, NameOfState(state), standby.offset));
     if (state != Standby::State::kAbsent) nodes.back().behind = standby.behind_records;
   }
+  // Stranded nodes do not report to the owner.
+  for (const journal::Notice& notice : parts_.node->repair_state().Nodes()) {
+    if (journal::FollowsJournal(notice.standing)) continue;
+    auto node = std::ranges::find(nodes, notice.address, &responses::ClusterNode::address);
+    if (node == nodes.end()) node = nodes.insert(node, {.address = notice.address});
+    if (node->behind) continue;  // it has joined since
+    node->state = NameOf(notice.standing);
+    node->offset = notice.data.link.offset;
+    node->activity = notice.activity;
+  }
   responses::Cluster result;
+  if (view.is_owner) result.backups = parts_.backups();
   result.name = parts_.name;
   result.owner = view.owner;
   result.epoch = view.epoch;
@@ -102,8 +125,16 @@ responses::Cluster ClusterApi::OwnView() const {
   return result;
 }
 
+responses::Cluster ClusterApi::ViewOfOwner() const {
+  responses::Cluster view = OwnView();
+  Status problem = CheckReady();
+  problem.Update(front::cluster::CheckFollowing(parts_.node->view()));
+  if (!problem.ok()) view.problem = Message(problem);
+  return view;
+}
+
 void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) const {
-  if (parts_.router->is_serving()) return respond(ViewWithProblem(OwnView(), CheckReady()));
+  if (parts_.router->is_serving()) return respond(OkResponse(ViewOfOwner()));
   const front::cluster::RouteOr route = parts_.router->link().Find();
   if (!route.ok()) return respond(ViewWithProblem(OwnView(), route.status()));
   front::cluster::SendThroughTunnel(
@@ -120,6 +151,7 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
   }
   std::string to = json.value("to", "");
   SLUICE_RETURN_IF_ERROR(CheckReady());
+  SLUICE_RETURN_IF_ERROR(front::cluster::CheckFollowing(parts_.node->view()));
   if (to == parts_.router->link().self().address) {
     return FailedPrecondition("{} is already the owner", to);
   }
@@ -158,6 +190,24 @@ void ClusterApi::RaiseFormat(std::string_view body, env::Executor& worker,
   worker.Post([this, format = *format, respond] {
     const Status status = parts_.node->RaiseFormat(format);
     respond(status.ok() ? OkResponse(responses::RaisedFormat{format}) : ErrorResponse(status));
+  });
+}
+
+void ClusterApi::Recover(const net::HttpRequest& request, env::Executor& worker,
+                         const Respond& respond) const {
+  responses::ClusterRecovery choices = DescribeRecovery(parts_.node->repair_state());
+  if (request.method != "POST") return respond(OkResponse(choices));
+  const StatusOr<Json> json = ParseObject(request.body, {"from"});
+  if (!json.ok()) return respond(ErrorResponse(json.status()));
+  const std::string from = OptionalText(*json, "from").value_or("");
+  if (from.empty())
+    return respond(
+        ErrorResponse(InvalidArgument("from: must be the address of a node, or \"journal\"")));
+  worker.Post([this, from, choices = std::move(choices), respond]() mutable {
+    const StatusOr<std::uint64_t> count = parts_.node->Recover(from);
+    if (!count.ok()) return respond(ErrorResponse(count.status()));
+    choices.recoveries = *count;
+    respond(OkResponse(choices));
   });
 }
 

@@ -165,6 +165,13 @@ Response GetHealth(Context& api, const Request& /*request*/) {
                   "space is free; acknowledgements, deletes and deliveries continue"));
 }
 
+Response GetReadiness(Context& api, const Request& /*request*/) {
+  Status status = CheckPhase(api);
+  if (status.ok() && api.parts.cluster != nullptr) status = api.parts.cluster->CheckCanServe();
+  if (status.ok() && api.parts.shards != nullptr) status = api.parts.shards->CheckCanServe();
+  return status.ok() ? OkResponse(responses::ServerStatus{"ready"}) : ErrorResponse(status);
+}
+
 void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond) {
   if (!CheckNodeReady(api).ok()) {
     telemetry::MetricsInput input = api.parts.collect_stats();
@@ -353,6 +360,19 @@ void GetCluster(Context& api, const Request& request, const Respond& respond) {
   api.parts.cluster->Show(request, respond);
 }
 
+void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) {
+  api.parts.worker->Post([&api, respond] {
+    const telemetry::MetricsInput stats = api.parts.collect_stats();
+    responses::NodeGroup group{.version = std::string(stats.version)};
+    if (api.parts.cluster != nullptr) group.cluster = api.parts.cluster->ViewOfOwner();
+    if (stats.upkeep.last_backup != absl::UnixEpoch()) {
+      group.backup_age_seconds =
+          absl::ToDoubleSeconds(api.parts.clock->Now() - stats.upkeep.last_backup);
+    }
+    respond(OkResponse(responses::Nodes{.groups = {std::move(group)}}));
+  });
+}
+
 Response GetShards(Context& api, const Request& /*request*/) {
   if (api.parts.shards != nullptr) return api.parts.shards->Show();
   return ErrorResponse(FailedPrecondition("this server is not a shard: it has no --shard"));
@@ -361,6 +381,11 @@ Response GetShards(Context& api, const Request& /*request*/) {
 void HandOver(Context& api, const Request& request, const Respond& respond) {
   if (api.parts.cluster == nullptr) return respond(NotInCluster());
   api.parts.cluster->HandOver(request.body, respond);
+}
+
+void RecoverCluster(Context& api, const Request& request, const Respond& respond) {
+  if (api.parts.cluster == nullptr) return respond(NotInCluster());
+  api.parts.cluster->Recover(request, *api.parts.worker, respond);
 }
 
 void RaiseFormat(Context& api, const Request& request, const Respond& respond) {

@@ -114,6 +114,7 @@ void SubmitOne(const Context& api, engine::Command command, Respond respond,
 
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);
+Response GetReadiness(Context& api, const Request& request);
 Response GetShards(Context& api, const Request& request);
 Response GetTime(Context& api, const Request& request);
 Response GetHistory(Context& api, const Request& request);
@@ -137,6 +138,8 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
 void WriteBackup(Context& api, const Request& request, const Respond& respond);
 void GetCluster(Context& api, const Request& request, const Respond& respond);
 void HandOver(Context& api, const Request& request, const Respond& respond);
+void GetNodes(Context& api, const Request& request, const Respond& respond);
+void RecoverCluster(Context& api, const Request& request, const Respond& respond);
 void RaiseFormat(Context& api, const Request& request, const Respond& respond);
 void ResetData(Context& api, const Request& request, const Respond& respond);
 void ShutDown(Context& api, const Request& request, const Respond& respond);

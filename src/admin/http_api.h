@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Serves /healthz, /metrics, /reset, /shutdown and /admin/ by the table in routes.cc.
+// Serves /healthz, /readyz, /metrics, /reset, /shutdown and /admin/ by the table in routes.cc.
 // docs/reference/admin-api.md describes the requests and responses.
 //
 // Threading: any thread; never blocks. Ownership: the dependencies outlive this; this outlives its
@@ -31,8 +31,8 @@ class HttpApi final : public net::HttpHandler {
 
   /// Whether `path` is reserved for this API, even if it has no route.
   [[nodiscard]] static bool Owns(std::string_view path) {
-    return path == "/healthz" || path == "/metrics" || path.starts_with("/admin/") ||
-           IsEmulatorPath(path);
+    return path == "/healthz" || path == "/readyz" || path == "/metrics" ||
+           path.starts_with("/admin/") || IsEmulatorPath(path);
   }
   /// Whether `path` concerns one node of a cluster, so that no other can serve it.
   [[nodiscard]] static bool IsAboutNode(std::string_view path);

@@ -176,6 +176,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     for (const engine::NamedStats& row : rows) {
       if (!IsInProject(row.name.location.project)) continue;
       is_anything_chosen = true;
+      dead_letters_ += row.stats.dead_letter_count;
       if (IsQueueIdle(row.stats, query_->ignores_scheduled, now)) continue;
       if (busy_queues_.size() < kBusyListedMax) busy_queues_.push_back(row);
     }
@@ -213,7 +214,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
 
   void OnExplanations(const Replies& replies) {
     const Time now = checker_.engine_.now();
-    responses::IdleReport report;
+    responses::IdleReport report = Report(false);
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // deleted meanwhile
       if (i < busy_queues_.size()) {
@@ -229,7 +230,11 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     done_(report);
   }
 
-  static responses::IdleReport Report(bool is_idle) { return {.idle = is_idle}; }
+  [[nodiscard]] responses::IdleReport Report(bool is_idle) const {
+    responses::IdleReport report{.idle = is_idle};
+    if (dead_letters_ > 0) report.dead_letters = dead_letters_;
+    return report;
+  }
 
   static engine::Command ExplanationOf(const SubscriptionName& name) {
     return engine::MessageCommand(engine::ExplainSubscription{name, std::nullopt});
@@ -276,6 +281,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
 
   SubscriptionRows before_;
   std::size_t next_ = 0;  // in before_, for ReadBacklogs
+  std::uint64_t dead_letters_ = 0;
   std::vector<engine::NamedStats> busy_queues_;
   std::set<SubscriptionName> busy_subscriptions_;
 };

@@ -62,6 +62,18 @@ void ListKeys(Context& api, const Request& request, const Respond& respond) {
             });
 }
 
+void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"queue"});
+  const StatusOr<QueueName> name = json.ok() ? QueueIn(*json) : json.status();
+  if (!name.ok()) return respond(ErrorResponse(name.status()));
+  SubmitAll(*api.parts.engine, *api.parts.worker,
+            Commands(engine::DeleteQueue{*name, /*requires_empty=*/true}),
+            [respond, deleted = responses::QueueDeleted{name->ToString()}](
+                const std::vector<engine::Reply>& replies) {
+              respond(replies[0].ok() ? OkResponse(deleted) : ErrorResponse(replies[0].status()));
+            });
+}
+
 void PurgeQueue(Context& api, const Request& request, const Respond& respond) {
   const StatusOr<engine::PurgeQueue> purge = ParsePurgeQueue(request.body);
   if (!purge.ok()) return respond(ErrorResponse(purge.status()));

@@ -10,6 +10,7 @@
 namespace sluice::admin::handlers {
 
 void ListKeys(Context& api, const Request& request, const Respond& respond);
+void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond);
 void PurgeQueue(Context& api, const Request& request, const Respond& respond);
 
 }  // namespace sluice::admin::handlers

@@ -6,6 +6,7 @@
 #include "admin/history_handlers.h"
 #include "admin/message_handlers.h"
 #include "admin/queue_handlers.h"
+#include "admin/shard_check.h"
 
 namespace sluice::admin {
 
@@ -23,6 +24,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/certs"}},
       {{"GET",    "/ui*"}},                               // and by pages::Pages
       {{"GET",    "/healthz"}, &GetHealth, kNodeLocal | kAnyPhase},
+      {{"GET",    "/readyz"},  &GetReadiness, kNodeLocal | kAnyPhase},
 
       {{"GET",    "/admin/v1/whoami",               {}, kCaller},                                         &GetCaller, kNone, &ShardApi::ShowCaller},
       {{"GET",    "/metrics",                       P("sluice.metrics.get")},                             &GetMetrics, kNodeLocal},
@@ -39,6 +41,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/tasks:replay",         P("sluice.history.replay"), kBody, "queue"},          &ReplayTasks, kAudited},
       {{"POST",   "/admin/v1/keys:list",            P("cloudtasks.tasks.list"), kBody, "queue"},          &ListKeys},
       {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue, kAudited},
+      {{"POST",   "/admin/v1/queues:delete-empty",  P("cloudtasks.queues.delete"), kBody, "queue"},       &DeleteEmptyQueue, kAudited},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},
       {{"POST",   "/admin/v1/messages:tail",        P("sluice.messages.peek"), kBody, "topic"},           &TailMessages},
       {{"POST",   "/admin/v1/messages:groups",      P("sluice.messages.peek"), kBody, "subscription"},    &GroupMessages},
@@ -60,7 +63,11 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/cluster",              P("sluice.cluster.get")},                             &GetCluster},
       {{"POST",   "/admin/v1/cluster:hand-over",    P("sluice.cluster.update")},                          &HandOver, kAudited},
       {{"POST",   "/admin/v1/cluster:raise-format", P("sluice.cluster.update")},                          &RaiseFormat, kAudited},
+      {{"GET",    "/admin/v1/cluster:recover",      P("sluice.cluster.get")},                             &RecoverCluster, kNodeLocal},
+      {{"POST",   "/admin/v1/cluster:recover",      P("sluice.cluster.update")},                          &RecoverCluster, kNodeLocal | kAudited},
       {{"GET",    "/admin/v1/shards",               P("sluice.cluster.get")},                             &GetShards, kNodeLocal},
+      {{"POST",   "/admin/v1/shards:check",         P("sluice.cluster.update")},                          &CheckShardList, kNone, &ShardApi::Broadcast},
+      {{"GET",    "/admin/v1/nodes",                P("sluice.cluster.get")},                             &GetNodes, kNone, &ShardApi::ShowNodes},
 
       // The paths of Google's emulator.
       {{"POST",   "/reset",                         P("sluice.server.reset")},                            &ResetData, kNodeLocal | kChecksBody | kAudited},

@@ -149,6 +149,10 @@ void ShardApi::ShowHistory(const net::HttpRequest& request, const Respond& respo
   MergeAvailable(request, respond, MergeHistories);
 }
 
+void ShardApi::ShowNodes(const net::HttpRequest& request, const Respond& respond) const {
+  MergeAvailable(request, respond, &MergeNodes);
+}
+
 void ShardApi::Broadcast(const net::HttpRequest& request, const Respond& respond) const {
   const shards::StatePtr state = ownership_.state();
   calls_.Send(SameRequestTo(state->list.Names(), request), kShardRequestTimeout,

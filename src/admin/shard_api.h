@@ -39,6 +39,10 @@ class ShardApi {
 
   /// UNAVAILABLE with the reason, until the shard's first list is confirmed.
   Status CheckReady() const;
+  /// The same, but OK on a standby whose owner is not a shard yet. Otherwise the rolling restart
+  /// that introduces shards could never reach that owner.
+  Status CheckCanServe() const { return state()->instance == 0 ? Status() : CheckReady(); }
+  [[nodiscard]] shards::StatePtr state() const { return ownership_.state(); }
   [[nodiscard]] telemetry::ShardStats stats() const;
   /// The list and the state of each shard, as this node sees them.
   [[nodiscard]] net::HttpResponse Show() const;
@@ -46,6 +50,7 @@ class ShardApi {
   void ShowOverview(const net::HttpRequest& request, const Respond& respond) const;
   void ShowCaller(const net::HttpRequest& request, const Respond& respond) const;
   void FindTasks(const net::HttpRequest& request, const Respond& respond) const;
+  void ShowNodes(const net::HttpRequest& request, const Respond& respond) const;
   void ShowHistory(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds as this shard did, unless another one failed.
   void Broadcast(const net::HttpRequest& request, const Respond& respond) const;

@@ -155,8 +155,19 @@ responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& rep
   responses::IdleReport merged{.idle = true};
   for (const auto& [shard, report] : reports) {
     merged.idle = merged.idle && report.idle;
+    if (report.dead_letters)
+      merged.dead_letters = merged.dead_letters.value_or(0) + report.dead_letters.value_or(0);
     append(report.queues, &merged.queues);
     append(report.subscriptions, &merged.subscriptions);
+  }
+  return merged;
+}
+
+responses::Nodes MergeNodes(const ByShard<responses::Nodes>& nodes) {
+  responses::Nodes merged;
+  for (const auto& [shard, each] : nodes) {
+    for (const responses::NodeGroup& group : each.groups)
+      merged.groups.emplace_back(group).shard = shard;
   }
   return merged;
 }

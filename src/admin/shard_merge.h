@@ -36,4 +36,6 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
 
 [[nodiscard]] responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found);
 
+[[nodiscard]] responses::Nodes MergeNodes(const ByShard<responses::Nodes>& nodes);
+
 }  // namespace sluice::admin

@@ -21,22 +21,6 @@ StatusOr<std::string> ParseJournal(std::string_view text) {
   return std::string(text);
 }
 
-/// Empty by default, so that any value can be refused with Kafka.
-Option RetentionOption() {
-  Option option = MakeOption(
-      "cluster.retention", OptionKind::kValue, "DURATION",
-      "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
-      DurationIn(absl::Seconds(2), absl::Hours(365 * 24)),
-      [](std::optional<Duration> value) { return value ? DurationText(*value) : ""; },
-      &ServerOptions::cluster, &ClusterOptions::retention);
-  option.set = [set = option.set](ServerOptions& options, std::string_view text) {
-    if (!text.empty()) return set(options, text);
-    options.cluster.retention.reset();
-    return Status();
-  };
-  return option;
-}
-
 StatusOr<std::string> ParseAdvertised(std::string_view text) {
   if (!text.empty()) SLUICE_RETURN_IF_ERROR(ListenAddress::Parse(text).status());
   return std::string(text);
@@ -79,7 +63,10 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
                      "Under heavy load, how long calls may wait to share a write to the journal.",
                      &O::cluster, &C::linger));
-  add(RetentionOption());
+  // Empty by default, so that any value can be refused with Kafka.
+  add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),
+                             "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
+                             &ServerOptions::cluster, &ClusterOptions::retention));
   add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
                     "The newest journal format that this node accepts, and the format of a cluster "
                     "that it creates.",

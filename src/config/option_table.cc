@@ -144,8 +144,10 @@ void AddStorageAndProcess(std::vector<Option>* table) {
       ParsePositions, &O::accept_log_loss)));
   add(TextOption("backup.to", "DIR", "Write scheduled backups into this folder.", &O::backup,
                  &BackupOptions::to));
-  add(DurationOption("backup.interval", absl::Seconds(1), absl::Hours(24 * 366),
-                     "Time between scheduled backups.", &O::backup, &BackupOptions::interval));
+  add(OptionalDurationOption("backup.interval", absl::Seconds(1), absl::Hours(24 * 366),
+                             "Time between scheduled backups. Defaults to 24h, or half the "
+                             "retention of a journal if that is less.",
+                             &O::backup, &BackupOptions::interval));
   add(IntegerOption("backup.keep", 1, 10'000, "Number of scheduled backups to keep.", &O::backup,
                     &BackupOptions::keep));
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
@@ -183,6 +185,10 @@ void AddShardOptions(std::vector<Option>* table) {
   table->push_back(TextOption("shards.secret_file", "FILE",
                               "The secret with which shards authenticate each other.", &O::shard,
                               &ShardOptions::secret_file));
+  table->push_back(
+      SwitchOption("shards.watch",
+                   "Reload the shard list, and nothing else, when the configuration file changes.",
+                   &O::shard, &ShardOptions::watches_file));
 }
 
 std::vector<Option> BuildTable() {

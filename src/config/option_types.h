@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -85,6 +86,21 @@ Option DurationOption(std::string_view key, Duration min, Duration max, std::str
                       Path... path) {
   return MakeOption(key, OptionKind::kValue, "DURATION", help, DurationIn(min, max), DurationText,
                     path...);
+}
+
+/// For a std::optional<Duration>, which the empty text unsets.
+template <typename... Path>
+Option OptionalDurationOption(std::string_view key, Duration min, Duration max,
+                              std::string_view help, Path... path) {
+  const auto show = [](std::optional<Duration> value) { return value ? DurationText(*value) : ""; };
+  Option option =
+      MakeOption(key, OptionKind::kValue, "DURATION", help, DurationIn(min, max), show, path...);
+  option.set = [set = option.set, path...](ServerOptions& options, std::string_view text) {
+    if (!text.empty()) return set(options, text);
+    MemberOf(options, path...).reset();
+    return Status();
+  };
+  return option;
 }
 
 /// `choices` has the names in the order of the enumeration's values: `sync|os`.

@@ -81,7 +81,7 @@ Status CheckNode(const ServerOptions& options) {
       {options.virtual_time, "virtual_time: nodes share the real time"},
       {options.durability != log::Durability::kSync, "durability: the journal makes data durable"},
       {!options.accept_log_loss.empty(),
-       "accept_log_loss: replace damaged data with a backup of another node"},
+       "accept_log_loss: a node replaces damaged data with a copy from another one"},
       {options.cluster.detach, "cluster.detach, which runs a node's data without its cluster"}};
   for (const auto& [is_set, what] : conflicts) {
     if (is_set) return InvalidArgument("journal cannot be combined with {}", what);

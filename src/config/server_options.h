@@ -45,8 +45,8 @@ struct ListenAddress {
 };
 
 struct BackupOptions {
-  std::string to;  // empty: no scheduled backups
-  Duration interval = absl::Hours(24);
+  std::string to;                    // empty: no scheduled backups
+  std::optional<Duration> interval;  // the default depends on the retention of a journal
   std::size_t keep = 7;
   friend bool operator==(const BackupOptions&, const BackupOptions&) = default;
 };

@@ -10,6 +10,7 @@ namespace sluice::config {
 struct ShardOptions {
   std::string name;  // empty: the server has all resources
   std::string secret_file;
+  bool watches_file = false;
 
   [[nodiscard]] bool is_on() const { return !name.empty(); }
 };

@@ -26,6 +26,8 @@ Status CheckShardAddresses(const shards::ShardList& list, const ServerOptions& o
   return {};
 }
 
+}  // namespace
+
 Status CheckDeclaredReferences(const shards::ShardList& list,
                                const MessagingDeclarations& declared) {
   Status status;
@@ -39,12 +41,12 @@ Status CheckDeclaredReferences(const shards::ShardList& list,
   return status.ok() ? status : InvalidArgument("{}", Message(status));
 }
 
-}  // namespace
-
 Status CheckShards(const Config& config, const ServerOptions& options) {
   const shards::ShardList& list = config.shards;
   const ShardOptions& shard = options.shard;
   if (list.shards.empty()) {
+    if (shard.watches_file)
+      return InvalidArgument("shards.watch needs shards.list in the configuration file");
     if (!shard.is_on() && shard.secret_file.empty() && list.version == 0) return {};
     return InvalidArgument(
         "shard, shards.version and shards.secret_file need shards.list in the configuration file");

@@ -16,6 +16,9 @@ namespace sluice::config {
 
 /// OK also without shards. Errors: INVALID_ARGUMENT.
 Status CheckShards(const Config& config, const ServerOptions& options);
+/// The part of that check which needs no options.
+Status CheckDeclaredReferences(const shards::ShardList& list,
+                               const MessagingDeclarations& declared);
 
 /// `config` without the resources that the shard does not serve.
 [[nodiscard]] Config DeclaredFor(const shards::ShardState& state, Config config);

@@ -9,7 +9,7 @@ sluice_library(sluice_engine
     recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc
     history_reads.cc history_records.cc merged_reads.cc task_history.cc task_records.cc task_repair.cc threaded_engine.cc
     compactor.cc message_census.cc space_holders.cc
-    cluster_node.cc cluster_records.cc member_thread.cc replica.cc standby.cc
+    cluster_node.cc cluster_records.cc member_thread.cc replica.cc standby.cc verification.cc
   DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
        Threads::Threads)
 

@@ -42,23 +42,44 @@ class ThreadedNode final : public ClusterNode {
   }
 
   Status Start(const journal::MemberOptions& member, log::RecoveryReport* report) {
-    SLUICE_ASSIGN_OR_RETURN(Recovered recovered, RecoverData(options_, deps_.engine, report));
-    store_ = std::move(deps_.engine.store);
-    log_ = recovered.log;
-    SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, ReadLocalData(*store_));
+    std::unique_ptr<Standby> standby;
+    StatusOr<journal::LocalData> data = OpenData(report, &standby);
+    if (absl::IsDataLoss(data.status()) && deps_.cluster_id != 0) {
+      data = journal::LocalData{
+          .is_empty = false, .position = {.cluster_id = deps_.cluster_id}, .damage = data.status()};
+    }
+    SLUICE_RETURN_IF_ERROR(data.status());
     member_ = std::make_unique<MemberThread>(
         member,
         MemberThread::Dependencies{*deps_.journal, *deps_.engine.clock, *deps_.random,
                                    *deps_.listener},
-        std::make_unique<Standby>(options_, std::move(recovered), *store_, Now()));
-    return member_->Start(data);
+        std::move(standby));
+    return member_->Start(*data);
   }
 
   ClusterView view() const override { return member_->view(); }
 
   void AllowClaims() override { member_->AllowClaims(); }
 
+  journal::RepairState repair_state() const override { return member_->repair_state(); }
+  journal::LocalData data() const override {
+    return member_->WithMember([](const auto& member) { return member.data(); });
+  }
+  void Announce(std::string activity, std::string grant) override {
+    member_->WithMember(
+        [&](auto& member) { member.Announce(std::move(activity), std::move(grant)); });
+  }
+  bool TakeGrant(const std::string& grant) override {
+    return member_->WithMember([&](auto& member) { return member.TakeGrant(grant); });
+  }
+  StatusOr<std::uint64_t> Recover(std::string_view from) override {
+    return member_->WithMember([&](auto& member) { return member.Recover(from); });
+  }
+
   Status Backup(const std::string& dir) override {
+    if (view().standing == journal::Standing::kNeedsCopy) {
+      return FailedPrecondition("this node has no current data: back up another one");
+    }
     const env::MutexLock lock(backup_mutex_);
     if (is_backup_cancelled_) return Unavailable("this node is taking over: try again");
     return WriteBackup({.files = *deps_.engine.files,
@@ -94,6 +115,7 @@ class ThreadedNode final : public ClusterNode {
     const std::string key = SharedValueKey(name);
     const env::MutexLock lock(shared_mutex_);
     if (const auto found = written_.find(key); found != written_.end()) return found->second;
+    if (store_ == nullptr) return Unavailable("the data of this node is damaged");
     std::string value;
     SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
                             store_->Get(key, store::ReadMode::kBlocking, &value));
@@ -116,6 +138,17 @@ class ThreadedNode final : public ClusterNode {
   using Promise = std::shared_ptr<std::promise<bool>>;
 
   [[nodiscard]] Duration Now() const { return deps_.engine.clock->Read().passed; }
+
+  StatusOr<journal::LocalData> OpenData(log::RecoveryReport* report,
+                                        std::unique_ptr<Standby>* standby) {
+    SLUICE_RETURN_IF_ERROR(deps_.damage);
+    SLUICE_ASSIGN_OR_RETURN(Recovered recovered, RecoverData(options_, deps_.engine, report));
+    SLUICE_ASSIGN_OR_RETURN(journal::LocalData data, ReadLocalData(*deps_.engine.store));
+    store_ = std::move(deps_.engine.store);
+    log_ = recovered.log;
+    *standby = std::make_unique<Standby>(options_, std::move(recovered), *store_, Now());
+    return data;
+  }
 
   /// Runs `call` on the lane. False also if it does not complete in time.
   template <typename Question>

@@ -6,8 +6,8 @@
 // gives an ordinary engine, whose frames go through the journal. There is no way back: a node that
 // was the owner restarts.
 //
-// Threading: any thread, but not from within the listener, except `view`.
-// Ownership: the node outlives the engine that it gave. Listener, random and what
+// Threading: any thread, but not from within ClusterListener::OnChanged, except `view` and
+// `repair_state`. Ownership: the node outlives the engine that it gave. Listener, random and what
 // Options and Engine::Dependencies point to outlive the node.
 
 #include <cstdint>
@@ -18,6 +18,7 @@
 #include "engine/cluster_view.h"
 #include "engine/engine.h"
 #include "journal/journal.h"
+#include "journal/member.h"
 #include "journal/member_options.h"
 #include "sluice/env/random.h"
 #include "sluice/status.h"
@@ -31,11 +32,15 @@ class ClusterNode {
     ClusterListener* listener = nullptr;
     env::Random* random = nullptr;  // for the node alone
     Engine::Dependencies engine;    // with the system's clock
+    /// The cluster to which the data is known to belong, or 0. Without it, damage is an error.
+    std::uint64_t cluster_id = 0;
+    Status damage = {};  // what the caller has found; the store may then be null
   };
 
-  /// Recovers the local data, checks that the journal continues them, and follows it. The listener
-  /// may be called before it returns. Errors, which say what to do: DATA_LOSS, FAILED_PRECONDITION;
-  /// UNAVAILABLE if the journal cannot be read.
+  /// Recovers the local data, checks that the journal continues them, and follows it. If not, but
+  /// the journal is that of its cluster, the node is stranded (see ClusterView::standing). The
+  /// listener may be called before it returns. Errors, which say what to do: DATA_LOSS,
+  /// FAILED_PRECONDITION; UNAVAILABLE if the journal cannot be read.
   static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
                                                      const Options& options,
                                                      Dependencies dependencies,
@@ -54,6 +59,14 @@ class ClusterNode {
   /// Finishes the start. The engine's Stop leaves the cluster, so that a standby claims at once.
   /// Requires: view().is_owner; called once. Errors: those of Engine::Open.
   virtual StatusOr<std::unique_ptr<Engine>> TakeOver() = 0;
+
+  // --- As in journal::Member. All but the first may wait for a standby's disk. ---
+
+  [[nodiscard]] virtual journal::RepairState repair_state() const = 0;
+  [[nodiscard]] virtual journal::LocalData data() const = 0;
+  virtual void Announce(std::string activity, std::string grant) = 0;
+  virtual bool TakeGrant(const std::string& grant) = 0;
+  virtual StatusOr<std::uint64_t> Recover(std::string_view from) = 0;
 
   // --- Between TakeOver and the end of its engine ---
 

@@ -32,6 +32,7 @@ StatusOr<journal::LocalData> ReadLocalData(const store::Store& store) {
   if (lookup == store::Lookup::kAbsent) return data;
   data.is_empty = false;
   SLUICE_ASSIGN_OR_RETURN(const Meta meta, DecodeMeta(value));
+  data.time = meta.checkpoint.time;
   SLUICE_ASSIGN_OR_RETURN(lookup, store.Get(PositionKey(), store::ReadMode::kBlocking, &value));
   if (lookup == store::Lookup::kAbsent) return data;
   SLUICE_ASSIGN_OR_RETURN(const auto stored,

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "journal/journal.h"
+#include "journal/notice.h"
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -25,6 +26,10 @@ struct ClusterView {
   bool has_lease = false;             // it is the owner, and may serve requests
   journal::Offset offset = -1;        // of the last accepted record that this node has
   std::uint64_t foreign_records = 0;  // in the journal, and skipped by this process
+  std::uint64_t cluster_id = 0;       // of this node's data; 0 while it has none
+  journal::Standing standing = journal::Standing::kStandby;
+  bool has_caught_up = false;   // with the records that the journal had when this process started
+  bool needs_recovery = false;  // an operator has to choose between histories
   friend bool operator==(const ClusterView&, const ClusterView&) = default;
 };
 
@@ -36,8 +41,8 @@ class ClusterListener {
   virtual void OnChanged(const ClusterView& view) = 0;
   /// The node cannot go on, and its engine can neither serve nor stop any more: end the process
   /// without destructors, which loses nothing. ABORTED: another node has taken over; start again.
-  /// UNAVAILABLE: the journal was away during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and
-  /// data do not fit. Called once.
+  /// So for a missing record (journal::refusal::IsMissingRecord). UNAVAILABLE: the journal was away
+  /// during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and data do not fit. Called once.
   virtual void OnFailed(const Status& status) = 0;
 };
 

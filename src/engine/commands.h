@@ -42,6 +42,7 @@ struct ListQueues {
 };
 struct DeleteQueue {
   QueueName name;
+  bool requires_empty = false;  // of both tasks and dead letters
 };
 struct PauseQueue {
   QueueName name;

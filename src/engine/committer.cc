@@ -155,12 +155,20 @@ std::string Committer::Replicate(std::string_view payload, ToApply* item) {
     Seal();
     sync_at_ = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(kReplicaSyncInterval);
   }
-  item->frame.journal_position = journal::EncodePosition(replication_->AwaitAccepted());
+  // A journal that is away may return without the last acknowledged frames, so they must not wait
+  // here.
+  std::optional<journal::Position> position = replication_->AwaitAccepted(kReplicaSyncInterval);
+  while (!position) {
+    Seal();
+    position = replication_->AwaitAccepted(kReplicaSyncInterval);
+  }
+  item->frame.journal_position = journal::EncodePosition(*position);
   return WithJournalPosition(item->frame.journal_position, payload, &item->locations);
 }
 
 void Committer::Seal() {
   RequireOk(log_.Seal(), "sealing the log");
+  if (replication_ != nullptr) replication_->OnSealed();
   if (!unsynced_.empty()) PassToStore();
 }
 

@@ -118,6 +118,12 @@ std::string WithJournalPosition(std::string_view position, std::string_view payl
   return out;
 }
 
+Time TimeOfFrame(std::string_view payload) {
+  ByteReader r(payload);
+  const bool has_next_id = r.U8() == kFrameVersionWithIds;
+  return GetCheckpoint(r, has_next_id).time;
+}
+
 StatusOr<DecodedFrame> DecodeFrame(std::string_view payload) {
   ByteReader r(payload);
   SLUICE_ASSIGN_OR_RETURN(std::uint8_t version,

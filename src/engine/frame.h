@@ -84,6 +84,8 @@ struct DecodedFrame {
   std::vector<Messages> messages;
 };
 [[nodiscard]] StatusOr<DecodedFrame> DecodeFrame(std::string_view payload);
+/// The time in the checkpoint, from the beginning of a payload without a journal position.
+[[nodiscard]] Time TimeOfFrame(std::string_view payload);
 
 /// Decodes the bytes that were read from `location`. Errors: DATA_LOSS.
 StatusOr<std::vector<core::MessageBatch>> DecodeMessages(const LogLocation& location,

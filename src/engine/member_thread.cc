@@ -7,6 +7,7 @@
 
 #include "engine/lane.h"
 #include "env/thread_name.h"
+#include "journal/refusals.h"
 
 namespace sluice::engine {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 using Role = journal::Member::Role;
 
 constexpr std::chrono::seconds kJoinTimeMax{30};
+constexpr Duration kLastSealWaitMax = absl::Seconds(5);
 /// Nodes store their position with frames only, and the journal must not outrun it. So an idle
 /// engine is asked for a frame after this many heartbeats: 10 s with the default lease.
 constexpr int kHeartbeatsUntilFrame = 20;
@@ -40,6 +42,7 @@ Status MemberThread::Start(const journal::LocalData& data) {
     return Unavailable("no record of the journal could be read within {} s", kJoinTimeMax.count());
   }
   has_joined_ = failure_.ok();
+  if (has_joined_) Publish();
   return failure_;
 }
 
@@ -59,13 +62,32 @@ void MemberThread::Run() {
     if (failure_.ok()) {
       if (const Status status = Tick(); !status.ok()) OnFailed(status);
     }
-    if (!failure_.ok()) return;
-    Publish();
+    if (!failure_.ok()) {
+      lock.Unlock();
+      return ReportFailure();
+    }
+    if (member_.role() != Role::kJoining) Publish();
     const Duration wait = member_.NextDeadline() - Now();
     lock.Unlock();
     changed_.NotifyAll();
     deps_.journal.Poll(std::clamp(wait, absl::ZeroDuration(), kReplicaSyncInterval), *this);
   }
+}
+
+// The journal may have lost the last acknowledged frames, so they are written to this disk first.
+void MemberThread::ReportFailure() {
+  env::MutexLock lock(mutex_);
+  if (!has_joined_) return;  // Start returns the error
+  const Status failure = failure_;
+  if (journal::refusal::IsMissingRecord(failure)) {
+    if (standby_ != nullptr)
+      IgnoreError(standby_->Finish().status(), "the process ends in any case");
+    changed_.WaitFor(mutex_, kLastSealWaitMax, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return !has_unsealed_frames_;
+    });
+  }
+  lock.Unlock();
+  deps_.listener.OnFailed(failure);
 }
 
 Status MemberThread::Tick() {
@@ -82,16 +104,22 @@ Status MemberThread::Tick() {
 void MemberThread::Publish() {
   const journal::Terms& terms = member_.end().terms;
   const bool is_owner = member_.role() == Role::kOwner;
+  journal::RepairState repair = member_.repair_state();
   const ClusterView view{.secret = terms.secret,
                          .format = terms.format,
                          .epoch = terms.epoch,
-                         .owner = terms.owner,
+                         .owner = member_.role() == Role::kStranded ? "" : terms.owner,
                          .is_owner = is_owner,
                          .has_lease = is_owner && HasLease(Now()),
                          .offset = member_.end().link.offset,
-                         .foreign_records = member_.foreign_records()};
+                         .foreign_records = member_.foreign_records(),
+                         .cluster_id = member_.data().position.cluster_id,
+                         .standing = repair.own.standing,
+                         .has_caught_up = member_.has_caught_up(),
+                         .needs_recovery = repair.NeedsRecovery()};
   {
     const env::MutexLock lock(view_mutex_);
+    repair_state_ = std::move(repair);
     view_.offset = view.offset;
     if (view_ == view) return;
     view_ = view;
@@ -114,8 +142,8 @@ void MemberThread::OnReadFailed(const Status& status) {
   member_.OnReadFailed(status);
 }
 
-Status MemberThread::OnFrame(std::string_view frame) {
-  return standby_->Keep(member_.end(), frame);
+Status MemberThread::OnFrame(const journal::Position& position, std::string_view frame) {
+  return standby_->Keep(position, frame);
 }
 
 void MemberThread::OnAccepted(journal::Kind kind) {
@@ -123,7 +151,10 @@ void MemberThread::OnAccepted(journal::Kind kind) {
   format_ = member_.end().terms.format;
   if (kind == journal::Kind::kFrame) {
     accepted_ = member_.end();
+    has_unsealed_frames_ = true;
     heartbeats_since_frame_ = 0;
+  } else if (kind == journal::Kind::kClaim) {
+    deps_.journal.BeginTrimming();
   } else if (kind == journal::Kind::kLeave) {
     has_left_ = true;
   } else if (inbox_ != nullptr) {
@@ -138,7 +169,6 @@ void MemberThread::OnFailed(const Status& status) {
   lease_end_us_ = INT64_MIN;
   failure_ = status;
   changed_.NotifyAll();
-  if (has_joined_) deps_.listener.OnFailed(status);
 }
 
 // --- Calls of the node ---
@@ -146,6 +176,11 @@ void MemberThread::OnFailed(const Status& status) {
 ClusterView MemberThread::view() const {
   const env::MutexLock lock(view_mutex_);
   return view_;
+}
+
+journal::RepairState MemberThread::repair_state() const {
+  const env::MutexLock lock(view_mutex_);
+  return repair_state_;
 }
 
 std::unique_ptr<Standby> MemberThread::TakeStandby() {
@@ -194,10 +229,18 @@ void MemberThread::Send(std::string_view frame) {
   member_.Tick();
 }
 
-journal::Position MemberThread::AwaitAccepted() {
-  env::MutexLock lock(mutex_);
-  while (!accepted_.has_value()) changed_.Wait(mutex_);
-  return *std::exchange(accepted_, std::nullopt);
+std::optional<journal::Position> MemberThread::AwaitAccepted(Duration timeout) {
+  const env::MutexLock lock(mutex_);
+  changed_.WaitFor(mutex_, timeout, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return accepted_.has_value();
+  });
+  return std::exchange(accepted_, std::nullopt);
+}
+
+void MemberThread::OnSealed() {
+  const env::MutexLock lock(mutex_);
+  has_unsealed_frames_ = accepted_.has_value();
+  changed_.NotifyAll();
 }
 
 void MemberThread::OnStopping() {

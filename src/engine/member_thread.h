@@ -4,8 +4,8 @@
 // The thread that runs a node's journal::Member, and the calls by which other threads wait for it.
 // Until the node is elected, frames go from here to the standby; then from the engine to here.
 //
-// Threading: any thread, but not from within the listener, except `view`.
-// Ownership: the dependencies outlive it.
+// Threading: any thread, but not from within ClusterListener::OnChanged, except `view` and
+// `repair_state`. Ownership: the dependencies outlive it.
 
 #include <atomic>
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "engine/cluster_view.h"
+#include "engine/frame.h"
 #include "engine/replication.h"
 #include "engine/standby.h"
 #include "journal/member.h"
@@ -37,11 +38,12 @@ class MemberThread final : public Replication,
     ClusterListener& listener;
   };
 
+  /// `standby` is null if the data is damaged.
   MemberThread(const journal::MemberOptions& options, const Dependencies& dependencies,
                std::unique_ptr<Standby> standby);
   ~MemberThread() { Stop(); }
 
-  /// Returns when the journal is known to continue `data`. Errors: as ClusterNode::Open.
+  /// Returns when it is known whether the journal continues `data`. Errors: as ClusterNode::Open.
   Status Start(const journal::LocalData& data);
   void Stop();
   /// Null the second time. Requires: the node is elected, or the thread is stopped.
@@ -54,10 +56,20 @@ class MemberThread final : public Replication,
   /// False if no lane runs.
   bool CallLane(LaneCall call);
 
+  [[nodiscard]] journal::RepairState repair_state() const;
+  /// Runs `call` with the member, and lets it send what that makes due.
+  template <typename Call>
+  auto WithMember(Call call) {
+    const env::MutexLock lock(mutex_);
+    deps_.journal.Wake();
+    return call(member_);
+  }
+
   // --- Replication ---
   void OnStarted(Inbox& inbox) override;
   void Send(std::string_view frame) override;
-  journal::Position AwaitAccepted() override;
+  std::optional<journal::Position> AwaitAccepted(Duration timeout) override;
+  void OnSealed() override;
   [[nodiscard]] bool HasLease(Duration passed) const override {
     return ToMicros(passed) < lease_end_us_;
   }
@@ -68,11 +80,14 @@ class MemberThread final : public Replication,
 
  private:
   void Run();
+  void ReportFailure();
   void OnAppended(std::uint64_t tag, const StatusOr<journal::Offset>& offset) override;
   void OnRecord(journal::Offset offset, std::string_view record) override;
   void OnReadFailed(const Status& status) override;
 
-  Status OnFrame(std::string_view frame) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] Time TimeOf(std::string_view frame) const override { return TimeOfFrame(frame); }
+  Status OnFrame(const journal::Position& position, std::string_view frame) override
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnAccepted(journal::Kind kind) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnFailed(const Status& status) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Status Tick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -94,6 +109,7 @@ class MemberThread final : public Replication,
   bool has_joined_ ABSL_GUARDED_BY(mutex_) = false;  // Start has returned OK
   Inbox* inbox_ ABSL_GUARDED_BY(mutex_) = nullptr;
   std::optional<journal::Position> accepted_ ABSL_GUARDED_BY(mutex_);  // of the frame that was sent
+  bool has_unsealed_frames_ ABSL_GUARDED_BY(mutex_) = false;
   int heartbeats_since_frame_ ABSL_GUARDED_BY(mutex_) = 0;
   std::string successor_ ABSL_GUARDED_BY(mutex_);
   bool is_engine_stopping_ ABSL_GUARDED_BY(mutex_) = false;
@@ -101,6 +117,7 @@ class MemberThread final : public Replication,
 
   mutable env::Mutex view_mutex_;
   ClusterView view_ ABSL_GUARDED_BY(view_mutex_);
+  journal::RepairState repair_state_ ABSL_GUARDED_BY(view_mutex_);
 
   std::thread thread_;
 };

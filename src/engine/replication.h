@@ -3,10 +3,11 @@
 
 // What the engine of a cluster's owner needs from its node. On one machine there is none.
 //
-// Threading: Send and AwaitAccepted from the committer; the rest from any thread.
-// Failure: calls that wait do not return once the node has failed; its listener ends the process.
+// Threading: Send, AwaitAccepted and OnSealed from the committer; the rest from any thread.
+// Failure: calls that wait do not succeed once the node has failed; its listener ends the process.
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "engine/inbox.h"
@@ -26,7 +27,10 @@ class Replication {
 
   /// Sends a frame, which must stay valid until AwaitAccepted returns its position.
   virtual void Send(std::string_view frame) = 0;
-  virtual journal::Position AwaitAccepted() = 0;
+  /// Returns nothing if the frame is not accepted within `timeout`.
+  virtual std::optional<journal::Position> AwaitAccepted(Duration timeout) = 0;
+  /// The frames that AwaitAccepted has returned are on this node's disk.
+  virtual void OnSealed() = 0;
 
   /// Whether no other node can be the owner at `passed` (env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration passed) const = 0;

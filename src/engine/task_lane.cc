@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/counted.h"
 #include "core/cold_read.h"
 #include "engine/cluster_format.h"
 #include "engine/restore_tasks.h"
@@ -63,7 +64,17 @@ class TaskLane::CommandRunner {
   Reply operator()(const ListQueues& c) {
     return Result(m_.ListQueues(c.parent, c.after_id, c.count_max));
   }
-  Reply operator()(const DeleteQueue& c) { return ToReply(m_.DeleteQueue(c.name, now_)); }
+  Reply operator()(const DeleteQueue& c) {
+    if (c.requires_empty) {
+      SLUICE_ASSIGN_OR_RETURN(const core::QueueStats stats, m_.Stats(c.name, now_));
+      if (stats.task_count > 0 || stats.dead_letter_count > 0) {
+        return FailedPrecondition("queue {} has {} and {}", c.name.ToString(),
+                                  Counted(stats.task_count, "task"),
+                                  Counted(stats.dead_letter_count, "dead letter"));
+      }
+    }
+    return ToReply(m_.DeleteQueue(c.name, now_));
+  }
   Reply operator()(const PauseQueue& c) { return ToReply(m_.PauseQueue(c.name, now_)); }
   Reply operator()(const ResumeQueue& c) { return ToReply(m_.ResumeQueue(c.name, now_)); }
   Reply operator()(const DisableQueue& c) { return ToReply(m_.DisableQueue(c.name, now_)); }

@@ -31,7 +31,7 @@ sluice_library(sluice_front
 sluice_library(sluice_front_cluster
   SOURCES
     cluster/forwarded_call.cc cluster/http_tunnel.cc cluster/owner_link.cc cluster/proof.cc cluster/roster.cc
-    cluster/router.cc
+    cluster/copy_donor.cc cluster/copy_source.cc cluster/router.cc
   DEPS sluice_front sluice_hmac sluice_net_client sluice_proto_cluster_messages OpenSSL::Crypto)
 
 # Pub/Sub.

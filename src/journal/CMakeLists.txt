@@ -1,7 +1,9 @@
 # The protocol of a cluster. Needs no broker and has no threads.
 set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_journal
-  SOURCES chain.cc member.cc outgoing_link.cc record.cc refusals.cc
+  SOURCES
+    chain.cc inspection.cc member.cc member_repair.cc notice.cc notice_board.cc outgoing_link.cc record.cc refusals.cc
+    repair_state.cc survey.cc
   DEPS sluice_base sluice_env)
 
 sluice_test(journal_test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "journal/chain.h"
 
+#include "journal/notice.h"
 #include "journal/refusals.h"
 
 namespace sluice::journal {
@@ -9,9 +10,14 @@ StatusOr<Chain::Verdict> Chain::Read(Offset offset, const Record& record) {
   SLUICE_CHECK(offset > end_.link.offset, "a journal is read in order");
   std::string().swap(joined_);
   const Header& header = record.header;
+  if (header.kind == Kind::kRecovery) {
+    return header.cluster_id == end_.cluster_id ? ReadRecovery(offset, record.body)
+                                                : Verdict::kVoid;
+  }
   if (header.predecessor != end_.link) {
-    SLUICE_RETURN_IF_ERROR(CheckSameHistory(offset, header));
-    return Verdict::kVoid;
+    SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, ReadUnlinked(offset, record));
+    is_held_ |= verdict == Verdict::kHold;
+    return verdict;
   }
   if (header.kind == Kind::kProbe) return Verdict::kVoid;
   const Verdict verdict = Gather(record);
@@ -19,15 +25,30 @@ StatusOr<Chain::Verdict> Chain::Read(Offset offset, const Record& record) {
   return verdict;
 }
 
-// A late record names an earlier end. One that names anything else comes from a node that has
-// accepted what this one has not, which a journal that keeps its promise does not allow.
-Status Chain::CheckSameHistory(Offset offset, const Header& header) const {
-  if (header.predecessor.offset < end_.link.offset) return absl::OkStatus();
+StatusOr<Chain::Verdict> Chain::ReadUnlinked(Offset offset, const Record& record) const {
+  const Header& header = record.header;
+  if (IsNotice(record) && header.cluster_id == end_.cluster_id) {
+    SLUICE_ASSIGN_OR_RETURN(const Notice notice, DecodeNotice(record.body));
+    const bool is_overruled = notice.data.recoveries < end_.recoveries.count;
+    return notice.standing == Standing::kAhead && !is_overruled ? Verdict::kHold : Verdict::kVoid;
+  }
+  // A late record names an earlier end. One that names anything else comes from a node that has
+  // accepted what this one has not, which a journal that keeps its promise does not allow.
+  if (header.predecessor.offset < end_.link.offset) return Verdict::kVoid;
   if (end_.is_beginning()) return refusal::OldRecords();
-  if (header.cluster_id == end_.cluster_id) return refusal::TailLost(header.predecessor.offset);
+  if (header.cluster_id == end_.cluster_id) return Verdict::kHold;
   // From a node that was on a deleted journal of this name. It ends when it learns the offset.
-  if (header.predecessor.offset >= offset) return absl::OkStatus();
+  if (header.predecessor.offset >= offset) return Verdict::kVoid;
   return refusal::OtherCluster(offset);
+}
+
+StatusOr<Chain::Verdict> Chain::ReadRecovery(Offset offset, std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const Recovery recovery, DecodeRecovery(body));
+  const bool is_read_again = offset == end_.recoveries.last;
+  if (end_.recoveries.last >= recovery.read_to && !is_read_again) return Verdict::kVoid;
+  end_.recoveries = recovery.AppliedTo(end_.recoveries, offset);
+  is_held_ = false;
+  return recovery.base_id != 0 ? Verdict::kReplaced : Verdict::kVoid;
 }
 
 Chain::Verdict Chain::Gather(const Record& record) {
@@ -52,6 +73,7 @@ Status Chain::Accept(Offset offset, const Header& header, std::string_view body)
   end_.cluster_id = header.cluster_id;
   end_.link = {header.id, offset};
   parts_.clear();
+  is_held_ = false;
   return absl::OkStatus();
 }
 

@@ -27,14 +27,19 @@ class Chain {
     kVoid,
     kPart,      // of a link that is accepted if its other parts come before another link
     kAccepted,  // it has completed the new end
+    kHold,      // its writer has accepted links that this chain lacks
+    kReplaced,  // an operator has chosen another history, so this chain ends here
   };
 
   explicit Chain(Position end = {}) : end_(std::move(end)) {}
 
   [[nodiscard]] const Position& end() const { return end_; }
 
+  /// Whether a hold follows both the last link and the last recovery. No node claims then.
+  [[nodiscard]] bool is_held() const { return is_held_; }
+
   /// Judges the next record of the journal. Requires: `offset` is after the end.
-  /// Errors: those of refusals.h, when its writer has seen another history than this.
+  /// Errors: those of refusals.h, when it belongs to another cluster.
   StatusOr<Verdict> Read(Offset offset, const Record& record);
   /// The whole body of the link that Read has just accepted; valid as long as that record.
   [[nodiscard]] std::string_view body() const { return body_; }
@@ -44,10 +49,12 @@ class Chain {
   Status Accept(Offset offset, const Header& header, std::string_view body);
 
  private:
-  [[nodiscard]] Status CheckSameHistory(Offset offset, const Header& header) const;
+  StatusOr<Verdict> ReadUnlinked(Offset offset, const Record& record) const;
+  StatusOr<Verdict> ReadRecovery(Offset offset, std::string_view body);
   Verdict Gather(const Record& record);
 
   Position end_;
+  bool is_held_ = false;
   /// By the id of their link, then by number. They name the end.
   std::map<std::uint64_t, std::map<std::uint32_t, std::string>> parts_;
   std::string joined_;

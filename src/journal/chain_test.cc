@@ -55,9 +55,9 @@ TEST_F(ChainTest, ClaimBetweenPartsVoidsTheFrame) {
   EXPECT_EQ(Part(2, "e"), kVoid);
 }
 
-TEST_F(ChainTest, RecordOfAnotherHistoryIsAnError) {
-  EXPECT_TRUE(absl::IsDataLoss(Read({Kind::kFrame, kCluster, 11, {99, 100}}).status()));
-  EXPECT_TRUE(absl::IsDataLoss(Read({Kind::kProbe, kCluster, 11, {99, 500}}).status()));
+TEST_F(ChainTest, RecordOfAnotherHistoryIsAHoldOrAnError) {
+  EXPECT_EQ(*Read({Kind::kFrame, kCluster, 11, {99, 100}}), kHold);
+  EXPECT_EQ(*Read({Kind::kProbe, kCluster, 11, {99, 500}}), kHold);
   EXPECT_TRUE(absl::IsFailedPrecondition(Read({Kind::kFrame, 2, 11, {99, 101}}).status()));
   EXPECT_EQ(chain_.end().link, kEnd);
 }

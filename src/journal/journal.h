@@ -27,6 +27,8 @@ using Offset = std::int64_t;
 /// No record is larger. Below what Kafka takes by default, with room for its own headers.
 inline constexpr std::size_t kRecordBytesMax = 900'000;
 
+inline constexpr Duration kDefaultRetention = absl::Hours(6);
+
 /// The records that a journal has: those from `first` to before `end`.
 struct Bounds {
   Offset first = 0;
@@ -71,6 +73,12 @@ class PolledJournal : public Journal {
   virtual void Poll(Duration wait, JournalListener& listener) = 0;
   /// From any thread: the current or the next Poll returns at once.
   virtual void Wake() = 0;
+
+  /// For how long the journal keeps a record, as far as this node knows.
+  [[nodiscard]] virtual Duration retention() const { return kDefaultRetention; }
+  /// From any thread: this node deletes expired records from now on, unless the journal does so
+  /// itself. Only the owner may, because any other node may still need them.
+  virtual void BeginTrimming() {}
 };
 
 }  // namespace sluice::journal

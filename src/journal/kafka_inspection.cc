@@ -3,13 +3,21 @@
 
 #include <utility>
 
+#include "base/text.h"
 #include "journal/kafka_topic_rules.h"
 
 namespace sluice::journal {
 namespace {
 
-Status CheckDurability(const kafka::Client& client, kafka::StartQueries& queries,
-                       const kafka::TopicLayout& layout) {
+Duration RetentionOf(const kafka::Properties& settings) {
+  const auto found = settings.find("retention.ms");
+  const auto ms = ParseNumber<std::int64_t>(found == settings.end() ? "" : found->second);
+  if (!ms) return kDefaultRetention;
+  return *ms < 0 ? absl::InfiniteDuration() : absl::Milliseconds(*ms);
+}
+
+StatusOr<InspectedTopic> CheckDurability(const kafka::Client& client, kafka::StartQueries& queries,
+                                         const kafka::TopicLayout& layout) {
   const StatusOr<kafka::Properties> settings = queries.Settings();
   if (absl::IsUnimplemented(settings.status())) {
     return FailedPrecondition(
@@ -25,13 +33,13 @@ Status CheckDurability(const kafka::Client& client, kafka::StartQueries& queries
         "the brokers do not report min.insync.replicas; make sure that they confirm a record "
         "only when two machines have it");
   }
-  return {};
+  return InspectedTopic{layout, RetentionOf(*settings)};
 }
 
 }  // namespace
 
-StatusOr<kafka::TopicLayout> InspectTopic(kafka::ClientOptions connection, bool skips_check,
-                                          Duration patience) {
+StatusOr<InspectedTopic> InspectTopic(kafka::ClientOptions connection, bool skips_check,
+                                      Duration patience) {
   SLUICE_ASSIGN_OR_RETURN(const auto client,
                           kafka::Client::Make(RD_KAFKA_CONSUMER, std::move(connection), {}));
   kafka::StartQueries queries(*client, patience);
@@ -42,14 +50,11 @@ StatusOr<kafka::TopicLayout> InspectTopic(kafka::ClientOptions connection, bool 
   }
   SLUICE_RETURN_IF_ERROR(layout.status());
   SLUICE_RETURN_IF_ERROR(CheckPartitions(client->address(), *layout));
-  if (skips_check) {
-    client->Warn(
-        "cluster.skip_topic_check is set; acknowledged changes can be lost unless the brokers "
-        "confirm a record only when two machines have it, and never compact the topic");
-  } else {
-    SLUICE_RETURN_IF_ERROR(CheckDurability(*client, queries, *layout));
-  }
-  return layout;
+  if (!skips_check) return CheckDurability(*client, queries, *layout);
+  client->Warn(
+      "cluster.skip_topic_check is set; acknowledged changes can be lost unless the brokers "
+      "confirm a record only when two machines have it, and never compact the topic");
+  return InspectedTopic{*std::move(layout)};
 }
 
 }  // namespace sluice::journal

@@ -5,6 +5,7 @@
 //
 // Threading: any thread; it blocks. Failure: as OpenKafkaJournal.
 
+#include "journal/journal.h"
 #include "kafka/client.h"
 #include "kafka/queries.h"
 #include "sluice/status.h"
@@ -12,8 +13,13 @@
 
 namespace sluice::journal {
 
+struct InspectedTopic {
+  kafka::TopicLayout layout;
+  Duration retention = kDefaultRetention;  // assumed if the brokers do not report retention.ms
+};
+
 /// With `skips_check`, only the number of partitions is checked, and the rest is a warning.
-StatusOr<kafka::TopicLayout> InspectTopic(kafka::ClientOptions connection, bool skips_check,
-                                          Duration patience);
+StatusOr<InspectedTopic> InspectTopic(kafka::ClientOptions connection, bool skips_check,
+                                      Duration patience);
 
 }  // namespace sluice::journal

@@ -74,10 +74,11 @@ class KafkaJournal final : public PolledJournal {
 
   Status Open() {
     SLUICE_ASSIGN_OR_RETURN(
-        const kafka::TopicLayout layout,
+        const InspectedTopic topic,
         InspectTopic(NewConnection(), options_.skips_topic_check, options_.open_deadline));
+    retention_ = topic.retention;
     // A former leader would report an old end, which looks like a lost tail.
-    SLUICE_RETURN_IF_ERROR(Connect(watch_.Start(layout.leadership)));
+    SLUICE_RETURN_IF_ERROR(Connect(watch_.Start(topic.layout.leadership)));
     SLUICE_ASSIGN_OR_RETURN(
         const std::vector<kafka::OffsetRange> ranges,
         kafka::StartQueries(reader_->client(), options_.open_deadline).Ranges(1));
@@ -88,6 +89,7 @@ class KafkaJournal final : public PolledJournal {
   }
 
   [[nodiscard]] Bounds bounds() const override { return bounds_; }
+  [[nodiscard]] Duration retention() const override { return retention_; }
 
   void Append(std::uint64_t tag, std::string_view header, std::string_view body) override {
     SLUICE_CHECK(header.size() + body.size() <= kRecordBytesMax, "large frames go in parts");
@@ -208,6 +210,7 @@ class KafkaJournal final : public PolledJournal {
   kafka::LeaderWatch watch_;
   Wakeup wakeup_;  // outlives the clients, which notify it
   Bounds bounds_;
+  Duration retention_;
   Offset known_end_ = 0;         // the topic has at least the offsets before it
   bool may_have_events_ = true;  // only a queue that was empty announces its next event
 

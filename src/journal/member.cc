@@ -29,21 +29,25 @@ Member::Member(MemberOptions options, const Dependencies& dependencies)
 
 Status Member::Start(const LocalData& data) {
   const Bounds bounds = deps_.journal.bounds();
-  has_data_ = !data.is_empty;
+  data_ = data;
+  if (!data.damage.ok()) {
+    chain_ = Chain(data.position);
+    return Strand(Standing::kNeedsCopy, data.damage);
+  }
   if (bounds.end == 0 && (data.is_empty || options_.may_adopt)) {
     role_ = Role::kStandby;
     after_silence_ = {Kind::kClaim, kAtOnce};
-  } else if (has_data_) {
+  } else if (!data.is_empty) {
     if (data.position.is_beginning()) return refusal::DataOfNoCluster();
     chain_ = Chain(data.position);
-    SLUICE_RETURN_IF_ERROR(CheckTerms());
+    SLUICE_RETURN_IF_ERROR(CheckTerms(end().terms));
   }
   // The end is read again, which proves that this is the journal in which it was accepted.
   const Offset from = std::max<Offset>(end().link.offset, 0);
-  if (from < bounds.first) return refusal::HeadDeleted(from, bounds.first);
-  if (end().link.offset >= bounds.end) return refusal::TailLost(from);
-  next_to_read_ = from;
-  deps_.journal.ReadFrom(from);
+  if (from < bounds.first)
+    return Strand(Standing::kNeedsCopy, refusal::HeadDeleted(from, bounds.first));
+  if (end().link.offset >= bounds.end) return Strand(Standing::kAhead, refusal::TailLost(from));
+  ReadFrom(from);
   return absl::OkStatus();
 }
 
@@ -80,23 +84,25 @@ Member::Plan Member::NextLink() const {
     if (successor_) return {Kind::kLeave, kAtOnce};
     return {Kind::kHeartbeat, lease_start_ + options_.lease * kHeartbeatInterval};
   }
-  const bool has_caught_up = next_to_read_ >= deps_.journal.bounds().end;
-  return role_ == Role::kStandby && may_claim_ && has_caught_up ? after_silence_ : Plan{};
+  const bool is_candidate = role_ == Role::kStandby && may_claim_ && has_caught_up();
+  return is_candidate && !chain_.is_held() ? after_silence_ : Plan{};
 }
 
 Duration Member::NextDeadline() const {
-  return outgoing_ ? outgoing_->NextDeadline() : NextLink().at;
+  return std::min(NextPost(), outgoing_ ? outgoing_->NextDeadline() : NextLink().at);
 }
 
 void Member::Tick() {
   if (const Plan next = NextLink(); !outgoing_ && next.at <= Now()) BeginLink(next.kind);
   if (outgoing_) outgoing_->Send(deps_.journal, Now());
+  PostIfDue();
 }
 
 Terms Member::TermsOf(Kind kind) {
   Terms terms = end().terms;
   if (end().is_beginning()) {
-    terms = {.format = options_.format_max, .cluster = options_.cluster, .is_adopted = has_data_};
+    terms = {
+        .format = options_.format_max, .cluster = options_.cluster, .is_adopted = !data_.is_empty};
   }
   if (kind == Kind::kClaim) {
     ++terms.epoch;
@@ -118,7 +124,7 @@ void Member::BeginLink(Kind kind) {
     outgoing_terms_ = EncodeTerms(TermsOf(kind));
     body = outgoing_terms_;
   }
-  const std::uint64_t id = deps_.random.Bits() | 1;
+  const std::uint64_t id = NewId();
   const Header header{.kind = kind,
                       .cluster_id = end().is_beginning() ? id : end().cluster_id,
                       .id = id,
@@ -128,6 +134,7 @@ void Member::BeginLink(Kind kind) {
 }
 
 void Member::OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) {
+  FailIfError(board_.OnAppended(tag, offset.status(), Now()));
   if (!outgoing_ || !outgoing_->HasTag(tag)) return;  // it is void, a probe or a leave
   if (offset.ok()) return FailIfError(OnStored(*offset));
   if (!absl::IsUnavailable(offset.status())) return FailIfError(offset.status());
@@ -143,8 +150,7 @@ Status Member::OnStored(Offset offset) {
   if (IsReadBack()) {
     // No copy of a part precedes the one that was read, so the confirmations cover the whole link.
     if (outgoing_->last_offset() < end().link.offset) return refusal::TailLost(end().link.offset);
-    OnOwnLink();
-    return absl::OkStatus();
+    return OnOwnLink();
   }
   // Without a gap nothing can have come first. Without the lease that is not enough: another owner
   // may have filled a journal that lost its tail up to the same offset.
@@ -154,8 +160,7 @@ Status Member::OnStored(Offset offset) {
   }
   SLUICE_RETURN_IF_ERROR(
       chain_.Accept(outgoing_->last_offset(), outgoing_->header(), outgoing_->body()));
-  OnOwnLink();
-  return absl::OkStatus();
+  return OnOwnLink();
 }
 
 bool Member::IsReadBack() const { return outgoing_ && outgoing_->header().id == end().link.id; }
@@ -163,13 +168,21 @@ bool Member::IsReadBack() const { return outgoing_ && outgoing_->header().id == 
 // Goes on for a while, since records of others tend to come together.
 void Member::ReadBack() {
   read_until_ = Now() + options_.lease;
-  if (next_to_read_) return;
-  next_to_read_ = end().link.offset;
-  deps_.journal.ReadFrom(end().link.offset);
+  if (!next_to_read_) ReadFrom(end().link.offset);
 }
 
-void Member::OnOwnLink() {
+void Member::ReadFrom(Offset offset) {
+  next_to_read_ = offset;
+  deps_.journal.ReadFrom(offset);
+}
+
+Status Member::OnOwnLink() {
+  SLUICE_RETURN_IF_ERROR(KeepConfirmedFrame());
   const Kind kind = outgoing_->header().kind;
+  if (kind == Kind::kFrame) {
+    data_ = {false, end(), deps_.host.TimeOf(outgoing_->body())};
+    last_frame_ = {end().link, data_.time};
+  }
   // From the start of the append: no standby can have read the link before.
   lease_start_ = outgoing_->started();
   outgoing_.reset();
@@ -180,26 +193,33 @@ void Member::OnOwnLink() {
     deps_.journal.StopReading();
   }
   deps_.host.OnAccepted(kind);
+  return absl::OkStatus();
 }
 
 // --- Reading ---
 
 void Member::OnRecord(Offset offset, std::string_view record) {
   if (role_ != Role::kEnded) FailIfError(Read(offset, record));
+  FailIfError(FinishSurveyIfDue());
 }
 
 void Member::OnReadFailed(const Status& status) {
-  FailIfError(absl::IsOutOfRange(status) ? refusal::OffsetMissing(next_to_read_.value_or(0))
-                                         : status);
+  if (role_ == Role::kEnded || !absl::IsOutOfRange(status)) return FailIfError(status);
+  const Offset wanted = next_to_read_.value_or(0);
+  const Offset last = deps_.journal.bounds().end - 1;
+  if (role_ == Role::kOwner || wanted >= last) return FailIfError(refusal::OffsetMissing(wanted));
+  // The retention has overtaken this node while it was catching up.
+  FailIfError(survey_ ? Strand(stranded_as_, stranding_cause_, {}, last)
+                      : Strand(Standing::kNeedsCopy, refusal::OffsetMissing(wanted), {}, last));
 }
 
 Status Member::Read(Offset offset, std::string_view bytes) {
   next_to_read_ = offset + 1;
-  if (offset < end().link.offset) return absl::OkStatus();  // accepted without reading
+  if (!survey_ && offset < end().link.offset) return absl::OkStatus();  // accepted without reading
   const bool is_end =
       !end().is_beginning() && (offset == end().link.offset || role_ == Role::kJoining);
   if (!IsOurs(bytes)) {
-    if (is_end || end().is_beginning()) return refusal::ForeignRecords();
+    if (!survey_ && (is_end || end().is_beginning())) return refusal::ForeignRecords();
     ++foreign_records_;  // a slip with a console producer must not end a cluster
     return absl::OkStatus();
   }
@@ -208,18 +228,36 @@ Status Member::Read(Offset offset, std::string_view bytes) {
     return {record.status().code(), fmt::format("the record at offset {} of the journal: {}",
                                                 offset, Message(record.status()))};
   }
-  if (is_end) return CheckEnd(record->header);
+  if (survey_) return SurveyRecord(offset, *record);
+  return is_end ? CheckEnd(record->header) : Follow(offset, *record);
+}
 
-  SLUICE_ASSIGN_OR_RETURN(const Chain::Verdict verdict, chain_.Read(offset, *record));
-  const bool is_own = outgoing_ && outgoing_->header().id == record->header.id;
-  if (verdict == Chain::Verdict::kAccepted) {
-    if (!is_own) return OnOtherLink(record->header);
+Status Member::Follow(Offset offset, const Record& record) {
+  const bool was_held = chain_.is_held();
+  SLUICE_ASSIGN_OR_RETURN(const Chain::Verdict verdict, chain_.Read(offset, record));
+  if (IsNotice(record) && record.header.cluster_id == cluster_id()) {
+    SLUICE_RETURN_IF_ERROR(ReadNotice(offset, record));
+  }
+  const bool is_own = outgoing_ && outgoing_->header().id == record.header.id;
+  if (verdict == Chain::Verdict::kReplaced) {
+    if (role_ == Role::kOwner) return Aborted("{}", Message(refusal::HistoryReplaced()));
+    return Strand(Standing::kNeedsCopy, refusal::HistoryReplaced(), end().recoveries, offset + 1);
+  }
+  if (verdict == Chain::Verdict::kHold) {
+    // The journal may have lost this node's end as well, and filled its offset again unnoticed.
+    const bool is_news = !IsNotice(record) || (!was_held && role_ == Role::kStandby);
+    if (is_news && offset > std::max(rechecked_at_, deps_.journal.bounds().end - 1)) {
+      rechecked_at_ = offset;
+      ReadFrom(end().link.offset);
+    }
+  } else if (verdict == Chain::Verdict::kAccepted) {
+    if (!is_own) return OnOtherLink(record.header);
     // A record can be readable while only one broker has it. A leave acknowledges nothing, and the
     // successor's claim may arrive before its confirmation.
-    if (outgoing_->is_stored() || record->header.kind == Kind::kLeave) OnOwnLink();
+    if (outgoing_->is_stored() || record.header.kind == Kind::kLeave) return OnOwnLink();
   } else if (verdict == Chain::Verdict::kPart && !is_own) {
     WaitForOwner();
-  } else if (record->header.kind == Kind::kProbe && is_own) {
+  } else if (record.header.kind == Kind::kProbe && is_own) {
     // The journal works, this node has read all of it, and the owner is silent nevertheless.
     outgoing_.reset();
     after_silence_ = {Kind::kClaim, Now() + end().terms.lease * kClaimMargin};
@@ -229,13 +267,19 @@ Status Member::Read(Offset offset, std::string_view bytes) {
 
 Status Member::CheckEnd(const Header& header) {
   if (header.cluster_id != end().cluster_id) return refusal::OtherCluster(end().link.offset);
-  if (header.id != end().link.id) return refusal::TailLost(end().link.offset);
-  if (role_ == Role::kJoining) WaitForOwner();
+  const bool is_joining = role_ == Role::kJoining;
+  if (header.id != end().link.id) {
+    Status lost = refusal::TailLost(end().link.offset);
+    return is_joining ? Strand(Standing::kAhead, std::move(lost)) : lost;
+  }
+  if (is_joining) {
+    last_frame_ = {end().link, data_.time};
+    WaitForOwner();
+  }
   return absl::OkStatus();
 }
 
-Status Member::CheckTerms() const {
-  const Terms& terms = end().terms;
+Status Member::CheckTerms(const Terms& terms) const {
   if (terms.cluster != options_.cluster) return refusal::OtherName(terms.cluster, options_.cluster);
   if (terms.format > options_.format_max) {
     return refusal::NewerFormat(terms.format, options_.format_max);
@@ -245,14 +289,28 @@ Status Member::CheckTerms() const {
 
 Status Member::OnOtherLink(const Header& header) {
   if (role_ == Role::kOwner) return Aborted("the node {} has taken over", end().terms.owner);
-  SLUICE_RETURN_IF_ERROR(CheckTerms());
+  SLUICE_RETURN_IF_ERROR(CheckTerms(end().terms));
   if (header.id == header.cluster_id) {
-    if (has_data_) return refusal::DataOfNoCluster();
-    if (end().terms.is_adopted) return refusal::AdoptedDataMissing();
+    if (!data_.is_empty) return refusal::DataOfNoCluster();
+    if (end().terms.is_adopted) return Strand(Standing::kNeedsCopy, refusal::AdoptedDataMissing());
   }
   outgoing_.reset();  // it names an earlier end
   WaitForOwner();
-  return header.kind == Kind::kFrame ? deps_.host.OnFrame(chain_.body()) : absl::OkStatus();
+  // An owner writes a link only after the journal has confirmed its previous one. A claim proves no
+  // such thing, since its writer has merely read the predecessor.
+  if (header.kind != Kind::kClaim) SLUICE_RETURN_IF_ERROR(KeepConfirmedFrame());
+  if (header.kind == Kind::kFrame) {
+    unconfirmed_ = {end(), std::string(chain_.body())};
+    last_frame_ = {end().link, deps_.host.TimeOf(chain_.body())};
+  }
+  return absl::OkStatus();
+}
+
+Status Member::KeepConfirmedFrame() {
+  const std::optional<UnconfirmedFrame> frame = std::exchange(unconfirmed_, std::nullopt);
+  if (!frame) return absl::OkStatus();
+  data_ = {false, frame->position, last_frame_.time};
+  return deps_.host.OnFrame(frame->position, frame->bytes);
 }
 
 // By the owner's lease, which need not be that of this node.

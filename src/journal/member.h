@@ -18,18 +18,24 @@
 #include "journal/chain.h"
 #include "journal/journal.h"
 #include "journal/member_options.h"
+#include "journal/notice_board.h"
 #include "journal/outgoing_link.h"
+#include "journal/repair_state.h"
+#include "journal/survey.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/random.h"
 
 namespace sluice::journal {
 
-/// Called within the JournalListener calls of a member, whose `end` is the link in question.
+/// Called within the JournalListener calls of a member.
 class MemberHost {
  public:
-  /// An accepted frame of another node. An error ends the member.
-  virtual Status OnFrame(std::string_view frame) = 0;
-  /// A link of this node is accepted and, unless it is a leave, confirmed by the journal.
+  /// A frame of another node is accepted and known to be confirmed. An error ends the member.
+  virtual Status OnFrame(const Position& position, std::string_view frame) = 0;
+  /// When a frame was written, from its first part. The time is only shown to operators.
+  [[nodiscard]] virtual Time TimeOf(std::string_view /*frame*/) const { return absl::UnixEpoch(); }
+  /// A link of this node has become the `end` and is, unless it is a leave, confirmed by the
+  /// journal.
   virtual void OnAccepted(Kind kind) = 0;
   /// ABORTED: another node has taken over. Else an error of refusals.h, the journal or OnFrame.
   virtual void OnFailed(const Status& status) = 0;
@@ -41,7 +47,10 @@ class MemberHost {
 /// What a node has on its disk.
 struct LocalData {
   bool is_empty = true;
-  Position position;  // of its last frame; the beginning if that is not from a cluster
+  Position position;              // of its last frame; the beginning if that is not from a cluster
+  Time time = absl::UnixEpoch();  // of that frame
+  /// Why the data cannot be read. The position then has only the id of the cluster.
+  Status damage = {};
 };
 
 class Member final : public JournalListener {
@@ -50,7 +59,8 @@ class Member final : public JournalListener {
     kJoining,  // has not yet seen that the journal continues its data
     kStandby,
     kOwner,
-    kEnded,  // has left or failed
+    kStranded,  // the journal does not continue its data; see `standing`
+    kEnded,     // has left or failed
   };
   struct Dependencies {
     Journal& journal;
@@ -77,6 +87,25 @@ class Member final : public JournalListener {
   /// `successor` may be empty. Requires: the node has stopped serving, whatever its lease says.
   void Leave(std::string successor) { successor_ = std::move(successor); }
 
+  // --- Repair ---
+
+  [[nodiscard]] RepairState repair_state() const;
+  [[nodiscard]] Standing standing() const;
+  /// Sets these fields in the notices of a stranded node.
+  void Announce(std::string activity, std::string grant);
+  bool TakeGrant(const std::string& grant) { return board_.TakeGrant(grant, Now()); }
+  /// Begins to append an operator's choice. Returns the count of recoveries that includes it.
+  /// Errors: those of RepairState::Choose; UNAVAILABLE.
+  StatusOr<std::uint64_t> Recover(std::string_view from);
+  /// Whether the journal has yet to confirm a notice or recovery.
+  [[nodiscard]] bool is_posting() const { return board_.outgoing().has_value(); }
+
+  /// Includes the frames since the start.
+  [[nodiscard]] const LocalData& data() const { return data_; }
+  /// Whether it has read the records that the journal had at the start.
+  [[nodiscard]] bool has_caught_up() const {
+    return !next_to_read_ || *next_to_read_ >= deps_.journal.bounds().end;
+  }
   [[nodiscard]] Role role() const { return role_; }
   [[nodiscard]] const Position& end() const { return chain_.end(); }
   /// Before this time no other node is the owner.
@@ -93,6 +122,15 @@ class Member final : public JournalListener {
     Duration at = absl::InfiniteDuration();
   };
 
+  struct UnconfirmedFrame {
+    Position position;
+    std::string bytes;
+  };
+
+  [[nodiscard]] std::uint64_t NewId() { return deps_.random.Bits() | 1; }
+  [[nodiscard]] std::uint64_t cluster_id() const {
+    return survey_ ? survey_->cluster_id() : end().cluster_id;
+  }
   [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }
   [[nodiscard]] Plan NextLink() const;
   [[nodiscard]] Terms TermsOf(Kind kind);
@@ -101,20 +139,35 @@ class Member final : public JournalListener {
   /// Whether the outgoing link is the end of the chain already, and only lacks its confirmation.
   [[nodiscard]] bool IsReadBack() const;
   void ReadBack();
+  void ReadFrom(Offset offset);
 
   Status Read(Offset offset, std::string_view bytes);
+  Status Follow(Offset offset, const Record& record);
   Status CheckEnd(const Header& header);
-  [[nodiscard]] Status CheckTerms() const;
-  void OnOwnLink();
+  [[nodiscard]] Status CheckTerms(const Terms& terms) const;
+  Status OnOwnLink();
   Status OnOtherLink(const Header& header);
+  Status KeepConfirmedFrame();
   void WaitForOwner();
   void FailIfError(const Status& status);
+
+  // member_repair.cc
+  /// Stops following the chain, and surveys the last records, none of them before `from`.
+  Status Strand(Standing standing, Status cause, const Recoveries& known = {}, Offset from = 0);
+  Status SurveyRecord(Offset offset, const Record& record);
+  Status FinishSurveyIfDue();
+  Status ReadNotice(Offset offset, const Record& record);
+  [[nodiscard]] Notice OwnNotice() const;
+  [[nodiscard]] Duration NextPost() const;
+  void PostIfDue();
 
   const MemberOptions options_;
   const Dependencies deps_;
   Role role_ = Role::kJoining;
   Chain chain_;
-  bool has_data_ = false;
+  LocalData data_;
+  FrameMark last_frame_;  // of the journal
+  NoticeBoard board_;
   std::uint64_t foreign_records_ = 0;
 
   std::optional<Offset> next_to_read_;  // nothing: it does not read
@@ -125,6 +178,15 @@ class Member final : public JournalListener {
   // Of a standby.
   bool may_claim_ = false;
   Plan after_silence_;
+  std::optional<UnconfirmedFrame> unconfirmed_;
+  Offset rechecked_at_ = -1;  // the last hold after which the end was read again
+
+  // Of a stranded node.
+  std::optional<Survey> survey_;
+  Standing stranded_as_ = Standing::kNeedsCopy;
+  Status stranding_cause_;
+  std::string activity_;
+  std::string grant_;
 
   // Of the owner.
   Duration lease_start_;

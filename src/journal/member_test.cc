@@ -61,9 +61,9 @@ struct Node final : Journal, MemberHost {
   }
   void ReadFrom(Offset offset) override { next = offset; }
   void StopReading() override { next.reset(); }
-  Status OnFrame(std::string_view frame) override {
+  Status OnFrame(const Position& position, std::string_view frame) override {
     frames.emplace_back(frame);
-    OnAccepted(Kind::kFrame);
+    data = {false, position};
     return absl::OkStatus();
   }
   void OnAccepted(Kind kind) override {
@@ -100,6 +100,11 @@ class MemberTest : public testing::Test {
     owner.member.AppendFrame(frame);
     Run(50);
   }
+  /// Standbys keep a frame only when the next link has confirmed it.
+  void WriteAndConfirm(Node& owner, std::string_view frame) {
+    Write(owner, frame);
+    Run(500);
+  }
   /// The data of a cluster that has stopped.
   LocalData StoppedCluster() {
     Write(Start(), "frame");
@@ -126,6 +131,8 @@ TEST_F(MemberTest, OwnerWritesFramesInPartsAndDoesNotReadThem) {
   Run(60'000);
   const std::string frame(99, 'f');
   Write(owner, frame);
+  EXPECT_TRUE(standby.frames.empty());
+  Run(500);
   EXPECT_THAT(standby.frames, ElementsAre(frame));
   EXPECT_EQ(owner.data.position, standby.data.position);
   EXPECT_FALSE(owner.next.has_value());
@@ -184,7 +191,7 @@ TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
   EXPECT_TRUE(absl::IsInvalidArgument(founder.member.RaiseFormat(2)));
   founder.member.Leave("node1");
   Run(5000);
-  Write(upgraded, "frame");
+  WriteAndConfirm(upgraded, "frame");
   EXPECT_EQ(old.data.position.terms.format, 1u);
   ASSERT_TRUE(upgraded.member.RaiseFormat(2).ok());
   Write(upgraded, "of format 2");
@@ -226,12 +233,11 @@ TEST_F(MemberTest, FrameThatIsReadBackIsAcknowledgedOnlyWhenTheJournalConfirmsIt
   topic_.has_one_replica = true;
   Write(owner, "frame");
   Run(500);
-  EXPECT_THAT(standby.frames, ElementsAre("frame"));
-  EXPECT_TRUE(owner.data.is_empty);
+  EXPECT_TRUE(owner.data.is_empty && standby.data.is_empty);
   topic_.has_one_replica = false;
   Run(100);
   EXPECT_EQ(owner.data.position, standby.data.position);
-  Write(owner, "next");
+  WriteAndConfirm(owner, "next");
   EXPECT_THAT(standby.frames, ElementsAre("frame", "next"));
 }
 
@@ -278,7 +284,7 @@ TEST_F(MemberTest, ForeignRecordIsSkippedInAClusterButRefusedBeforeOne) {
   const Node& standby = Start();
   Run(5000);
   topic_.records.emplace_back("hello");
-  Write(owner, "frame");
+  WriteAndConfirm(owner, "frame");
   EXPECT_THAT(standby.frames, ElementsAre("frame"));
   EXPECT_EQ(owner.member.foreign_records(), 1u);
   nodes_.clear();
@@ -307,36 +313,80 @@ TEST_F(MemberTest, JournalThatDoesNotReachBackIsRefused) {
   EXPECT_EQ(Start({}, data).member.role(), Member::Role::kStandby);
 }
 
-TEST_F(MemberTest, LostTailIsRefusedAlsoWhenItWasWrittenOver) {
+TEST_F(MemberTest, LostTailIsNoticedAlsoWhenItWasWrittenOver) {
   const LocalData data = StoppedCluster();
   topic_.records.pop_back();
-  EXPECT_THAT(Refusal({}, data), HasSubstr("lost its tail"));
-  Start();
+  Node& diverged = Start();
+  const Node& standby = Start();
   Run(5000);
-  nodes_.clear();
-  EXPECT_THAT(Refusal({}, data), HasSubstr("lost its tail"));
+  Node& ahead = Start({}, data);
+  Run(5000);
+  EXPECT_EQ(ahead.member.standing(), Standing::kAhead);
+  EXPECT_TRUE(diverged.has_lease());
+  EXPECT_TRUE(diverged.member.repair_state().NeedsRecovery());
+  ASSERT_TRUE(ahead.member.Recover("node2").ok());
+  Run(5000);
+  EXPECT_TRUE(ahead.has_lease());
+  EXPECT_THAT(diverged.failure, HasSubstr("recovered from the data of another node"));
+  EXPECT_EQ(standby.member.standing(), Standing::kNeedsCopy);
+  EXPECT_EQ(*DecodePosition(EncodePosition(ahead.member.end())), ahead.member.end());
 }
 
-TEST_F(MemberTest, OwnerThatMeetsALostTailEndsAndWarnsThoseBehind) {
+TEST_F(MemberTest, RecordOfAnOwnerWithALostTailBlocksClaimsUntilARecovery) {
   Node& owner = Start();
   Node& behind = Start();
   behind.is_cut_off = true;
   Write(owner, "acknowledged");
   topic_.records.pop_back();
   behind.is_cut_off = false;
-  Run(1000);
+  Run(60'000);
   EXPECT_THAT(owner.failure, HasSubstr("lost its tail"));
-  EXPECT_THAT(behind.failure, HasSubstr("lost its tail"));
+  EXPECT_FALSE(behind.is_owner());
+  ASSERT_TRUE(behind.member.Recover(kFromJournal).ok());
+  Run(5000);
+  EXPECT_TRUE(behind.has_lease());
 }
 
-TEST_F(MemberTest, ClusterThatAdoptedDataIsJoinedWithABackupOnly) {
+TEST_F(MemberTest, StandbyNoticesThatHoldsHaveFilledTheOffsetOfItsEnd) {
+  Node& owner = Start();
+  const Node& standby = Start();
+  WriteAndConfirm(owner, "acknowledged");
+  owner.is_cut_off = true;
+  topic_.records.resize(1);
+  Start({.lease = absl::Milliseconds(100)}, owner.data);
+  Run(500);
+  EXPECT_THAT(standby.failure, HasSubstr("lost its tail"));
+}
+
+TEST_F(MemberTest, ClusterThatAdoptedDataIsJoinedWithACopyOnly) {
   EXPECT_THAT(Refusal({}, {.is_empty = false}), HasSubstr("--cluster-adopt"));
   Node& founder = Start({.may_adopt = true}, {.is_empty = false});
   Write(founder, "first");
-  EXPECT_THAT(Start().failure, HasSubstr("backup"));
+  const Node& empty = Start();
   const Node& restored = Start({}, founder.data);
   Write(founder, "second");
+  Run(3000);
   EXPECT_THAT(restored.frames, ElementsAre("second"));
+  EXPECT_THAT(empty.member.repair_state().Donors(), ElementsAre("node3", "node1"));
+}
+
+TEST_F(MemberTest, GrantIsGoodOnceAndOnlyWhileItsNodeWritesToTheJournal) {
+  Node& owner = Start({.may_adopt = true}, {.is_empty = false});
+  Write(owner, "frame");
+  Node& empty = Start();
+  Run(1000);
+  EXPECT_FALSE(owner.member.TakeGrant(""));
+  empty.member.Announce("", "first");
+  Run(1000);
+  EXPECT_TRUE(owner.member.TakeGrant("first"));
+  Run(5000);
+  EXPECT_FALSE(owner.member.TakeGrant("first"));
+  empty.member.Announce("", "second");
+  Run(1000);
+  empty.is_cut_off = true;
+  EXPECT_FALSE(Start({}, owner.data).member.TakeGrant("second"));
+  Run(10'000);
+  EXPECT_FALSE(owner.member.TakeGrant("second"));
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ StatusOr<PostgresSession::Options> SessionOptionsOf(const PostgresJournalOptions
   postgres::Login login{std::move(address.database_url), options.password_file};
   SLUICE_RETURN_IF_ERROR(postgres::CheckLogin(login));
   return PostgresSession::Options{std::move(login), std::move(address.table),
-                                  options.skips_storage_check, kCallTimeout};
+                                  options.skips_storage_check, kCallTimeout, options.show_script};
 }
 
 PostgresSession::Options ForTrimming(PostgresSession::Options options) {
@@ -85,11 +85,12 @@ class PostgresJournal final : public PolledJournal {
           "of PostgreSQL is safe without fsync and full_page_writes");
     }
     threads_.Post([this] { Work(); });
-    ScheduleTrim();
     return {};
   }
 
   [[nodiscard]] Bounds bounds() const override { return bounds_; }
+  [[nodiscard]] Duration retention() const override { return options_.retention; }
+  void BeginTrimming() override { ScheduleTrim(); }
 
   void Append(std::uint64_t tag, std::string_view header, std::string_view body) override {
     SLUICE_CHECK(header.size() + body.size() <= kRecordBytesMax, "large frames go in parts");
@@ -142,6 +143,7 @@ class PostgresJournal final : public PolledJournal {
   Status TryOpen() {
     SLUICE_RETURN_IF_ERROR(session_.Connect());
     SLUICE_ASSIGN_OR_RETURN(bounds_, session_.OpenTable(options_.cluster));
+    trim_session_.UseTableOf(session_);
     return {};
   }
 
@@ -175,6 +177,10 @@ class PostgresJournal final : public PolledJournal {
     eventfd_t ignored = 0;
     ::eventfd_read(wake_fd_, &ignored);  // before the look at what there is to do
     SLUICE_ASSIGN_OR_RETURN(const bool has_appended, AppendNext());
+    if (is_trim_delegated_.exchange(false)) {
+      // After UNAVAILABLE, the connection may still be busy with the statement.
+      if (Status status = Trim(session_); absl::IsUnavailable(status)) return status;
+    }
     if (session_.connection().TakeNotifications()) next_read_at_ = {};
     SLUICE_ASSIGN_OR_RETURN(const Duration until_next_read, FetchIfDue());
     if (has_appended || is_stopping_) return {};
@@ -231,12 +237,22 @@ class PostgresJournal final : public PolledJournal {
 
   // --- Retention ---
 
+  Status Trim(PostgresSession& session) {
+    Status status = session.Trim(options_.retention);
+    if (!status.ok()) Warn(fmt::format("old records are deleted later: {}", Message(status)));
+    return status;
+  }
+
   void ScheduleTrim() {
     threads_.PostAfter(TrimInterval(options_.retention), [this] {
       if (is_stopping_) return;
-      if (trim_session_.Connect().ok()) {  // otherwise the worker reports why
-        const Status status = trim_session_.Trim(options_.retention);
-        if (!status.ok()) Warn(fmt::format("old records are deleted later: {}", Message(status)));
+      if (const Status status = trim_session_.Connect(); status.ok()) {
+        IgnoreError(Trim(trim_session_), "it is reported, and tried again");
+      } else {
+        Warn(
+            fmt::format("old records are deleted over the main connection, which delays writes: {}",
+                        Message(status)));
+        is_trim_delegated_ = true;
       }
       trim_session_.Disconnect();
       ScheduleTrim();
@@ -246,6 +262,7 @@ class PostgresJournal final : public PolledJournal {
   const PostgresJournalOptions options_;
   const int wake_fd_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_trim_delegated_ = false;  // to the worker
   env::Warnings warnings_;
   env::Warnings no_warnings_{nullptr};
   Bounds bounds_;

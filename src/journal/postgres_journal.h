@@ -19,8 +19,6 @@
 
 namespace sluice::journal {
 
-inline constexpr Duration kDefaultRetention = absl::Hours(6);
-
 struct PostgresJournalOptions {
   std::string url;            // see postgres/url.h
   std::string password_file;  // empty: there is none
@@ -31,6 +29,8 @@ struct PostgresJournalOptions {
   Duration open_deadline = absl::Seconds(30);
   /// Gets what the operator should know about the database, from any thread. May be empty.
   std::function<void(std::string_view)> warn;
+  /// Gets SQL that the operator should run, because this node lacks the privilege. May be empty.
+  std::function<void(std::string_view)> show_script = {};
 };
 
 /// Checks the URL and the files without connecting. Errors: as below.

@@ -11,6 +11,7 @@ constexpr int kSegments = 8;
 
 // Rows are never updated or deleted, so autovacuum has nothing to do, and would block TRUNCATE.
 constexpr std::string_view kTables = R"sql(
+SET LOCAL search_path = {s};
 CREATE TABLE "{t}_state" (
   layout bigint PRIMARY KEY,
   cluster_name bytea NOT NULL,
@@ -38,13 +39,21 @@ BEGIN
 END $$;
 )sql";
 
-// The lock on the state table is released only when its holder's commit is visible. So the next
-// holder sees the last record, and offsets follow the order of commits without a counter.
+// The advisory lock is released only when its holder's commit is visible. So the next holder sees
+// the last record, and offsets follow the order of commits without a counter. The table lock
+// excludes calls of revision 1, which take SHARE ROW EXCLUSIVE, but not VACUUM or REINDEX
+// CONCURRENTLY. The first key is "SLJ" in ASCII.
+constexpr std::string_view kWriterLock = R"sql(LOCK TABLE "{0}_state" IN ROW EXCLUSIVE MODE;
+  PERFORM pg_advisory_xact_lock(5459018, '"{0}_state"'::regclass::oid::integer);)sql";
+
 constexpr std::string_view kRoutines = R"sql(
-CREATE OR REPLACE PROCEDURE "{t}_begin"() LANGUAGE plpgsql AS $$
+CREATE OR REPLACE PROCEDURE {s}."{t}_begin"() LANGUAGE plpgsql AS $$
+{revision}
 BEGIN
   COMMIT;
   SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+  -- Another client of a connection pooler may have changed the path of the session.
+  PERFORM set_config('search_path', {path}, true);
   -- Plans are cached, and must not depend on how large a segment was at the time.
   PERFORM set_config('plan_cache_mode', 'force_generic_plan', true),
       set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),
@@ -54,7 +63,7 @@ END $$;
 
 -- Takes the last record that the caller knows of, and returns the last one of the journal.
 -- Fails if the former is gone for another reason than retention.
-CREATE OR REPLACE FUNCTION "{t}_tail"(INOUT tail_offset bigint, INOUT tail_at timestamptz)
+CREATE OR REPLACE FUNCTION {s}."{t}_tail"(INOUT tail_offset bigint, INOUT tail_at timestamptz)
 LANGUAGE plpgsql AS $$
 DECLARE
   known_offset bigint := tail_offset;
@@ -75,30 +84,33 @@ BEGIN
   RAISE no_data_found USING MESSAGE = format('{t} has lost the record at offset %s', known_offset);
 END $$;
 
-CREATE OR REPLACE PROCEDURE "{t}_append"(
+CREATE OR REPLACE PROCEDURE {s}."{t}_append"(
     INOUT tail_offset bigint, INOUT tail_at timestamptz, bytes bytea, OUT durability text)
 LANGUAGE plpgsql AS $$
 BEGIN
-  CALL "{t}_begin"();
-  LOCK TABLE "{t}_state" IN SHARE ROW EXCLUSIVE MODE;
+  CALL {s}."{t}_begin"();
+  {lock}
   SELECT tail.tail_offset + 1 INTO tail_offset FROM "{t}_tail"(tail_offset, tail_at) tail;
   tail_at := clock_timestamp();
   INSERT INTO "{t}" VALUES (tail_offset, tail_at, (SELECT open_segment FROM "{t}_state"), bytes);
   durability := {durability};
   COMMIT;
   -- In a transaction of its own, since NOTIFY holds a server-wide lock during the commit.
-  NOTIFY "{t}";
+  -- It warns when the server's queue is half full, and later fails. Readers also poll.
+  IF pg_notification_queue_usage() < 0.4 THEN
+    NOTIFY "{t}";
+  END IF;
 END $$;
 
 -- Returns consecutive records from first_offset on: at most 256, and little more than 4 MB.
-CREATE OR REPLACE PROCEDURE "{t}_read"(
+CREATE OR REPLACE PROCEDURE {s}."{t}_read"(
     INOUT tail_offset bigint, INOUT tail_at timestamptz, first_offset bigint, OUT records bytea[])
 LANGUAGE plpgsql AS $$
 DECLARE
   stored record;
   total_bytes bigint := 0;
 BEGIN
-  CALL "{t}_begin"();
+  CALL {s}."{t}_begin"();
   SELECT * INTO tail_offset, tail_at FROM "{t}_tail"(tail_offset, tail_at);
   records := ARRAY[]::bytea[];
   FOR stored IN SELECT record_offset, record AS bytes FROM "{t}"
@@ -114,14 +126,14 @@ END $$;
 
 -- Empties the oldest segment if it has expired, and opens the next one when that is due.
 -- The segment with the last record is kept, since the next offset follows from it.
-CREATE OR REPLACE PROCEDURE "{t}_trim"(retention_us bigint) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE PROCEDURE {s}."{t}_trim"(retention_us bigint) LANGUAGE plpgsql AS $$
 DECLARE
   retention interval := retention_us * interval '1 microsecond';
   oldest integer;
   newest integer;
 BEGIN
-  CALL "{t}_begin"();
-  LOCK TABLE "{t}_state" IN SHARE ROW EXCLUSIVE MODE;
+  CALL {s}."{t}_begin"();
+  {lock}
   SELECT segment INTO oldest FROM "{t}" ORDER BY record_offset LIMIT 1;
   IF oldest <> (SELECT segment FROM "{t}" ORDER BY record_offset DESC LIMIT 1) AND
       (SELECT appended_at FROM "{t}" WHERE segment = oldest ORDER BY record_offset DESC LIMIT 1)
@@ -142,10 +154,19 @@ END $$;
 
 }  // namespace
 
-std::string PostgresLayoutScript(std::string_view table, std::string_view cluster) {
-  return fmt::format(fmt::runtime(std::string(kTables).append(kRoutines)), fmt::arg("t", table),
+std::string PostgresLayoutScript(const PostgresSchema& schema, std::string_view table,
+                                 std::string_view cluster) {
+  return fmt::format(fmt::runtime(kTables), fmt::arg("s", schema.identifier), fmt::arg("t", table),
                      fmt::arg("layout", kPostgresLayout), fmt::arg("segments", kSegments),
-                     fmt::arg("cluster_hex", absl::BytesToHexString(std::string(cluster))),
+                     fmt::arg("cluster_hex", absl::BytesToHexString(std::string(cluster)))) +
+         PostgresRoutinesScript(schema, table);
+}
+
+std::string PostgresRoutinesScript(const PostgresSchema& schema, std::string_view table) {
+  return fmt::format(fmt::runtime(kRoutines), fmt::arg("s", schema.identifier),
+                     fmt::arg("path", schema.literal), fmt::arg("t", table),
+                     fmt::arg("segments", kSegments), fmt::arg("revision", kRoutinesRevision),
+                     fmt::arg("lock", fmt::format(kWriterLock, table)),
                      fmt::arg("durability", kDurabilitySql));
 }
 

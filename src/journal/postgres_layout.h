@@ -14,8 +14,18 @@
 
 namespace sluice::journal {
 
-/// Raise it with any change to the script, since existing journals keep their procedures.
+/// Raise it with a change that earlier releases cannot work with.
 inline constexpr std::int64_t kPostgresLayout = 1;
+
+/// A line in the procedure T_begin. A node replaces routines that lack it. For a compatible change
+/// to them, add another line and keep this one, so that older nodes do not undo the change.
+inline constexpr std::string_view kRoutinesRevision = "-- Includes revision 2.";
+
+/// The name of a schema, as the server has quoted it.
+struct PostgresSchema {
+  std::string identifier;
+  std::string literal;  // the identifier as a string constant
+};
 
 /// An SQL expression whose value changes with each setting on which durability depends.
 inline constexpr std::string_view kDurabilitySql =
@@ -23,6 +33,10 @@ inline constexpr std::string_view kDurabilitySql =
     "current_setting('synchronous_commit'), current_setting('synchronous_standby_names') <> '')";
 
 /// Creates an empty journal. Requires: `table` is from postgres::ParseUrl.
-[[nodiscard]] std::string PostgresLayoutScript(std::string_view table, std::string_view cluster);
+[[nodiscard]] std::string PostgresLayoutScript(const PostgresSchema& schema, std::string_view table,
+                                               std::string_view cluster);
+/// Replaces the routines of a journal, which may be in use.
+[[nodiscard]] std::string PostgresRoutinesScript(const PostgresSchema& schema,
+                                                 std::string_view table);
 
 }  // namespace sluice::journal

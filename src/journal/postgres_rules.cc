@@ -32,8 +32,9 @@ Status CheckPostgres(const PostgresSettings& settings, bool trusts_storage) {
                               major, kMajorVersionMin);
   }
   if (settings.is_read_only) {
-    return FailedPrecondition(
-        "PostgreSQL is read-only: name the primary in --journal, and check "
+    return Unavailable(
+        "PostgreSQL is read-only: unless a failover is in progress, name the primary in --journal, "
+        "and check "
         "default_transaction_read_only");
   }
   if (!trusts_storage && !settings.has_fsync) return RefuseStorage("fsync");

@@ -3,7 +3,8 @@
 
 // What a PostgreSQL server must be like to keep a journal.
 //
-// Pure functions; any thread. Failure: FAILED_PRECONDITION that says what to do.
+// Pure functions; any thread. Failure: FAILED_PRECONDITION that says what to do; UNAVAILABLE for a
+// read-only server, which may soon be promoted.
 
 #include <cstdint>
 #include <string>

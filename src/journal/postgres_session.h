@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -19,6 +20,7 @@
 
 #include "env/warnings.h"
 #include "journal/journal.h"
+#include "journal/postgres_layout.h"
 #include "postgres/connection.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
@@ -32,6 +34,7 @@ class PostgresSession {
     std::string table;
     bool trusts_storage = false;
     Duration timeout;  // of the server's silence during a call
+    std::function<void(std::string_view)> show_script = {};  // as in PostgresJournalOptions
   };
 
   /// Consecutive records; none at the end of the journal.
@@ -48,6 +51,9 @@ class PostgresSession {
   Status Connect();
   void Disconnect() { connection_.reset(); }
   [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
+
+  /// Instead of OpenTable, for a second session.
+  void UseTableOf(const PostgresSession& other) { schema_ = other.schema_; }
 
   // --- While connected ---
 
@@ -69,13 +75,20 @@ class PostgresSession {
 
  private:
   Status Inspect();
+  /// Sets the schema, and returns how many of the journal's two tables it has.
+  StatusOr<int> FindTables();
   Status CheckState(std::string_view cluster);
+  Status UpdateRoutines();
+  Status ExplainFailedCall(const Status& status);
+  /// The qualified name of the table, or of the object with this suffix.
+  [[nodiscard]] std::string NameOf(std::string_view suffix = "") const;
   StatusOr<postgres::Row> Call(std::string_view procedure, std::string_view argument);
   void Warn(std::string_view text);
 
   const Options options_;
   const std::atomic<bool>& is_cancelled_;
   env::Warnings& warnings_;
+  PostgresSchema schema_;
   Offset tail_offset_ = -1;
   std::int64_t tail_at_ = 0;  // tells that record from another one at its offset
 

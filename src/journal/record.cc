@@ -18,7 +18,7 @@ void PutLink(ByteWriter& w, const LinkName& link) {
 LinkName GetLink(ByteReader& r) { return {r.U64(), static_cast<Offset>(r.U64())}; }
 
 bool IsPossible(const Header& header) {
-  return header.kind >= Kind::kClaim && header.kind <= Kind::kProbe && header.id != 0 &&
+  return header.kind >= Kind::kClaim && header.kind <= Kind::kRecovery && header.id != 0 &&
          header.part < header.parts && (header.parts == 1 || header.kind == Kind::kFrame);
 }
 
@@ -76,8 +76,7 @@ std::string EncodeTerms(const Terms& terms) {
   return out;
 }
 
-StatusOr<Terms> DecodeTerms(std::string_view body) {
-  ByteReader r(body);
+static StatusOr<Terms> GetTerms(ByteReader& r) {
   Terms terms{.format = r.U32(),
               .cluster = std::string(r.Bytes()),
               .secret = std::string(r.Bytes()),
@@ -91,20 +90,35 @@ StatusOr<Terms> DecodeTerms(std::string_view body) {
   return terms;
 }
 
+StatusOr<Terms> DecodeTerms(std::string_view body) {
+  ByteReader r(body);
+  return GetTerms(r);
+}
+
+void PutRecoveries(ByteWriter& w, const Recoveries& recoveries) {
+  w.Varint(recoveries.count);
+  w.SignedVarint(recoveries.last);
+  w.SignedVarint(recoveries.floor);
+}
+
+Recoveries GetRecoveries(ByteReader& r) { return {r.Varint(), r.SignedVarint(), r.SignedVarint()}; }
+
 std::string EncodePosition(const Position& position) {
   std::string out;
   ByteWriter w(&out);
   w.U64(position.cluster_id);
   PutLink(w, position.link);
   w.Raw(EncodeTerms(position.terms));
+  if (position.recoveries.count > 0) PutRecoveries(w, position.recoveries);
   return out;
 }
 
 StatusOr<Position> DecodePosition(std::string_view bytes) {
   ByteReader r(bytes);
   Position position{.cluster_id = r.U64(), .link = GetLink(r)};
+  SLUICE_ASSIGN_OR_RETURN(position.terms, GetTerms(r));
+  if (!r.done()) position.recoveries = GetRecoveries(r);
   if (!r.ok()) return DataLoss("the position in the journal is cut short");
-  SLUICE_ASSIGN_OR_RETURN(position.terms, DecodeTerms(r.rest()));
   return position;
 }
 

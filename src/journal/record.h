@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/codec.h"
 #include "journal/journal.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
@@ -23,6 +24,7 @@ enum class Kind : std::uint8_t {
   kHeartbeat = 3,  // the owner has nothing else to write
   kLeave = 4,      // the owner has stopped serving
   kProbe = 5,      // a standby tests the journal; never part of the chain
+  kRecovery = 6,   // an operator has chosen a history (notice.h)
 };
 
 /// Names a link of the chain. The default: before the first one.
@@ -56,11 +58,22 @@ struct Terms {
   friend bool operator==(const Terms&, const Terms&) = default;
 };
 
+/// The valid recoveries in a journal, up to some record.
+struct Recoveries {
+  std::uint64_t count = 0;  // grows with each, possibly by more than one
+  Offset last = -1;
+  /// The last one that chose the data of a node. The journal continues no data from before it.
+  Offset floor = -1;
+
+  friend bool operator==(const Recoveries&, const Recoveries&) = default;
+};
+
 /// All that a node must remember to continue the chain after a link.
 struct Position {
   std::uint64_t cluster_id = 0;
   LinkName link;
   Terms terms;
+  Recoveries recoveries = {};
 
   [[nodiscard]] bool is_beginning() const { return link.id == 0; }
   friend bool operator==(const Position&, const Position&) = default;
@@ -80,6 +93,9 @@ struct Record {
 
 [[nodiscard]] std::string EncodeTerms(const Terms& terms);
 [[nodiscard]] StatusOr<Terms> DecodeTerms(std::string_view body);
+
+void PutRecoveries(ByteWriter& w, const Recoveries& recoveries);
+[[nodiscard]] Recoveries GetRecoveries(ByteReader& r);
 
 [[nodiscard]] std::string EncodePosition(const Position& position);
 [[nodiscard]] StatusOr<Position> DecodePosition(std::string_view bytes);

@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <absl/strings/escaping.h>
 #include <string>
+
+#include "journal/notice.h"
 
 namespace sluice::journal {
 namespace {
@@ -49,6 +52,21 @@ TEST(JournalRecord, EachFlippedBitAndEachCutIsNoticed) {
 TEST(JournalRecord, LaterVersionIsNoDamage) {
   EXPECT_TRUE(absl::IsFailedPrecondition(DecodeRecord("\x89SLJ\2").status()));
   EXPECT_EQ(*DecodeTerms(EncodeTerms(kPosition.terms) + "later field"), kPosition.terms);
+}
+
+TEST(Record, NoticeAndRecoveryKeepTheirBytes) {
+  const Notice notice{Standing::kAhead, "a", "c", {{1, 2}, FromMicros(3), 4}, {},
+                      {5, 6, -1},       "g", "t"};
+  const std::string bytes = absl::HexStringToBytes(
+      "03016101630100000000000000040604"
+      "0000000000000000010000"
+      "050c0101670174");
+  EXPECT_EQ(EncodeNotice(notice), bytes);
+  EXPECT_EQ(*DecodeNotice(bytes), notice);
+  EXPECT_FALSE(DecodeNotice(bytes.substr(0, bytes.size() - 1)).ok());
+  const Recovery recovery{1, 2, 3};
+  EXPECT_EQ(absl::BytesToHexString(EncodeRecovery(recovery)), "01040300000000000000");
+  EXPECT_EQ(*DecodeRecovery(EncodeRecovery(recovery)), recovery);
 }
 
 }  // namespace

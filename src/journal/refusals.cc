@@ -6,11 +6,12 @@
 namespace sluice::journal::refusal {
 namespace {
 
-constexpr std::string_view kUseBackup =
-    "start this node on a new backup of a running one (sluice backup)";
-constexpr std::string_view kBeginAnew =
-    "stop all nodes, start the one with the highest offset on a new journal with --cluster-adopt, "
-    "and the others on its backup";
+constexpr char kMissingRecordMark[] = "sluice/journal/missing-record";
+
+Status AsMissingRecord(Status status) {
+  status.SetPayload(kMissingRecordMark, {});
+  return status;
+}
 
 }  // namespace
 
@@ -55,33 +56,41 @@ Status DataOfNoCluster() {
       "new journal and --cluster-adopt");
 }
 
+Status NoCluster(const Status& cause) {
+  return {cause.code(),
+          fmt::format(
+              "{}. The journal has no records of this node's cluster, so check --journal. If the "
+              "journal was deleted or has expired, start the node with the highest offset on a "
+              "new journal with --cluster-adopt, and the others with empty data directories",
+              Message(cause))};
+}
+
 Status AdoptedDataMissing() {
-  return FailedPrecondition("the cluster began with data that are not in the journal: {}",
-                            kUseBackup);
+  return FailedPrecondition("the cluster began with data that are not in the journal");
 }
 
 Status HeadDeleted(Offset wanted, Offset first) {
   return FailedPrecondition(
-      "the journal no longer reaches back to this node, which needs offset {}; it begins at {}: "
-      "{}. "
-      "If none runs: {}. A new cluster needs a journal that was never used",
-      wanted, first, kUseBackup, kBeginAnew);
+      "the journal no longer reaches back to this node, which needs offset {}; it begins at {}",
+      wanted, first);
+}
+
+Status HistoryReplaced() {
+  return FailedPrecondition("the cluster was recovered from the data of another node");
 }
 
 Status TailLost(Offset known) {
-  return DataLoss(
-      "the journal does not have the record that a node saw at offset {}: it is the wrong journal, "
-      "or "
-      "it has lost its tail. If --journal is right: {}",
-      known, kBeginAnew);
+  return AsMissingRecord(DataLoss(
+      "the journal has lost its tail: it does not have the record that this node saw at offset {}",
+      known));
 }
 
 Status OffsetMissing(Offset wanted) {
-  return DataLoss(
-      "the journal does not have offset {} any more: start this node again to learn which end of "
-      "it "
-      "is missing",
-      wanted);
+  return AsMissingRecord(DataLoss("the journal does not have offset {} any more", wanted));
+}
+
+bool IsMissingRecord(const Status& status) {
+  return status.GetPayload(kMissingRecordMark).has_value();
 }
 
 }  // namespace sluice::journal::refusal

@@ -19,11 +19,19 @@ Status OtherName(std::string_view found, std::string_view wanted);
 Status OtherCluster(Offset offset);
 Status NewerFormat(std::uint32_t found, std::uint32_t format_max);
 Status DataOfNoCluster();
+/// The node cannot follow the journal for `cause`, and the journal shows no cluster that could
+/// help.
+Status NoCluster(const Status& cause);
+
+// Why a node is stranded (README.md).
 Status AdoptedDataMissing();
 Status HeadDeleted(Offset wanted, Offset first);
+Status HistoryReplaced();
 
-// DATA_LOSS: the journal has broken its promise.
+// DATA_LOSS: a record has disappeared. A running node restarts to compare its data with the
+// journal.
 Status TailLost(Offset known);
 Status OffsetMissing(Offset wanted);
+[[nodiscard]] bool IsMissingRecord(const Status& status);
 
 }  // namespace sluice::journal::refusal

@@ -126,6 +126,8 @@ ListenerStats PortServer::stats() const {
   return stats;
 }
 
+void PortServer::DismissClients() { transport_->DismissClients(); }
+
 void PortServer::Stop() {
   if (listener_ == nullptr) return;  // Start has failed
   health_.SetServing(false);         // open watches get this before they end

@@ -101,6 +101,9 @@ class PortServer : private ConnectionSink {
   /// Sets the status for gRPC health checks. Initially NOT_SERVING.
   void SetServing(bool is_serving) { health_.SetServing(is_serving); }
 
+  /// As net::Server::DismissClients.
+  void DismissClients();
+
   /// Reads the certificate and key files again, for new connections. Does nothing without TLS.
   /// Errors: INVALID_ARGUMENT naming the file or the fault; the old certificate remains in use.
   Status ReloadTls();

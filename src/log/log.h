@@ -79,6 +79,8 @@ struct Options {
   /// Positions named by a DATA_LOSS message whose loss the operator accepts.
   std::vector<Position> accept_loss_at;
   NeededSegments needed;
+  /// The caller has applied only synced frames, so the loss of one is damage even under kOs.
+  bool has_all_applied = false;
 };
 
 /// The result of opening a log.

@@ -147,6 +147,7 @@ Status Recovery::HandleGap(Location location, const FoundFrame& next, bool* is_c
         PathOf(SegmentOf(at)), location.offset);
     *is_cut = true;
     if (applied_ < at) return CutAt(location);
+    if (options_.has_all_applied) return Loss(at, what);
     EndBelowApplied(location, report_->cut_reason);
     return absl::OkStatus();
   }
@@ -186,7 +187,8 @@ Status Recovery::HandleEnd(Location location) {
         "the frames from position {} on, of which the store holds what it applied",
         applied_, at);
     // Under kOs the store may be ahead after a power failure; its own content is consistent.
-    is_expected = !is_last_strict_ || options_.durability == Durability::kOs;
+    is_expected =
+        !options_.has_all_applied && (!is_last_strict_ || options_.durability == Durability::kOs);
   } else if (!first_.has_value() && found_[start_].number > 1) {
     lost = fmt::format(
         "no frame of the oldest segment can be read, though older segments are dropped only when "

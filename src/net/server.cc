@@ -49,6 +49,10 @@ void Server::Serve(IncomingConnection incoming) {
   least_loaded->Serve(std::move(incoming));
 }
 
+void Server::DismissClients() {
+  for (const auto& worker : workers_) worker->DismissClients();
+}
+
 void Server::Stop(Duration within) {
   if (workers_.empty()) return;
   if (within > absl::ZeroDuration()) {

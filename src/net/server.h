@@ -35,6 +35,10 @@ class Server {
 
   /// Serves a connection. Requires: Stop was not called.
   void Serve(IncomingConnection incoming);
+  /// Tells the connected clients to start no more requests (GOAWAY), and fails the open requests of
+  /// those that an earlier call has told. New connections are served. Requires: Stop was not
+  /// called.
+  void DismissClients();
   /// Drains for at most `within`, then fails the remaining calls and requests and waits for their
   /// work. Unresponsive idle clients add at most three seconds. Idempotent; not thread-safe.
   void Stop(Duration within = absl::ZeroDuration());

@@ -47,6 +47,7 @@ struct Worker::Entry final : Http2Session::Factory {
   const std::shared_ptr<void> slot;  // released last
   PeerInfo peer;
   const bool is_http2;
+  bool is_dismissed = false;
   std::unique_ptr<Connection> connection;
 };
 
@@ -148,6 +149,17 @@ void Worker::Run() {
     if (!group_->budget.IsExceeded()) return;
     OnEnd(connection);
   }
+}
+
+void Worker::DismissClients() {
+  loop_->Post([this] {
+    if (phase_ != Phase::kServing) return;
+    for (const auto& [connection, entry] : connections_) {
+      Session* const session = connection->session();
+      if (session == nullptr) continue;
+      std::exchange(entry->is_dismissed, true) ? session->Cancel() : session->BeginDrain();
+    }
+  });
 }
 
 // --- Shutdown ---

@@ -69,6 +69,8 @@ class Worker final : private Connection::Owner, private LoopTask, private Timer 
   /// Tells all clients to start no more requests. When all workers have done so, long-lived streams
   /// are ended (GrpcMethod::BeginDrain), so that clients reopen them on other connections.
   void BeginDrain();
+  /// See Server::DismissClients.
+  void DismissClients();
   /// Fails open requests and closes all connections. The thread exits when all work is done.
   void BeginStop();
   void Join() { thread_.join(); }

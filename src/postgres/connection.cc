@@ -114,8 +114,8 @@ StatusOr<Row> Connection::Execute(const std::string& statement,
   return Finish();
 }
 
-Status Connection::ExecuteScript(const std::string& statements) {
-  return PQsendQuery(connection_.get(), statements.c_str()) == 0 ? Broken() : Finish().status();
+StatusOr<Row> Connection::QueryScript(const std::string& statements) {
+  return PQsendQuery(connection_.get(), statements.c_str()) == 0 ? Broken() : Finish();
 }
 
 StatusOr<Row> Connection::Finish() {

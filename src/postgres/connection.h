@@ -57,7 +57,9 @@ class Connection {
   StatusOr<Row> Execute(const std::string& statement,
                         std::initializer_list<std::string_view> parameters = {});
   /// Several statements as one transaction.
-  Status ExecuteScript(const std::string& statements);
+  Status ExecuteScript(const std::string& statements) { return QueryScript(statements).status(); }
+  /// The same, with the result of the last statement. All its values are text.
+  StatusOr<Row> QueryScript(const std::string& statements);
 
   /// Whether a notification has arrived since the last call.
   bool TakeNotifications();

@@ -60,7 +60,7 @@ Status CheckParameter(std::string_view name, const std::string& value) {
   return {};
 }
 
-/// Whether each host that was tried is read-only. Otherwise a failover may be in progress.
+/// Whether each host that was tried is read-only.
 bool AreAllReadOnly(std::string_view message) {
   const auto count = [message](std::string_view phrase) {
     int found = 0;
@@ -94,7 +94,10 @@ Status ExplainFailure(const PGconn* connection) {
   }
   if (mentions({"invalid port", "invalid integer", " value: \""})) return refuse("Check --journal");
   if (AreAllReadOnly(message)) {
-    return refuse("A read-only replica cannot keep a journal: name the primary in --journal");
+    return Unavailable(
+        "cannot connect to PostgreSQL: {}. A read-only replica cannot keep a journal: unless a "
+        "failover is in progress, name the primary in --journal",
+        message);
   }
   return Unavailable("cannot connect to PostgreSQL: {}", message);
 }

@@ -72,7 +72,8 @@ struct IdleReport {
   bool idle = false;
   std::vector<Queue> queues;
   std::vector<Subscription> subscriptions;
-  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions);
+  std::optional<std::uint64_t> dead_letters;
+  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions, dead_letters);
 };
 
 struct ResourceSeries {

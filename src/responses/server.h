@@ -67,7 +67,14 @@ struct ClusterNode {
   std::uint64_t format_max = 0;
   std::int64_t offset = 0;
   std::optional<std::int64_t> behind;
-  SLUICE_RESPONSE_FIELDS(address, state, version, format_max, offset, behind);
+  std::optional<std::string> activity;
+  SLUICE_RESPONSE_FIELDS(address, state, version, format_max, offset, behind, activity);
+};
+
+struct ClusterBackups {
+  std::optional<double> newest_age_seconds;
+  bool restorable = false;
+  SLUICE_RESPONSE_FIELDS(newest_age_seconds, restorable);
 };
 
 /// `cluster`
@@ -79,7 +86,25 @@ struct Cluster {
   std::string view_of;
   std::vector<ClusterNode> nodes;
   std::optional<std::string> problem;
-  SLUICE_RESPONSE_FIELDS(name, owner, epoch, format, view_of, nodes, problem);
+  std::optional<ClusterBackups> backups;
+  SLUICE_RESPONSE_FIELDS(name, owner, epoch, format, view_of, nodes, problem, backups);
+};
+
+struct RecoverySource {
+  std::string name;
+  std::optional<std::string> state;
+  std::optional<std::int64_t> offset;
+  std::optional<std::string> time;
+  std::optional<std::vector<std::string>> loses;
+  SLUICE_RESPONSE_FIELDS(name, state, offset, time, loses);
+};
+
+/// `cluster:recover`
+struct ClusterRecovery {
+  bool needed = false;
+  std::uint64_t recoveries = 0;
+  std::vector<RecoverySource> sources;
+  SLUICE_RESPONSE_FIELDS(needed, recoveries, sources);
 };
 
 /// `cluster:hand-over`
@@ -109,6 +134,28 @@ struct Shard {
   std::vector<ShardNode> nodes;
   std::optional<std::string> problem;
   SLUICE_RESPONSE_FIELDS(name, resources, nodes, problem);
+};
+
+/// A cluster or a single server.
+struct NodeGroup {
+  std::optional<std::string> shard;
+  std::optional<Cluster> cluster;
+  std::string version;
+  std::optional<double> backup_age_seconds;
+  SLUICE_RESPONSE_FIELDS(shard, cluster, version, backup_age_seconds);
+};
+
+/// `nodes`
+struct Nodes {
+  std::vector<NodeGroup> groups;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(groups, unavailable_shards);
+};
+
+/// `shards:check`
+struct ShardListCheck {
+  std::vector<std::string> warnings;
+  SLUICE_RESPONSE_FIELDS(warnings);
 };
 
 /// `shards`

@@ -94,6 +94,12 @@ struct QueuePurged {
   SLUICE_RESPONSE_FIELDS(name, purge_time);
 };
 
+/// `queues:delete-empty`
+struct QueueDeleted {
+  std::string name;
+  SLUICE_RESPONSE_FIELDS(name);
+};
+
 /// `explain` of a task, and a row of `tasks:list`.
 struct Task {
   std::string name;

@@ -9,7 +9,10 @@ sluice_library(sluice_server
     access_control.cc
     access_sources.cc
     backup_schedule.cc
+    cluster_mark.cc
+    copy_fetcher.cc
     data_directory.cc
+    data_replacement.cc
     declarations.cc
     delivery_settings.cc
     descriptor_limit.cc
@@ -37,5 +40,5 @@ sluice_library(sluice_server
     sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES data_directory_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
+  SOURCES data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

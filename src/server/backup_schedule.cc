@@ -9,6 +9,7 @@
 namespace sluice::server {
 namespace {
 
+constexpr Duration kDefaultBackupInterval = absl::Hours(24);
 constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
 constexpr Duration kBackupStuckMin = absl::Hours(1);
@@ -18,7 +19,46 @@ constexpr char kPartialSuffix[] = ".partial";
 
 }  // namespace
 
+std::vector<std::string> BackupsOfCluster(const env::FileSystem& files, const std::string& folder,
+                                          std::uint64_t cluster_id) {
+  std::vector<std::string> paths;
+  if (folder.empty()) return paths;
+  for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
+    std::string path = env::JoinPath(folder, name);
+    if (name.ends_with(kPartialSuffix) || DataDirectory::WasOpened(files, path)) continue;
+    if (ReadClusterMark(files, path).cluster_id == cluster_id) paths.push_back(std::move(path));
+  }
+  std::ranges::reverse(paths);
+  return paths;
+}
+
+void WarnNotRestorable(telemetry::Logger& log, std::string_view reason) {
+  log.Warn("cluster_not_restorable",
+           {{"reason", reason}, {"effect", "losing the disks of all nodes would lose data"}});
+}
+
+ClusterMark BackupSchedule::CurrentMark() const {
+  if (context_.membership == nullptr) return {};
+  const journal::RepairState state = context_.membership->node().repair_state();
+  return {state.cluster_id, state.own.recoveries.count};
+}
+
+responses::ClusterBackups BackupSchedule::Describe() const {
+  const std::int64_t newest = newest_us_;
+  if (newest == 0) return {};
+  const Duration age = context_.clock->Now() - FromMicros(newest);
+  return {absl::ToDoubleSeconds(age), age < context_.membership->retention()};
+}
+
 void BackupSchedule::Start() {
+  // The journal must still reach back to a backup while the next one is written, or is retried.
+  const Duration retention =
+      context_.membership == nullptr ? absl::InfiniteDuration() : context_.membership->retention();
+  interval_ = options_.interval.value_or(std::min(kDefaultBackupInterval, retention / 2));
+  if (interval_ >= retention) {
+    WarnNotRestorable(*context_.host.log,
+                      "backup.interval is not shorter than the journal's retention");
+  }
   // The key is secret, so the id is derived from it.
   const std::string id = Hmac().Of(std::to_string(context_.engine->identity_key()), {"backups"});
   prefix_ = fmt::format("sluice-{}-", absl::BytesToHexString(id.substr(0, 4)));
@@ -31,18 +71,21 @@ bool BackupSchedule::has_failed() const {
 
 void BackupSchedule::Poll() {
   const Time now = context_.clock->Now();
-  const bool was_clock_set_back = due_ > now + options_.interval;
+  const bool was_clock_set_back = due_ > now + interval_;
   if (now >= due_ || was_clock_set_back) {
-    stuck_at_ =
-        env::After(std::chrono::steady_clock::now(), std::max(options_.interval, kBackupStuckMin));
+    stuck_at_ = env::After(std::chrono::steady_clock::now(), std::max(interval_, kBackupStuckMin));
     const StatusOr<Time> next = WriteIfDue(now);
     stuck_at_ = env::MonotonicTime::max();
-    due_ = next.value_or(context_.clock->Now() + std::min(options_.interval, kBackupRetryMax));
+    due_ = next.value_or(context_.clock->Now() + std::min(interval_, kBackupRetryMax));
     if (!next.ok()) {
       context_.host.log->Error("backup_failed",
                                {{"dir", options_.to}, {"reason", Message(next.status())}});
     }
     has_failed_ = !next.ok();
+  }
+  const bool is_restorable = context_.membership == nullptr || Describe().restorable;
+  if (std::exchange(was_restorable_, is_restorable) && !is_restorable) {
+    WarnNotRestorable(*context_.host.log, "no backup is younger than the journal's retention");
   }
   context_.backup_worker->PostAfter(kBackupPollInterval, [this] { Poll(); });
 }
@@ -87,13 +130,19 @@ StatusOr<Time> BackupSchedule::WriteIfDue(Time now) {
   // Backups that a wrong clock has dated in the future count as the oldest.
   std::ranges::stable_partition(backups, [now](const Backup& backup) { return backup.time > now; });
 
-  if (backups.empty() || backups.back().time > now ||
-      backups.back().time + options_.interval <= now) {
+  // The journal does not continue a backup from before the cluster's adoption or recovery.
+  const ClusterMark mark = CurrentMark();
+  const bool is_newest_usable = !backups.empty() && backups.back().time <= now &&
+                                ReadClusterMark(files_, backups.back().path) == mark;
+  newest_us_ = is_newest_usable ? ToMicros(backups.back().time) : 0;
+  if (!is_newest_usable || backups.back().time + interval_ <= now) {
     const std::string path = env::JoinPath(
         options_.to, prefix_ + absl::FormatTime(kBackupTimeFormat, now, absl::UTCTimeZone()));
     SLUICE_RETURN_IF_ERROR(context_.engine->Backup(path + kPartialSuffix));
+    SLUICE_RETURN_IF_ERROR(WriteClusterMark(files_, path + kPartialSuffix, mark));
     SLUICE_RETURN_IF_ERROR(files_.Rename(path + kPartialSuffix, path));
     SLUICE_RETURN_IF_ERROR(files_.SyncDirectory(options_.to));
+    newest_us_ = ToMicros(now);
     on_written_();
     context_.host.log->Info("backup_written", {{"dir", path}});
     backups.push_back({now, path});
@@ -102,7 +151,7 @@ StatusOr<Time> BackupSchedule::WriteIfDue(Time now) {
     removed.Update(Remove(backups[i]));
   }
   SLUICE_RETURN_IF_ERROR(removed);
-  return backups.back().time + options_.interval;
+  return backups.back().time + interval_;
 }
 
 }  // namespace sluice::server

@@ -14,9 +14,18 @@
 #include <string>
 #include <vector>
 
+#include "server/cluster_mark.h"
 #include "server/parts.h"
 
 namespace sluice::server {
+
+/// The complete scheduled backups of a cluster in `folder`, which may be unset. The newest is
+/// first.
+[[nodiscard]] std::vector<std::string> BackupsOfCluster(const env::FileSystem& files,
+                                                        const std::string& folder,
+                                                        std::uint64_t cluster_id);
+
+void WarnNotRestorable(telemetry::Logger& log, std::string_view reason);
 
 class BackupSchedule {
  public:
@@ -28,6 +37,8 @@ class BackupSchedule {
 
   /// Whether the last attempt has failed, or the current one is stuck. Any thread.
   [[nodiscard]] bool has_failed() const;
+  /// Any thread. Requires: the server is a node of a cluster.
+  [[nodiscard]] responses::ClusterBackups Describe() const;
 
  private:
   struct Backup {
@@ -37,6 +48,7 @@ class BackupSchedule {
   };
 
   void Poll();
+  [[nodiscard]] ClusterMark CurrentMark() const;
   /// Writes a backup if one is due, and returns the time of the next one.
   StatusOr<Time> WriteIfDue(Time now);
   /// Returns the backups of this data that no server has used, oldest first.
@@ -48,6 +60,9 @@ class BackupSchedule {
   const config::BackupOptions& options_ = context_.options.backup;
   env::FileSystem& files_ = *context_.host.files;
   std::string prefix_;
+  Duration interval_;
+  bool was_restorable_ = true;
+  std::atomic<std::int64_t> newest_us_ = 0;  // the time of the newest usable backup, or 0
   Time due_ = absl::InfinitePast();
   std::atomic<bool> has_failed_ = false;
   std::atomic<env::MonotonicTime> stuck_at_ = env::MonotonicTime::max();

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/data_directory.h"
 
+#include <array>
 #include <utility>
 #include <vector>
 
 #include "engine/backup.h"
 #include "env/posix/owner_rights.h"
+#include "server/data_replacement.h"
 
 namespace sluice::server {
 namespace {
@@ -80,6 +82,11 @@ std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
                                path, env::JoinPath(path, kLockName))};
   }
   if (!lock.ok()) return CannotUse(path, lock.status(), Failure::Kind::kOther);
+  constexpr std::array<std::string_view, 4> kData = {engine::kLogDirName, engine::kStoreDirName,
+                                                     kSigningKeysName, kShardStateName};
+  if (const Status status = FinishReplacement(files, path, kData); !status.ok()) {
+    return CannotUse(path, status, Failure::Kind::kOther);
+  }
   DataDirectory directory(path, *std::move(lock));
   if (const Status status = CreateDurably(files, directory.log_dir()); !status.ok()) {
     return CannotUse(path, status, Failure::Kind::kOther);

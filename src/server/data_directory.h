@@ -9,6 +9,7 @@
 //   shards.json        the state of a shard that is a single server (src/shards)
 //   last-backup        an empty file whose time is that of the last backup (upkeep.h)
 //   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
+// A node of a cluster has further entries for its repair (docs/format/journal.md).
 // Only the server's user can read its content. The directory itself keeps the mode with which it
 // was created.
 //

@@ -17,11 +17,13 @@
 #include <vector>
 
 #include "dispatch/app_engine.h"
+#include "engine/verification.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
 #include "server/backup_schedule.h"
+#include "server/cluster_mark.h"
 #include "server/memory_engine.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
@@ -46,6 +48,31 @@ env::ThreadPool* MakeThread(PartObjects& objects, const char* name) {
   return objects.Make<env::ThreadPool>(env::ThreadPool::Options{.name = name});
 }
 
+/// Returns whether the start can continue after `error`, because a copy will replace the data.
+bool NoteDamage(Context& context, const Status& error) {
+  if (context.cluster_id == 0 || !absl::IsDataLoss(error)) return false;
+  context.damage.Update(error);
+  return true;
+}
+
+/// Most damage to a store appears only when a block is read, and ends the process. A node then
+/// reads the whole store at its next start, instead of failing in the same way again.
+StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
+  store::RocksDbOptions options{.path = context.data->store_dir()};
+  if (!context.options.cluster.is_on()) return store::OpenRocksDb(options);
+  env::FileSystem& files = *context.host.files;
+  const std::string mark = env::JoinPath(options.path, "SUSPECT");
+  options.on_damage = [&files, mark] {
+    IgnoreError(env::WriteFileAtomically(files, mark, ""), "the damage itself is reported");
+  };
+  SLUICE_ASSIGN_OR_RETURN(auto store, store::OpenRocksDb(options));
+  if (files.Stat(mark).ok()) {
+    SLUICE_RETURN_IF_ERROR(engine::VerifyData(*store, /*log=*/nullptr, /*is_cancelled=*/false));
+    SLUICE_RETURN_IF_ERROR(files.Remove(mark));
+  }
+  return store;
+}
+
 std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   auto opened = DataDirectory::Open(*context.host.files, context.options.data_dir);
   if (auto* failure = std::get_if<Failure>(&opened)) return std::move(*failure);
@@ -62,8 +89,10 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
         fmt::format("the disk of {} is full: {} bytes are free, and a start needs at least {}",
                     context.options.data_dir, *free, kStartFreeBytesMin)};
   }
-  StatusOr<std::unique_ptr<store::Store>> store = store::OpenRocksDb({.path = data.store_dir()});
-  if (!store.ok()) {
+  if (context.options.cluster.is_on())
+    context.cluster_id = ReadClusterMark(*context.host.files, data.path()).cluster_id;
+  StatusOr<std::unique_ptr<store::Store>> store = OpenStore(context);
+  if (!store.ok() && !NoteDamage(context, store.status())) {
     return Failure{absl::IsFailedPrecondition(store.status()) ? Failure::Kind::kDataInUse
                                                               : DataFailure(store.status()).kind,
                    fmt::format("store {}: {}", data.store_dir(), Message(store.status()))};
@@ -71,7 +100,7 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   auto* engine = context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
   engine->files = context.host.files;
   engine->log_dir = data.log_dir();
-  engine->store = *std::move(store);
+  if (store.ok()) engine->store = *std::move(store);
   engine->backup_files.push_back(data.signing_keys_path());
   return std::nullopt;
 }
@@ -117,6 +146,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.log.clock = context.host.clock;
   engine.log.new_log_id = env::SystemRandom().Bits();
   engine.log.accept_loss_at = options.accept_log_loss;
+  engine.log.has_all_applied = context.cluster_id != 0;
   return engine;
 }
 
@@ -171,6 +201,7 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
     };
   }
   StatusOr<std::unique_ptr<dispatch::KeyRing>> ring = dispatch::KeyRing::Open(std::move(keys));
+  if (NoteDamage(context, ring.status())) ring = dispatch::KeyRing::Open({});
   if (!ring.ok()) return DataFailure(ring.status());
   context.keys = ring->get();
   context.issuer = objects.Make<dispatch::TokenIssuer>(
@@ -186,7 +217,6 @@ std::optional<Failure> LoadSigningSecrets(Context& context, PartObjects& objects
                                                    *context.host.files, *context.host.log);
   if (const Status status = context.signing_file->Load(); !status.ok())
     return SettingsFailure(status);
-  context.signing_file->Watch();
   return std::nullopt;
 }
 
@@ -247,6 +277,10 @@ std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
         open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
     if (!opened.ok()) return DataFailure(options.data_dir, opened.status());
     context.engine = objects.Own(*std::move(opened));
+    if (const Status status = WriteClusterMark(*context.host.files, options.data_dir, {});
+        !status.ok()) {
+      return DataFailure(options.data_dir, status);
+    }
   }
   if (context.virtual_clock != nullptr) {
     context.clock_registration =
@@ -258,9 +292,16 @@ std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
 std::optional<Failure> JoinCluster(Context& context, PartObjects& objects) {
   auto membership = std::make_unique<Membership>(
       context.options,
-      Membership::Dependencies{context.host.process, context.readiness, context.host.log,
-                               context.log_writer, context.host.version});
-  if (auto failure = membership->Join(EngineOptionsOf(context), TakeEngineDependencies(context),
+      Membership::Dependencies{
+          context.host.process, context.readiness, context.host.log, context.log_writer,
+          context.host.version, context.host.files, context.host.clock, [&context] {
+            return context.backup_schedule == nullptr ? responses::ClusterBackups()
+                                                      : context.backup_schedule->Describe();
+          }});
+  if (auto failure = membership->Join(EngineOptionsOf(context),
+                                      {.engine = TakeEngineDependencies(context),
+                                       .cluster_id = context.cluster_id,
+                                       .damage = context.damage},
                                       &context.recovery)) {
     return failure;
   }

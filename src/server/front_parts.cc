@@ -141,6 +141,9 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
   const auto handle = std::bind_front(&HttpRoutes::HandleForwarded, context.routes);
   if (context.router != nullptr) methods = context.router->Wrap(std::move(methods), handle);
   if (context.shard != nullptr) methods = context.shard->router().Wrap(std::move(methods), handle);
+  if (context.membership != nullptr) {
+    methods.Add(std::string(front::cluster::kCopyPath), context.membership->donor().MakeMethod());
+  }
   return methods;
 }
 

@@ -94,8 +94,9 @@ class HttpRoutes final : public net::HttpHandler {
   /// host names, and handlers request the keys by the issuer's name.
   [[nodiscard]] bool IsPublic(const net::HttpRequest& request) const {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
-    return is_read && (request.path == "/" || request.path == "/healthz" ||
-                       admin::IssuerApi::Owns(request.path) || IsForPages(request));
+    return is_read &&
+           (request.path == "/" || request.path == "/healthz" || request.path == "/readyz" ||
+            admin::IssuerApi::Owns(request.path) || IsForPages(request));
   }
 
   bool IsForApi(std::string_view path) {
@@ -103,9 +104,12 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
   /// A standby serves "/" for liveness checks, and its own view of a cluster that has no owner.
-  [[nodiscard]] bool IsForOtherNode(std::string_view path) const {
-    return router_ != nullptr && !router_->is_serving() && path != "/" &&
-           path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
+  /// An owner without its lease also serves the pages and public keys.
+  [[nodiscard]] bool IsForOtherNode(const net::HttpRequest& request) const {
+    if (router_ == nullptr || router_->takes_calls()) return false;
+    if (router_->is_serving() && IsPublic(request)) return false;
+    const std::string_view path = request.path;
+    return path != "/" && path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
   }
 
   void Admit(net::HttpRequest request, net::HttpResponder responder) {
@@ -139,7 +143,7 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
   void Route(net::HttpRequest request, net::HttpResponder responder) {
-    if (IsForOtherNode(request.path)) {
+    if (IsForOtherNode(request)) {
       const bool ends_with_client = request.path == admin::kWaitPath;
       router_->Forward(std::move(request), std::move(responder), ends_with_client);
     } else if (IsForPages(request)) {

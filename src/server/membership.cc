@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/membership.h"
 
+#include <cstdio>
 #include <functional>
 #include <string_view>
 #include <utility>
 
+#include "journal/inspection.h"
 #include "journal/kafka_journal.h"
 #include "journal/postgres_journal.h"
+#include "journal/refusals.h"
 #include "kafka/names.h"
 #include "kafka/properties.h"
 #include "postgres/url.h"
+#include "server/cluster_mark.h"
 #include "server/node_tls.h"
 
 namespace sluice::server {
@@ -36,6 +40,10 @@ StatusOr<std::unique_ptr<journal::PolledJournal>> OpenJournal(
     const config::ClusterOptions& cluster, std::function<void(std::string_view)> warn) {
   if (postgres::IsUrl(cluster.journal)) {
     journal::PostgresJournalOptions options = PostgresOptionsOf(cluster);
+    if (warn)
+      options.show_script = [](std::string_view sql) {
+        std::fwrite(sql.data(), 1, sql.size(), stderr);
+      };
     options.warn = std::move(warn);
     return journal::OpenPostgresJournal(options);
   }
@@ -63,9 +71,14 @@ void LogChange(const engine::ClusterView& from, const engine::ClusterView& to,
   if (from.foreign_records == 0 && to.foreign_records > 0) {
     log.Warn("journal_has_foreign_records", {{"effect", "they are skipped"}});
   }
+  if (to.needs_recovery && !from.needs_recovery) {
+    log.Error("journal_lost_records",
+              {{"effect", "no node takes over"}, {"advice", "run `sluice cluster recover`"}});
+  }
   if (!from.is_owner || !to.is_owner || from.has_lease == to.has_lease) return;
   if (to.has_lease) return log.Info("lease_back");
-  log.Warn("lease_lost", {{"effect", "calls wait for the journal; the server is not ready"}});
+  log.Warn("lease_lost",
+           {{"effect", "new calls wait briefly and then fail; the server is not ready"}});
 }
 
 }  // namespace
@@ -89,10 +102,13 @@ void Membership::DestroyRouter() {
 }
 
 std::optional<Failure> Membership::Join(const engine::Options& engine,
-                                        engine::Engine::Dependencies dependencies,
+                                        engine::ClusterNode::Dependencies dependencies,
                                         log::RecoveryReport* report) {
   auto link = LinkOptionsOf(options_, parts_.version);
   if (!link.ok()) return SettingsFailure(link.status());
+  link->on_lease_overdue = [this] { parts_.readiness->DismissClients(); };
+  secure_ = link->secure;
+  engine_options_ = engine;
   auto loop = net::LoopThread::Start();
   if (!loop.ok()) return SettingsFailure(loop.status());
   auto journal = OpenJournal(options_.cluster, [parts = parts_](std::string_view text) {
@@ -102,32 +118,75 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   });
   if (!journal.ok()) return SettingsFailure(journal.status());
   parts_.readiness->SetActive(false);
-  auto node = engine::ClusterNode::Open(
-      MemberOptionsOf(options_), engine,
-      {*std::move(journal), this, &random_, std::move(dependencies)}, report);
+  retention_ = (*journal)->retention();
+  dependencies.journal = *std::move(journal);
+  dependencies.listener = this;
+  dependencies.random = &random_;
+  auto node =
+      engine::ClusterNode::Open(MemberOptionsOf(options_), engine, std::move(dependencies), report);
+  // The journal has changed during the start, so a supervisor should try again.
+  if (journal::refusal::IsMissingRecord(node.status()))
+    return Failure{Failure::Kind::kOther, std::string(Message(node.status()))};
   if (!node.ok()) return DataFailure(options_.data_dir, node.status());
   node_ = *std::move(node);
   engine_ = std::make_unique<NodeEngine>(node_.get());
+  MakeDonor();
 
   const env::MutexLock lock(mutex_);
   router_ =
       std::make_unique<front::cluster::Router>(*std::move(link), node_.get(), *std::move(loop));
   api_ = std::make_unique<admin::ClusterApi>(admin::ClusterApi::Dependencies{
       options_.cluster.name, node_.get(), router_.get(),
-      [this](std::string successor) { BeginHandOver(std::move(successor)); }});
+      [this](std::string successor) { BeginHandOver(std::move(successor)); }, parts_.backups});
   return std::nullopt;
+}
+
+void Membership::MakeDonor() {
+  donor_ = std::make_unique<front::cluster::CopyDonor>(front::cluster::CopyDonor::Dependencies{
+      config::AdvertisedAddress(options_).ToString(), parts_.files,
+      env::JoinPath(options_.data_dir, "copy.outgoing"),
+      [this](const std::string& grant) { return node_->TakeGrant(grant); },
+      [this](const std::string& dir, const std::string& peer) {
+        parts_.log->Info("copy_requested", {{"peer", peer}});
+        return engine_->Backup(dir);
+      }});
+}
+
+void Membership::Begin() {
+  node_->AllowClaims();
+  fetcher_ = std::make_unique<CopyFetcher>(CopyFetcher::Dependencies{
+      options_, engine_options_, *node_, *parts_.files, *parts_.clock, *parts_.log, secure_,
+      [this] { return OpenJournal(options_.cluster, nullptr); },
+      [this](const Status& status) {
+        status.ok() ? parts_.process->RequestRestart("the copy is ready")
+                    : parts_.process->OnFailed(status);
+      }});
+}
+
+void Membership::OnFailed(const Status& status) {
+  if (!journal::refusal::IsMissingRecord(status)) return parts_.process->OnFailed(status);
+  // Without a router, Join may not have stored the node yet.
+  if (const auto reopened = OpenJournal(options_.cluster, nullptr);
+      reopened.ok() && router() != nullptr) {
+    env::SystemRandom random;
+    IgnoreError(journal::HoldIfAhead(**reopened, MemberOptionsOf(options_), node_->data(),
+                                     *parts_.clock, random),
+                "the next start does the same, and reports any error");
+  }
+  parts_.process->OnFailed(Aborted("{}", Message(status)));
 }
 
 void Membership::BeginServing() {
   const env::MutexLock lock(mutex_);
   router_->BeginServing();
+  router_->SetLease(seen_.has_lease);
   parts_.readiness->SetActive(seen_.has_lease);
 }
 
 void Membership::BeginHandOver(std::string successor) {
   const env::MutexLock lock(mutex_);
   successor_ = std::move(successor);
-  parts_.process->OnHandOver();
+  parts_.process->RequestRestart("hand-over");
 }
 
 void Membership::PrepareStop() {
@@ -143,7 +202,14 @@ void Membership::OnChanged(const engine::ClusterView& view) {
   const env::MutexLock lock(mutex_);
   const engine::ClusterView before = std::exchange(seen_, view);
   parts_.log_writer->Post([before, view, log = parts_.log] { LogChange(before, view, *log); });
+  if (view.cluster_id != before.cluster_id) {
+    parts_.log_writer->Post([parts = parts_, dir = options_.data_dir, id = view.cluster_id] {
+      const Status status = WriteClusterMark(*parts.files, dir, {id});
+      if (!status.ok()) parts.log->Warn("cluster_mark_not_saved", {{"reason", Message(status)}});
+    });
+  }
   if (router_ == nullptr) return;
+  router_->SetLease(view.has_lease);
   router_->link().Wake();
   parts_.readiness->SetActive(router_->is_serving() && view.has_lease);
   if (view.is_owner && !before.is_owner) parts_.process->OnElected();

@@ -16,7 +16,9 @@
 #include "config/server_options.h"
 #include "engine/cluster_node.h"
 #include "env/executor.h"
+#include "front/cluster/copy_donor.h"
 #include "front/cluster/router.h"
+#include "server/copy_fetcher.h"
 #include "server/failure.h"
 #include "server/node_engine.h"
 #include "server/readiness.h"
@@ -34,8 +36,8 @@ class NodeProcess {
  public:
   /// The process must call Server::TakeOver. Must not block.
   virtual void OnElected() = 0;
-  /// The process must call Server::Stop, and then restart. Must not block.
-  virtual void OnHandOver() = 0;
+  /// The process must call Server::Stop, and then restart. `reason` is a constant. Must not block.
+  virtual void RequestRestart(const char* reason) = 0;
   /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
   virtual void OnFailed(const Status& status) = 0;
 
@@ -51,6 +53,9 @@ class Membership final : private engine::ClusterListener {
     telemetry::Logger* log = nullptr;
     env::Executor* log_writer = nullptr;
     std::string_view version;
+    env::FileSystem* files = nullptr;
+    const env::Clock* clock = nullptr;
+    std::function<responses::ClusterBackups()> backups;
   };
 
   Membership(const config::ServerOptions& options, const Dependencies& dependencies)
@@ -60,13 +65,16 @@ class Membership final : private engine::ClusterListener {
   ~Membership() override { DestroyRouter(); }
 
   /// Follows the journal as a standby. Failures: kSettings for settings and servers that do not
-  /// fit, kDataDamaged for data that the journal does not continue, otherwise kOther.
+  /// fit, kDataDamaged for data that does not belong to the journal, otherwise kOther. It supplies
+  /// the journal, listener and random of `dependencies`.
   std::optional<Failure> Join(const engine::Options& engine,
-                              engine::Engine::Dependencies dependencies,
+                              engine::ClusterNode::Dependencies dependencies,
                               log::RecoveryReport* report);
 
   // --- After Join ---
 
+  /// The node may now be elected, or fetch a copy of the data. Requires: the port is open.
+  void Begin();
   /// Calls are served here from now on. Requires: the engine has taken over.
   void BeginServing();
   /// On the owner, waits up to `shutdown_grace` for attempts in flight, while still serving calls.
@@ -79,15 +87,21 @@ class Membership final : private engine::ClusterListener {
   [[nodiscard]] NodeEngine& engine() { return *engine_; }
   [[nodiscard]] front::cluster::Router* router();
   [[nodiscard]] const admin::ClusterApi& api() const { return *api_; }
+  [[nodiscard]] front::cluster::CopyDonor& donor() { return *donor_; }
+  [[nodiscard]] Duration retention() const { return retention_; }
 
  private:
   void OnChanged(const engine::ClusterView& view) override;
-  void OnFailed(const Status& status) override { parts_.process->OnFailed(status); }
+  void OnFailed(const Status& status) override;
+  void MakeDonor();
   void BeginHandOver(std::string successor);
 
   const config::ServerOptions& options_;
   const Dependencies parts_;
   env::SystemRandom random_;
+  engine::Options engine_options_;
+  net::MakeSecureStream secure_;
+  Duration retention_;
 
   env::Mutex mutex_;
   engine::ClusterView seen_ ABSL_GUARDED_BY(mutex_);
@@ -97,6 +111,8 @@ class Membership final : private engine::ClusterListener {
   std::unique_ptr<engine::ClusterNode> node_;
   std::unique_ptr<NodeEngine> engine_;
   std::unique_ptr<admin::ClusterApi> api_;
+  std::unique_ptr<front::cluster::CopyDonor> donor_;
+  std::unique_ptr<CopyFetcher> fetcher_;
 };
 
 }  // namespace sluice::server

@@ -75,6 +75,8 @@ struct Context {
 
   DataDirectory* data = nullptr;                                // null with in_memory
   engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
+  std::uint64_t cluster_id = 0;  // by the mark in the data directory; 0 unless this is a node
+  Status damage;                 // of data with such a mark, which a copy can replace
   env::ThreadPool* log_preallocator = nullptr;
 
   env::Clock* clock = host.clock;              // of the engine and the APIs
@@ -134,7 +136,7 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
 
 // --- shard_parts.cc ---
 std::optional<Failure> JoinShards(Context& context, PartObjects& objects);
-/// Once the engine is open. Without shards, refuses the data of a shard.
+/// Once the engine is open. Without shards, forgets the state of a last shard.
 std::optional<Failure> OpenShardState(Context& context);
 /// The configuration with the declared resources that this server has.
 [[nodiscard]] config::Config OwnDeclarations(const Context& context);

@@ -21,6 +21,11 @@ void Readiness::SetActive(bool is_active) {
   Update();
 }
 
+void Readiness::DismissClients() {
+  const env::MutexLock lock(mutex_);
+  if (net_ != nullptr) net_->DismissClients();
+}
+
 void Readiness::SetShardWaiting(bool is_waiting) {
   const env::MutexLock lock(mutex_);
   is_shard_waiting_ = is_waiting;

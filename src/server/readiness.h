@@ -35,6 +35,8 @@ class Readiness final : public engine::EngineListener {
   void Begin(admin::HttpApi* http, listener::PortServer* net);
   /// False on a node of a cluster that does not serve or has no lease.
   void SetActive(bool is_active);
+  /// Sends the connected clients to other nodes.
+  void DismissClients();
   /// True on a shard whose first list is not confirmed.
   void SetShardWaiting(bool is_waiting);
   /// The server is stopping. Does not use `http` and `net` any more.

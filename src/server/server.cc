@@ -61,7 +61,11 @@ void BeginWork(Context& context) {
     return;
   }
   context.engine->StartDispatch();
-  if (context.backup_schedule != nullptr) context.backup_schedule->Start();
+  if (context.backup_schedule != nullptr) {
+    context.backup_schedule->Start();
+  } else if (context.membership != nullptr) {
+    WarnNotRestorable(*context.host.log, "backup.to is not set");
+  }
 }
 
 std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
@@ -71,7 +75,7 @@ std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
 }
 
 std::optional<Failure> StartShardPolls(Context& context, PartObjects& /*objects*/) {
-  context.shard->Start();
+  if (context.shard != nullptr) context.shard->Start();
   return std::nullopt;
 }
 
@@ -159,9 +163,11 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       // Nothing is dispatched until the port is bound. Health checks fail before the drain begins.
       {.start = BecomeReady, .stop = BecomeUnready},
       // A shard polls itself, too. It changes its state only while the engine runs.
-      {.is_enabled = settings.options.shard.is_on(),
-       .start = StartShardPolls,
-       .stop = [](Context& context) { context.shard->Stop(); }},
+      {.start = StartShardPolls,
+       .stop =
+           [](Context& context) {
+             if (context.shard != nullptr) context.shard->Stop();
+           }},
       // An owner waits for its attempts first, while it is still ready and serves calls.
       {.is_enabled = is_node, .stop = [](Context& context) { context.membership->PrepareStop(); }},
   };
@@ -215,6 +221,13 @@ void Server::RefuseReload(const Status& error) {
   context_.host.log->Error("reload_refused", {{"reason", Message(error)}});
 }
 
+void Server::ReloadShardList(const StatusOr<Settings>& settings) {
+  if (!settings.ok()) return RefuseReload(settings.status());
+  context_.has_config_reload_failed = false;
+  if (settings->options.shard.name == context_.options.shard.name)
+    context_.shard->Load(settings->config.shards);
+}
+
 void Server::Reload(const Settings& settings) {
   telemetry::Logger& log = *context_.host.log;
   for (const std::string& key : Differences(context_.options, settings.options)) {
@@ -226,7 +239,8 @@ void Server::Reload(const Settings& settings) {
   env::MutexLock lock(context_.declarations_mutex);
   // A takeover, a reset or a confirmed shard list applies the new declarations, too.
   const config::Config previous = std::exchange(context_.settings.config, settings.config);
-  if (context_.shard != nullptr && settings.options.shard.name == context_.options.shard.name) {
+  if (context_.options.shard.is_on() &&
+      settings.options.shard.name == context_.options.shard.name) {
     lock.Unlock();  // the shard's thread takes it while it changes the state
     context_.shard->Load(settings.config.shards);
     lock.Lock();

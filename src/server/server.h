@@ -32,8 +32,8 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Lets a standby be elected.
-  void AllowClaims() { context_.membership->node().AllowClaims(); }
+  /// Lets a standby be elected, or fetch a copy of the data.
+  void BeginMembership() { context_.membership->Begin(); }
   /// Completes the start of a standby that was elected.
   std::optional<Failure> TakeOver();
 
@@ -42,6 +42,8 @@ class Server {
   /// Applies the declared resources; a standby does so when it takes over. Changed server options
   /// are logged and ignored.
   void Reload(const Settings& settings);
+  /// Applies only the shard list.
+  void ReloadShardList(const StatusOr<Settings>& settings);
   /// Reports settings that could not be loaded.
   void RefuseReload(const Status& error);
 

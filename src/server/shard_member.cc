@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "admin/shard_check.h"
 #include "config/engine_call.h"
 #include "sluice/env/system.h"
 
@@ -18,19 +19,17 @@ using shards::ShardState;
 constexpr Duration kFirstReportsWait = absl::Seconds(1);
 /// Shards start and reload at slightly different times, which is not worth a warning.
 constexpr Duration kProblemGrace = absl::Seconds(2);
+constexpr Duration kListRetryInterval = absl::Seconds(5);
 constexpr Duration kSaveRetryInterval = absl::Seconds(1);
 
 /// Adds the names of all resources in the engine. The reply is durable, so are their deletions.
 Status AddResourceNames(engine::Engine& engine, std::vector<std::string>* names) {
   SLUICE_ASSIGN_OR_RETURN(const engine::Result queues, config::Call(engine, engine::CollectStats{},
                                                                     config::kDeclarationWaitMax));
-  for (const engine::NamedStats& queue : std::get<std::vector<engine::NamedStats>>(queues)) {
-    names->push_back(queue.name.ToString());
-  }
   SLUICE_ASSIGN_OR_RETURN(const engine::Result others,
                           config::Call(engine, engine::MessageCommand(engine::ListResourceNames{}),
                                        config::kDeclarationWaitMax));
-  const auto& more = std::get<std::vector<std::string>>(std::get<engine::MessageResult>(others));
+  const std::vector<std::string> more = admin::ResourceNamesIn(queues, others);
   names->insert(names->end(), more.begin(), more.end());
   return {};
 }
@@ -58,22 +57,28 @@ std::optional<Failure> ShardMember::Open() {
   const StatusOr<std::optional<ShardState>> stored = parts_.store.Load();
   if (!stored.ok()) return DataFailure(stored.status());
   const std::string shard = state()->shard;
-  const ShardState current =
+  ShardState current =
       stored->value_or(ShardState{.shard = shard, .instance = env::SystemRandom().Bits()});
-  if (current.shard != shard) {
-    return SettingsFailure(InvalidArgument(
-        "the data belongs to shard {}, not {}; correct --shard, or the data directory or journal",
-        current.shard, shard));
-  }
+  if (const Status named = shards::CheckName(current, shard); !named.ok())
+    return SettingsFailure(named);
   const bool is_node = parts_.store.node != nullptr;
   if (stored->has_value()) {
     // A new cluster moves the state from the file of its first node to the journal.
     const Status saved = is_node ? parts_.store.Save(current) : Status();
     if (!saved.ok()) return DataFailure(saved);
     Use(current);
+  } else if (is_node) {
+    std::vector<std::string> held;
+    if (const Status read = AddResourceNames(*parts_.engine, &held); !read.ok())
+      return DataFailure(read);
+    if (!held.empty()) {
+      current.list = {.version = 0, .shards = {{shard, configured_.Find(shard)->addresses, {}}}};
+      current.is_confirmed = true;
+      Use(current);
+    }
   }
   const Status status = AdoptConfigured(current);
-  if (!status.ok() && !(is_node && stored->has_value())) return SettingsFailure(status);
+  if (!status.ok() && current.list.shards.empty()) return SettingsFailure(status);
   ReportRefusal(status);
   ownership_.Activate();
   ScheduleReview();
@@ -88,6 +93,18 @@ void ShardMember::Start() {
   lock.Unlock();
   Review();
   keys_.Start();
+  RetryRefusedList();
+}
+
+// The resource that stands in the way may be deleted at any time.
+void ShardMember::RetryRefusedList() {
+  thread_.PostAfter(kListRetryInterval, [this] {
+    RetryRefusedList();
+    const env::MutexLock lock(mutex_);
+    if (refusal_.ok() || !parts_.is_ready()) return;
+    if (const Status status = AdoptConfigured(*state()); status != refusal_) ReportRefusal(status);
+    ScheduleReview();
+  });
 }
 
 void ShardMember::Load(shards::ShardList list) {
@@ -121,6 +138,7 @@ Status ShardMember::AdoptConfigured(const ShardState& current) {
 }
 
 void ShardMember::ReportRefusal(const Status& status) {
+  refusal_ = status;
   router_.SetRefusal(std::string(Message(status)));
   if (status.ok()) return;
   parts_.log->Error("shard_list_refused",
@@ -153,6 +171,7 @@ void ShardMember::Review() {
     return;
   }
   LogProblems(reports);
+  LogNewInstances(reports);
   const ShardState next = shards::WithReports(*own, reports);
   if (next == *own) return;
   if (!next.is_confirmed) {
@@ -169,6 +188,17 @@ void ShardMember::Review() {
   parts_.declare(next, *parts_.engine);
   Use(next);
   parts_.log->Info("shard_list_confirmed", {{"version", next.list.version}});
+}
+
+void ShardMember::LogNewInstances(const std::vector<shards::NodeReport>& reports) {
+  for (const shards::NodeReport& report : reports) {
+    if (report.state == nullptr || report.state->list.version == 0) continue;
+    const std::uint64_t before = std::exchange(instances_[report.address], report.state->instance);
+    if (before == 0 || before == report.state->instance) continue;
+    parts_.log->Warn(
+        "shard_data_replaced",
+        {{"shard", report.shard}, {"reason", "it has started on an empty disk or on a backup"}});
+  }
 }
 
 void ShardMember::LogProblems(const std::vector<shards::NodeReport>& reports) {

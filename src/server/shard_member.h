@@ -54,13 +54,13 @@ class ShardMember {
   ShardMember& operator=(const ShardMember&) = delete;
   ~ShardMember() { Stop(); }
 
-  /// Reads the stored state and adopts the configured list. If that is refused, a single server
-  /// fails; the owner of a cluster keeps the stored list, since every node would fail in turn.
-  /// Requires: the engine is open.
+  /// Reads the stored state and adopts the configured list. If that is refused, the shard keeps its
+  /// stored list. Without one, a cluster keeps all names under version 0, but a single server
+  /// fails, because it may be a restored backup. Requires: the engine is open.
   std::optional<Failure> Open();
   /// Begins to poll the nodes, and waits briefly for them. Requires: the port is open.
   void Start();
-  /// Adopts `list`, or logs why not. A standby does so when it takes over.
+  /// Adopts `list`, or logs why not and keeps trying. A standby does so when it takes over.
   void Load(shards::ShardList list);
   void Stop();
 
@@ -81,6 +81,9 @@ class ShardMember {
   void ReportRefusal(const Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Use(const shards::ShardState& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ScheduleReview();
+  void RetryRefusedList();
+  void LogNewInstances(const std::vector<shards::NodeReport>& reports)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Acts on the reports of the nodes.
   void Review();
   void LogProblems(const std::vector<shards::NodeReport>& reports)
@@ -92,6 +95,8 @@ class ShardMember {
 
   env::Mutex mutex_;  // held while the state changes
   shards::ShardList configured_ ABSL_GUARDED_BY(mutex_);
+  Status refusal_ ABSL_GUARDED_BY(mutex_);  // of the configured list
+  std::map<std::string, std::uint64_t> instances_ ABSL_GUARDED_BY(mutex_);  // by address
   bool is_started_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<std::string, Problem> problems_ ABSL_GUARDED_BY(mutex_);  // by shard
 

@@ -19,10 +19,41 @@ ShardStore ShardStoreOf(const Context& context) {
           context.membership == nullptr ? nullptr : &context.membership->node()};
 }
 
+struct ShardIdentity {
+  std::string name;  // empty: the server is not a shard
+  shards::ShardList list;
+  front::sharding::ShardSecrets secrets;
+};
+
+/// A standby is checked as well, so that a mistake stops a rolling restart at its first node. A
+/// shard that has lost its settings, as after the rollback of a deployment, keeps serving its own
+/// resources.
+StatusOr<ShardIdentity> IdentityOf(const Context& context) {
+  const ShardIdentity configured{context.options.shard.name, context.settings.config.shards,
+                                 context.settings.shard_secrets};
+  // OpenShardState reports a state that cannot be read.
+  const std::optional<shards::ShardState> stored =
+      ShardStoreOf(context).Load().value_or(std::nullopt);
+  if (!stored) return configured;
+  if (!configured.name.empty()) SLUICE_RETURN_IF_ERROR(shards::CheckName(*stored, configured.name));
+  if (!configured.name.empty() || stored->list.shards.size() == 1) return configured;
+  context.host.log->Error(
+      "shard_settings_missing",
+      {{"shard", stored->shard},
+       {"effect", "the stored list stays in use, and other shards are unreachable"},
+       {"advice", "restart with --shard and the list of shards"}});
+  env::SystemRandom random;
+  SLUICE_ASSIGN_OR_RETURN(auto secrets, front::sharding::ShardSecrets::Parse(fmt::format(
+                                            "{:016x}{:016x}", random.Bits(), random.Bits())));
+  return ShardIdentity{stored->shard, stored->list, std::move(secrets)};
+}
+
 }  // namespace
 
 std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
-  if (context.options.shard.is_on()) {
+  const StatusOr<ShardIdentity> identity = IdentityOf(context);
+  if (!identity.ok()) return SettingsFailure(identity.status());
+  if (!identity->name.empty()) {
     StatusOr<net::MakeSecureStream> secure = TlsBetweenNodes(context.options);
     if (!secure.ok()) return SettingsFailure(secure.status());
     auto loop = net::LoopThread::Start();
@@ -36,18 +67,18 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
       ApplyDeclaredQueues(declared, engine, *context.host.log);
       ApplyDeclaredMessaging(declared, engine, *context.host.log);
     };
-    context.shard = objects.Make<ShardMember>(
-        context.options.shard.name, context.settings.config.shards,
-        ShardMember::Dependencies{context.engine,
-                                  ShardStoreOf(context),
-                                  {context.settings.shard_secrets, *std::move(secure)},
-                                  *std::move(loop),
-                                  context.worker,
-                                  context.clock,
-                                  context.readiness,
-                                  context.host.log,
-                                  is_ready,
-                                  declare});
+    context.shard =
+        objects.Make<ShardMember>(identity->name, identity->list,
+                                  ShardMember::Dependencies{context.engine,
+                                                            ShardStoreOf(context),
+                                                            {identity->secrets, *std::move(secure)},
+                                                            *std::move(loop),
+                                                            context.worker,
+                                                            context.clock,
+                                                            context.readiness,
+                                                            context.host.log,
+                                                            is_ready,
+                                                            declare});
     context.engine = &context.shard->engine();
     context.readiness->SetShardWaiting(true);
   }
@@ -58,6 +89,9 @@ std::optional<Failure> OpenShardState(Context& context) {
   if (context.shard != nullptr) return context.shard->Open();
   const Status status = ShardStoreOf(context).Leave();
   if (status.ok()) return std::nullopt;
+  // The cluster has become a shard since this node started, and its next start will find that.
+  if (absl::IsAborted(status) && context.membership != nullptr)
+    context.host.process->OnFailed(status);
   return absl::IsDataLoss(status) ? DataFailure(status) : SettingsFailure(status);
 }
 

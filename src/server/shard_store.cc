@@ -49,10 +49,8 @@ Status ShardStore::Leave() const {
   SLUICE_ASSIGN_OR_RETURN(const std::optional<shards::ShardState> state, Load());
   if (!state) return {};
   if (state->list.shards.size() > 1) {
-    return FailedPrecondition(
-        "the data belongs to shard {}, one of {}; start the server with its list of shards and "
-        "--shard {}",
-        state->shard, state->list.shards.size(), state->shard);
+    return Aborted("the data belongs to shard {}, one of {}", state->shard,
+                   state->list.shards.size());
   }
   if (node != nullptr) SLUICE_RETURN_IF_ERROR(node->WriteShared(kSharedShardsName, ""));
   return RemoveStateFile(*files, path);

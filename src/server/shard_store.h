@@ -4,7 +4,7 @@
 // Where a shard keeps its state: in a file of the data directory, in the journal of its cluster,
 // or nowhere with `in_memory`.
 //
-// Threading: one thread at a time; blocks. A node of a cluster must have taken over.
+// Threading: one thread at a time; blocks. A standby may only load.
 // Ownership: the file system and the node outlive it.
 
 #include <optional>
@@ -23,7 +23,7 @@ struct ShardStore {
   /// Durable when it returns. After an error, either state may be stored.
   Status Save(const shards::ShardState& state) const;
   /// For a server without the setting `shard`, which would serve every name. Forgets the state if
-  /// no other shard is left. Errors: otherwise FAILED_PRECONDITION.
+  /// no other shard is left. Errors: otherwise ABORTED.
   Status Leave() const;
 
   env::FileSystem* files = nullptr;

@@ -7,37 +7,24 @@ namespace sluice::server {
 
 Status SigningFile::Load() {
   if (path_.empty()) return {};
-  content_ = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
-  return Apply();
+  FileWatch::Content content = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
+  SLUICE_RETURN_IF_ERROR(Apply(content));
+  watch_.emplace(files_, path_, dispatch::kSigningFileBytesMax, std::move(content),
+                 std::bind_front(&SigningFile::Reload, this));
+  return {};
 }
 
-void SigningFile::Watch() {
-  if (path_.empty()) return;
-  reader_.PostAfter(absl::Milliseconds(is_pending_ ? 200 : 1000), [this] {
-    Poll();
-    Watch();
-  });
-}
-
-// Content is applied after two equal reads, because a file that is being written can look valid.
-void SigningFile::Poll() {
-  StatusOr<std::string> content = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
-  if (content != content_) {
-    content_ = std::move(content);
-    is_pending_ = true;
-    return;
-  }
-  if (!std::exchange(is_pending_, false)) return;
-  const Status status = Apply();
+void SigningFile::Reload(const FileWatch::Content& content) {
+  const Status status = Apply(content);
   has_failed_ = !status.ok();
   if (status.ok()) return log_.Info("signing_secrets_reloaded", {{"file", path_}});
   log_.Error("signing_secrets_refused",
              {{"reason", Message(status)}, {"effect", "the previous secrets stay in use"}});
 }
 
-Status SigningFile::Apply() {
+Status SigningFile::Apply(const FileWatch::Content& content) {
   StatusOr<dispatch::SecretTable> table =
-      content_.ok() ? dispatch::ParseSecretTable(*content_) : content_.status();
+      content.ok() ? dispatch::ParseSecretTable(*content) : content.status();
   if (!table.ok())
     return InvalidArgument("dispatch.signing_secrets {}: {}", path_, Message(table.status()));
   secrets_.Replace(*std::move(table));

@@ -8,11 +8,12 @@
 // Failure: a reload that fails is logged once, and the previous secrets stay in use.
 
 #include <atomic>
+#include <optional>
 #include <string>
 
 #include "dispatch/signing_secrets.h"
 #include "env/file_system.h"
-#include "env/thread_pool.h"
+#include "server/file_watch.h"
 #include "telemetry/logging.h"
 
 namespace sluice::server {
@@ -24,27 +25,23 @@ class SigningFile {
       : path_(std::move(path)), files_(files), log_(log) {}
   SigningFile(const SigningFile&) = delete;
   SigningFile& operator=(const SigningFile&) = delete;
-  ~SigningFile() { reader_.Stop(); }
 
-  /// Errors: INVALID_ARGUMENT naming the file.
+  /// Also begins to watch the file. Errors: INVALID_ARGUMENT naming the file.
   Status Load();
-  void Watch();
 
   [[nodiscard]] const dispatch::SigningSecrets* secrets() const { return &secrets_; }
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
  private:
-  void Poll();
-  Status Apply();
+  void Reload(const FileWatch::Content& content);
+  Status Apply(const FileWatch::Content& content);
 
   const std::string path_;
   env::FileSystem& files_;
   telemetry::Logger& log_;
   dispatch::SigningSecrets secrets_;
-  StatusOr<std::string> content_;  // of the last read
-  bool is_pending_ = false;        // `content_` has not been applied
   std::atomic<bool> has_failed_ = false;
-  env::ThreadPool reader_{{.name = "secrets"}};
+  std::optional<FileWatch> watch_;
 };
 
 }  // namespace sluice::server

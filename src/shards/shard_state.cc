@@ -44,6 +44,13 @@ bool ShardState::Serves(std::string_view resource) const {
   return has_resources() && is_home(list) && std::ranges::all_of(earlier, is_home);
 }
 
+Status CheckName(const ShardState& state, std::string_view shard) {
+  if (state.shard == shard) return {};
+  return InvalidArgument(
+      "the data belongs to shard {}, not {}; correct --shard, or the data directory or journal",
+      state.shard, shard);
+}
+
 StatusOr<ShardState> WithList(const ShardState& state, const ShardList& next) {
   if (next == state.list) return state;
   if (next.version == state.list.version) {
@@ -58,7 +65,10 @@ StatusOr<ShardState> WithList(const ShardState& state, const ShardList& next) {
   }
   SLUICE_RETURN_IF_ERROR(CheckRemovals(state, next));
   ShardState adopted = state;
-  if (state.has_resources()) adopted.earlier.push_back(state.list);
+  // Version 0 stands for a cluster before its first list. Only as the last shard can it be sure
+  // that no other one has its names.
+  const bool is_undisputed = state.list.version > 0 || next.shards.back().name == state.shard;
+  if (state.has_resources() && is_undisputed) adopted.earlier.push_back(state.list);
   adopted.list = next;
   adopted.is_confirmed = false;
   return adopted;

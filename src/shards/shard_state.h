@@ -39,6 +39,9 @@ struct ShardState {
 };
 using StatePtr = std::shared_ptr<const ShardState>;
 
+/// INVALID_ARGUMENT if the state is that of another shard.
+Status CheckName(const ShardState& state, std::string_view shard);
+
 /// The state after adopting `next`. Whether the shard still has resources that `next` gives away is
 /// for the caller to check. Errors: FAILED_PRECONDITION, with what to do.
 StatusOr<ShardState> WithList(const ShardState& state, const ShardList& next);
@@ -67,6 +70,10 @@ Status CheckCurrent(const ShardState& own, std::span<const NodeReport> reports);
 /// The state that follows from the reports: confirmed once all shards agree, and without resources
 /// if they prove that `own` is outdated.
 [[nodiscard]] ShardState WithReports(const ShardState& own, std::span<const NodeReport> reports);
+
+/// A list as it is within the encoded state. Errors: INVALID_ARGUMENT.
+[[nodiscard]] std::string EncodeList(const ShardList& list);
+StatusOr<ShardList> DecodeList(std::string_view text);
 
 [[nodiscard]] std::string EncodeState(const ShardState& state);
 /// Errors: DATA_LOSS; FAILED_PRECONDITION for a later format.

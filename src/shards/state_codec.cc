@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// EncodeState and DecodeState of shard_state.h.
+// The encoding and decoding functions of shard_state.h.
 
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -61,6 +61,22 @@ StatusOr<ShardState> StateOfJson(const Json& json) {
 }
 
 }  // namespace
+
+std::string EncodeList(const ShardList& list) { return ListToJson(list).dump(); }
+
+StatusOr<ShardList> DecodeList(std::string_view text) {
+  try {
+    StatusOr<ShardList> list = ListOfJson(ParseBoundedJson<Json>(text));
+    if (!list.ok()) return InvalidArgument("{}", Message(list.status()));
+    std::size_t patterns = 0;
+    for (const Shard& shard : list->shards) patterns += shard.resources.size();
+    if (patterns <= kShardPatternsMax && list->shards.size() <= kShardsMax) return list;
+    return InvalidArgument("a list has at most {} shards and {} patterns", kShardsMax,
+                           kShardPatternsMax);
+  } catch (const Json::exception& error) {
+    return InvalidArgument("the shard list is malformed: {}", error.what());
+  }
+}
 
 std::string EncodeState(const ShardState& state) {
   Json earlier = Json::array();

@@ -5,6 +5,7 @@
 // (docs/adr/0004). Pure function; any thread.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "sluice/time.h"
@@ -33,6 +34,8 @@ struct RocksDbOptions {
   Duration bulk_deletion_gap_max = absl::Seconds(5);
   /// The file system; null: the real one. Tests inject faults here.
   rocksdb::Env* env = nullptr;
+  /// Called, on any thread, when the open store finds a damaged file. May be empty.
+  std::function<void()> on_damage = {};
 };
 
 /// Options to open a database with; the write-ahead log is switched off per write.

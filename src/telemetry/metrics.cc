@@ -196,6 +196,9 @@ void AddSubscriptions(const std::vector<core::SubscriptionStats>& all, Page* pag
 void AddCluster(const ClusterStats& cluster, Page* page) {
   page->Set("sluice_cluster_is_owner", cluster.is_owner ? 1 : 0);
   page->Set("sluice_cluster_has_lease", cluster.has_lease ? 1 : 0);
+  page->Set("sluice_cluster_needs_recovery", cluster.needs_recovery ? 1 : 0);
+  page->Set("sluice_cluster_needs_copy", cluster.needs_copy ? 1 : 0);
+  if (cluster.is_owner) page->Set("sluice_cluster_restorable", cluster.is_restorable ? 1 : 0);
   page->Set("sluice_cluster_epoch", cluster.epoch);
   page->Set("sluice_cluster_format", cluster.format);
   page->Set("sluice_cluster_offset", cluster.offset);

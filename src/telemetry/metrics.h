@@ -40,6 +40,9 @@ struct ClusterStats {
   std::int64_t offset = 0;
   std::uint64_t foreign_records = 0;
   std::uint64_t forwarded_calls = 0;
+  bool needs_recovery = false;
+  bool needs_copy = false;
+  bool is_restorable = false;
   int standbys_caught_up = 0;
   std::vector<std::pair<std::string, std::int64_t>> lag_records = {};  // by address
 };

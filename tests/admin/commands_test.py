@@ -133,6 +133,16 @@ class Commands(unittest.TestCase):
         self.assertEqual((queue["name"], queue["state"]), (other, "RUNNING"))
         self.assertEqual([self.state(name) for name in (self.queue, other)], ["PAUSED", "RUNNING"])
 
+    def test_wait_and_delete_report_dead_letters(self):
+        queue, empty = self.new_queue("giving-up"), self.new_queue("empty")
+        self.sluice("queues", "update", queue, "--max-attempts", "1")
+        self.client.create_task(parent=queue, task={"http_request": {"url": f"http://{self.nobody}/"}})
+        self.assertIn("hold 1 dead letter;", self.sluice("wait", queue)[1])
+        output, error = self.sluice("queues", "delete", "--if-empty", queue, empty, code=1)
+        self.assertEqual(output, f"{empty}: deleted\n")
+        self.assertIn("has 0 tasks and 1 dead letter", error)
+        self.assertIn("removed 0 tasks and 1 dead letter", self.sluice("queues", "delete", queue)[1])
+
     def test_purge_and_delete_touch_only_what_is_named(self):
         kept = self.new_queue("q2")  # has the same prefix as the other queue
         self.create("a")

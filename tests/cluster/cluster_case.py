@@ -2,7 +2,9 @@
 """Tests with a journal of their own: a topic on the shared brokers, or a table in the shared PostgreSQL."""
 
 import itertools
+import json
 import os
+import pathlib
 import subprocess
 import unittest
 
@@ -16,6 +18,10 @@ from server import READY_SECONDS, wait_until
 
 QUEUE = "projects/p/locations/l/queues/held"
 JOURNAL_NUMBERS = itertools.count()
+
+
+def set_aside(node):
+    return sorted(pathlib.Path(node.data_dir).glob("replaced-*"))
 
 
 class NodeClients(Clients):
@@ -54,12 +60,34 @@ class NodeCase(unittest.TestCase):
         self.addCleanup(cluster.close)
         return cluster
 
-    def back_up(self, node, folder):
-        subprocess.run([self.binary, "backup", "--server", node.address, folder], check=True, capture_output=True)
+    def command(self, node, *arguments, code=0):
+        done = subprocess.run([self.binary, *arguments, "--server", node.address], capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr + node.output())
+        return done
 
-    def assert_refused(self, node, *words, code=4):
+    def back_up(self, node, folder):
+        self.command(node, "backup", folder)
+
+    def await_kept(self, cluster):
+        """Waits for two more links, after which the standbys have stored all earlier frames."""
+        goal = cluster.status()["nodes"][0]["offset"] + 2
+        wait_until(lambda: all(each["offset"] >= goal for each in cluster.status()["nodes"]
+                               if each["address"] in {node.address for node in cluster.standbys()}), READY_SECONDS, cluster.output)
+
+    def await_states(self, node, *states):
+        """Waits until `node` sees nodes in exactly these states. Returns the sources of a recovery."""
+        sources = []
+
+        def are_seen():
+            code, text = node.http("GET", "/admin/v1/cluster:recover")
+            sources[:] = json.loads(text)["sources"] if code == 200 else []
+            return sorted(each["state"] for each in sources[1:]) == sorted(states)
+        wait_until(are_seen, READY_SECONDS, lambda: f"{sources}\n{node.output()}")
+        return sources
+
+    def assert_refused(self, node, *words, code=4, launcher=()):
         """The node ends by itself, by default with the exit code for data that cannot be used. Returns its output."""
-        done = subprocess.run([self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
+        done = subprocess.run([*launcher, self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
                                node.data_dir, *node.arguments], capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, code, done.stderr)
         for each in words:

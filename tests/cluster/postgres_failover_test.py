@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """PostgreSQL fails over to a replica, or runs out of space."""
 
+import concurrent.futures
 import os
 import tempfile
 import unittest
@@ -10,6 +11,7 @@ from cluster_case import QUEUE, NodeCase, NodeClients
 from google.cloud.tasks_v2 import CreateTaskRequest
 from journal_driver import Driver
 from postgres import Postgres
+from pubsub import metric
 from server import READY_SECONDS, wait_until
 
 
@@ -21,8 +23,6 @@ class FailoverTest(NodeCase):
         self.url = self.replica.journal_url("journal", self.primary)
 
     def test_cluster_continues_on_a_synchronous_replica(self):
-        self.assert_refused(self.new_cluster(self.replica.journal_url("journal"), size=0).add(),
-                            "read-only replica", "name the primary", code=2)
         self.primary.await_synchronous_replica()
         self.assert_refused(self.new_cluster(self.url + "&options=-c%20synchronous_commit%3Dlocal", size=0).add(),
                             "a failover can lose", code=2)
@@ -38,37 +38,64 @@ class FailoverTest(NodeCase):
         cluster = self.new_cluster(self.url, size=2).start()
         NodeClients(cluster.owner()).create_paused_queue().create_task(b"before")
         self.assertNotIn("asynchronously", cluster.output())
+
+        # The standby reads a record that the replica never gets, and a third node starts during the failover.
+        owner, (standby,) = cluster.owner(), cluster.standbys()
+        self.replica.configure(primary_conninfo="")
+        self.primary.await_result("SELECT count(*) FROM pg_stat_replication", "0")
+        replicated = int(self.primary.query("SELECT max(record_offset) FROM sluice.journal"))
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        pool.submit(owner.http, "PUT", "/v1/projects/p/topics/unconfirmed", {})
+        self.primary.await_result("SELECT bool_or(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'", "t")
+        wait_until(lambda: metric(standby, "sluice_cluster_offset") > replicated or "lease_lost" in owner.output(),
+                   READY_SECONDS, cluster.output)
         self.primary.kill()
+        late = self.new_cluster(self.replica.journal_url("journal"), size=0).add()
+        started = pool.submit(late.start)
+        wait_until(lambda: late.process and "read-only replica" in late.output(), READY_SECONDS, late.output)
         self.replica.promote()
+        started.result().stop()
         wait_until(lambda: any(node.http("PUT", "/v1/projects/p/topics/after", {})[0] in (200, 409)
                                for node in cluster.nodes), READY_SECONDS, cluster.output)
+        cluster.settle()
         cluster.owner().stop()
         self.assertEqual(NodeClients(cluster.owner()).task_bodies(), [b"before"])
 
-    def test_replica_without_the_tail_stops_all_nodes_and_the_cluster_is_rebuilt(self):
+    def test_replica_without_the_tail_blocks_claims_until_the_cluster_is_recovered(self):
         self.primary.await_result("SELECT count(*) FROM pg_stat_replication", "1")
         cluster = self.new_cluster(self.url, size=2).start()
         self.assertIn("replicates asynchronously", cluster.output())
         owner = cluster.owner()
         clients = NodeClients(owner).create_paused_queue()
+        (standby,) = cluster.standbys()
+        standby.stop()
+        end = self.primary.query("SELECT max(record_offset) FROM sluice.journal")
         self.replica.await_result("SELECT to_regclass('sluice.journal') IS NULL", "f")
+        self.replica.await_result(f"SELECT max(record_offset) >= {end} FROM sluice.journal", "t")
         self.replica.configure(primary_conninfo="")
         self.primary.await_result("SELECT count(*) FROM pg_stat_replication", "0")
-        clients.create_task(b"only on the primary")
-        end = int(self.primary.query("SELECT max(record_offset) FROM sluice.journal"))
-        wait_until(lambda: all(int(each["offset"]) >= end for each in owner.status()["nodes"]), READY_SECONDS, owner.status)
-        self.primary.kill()
-        replicated = self.replica.query("SELECT count(*) FROM sluice.journal")
-        self.replica.promote()
+        acknowledged = set()
 
-        for node in cluster.nodes:
-            self.assertEqual(node.process.wait(READY_SECONDS), 4, node.output())
-            self.assertIn("lost its tail", node.output())
-            self.assert_refused(node, "lost its tail", "--cluster-adopt")
-        self.assertEqual(self.replica.query("SELECT count(*) FROM sluice.journal"), replicated)
-        rebuilt = self.new_cluster(self.replica.journal_url("rebuilt"), size=0)
-        os.rename(owner.data_dir, rebuilt.add("--cluster-adopt").data_dir)
-        self.assertEqual(NodeClients(rebuilt.start().owner()).task_bodies(), [b"only on the primary"])
+        def create_tasks():
+            while True:
+                clients.create_task(body := os.urandom(8))
+                acknowledged.add(body)
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:  # each job ends with an error
+            for _ in range(4):
+                pool.submit(create_tasks)
+            wait_until(lambda: len(acknowledged) > 100, READY_SECONDS, cluster.output)
+            self.primary.kill()
+            self.replica.promote()
+
+        self.await_states(standby.start(), "AHEAD", "STANDBY")
+        self.assertIn("run `sluice cluster recover`", standby.http("GET", "/v1/projects/p/topics")[1])  # outlasts a takeover
+        self.assertEqual([node.http("GET", "/readyz")[0] for node in cluster.nodes], [503, 503])
+        self.assertIn(f"Continuing from {standby.address} loses:", self.command(standby, "cluster", "recover").stdout)
+        self.assertIn("loses nothing", self.command(standby, "cluster", "recover", "--from", owner.address).stdout)
+        cluster.settle()
+        owner.stop()
+        self.assertLessEqual(acknowledged, set(NodeClients(cluster.owner()).task_bodies()))
 
 
 @unittest.skipUnless(namespaces.can_create(), "a small file system needs root")

@@ -12,6 +12,7 @@ from cluster_case import NodeClients, PostgresCase
 from journal_driver import RECORD_BYTES_MAX, Driver
 from pgbouncer import pgbouncer
 from postgres import DATABASE, JOURNAL_USER, Postgres
+from server import READY_SECONDS, wait_until
 
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released"
 TOPIC = "/v1/projects/released/topics/kept"  # unlike a task, it never expires
@@ -58,6 +59,37 @@ class PostgresTableTest(PostgresCase):
         self.sql("BEGIN; LOCK {t}, {t}_state NOWAIT; COMMIT")
         self.assertEqual(journal.ask("append 1 1"), "8")
 
+    def test_appends_wait_for_those_of_the_previous_release_but_not_for_maintenance(self):
+        journal, other = self.open(), self.raw_client()
+        locks = "SELECT count(*) FROM pg_locks WHERE relation = '{t}_state'::regclass AND "
+        other.send(b"Q", f"BEGIN; LOCK {self.table}_state IN SHARE UPDATE EXCLUSIVE MODE\0".encode())  # as REINDEX CONCURRENTLY does
+        self.await_sql(locks + "granted", "1")
+        self.assertEqual(journal.ask("append 1 1"), "1")
+        other.send(b"Q", f"LOCK {self.table}_state IN SHARE ROW EXCLUSIVE MODE\0".encode())
+        self.await_sql(locks + "granted", "2")
+        self.assertRegex(journal.ask("append 1 1"), "UNAVAILABLE.*lock timeout")
+
+    def test_a_node_that_may_not_replace_the_procedures_prints_the_sql(self):
+        self.open()
+        self.database.query(f"CREATE OR REPLACE PROCEDURE sluice.{self.table}_begin() LANGUAGE plpgsql AS 'BEGIN COMMIT; END';"
+                            f"ALTER PROCEDURE sluice.{self.table}_begin OWNER TO postgres")
+        cluster = self.start_cluster(1)
+        self.await_output(cluster.owner(), "cannot replace the outdated procedures")
+        self.database.query(re.search(r"(?ms)^BEGIN;.*^COMMIT;", cluster.owner().output())[0])
+        second = cluster.add()
+        cluster.start()
+        self.assertNotIn("outdated procedures", second.output())
+
+    def test_an_empty_search_path_on_pooled_connections_is_harmless(self):
+        with pgbouncer(self.database, "transaction") as address:
+            cluster = self.new_cluster(self.url.replace(self.database.address, address), size=1)
+            for name in "first", "second":
+                self.database.run("pg_dump", "--schema-only", "--dbname", f"postgres://{JOURNAL_USER}@{address}/{DATABASE}",
+                                  "--exclude-table=*.*")
+                self.assertEqual(cluster.start().owner().http("PUT", f"/v1/projects/p/topics/{name}", {})[0], 200)
+            self.assertNotIn("WARN journal", cluster.output())
+            cluster.close()
+
     def test_rollback_leaves_no_gap(self):
         journal = self.open()
         self.sql("ALTER TABLE {t} ADD CHECK (length(record) <> 13)")
@@ -90,8 +122,12 @@ class PostgresTableTest(PostgresCase):
         self.assertEqual(self.sql("SELECT count(*) = max(record_offset) - min(record_offset) + 1, "
                                   "now() - min(appended_at) > '4s' FROM {t}"), "t|t")
         self.assertLess(int(self.sql("SELECT pg_table_size('{t}_segment_0')")), len(body))
-        self.assert_refused(cluster.add(), "no longer reaches back", "sluice backup")
-        cluster.nodes.pop().close()
+        self.addCleanup(self.database.query, f"ALTER ROLE {JOURNAL_USER} CONNECTION LIMIT -1")
+        self.database.query(f"ALTER ROLE {JOURNAL_USER} CONNECTION LIMIT 0")
+        wait_until(lambda: "deleted over the main connection" in cluster.output(), READY_SECONDS, cluster.output)
+        first = f"SELECT min(record_offset) FROM sluice.{self.table}"
+        self.database.await_result(f"SELECT ({first}) > {self.database.query(first)}", "t")
+        self.database.query(f"ALTER ROLE {JOURNAL_USER} CONNECTION LIMIT -1")
         cluster.owner().stop()
         self.assertEqual(NodeClients(cluster.start().owner()).task_bodies(), [b"", body])
 
@@ -124,7 +160,7 @@ class PostgresTableTest(PostgresCase):
             self.assertEqual(owner.http("GET", TOPIC)[0], 200)
             self.assertEqual(owner.http("DELETE", TOPIC)[0], 200)
 
-        # A change to the procedures needs a new number, since existing journals keep theirs.
+        # The nodes have replaced the procedures.
         self.open()
         routines = "SELECT replace(prosrc, '{0}', '') FROM pg_proc WHERE proname ~ '^{0}_[a-z]+$' ORDER BY proname"
         self.assertEqual(*(self.sql(routines.format(table)).split() for table in (self.table, table_of(dumps[-1]))))

@@ -16,6 +16,7 @@ from kafka_fake import FakeBrokers
 from server import READY_SECONDS, wait_until
 
 REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
+COPY = "/sluice.cluster.v1.Node/Copy"
 LIST_TOPICS = "/google.pubsub.v1.Publisher/ListTopics"
 SECRET_IN_TERMS = re.compile(rb"[\x01-\x0f]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
 
@@ -64,6 +65,12 @@ class SecretTest(unittest.TestCase):
 
         wait_until(is_served, READY_SECONDS, self.cluster.output)
         return outcomes[-1]
+
+    def test_the_secret_does_not_permit_a_copy(self):
+        self.cluster.add()
+        self.cluster.start()
+        for request in b"", message(_1="t" * 32), message(_1="t" * 32, _2=1):
+            self.assertEqual(self.call_as_node(self.first_secret(), COPY, request)[0], grpc.StatusCode.PERMISSION_DENIED)
 
     def restart_owner(self):
         self.cluster.owner().stop()

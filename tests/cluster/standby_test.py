@@ -57,7 +57,7 @@ class StandbyTest(ClusterCase):
         self.assertEqual(len(os.listdir(backups)), 1)
         self.assertNotIn("backup_", standby.output())
 
-    def test_node_catches_up_from_the_backup_of_a_standby(self):
+    def test_node_catches_up_from_a_copy_or_from_the_backup_of_a_standby(self):
         cluster = self.start_cluster()
         owner, (standby, absent) = cluster.owner(), cluster.standbys()
         clients = NodeClients(owner).create_paused_queue()
@@ -65,14 +65,12 @@ class StandbyTest(ClusterCase):
         clients.create_task(b"deleted from the topic")
         kept_from = len(self.brokers.records(self.topic))
         clients.create_task(b"in the backup")
-        end = len(self.brokers.records(self.topic))
-        wait_until(lambda: all(int(each["offset"]) >= end for each in owner.status()["nodes"]
-                               if each["address"] == standby.address), 60, owner.status)
+        self.await_kept(cluster)
         self.brokers.delete_records(self.topic, kept_from)
 
-        self.assert_refused(absent, "no longer reaches back", "sluice backup")
-        shutil.rmtree(absent.data_dir)
-        self.assert_refused(absent, "no longer reaches back", "sluice backup")
+        cluster.start()
+        self.assertIn("copy_verified", absent.output())
+        absent.stop()
         shutil.rmtree(absent.data_dir)
         self.back_up(standby, absent.data_dir)
         clients.create_task(b"later")

@@ -59,6 +59,7 @@ class FullDisk(PubsubTest):
     def wait_ready(self, is_ready):
         wait_until(lambda: (http_call(self.server, "GET", "/healthz")[0] == 200) == is_ready, SOON,
                    lambda: str(http_call(self.server, "GET", "/healthz")))
+        self.assertEqual(http_call(self.server, "GET", "/readyz")[0], 200)
         with grpc.insecure_channel(self.server.address) as channel:
             check = channel.unary_unary("/grpc.health.v1.Health/Check")
             wait_until(lambda: check(b"") == (SERVING if is_ready else NOT_SERVING), SOON,

@@ -145,6 +145,15 @@ class Objects(unittest.TestCase):
         self.assertEqual(first, scaled)
         self.assertNotEqual(first, changed)
 
+    def test_shards_are_added_and_removed_without_a_restart(self):
+        steps = [render({"shards": {"secretName": "peers", "version": version, **values}}) for version, values in enumerate(
+            ({"list": [SHOP]}, {"list": [{**SHOP, "patterns": []}]}, {"mainOnly": True}), 1)]
+        self.assertEqual([template_of(each) for each in steps], [template_of(steps[0])] * 3)
+        self.assertIn("--shards-watch", template_of(steps[0])["spec"]["containers"][0]["args"])
+        configs = parse_yaml(*(each["ConfigMap"]["sluice-main"]["data"]["sluice.yaml"] for each in steps))
+        self.assertEqual([[shard.get("resources") for shard in each["shards"]["list"]] for each in configs],
+                         [[["projects/shop"], None], [[], None], [None]])
+
     def test_pod_settings_are_passed_on(self):
         settings = {"imagePullSecrets": [{"name": "pull"}], "serviceAccountName": "account", "priorityClassName": "high",
                     "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}],
@@ -304,7 +313,7 @@ class Nodes(unittest.TestCase):
         return {"url": f"postgres://sluice@{database.address}/sluice", "secretName": "db"}
 
     def install(self, values):
-        """Starts the pods one by one. Each must pass its probes without the later ones."""
+        """Starts the pods one by one. Each must pass its startup probe without the later ones."""
         objects = render(values)
         specs = {f"{name}-{index}": each["spec"] for name, each in objects["StatefulSet"].items()
                  for index in range(each["spec"]["replicas"])}
@@ -319,6 +328,8 @@ class Nodes(unittest.TestCase):
             self.addCleanup(pod.kill)
             self.pods.append(pod)
             pod.start()
+            wait_until(lambda: pod.passes("startupProbe"), READY_SECONDS, pod.output)
+        for pod in self.pods:
             pod.wait_for_probes()
 
     def output(self):
@@ -403,6 +414,28 @@ class Nodes(unittest.TestCase):
                       **self.secure({"queues": [{"name": queue} for queue in queues]})})
         self.wait_for_owners(2)
         self.check_tasks(*queues)
+
+    def test_a_shard_is_removed_and_a_rollback_keeps_the_stored_list(self):
+        self.secrets["peers"] = {"secret": os.urandom(32).hex()}
+        first = {"secretName": "peers", "list": [SHOP]}
+        self.install({"shards": first})
+        main = next(pod for pod in self.pods if "main" in pod.name)
+
+        def upgrade(shards, event):
+            maps = render({"shards": shards})["ConfigMap"]
+            for pod in self.pods:
+                if config := maps.get(pod.name.removesuffix("-0")):
+                    (pod.folder / "next").write_text(pod.localize(config["data"]["sluice.yaml"]))
+                    (pod.folder / "next").replace(pod.folder / "config/sluice.yaml")
+            wait_until(lambda: event in main.output(), READY_SECONDS, self.output)
+
+        upgrade({**first, "version": 2, "list": [{**SHOP, "patterns": []}]}, "shard_list_confirmed version=2")
+        upgrade(first, "shard_list_refused")
+        main.kill()
+        main.start()
+        main.wait_for_probes()
+        upgrade({"secretName": "peers", "version": 3, "mainOnly": True}, "shard_list_confirmed version=3")
+        self.call(main, "PUT", "/v1/projects/shop/topics/orders", {"labels": {}})
 
 
 if __name__ == "__main__":

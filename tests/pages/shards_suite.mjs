@@ -46,4 +46,18 @@ test('queues and subscriptions are listed with their shard, and a banner names a
     await tab.says(text);
   }
   await tab.checkAccessibility();
+  await tab.go('#/nodes');
+  for (const text of ['Shard billing', shards.billing.address, 'No backup', 'Shard mail is unreachable']) await tab.says(text);
+  await tab.checkAccessibility();
+});
+
+test('the page of the nodes shows roles, lag and the age of the backup', async () => {
+  const tab = await open('#/');
+  const nodes = [{address: 'node1:8085', state: 'OWNER', version: '1.0'}, {address: 'node2:8085', state: 'CATCHING_UP', version: '1.0', behind: 1234},
+                 {address: 'node3:8085', state: 'NEEDS_COPY', version: '', activity: 'copying from node1:8085: 5 of 900 MiB'}];
+  const cluster = {name: 'shop', nodes, backups: {newest_age_seconds: 7 * 3600, restorable: false}};
+  await tab.page.route('**/admin/v1/nodes', (route) => route.fulfill({json: {groups: [{cluster, version: '1.0'}]}}));
+  await tab.go('#/nodes');
+  for (const text of ['Cluster shop', 'Catching up', '1,234 records', '5 of 900 MiB', 'Newest backup: 7 h', 'Would not survive']) await tab.says(text);
+  await tab.checkAccessibility();
 });

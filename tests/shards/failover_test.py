@@ -129,6 +129,29 @@ class Failover(ShardCase):
         self.assertEqual(len(self.call(follower, "GET", "/v2/projects/p/locations/l/queues")["queues"]), 1)
         self.assertEqual(self.call(follower, "POST", "/admin/v1/overview", {})["count"], 1)
 
+    def test_a_cluster_keeps_serving_when_it_refuses_its_first_list(self):
+        shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
+        nodes = shards.nodes_of("main")
+        as_shard = {node: node.arguments for node in nodes}
+
+        def start(node, arguments):
+            node.arguments = arguments
+            node.start()
+            wait_until(lambda: node.http("GET", "/readyz")[0] == 200, READY_SECONDS, shards.output)
+
+        for node in nodes:
+            start(node, node.arguments[node.arguments.index("--journal"):])
+        self.call(nodes[0], "PUT", f"/v1/{topic('orders-a')}", {})
+        self.assertIn("but shard main has it", nodes[1].run("shards", "--check", str(nodes[1].config)).stderr)
+        for node in reversed(nodes):
+            node.stop()
+            start(node, as_shard[node])
+        self.await_log(nodes[1], "shard_list_refused")
+        self.call(nodes[1], "DELETE", f"/v1/{topic('orders-a')}")
+        self.await_log(nodes[1], "shard_list_adopted")
+        self.call(nodes[1], "PUT", f"/v1/{topic('orders-m')}", {})  # although the new shard does not run yet
+        shards.start()
+
 
 if __name__ == "__main__":
     unittest.main()

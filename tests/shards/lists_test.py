@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes of the shard list, and mistakes in it: no resource gets two homes."""
 
+import json
 import pathlib
 import shutil
 import threading
@@ -69,17 +70,12 @@ class Changes(ShardCase):
             self.assertFalse(self.call(node, "POST", "/admin/v1/wait", {"names": [subscription("orders-b")], "timeout": "0s"})["idle"])
 
         main.kill()
-        refused = main.refusal()
-        self.assertEqual(refused.returncode, 2)
-        self.assertIn(reason, refused.stderr)
         self.assertEqual(shards["b"].http("PUT", f"/v1/{topic('orders-b')}", {})[0], 503)
-        main.load(shards.config(ONE_EMPTY))
-        main.start()
+        self.await_log(main.start(), reason)
         wait_until(lambda: shards["a"].http("GET", f"/v1/{topic('orders-b')}")[0] == 200, SOON, shards.output)
         self.assertEqual(len(clients.subscriber.pull(subscription=subscription("orders-b"), max_messages=9).received_messages), 1)
         clients.subscriber.delete_subscription(subscription=subscription("orders-b"))
         clients.publisher.delete_topic(topic=topic("orders-b"))
-        main.load(shards.config(BY_SUFFIX, 2))
         shards.settle(2)
         clients.create_pair("orders-b")
         self.assertEqual((self.held_by(main), self.held_by(shards["b"])), ([], [subscription("orders-b")]))
@@ -89,13 +85,53 @@ class Changes(ShardCase):
         main = shards["main"]
         shards.load(shards.config(BY_SUFFIX, 2))
         self.await_log(shards["b"], "shard_list_confirmed version=2")
+        shards.settle(2)
         main.kill()
         main.load(shards.config(ONE_EMPTY))
-        self.assertIn("shard main has adopted version 2", main.refusal().stderr)
+        self.await_log(main.start(), "shard main has adopted version 2")
+        self.call(main, "PATCH", f"/v2/{queue('q-b')}", {})
+        self.call(main, "PATCH", f"/v2/{queue('q-m')}", {})
+        self.assertEqual(self.held_by(main), [queue("q-m")])
+        main.kill()
         main.arguments = []
-        self.assertIn("the data belongs to shard main, one of 3", main.refusal().stderr)
+        self.await_log(main.start(), "shard_settings_missing")
+        self.call(main, "GET", f"/v2/{queue('q-m')}")
+        self.error(main, "PATCH", f"/v2/{queue('q-b')}", {})
+        main.kill()
         main.arguments = ["--config", str(shards["a"].config), "--shard", "a"]
         self.assertIn("the data belongs to shard main, not a", main.refusal().stderr)
+
+    def test_a_dry_run_finds_what_a_shard_would_refuse(self):
+        shards = self.shards(ONE_EMPTY).start()
+        self.call(shards["main"], "PATCH", f"/v2/{queue('q-b')}", {})
+        file, moved = shards.folder / "next.yaml", shards.config(ONE_EMPTY, 2)
+        moved["shards"]["list"][0]["addresses"] = ["127.0.0.1:9"]
+        for config, code, text in ((shards.config(BY_SUFFIX, 2), 1, "but shard main has it"), (shards.config(TWO), 1, "raise shards.version"),
+                                   (shards.config({"main": None}, 2), 1, "removes shard a"), ({}, 2, "needs shards.version"),
+                                   (moved, 0, "shard a keeps none of its addresses"), (shards.config(TWO, 2), 0, "would adopt version 2")):
+            file.write_text(json.dumps(config))
+            done = shards["a"].run("shards", "--check", str(file))
+            self.assertIn(text, done.stdout + done.stderr)
+            self.assertEqual(done.returncode, code)
+        shards.settle(1)
+
+    def test_a_watched_file_changes_only_the_list_and_a_missing_shard_affects_only_its_names(self):
+        shards = self.shards(TWO, "--shards-watch").start()
+        main, new = shards["main"], shards.add("b")
+        main.config.write_text("shards: [")
+        self.await_log(main, "reload_refused")
+        for node in shards.nodes:
+            node.config.write_text(json.dumps({**shards.config(BY_SUFFIX, 2), "queues": [{"name": queue("declared-m")}]}))
+        self.await_version(main, 2)
+        self.call(main, "GET", "/v1/projects/blog/topics")
+        self.error(main, "GET", "/v1/projects/p/topics")
+        new.start()
+        shards.settle(2)
+        self.assertEqual(self.held_by(main), [])
+        new.kill()
+        shutil.rmtree(new.data_dir)
+        new.start()
+        self.await_log(main, "shard_data_replaced shard=b")
 
     def test_an_old_copy_of_the_data_stops_serving_what_has_moved(self):
         shards = self.shards(ONE_EMPTY).start()

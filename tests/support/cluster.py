@@ -135,7 +135,7 @@ class Cluster:
 
         def is_settled():
             known = {each["address"] for each in (self.status() or {}).get("nodes", []) if each["state"] == "STANDBY"}
-            return known >= {node.address for node in self.standbys()}
+            return all(node.address in known and node.http("GET", "/readyz")[0] not in (None, 503) for node in self.standbys())
 
         wait_until(is_settled, READY_SECONDS, lambda: f"standbys are missing in {self.status()}:\n" + self.output())
 

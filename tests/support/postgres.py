@@ -170,6 +170,17 @@ class Postgres:
     def promote(self) -> None:
         self.query("SELECT pg_promote()")
 
+    def rebuild_as_replica_of(self, primary: Postgres) -> None:
+        """Replaces its data, and keeps its port."""
+        settings = dict(self._settings)
+        self._settings["port"] = str(free_ports(1)[0])  # stopping starts a killed server, which clients must not find
+        self._stop()
+        self._settings = settings
+        shutil.rmtree(self._data)
+        self._primary = primary
+        self._create_data()
+        self.start()
+
     def enable_tls(self, certificate: pathlib.Path, key: pathlib.Path) -> None:
         for source, name in (certificate, "server.crt"), (key, "server.key"):
             self._own(pathlib.Path(shutil.copy(source, self._data / name))).chmod(0o600)

@@ -20,6 +20,7 @@ shards:
   version: 1 # raise it when you change the names, order, patterns or replicas of shards, including the replicas of `main`
   secretName: "" # required with a list: at least 16 characters, such as the output of `openssl rand -hex 32`
   secretKey: secret
+  mainOnly: false # a shard list with only `main`, which is the last step in removing all other shards
   list: []
   # - name: shop
   #   patterns: [projects/shop, projects/*/topics/orders-*] # the first shard that matches owns a resource

@@ -26,8 +26,8 @@ inline constexpr Duration kDuplicateSignalWindow = absl::Milliseconds(500);
 /// The events of the server's main thread. SIGHUP requests a reload, and SIGPIPE is ignored.
 class Signals {
  public:
-  /// The most urgent first. A cluster node posts kHandOver and kElected.
-  enum class Event : unsigned char { kStop, kHandOver, kElected, kReload };
+  /// The most urgent first. A cluster node posts kRestart and kElected.
+  enum class Event : unsigned char { kStop, kRestart, kElected, kReload, kConfigChanged };
 
   Signals();
 

@@ -58,8 +58,50 @@ void PrintCluster(const responses::Cluster& cluster) {
     PrintLine(kRow, node.state, node.offset, node.behind ? std::to_string(*node.behind) : "-",
               node.format_max, node.version, node.address);
   }
+  for (const responses::ClusterNode& node : cluster.nodes) {
+    if (node.activity) PrintLine("{}: {}", node.address, node.activity.value_or(""));
+  }
   if (!cluster.problem) return;
   PrintLine("problem reported by {}: {}", cluster.view_of, cluster.problem.value_or(""));
+}
+
+void PrintLosses(const responses::RecoverySource& source) {
+  if (!source.loses) return;
+  PrintLine("Continuing from {} loses{}", source.name,
+            source.loses->empty() ? " nothing that a reachable node has." : ":");
+  for (const std::string& loss : *source.loses) PrintLine("  {}", loss);
+}
+
+void PrintChoices(const responses::ClusterRecovery& choices) {
+  if (!choices.needed) return PrintLine("The cluster needs no recovery.");
+  constexpr std::string_view kRow = "{:<11} {:>12}  {:<27}  {}";
+  PrintLine(kRow, "STATE", "OFFSET", "LAST FRAME", "SOURCE");
+  for (const responses::RecoverySource& source : choices.sources) {
+    PrintLine(kRow, source.state.value_or("-"),
+              source.offset ? std::to_string(*source.offset) : "-", source.time.value_or("-"),
+              source.name);
+  }
+  for (const responses::RecoverySource& source : choices.sources) PrintLosses(source);
+  PrintLine(
+      "Start any node that is missing above, since it may have more. Then run `sluice cluster "
+      "recover --from SOURCE`.");
+}
+
+/// Returns the owner once the node has read the recovery, and knows of an owner that follows it.
+StatusOr<std::string> AwaitRecovery(const std::string& server, std::uint64_t count) {
+  return RetryWhileUnavailable(kHandOverWaitMax, [&]() -> StatusOr<std::string> {
+    SLUICE_ASSIGN_OR_RETURN(const auto state,
+                            CallAdmin<responses::ClusterRecovery>(
+                                {server, std::string(admin::kRecoverPath), std::nullopt}));
+    if (state.recoveries < count)
+      return Unavailable("the node has not read the recovery from the journal yet");
+    SLUICE_ASSIGN_OR_RETURN(const responses::Cluster cluster, GetCluster(server));
+    if (!cluster.problem) return cluster.owner;
+    const std::optional<std::string> activity =
+        cluster.nodes.empty() ? std::nullopt : cluster.nodes.front().activity;
+    return Unavailable("the recovery is recorded, but this node does not serve yet: {}",
+                       activity.value_or(cluster.problem.value_or("")));
+  });
 }
 
 }  // namespace
@@ -76,13 +118,20 @@ void ClusterCommands::AddTo(CLI::App* app) {
       "Switch to a newer data format, which older versions cannot read. This cannot be undone.");
   raise_format_->add_option("FORMAT", format_,
                             "Format number [default: the newest that the owner supports]");
-  for (CLI::App* command : {command_, hand_over_, raise_format_}) {
+  recover_ = command_->add_subcommand("recover",
+                                      "Continue after the journal has lost confirmed records. "
+                                      "Without --from, only show the choices.");
+  recover_
+      ->add_option("--from", from_, "The address of the node whose data is kept, or \"journal\"")
+      ->type_name("SOURCE");
+  for (CLI::App* command : {command_, hand_over_, raise_format_, recover_}) {
     AddServerOption(command, &server_);
     command->add_flag("--json", is_json_, "Print JSON");
   }
 }
 
 CommandResult ClusterCommands::Run() const {
+  if (*recover_) return Recover();
   return *hand_over_ ? HandOver() : *raise_format_ ? RaiseFormat() : Show();
 }
 
@@ -114,6 +163,23 @@ CommandResult ClusterCommands::RaiseFormat() const {
   SLUICE_ASSIGN_OR_RETURN(const responses::RaisedFormat raised,
                           RetryWhileUnavailable(kRaiseWaitMax, raise));
   is_json_ ? PrintJson(raised) : PrintLine("the format is {}", raised.format);
+  return ExitCode::kOk;
+}
+
+CommandResult ClusterCommands::Recover() const {
+  AdminRequest request{server_, std::string(admin::kRecoverPath), std::nullopt};
+  if (from_) request.json_body = BodyOf({{"from", *from_}});
+  SLUICE_ASSIGN_OR_RETURN(const auto choices, CallAdmin<responses::ClusterRecovery>(request));
+  if (is_json_) PrintJson(choices);
+  if (!from_) {
+    if (!is_json_) PrintChoices(choices);
+    return ExitCode::kOk;
+  }
+  for (const responses::RecoverySource& source : choices.sources) {
+    if (!is_json_ && source.name == from_) PrintLosses(source);
+  }
+  SLUICE_ASSIGN_OR_RETURN(const std::string owner, AwaitRecovery(server_, choices.recoveries));
+  if (!is_json_) PrintLine("The owner is {}. The other nodes follow by themselves.", owner);
   return ExitCode::kOk;
 }
 

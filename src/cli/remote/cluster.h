@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice cluster` with `hand-over` and `raise-format`, through the admin API of any node.
+// `sluice cluster` with `hand-over`, `raise-format` and `recover`, through the admin API of any
+// node.
 //
 // Threading: blocks the calling thread.
 
@@ -25,10 +26,13 @@ class ClusterCommands {
   CommandResult Show() const;
   CommandResult HandOver() const;
   CommandResult RaiseFormat() const;
+  CommandResult Recover() const;
 
   CLI::App* command_ = nullptr;
   CLI::App* hand_over_ = nullptr;
   CLI::App* raise_format_ = nullptr;
+  CLI::App* recover_ = nullptr;
+  std::optional<std::string> from_;
   std::string server_;
   std::string successor_;
   std::optional<std::uint32_t> format_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/overview.h"
+#include "base/counted.h"
 #include "base/http_headers.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
@@ -162,6 +163,8 @@ void QueueCommands::AddTo(CLI::App* app) {
   command_->get_subcommand("purge")->add_flag(
       "--cancel-attempts", cancels_attempts_,
       "Also abort the requests in flight, which frees their slots");
+  command_->get_subcommand("delete")->add_flag("--if-empty", requires_empty_,
+                                               "Refuse a queue that has tasks or dead letters");
   keys_ = command_->add_subcommand(
       "keys", "Show the backlog and the pace of each key of a queue, and why it waits.");
   keys_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
@@ -266,10 +269,34 @@ CommandResult QueueCommands::PurgeAndCancel(const std::vector<std::string>& queu
   });
 }
 
+Status QueueCommands::Delete(const std::string& queue) const {
+  responses::Queue before;
+  if (requires_empty_) {
+    SLUICE_RETURN_IF_ERROR(
+        PostAdmin<responses::QueueDeleted>(server_, "queues:delete-empty", {{"queue", queue}})
+            .status());
+  } else {
+    // A caller may be allowed to delete a queue, but not to see its counts.
+    before = CallAdmin<responses::Queue>({server_, "/admin/v1/explain/" + queue, std::nullopt})
+                 .value_or(before);
+    SLUICE_RETURN_IF_ERROR(PublicApi(server_).Delete(queue));
+  }
+  Json result = {{"name", queue}, {"deleted", true}};
+  const bool had_work = before.tasks > 0 || before.dead_letters > 0;
+  if (had_work) result.update({{"tasks", before.tasks}, {"dead_letters", before.dead_letters}});
+  PrintChange(result, "deleted", is_json_);
+  // Scripts compare the line above, so this one goes to standard error.
+  if (had_work)
+    PrintError("removed {} and {} with {}", Counted(before.tasks, "task"),
+               Counted(before.dead_letters, "dead letter"), queue);
+  return {};
+}
+
 CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
                                     std::string_view verb) const {
   const PublicApi service(server_);
-  if (verb == "delete") return DeleteNamed(service, queues, is_json_);
+  if (verb == "delete")
+    return ForEachName(queues, [this](const std::string& name) { return Delete(name); });
   return ForEachName(queues, [&](const std::string& name) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, verb));
     const std::string now = verb == "purge" ? "purged at " + ValueText(queue, "/purgeTime", "?")

@@ -30,6 +30,7 @@ class QueueCommands {
   CommandResult Update(const std::vector<std::string>& queues) const;
   CommandResult List() const;
   CommandResult Show(const std::string& queue) const;
+  Status Delete(const std::string& queue) const;
   CommandResult PurgeAndCancel(const std::vector<std::string>& queues) const;
   /// Runs `verb` for the queues.
   CommandResult Change(const std::vector<std::string>& queues, std::string_view verb) const;
@@ -45,6 +46,7 @@ class QueueCommands {
   std::string parent_;
   std::vector<std::string> queues_;
   std::string key_;
+  bool requires_empty_ = false;
   bool cancels_attempts_ = false;
   SettingFlags settings_;
   std::uint64_t limit_ = kUnlimited;

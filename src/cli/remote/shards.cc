@@ -15,6 +15,8 @@
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_client.h"
+#include "config/shard_rules.h"
+#include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "sluice/env/monotonic_clock.h"
 
@@ -69,11 +71,37 @@ void ShardsCommand::AddTo(CLI::App* app) {
       ->type_name("DURATION");
   command_->add_option("--list-version", version_, "Require this version of the list")
       ->type_name("N");
+  command_
+      ->add_option(
+          "--check", file_,
+          "Only check whether the running shards would adopt the list in this configuration file")
+      ->type_name("FILE")
+      ->excludes("--wait", "--list-version");
   command_->add_flag("--json", is_json_, "Print JSON");
   AddServerOption(command_, &server_);
 }
 
+CommandResult ShardsCommand::Check(const std::string& file) const {
+  env::PosixFileSystem files;
+  const StatusOr<std::string> text = env::ReadFile(files, file, config::kConfigBytesMax);
+  if (!text.ok()) return InvalidArgument("--check: {}", Message(text.status()));
+  SLUICE_ASSIGN_OR_RETURN(const config::Config config, config::ParseConfig(*text, file));
+  const shards::ShardList& list = config.shards;
+  if (list.shards.empty() || list.version == 0)
+    return InvalidArgument("{} needs shards.version and shards.list", file);
+  SLUICE_RETURN_IF_ERROR(config::CheckDeclaredReferences(list, config.messaging));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto check,
+      CallAdmin<responses::ShardListCheck>(
+          {server_, std::string(admin::kShardsPath) + ":check", shards::EncodeList(list)}));
+  for (const std::string& warning : check.warnings) PrintError("{}", warning);
+  is_json_ ? PrintJson(check)
+           : PrintLine("all running shards would adopt version {}", list.version);
+  return ExitCode::kOk;
+}
+
 CommandResult ShardsCommand::Run() const {
+  if (file_) return Check(*file_);
   const StatusOr<Duration> wait = ParseDuration(wait_, absl::ZeroDuration(), absl::Hours(1));
   if (!wait.ok()) return InvalidArgument("--wait: {}", Message(wait.status()));
   const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), *wait);

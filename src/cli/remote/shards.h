@@ -22,10 +22,13 @@ class ShardsCommand {
   CommandResult Run() const;
 
  private:
+  CommandResult Check(const std::string& file) const;
+
   CLI::App* command_ = nullptr;
   std::string server_;
   std::string wait_ = "0s";
   std::optional<std::int64_t> version_;
+  std::optional<std::string> file_;
   bool is_json_ = false;
 };
 

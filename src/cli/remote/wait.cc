@@ -7,6 +7,7 @@
 
 #include "admin/idle_check.h"
 #include "admin/idle_waits.h"
+#include "base/counted.h"
 #include "base/value_text.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
@@ -80,6 +81,10 @@ CommandResult WaitCommand::Run() const {
   request.server_wait = *timeout;
   SLUICE_ASSIGN_OR_RETURN(const auto report, CallAdmin<responses::IdleReport>(request));
   if (is_json_) PrintJson(report);
+  if (report.dead_letters) {
+    PrintError("the queues hold {}; see `sluice tasks dead-letters list`",
+               Counted(*report.dead_letters, "dead letter"));
+  }
   if (report.idle) return ExitCode::kOk;
   if (!is_json_) PrintBusy(report);
   PrintError("not idle after {}", DurationText(*timeout));

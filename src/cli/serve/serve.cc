@@ -4,10 +4,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -20,6 +22,7 @@
 #include "cli/version.h"
 #include "env/posix/file_system.h"
 #include "server/descriptor_limit.h"
+#include "server/file_watch.h"
 #include "server/restart.h"
 #include "server/server.h"
 #include "server/start_check.h"
@@ -116,7 +119,11 @@ class ServerProcess final : public server::NodeProcess {
   ServerProcess(Signals& signals, telemetry::Logger& log) : signals_(signals), log_(log) {}
 
   void OnElected() override { signals_.Post(Signals::Event::kElected); }
-  void OnHandOver() override { signals_.Post(Signals::Event::kHandOver); }
+  void RequestRestart(const char* reason) override {
+    restart_reason_ = reason;
+    signals_.Post(Signals::Event::kRestart);
+  }
+  [[nodiscard]] const char* restart_reason() const { return restart_reason_; }
   // Acts on the calling thread, since the main one may wait for the engine.
   void OnFailed(const Status& status) override {
     const ExitCode code = absl::IsAborted(status) ? ReturnAsStandby(Message(status))
@@ -134,6 +141,7 @@ class ServerProcess final : public server::NodeProcess {
  private:
   Signals& signals_;
   telemetry::Logger& log_;
+  std::atomic<const char*> restart_reason_ = "";
 };
 
 }  // namespace
@@ -206,13 +214,23 @@ ExitCode Serve(const FlagValues& flags) {
   const bool is_node = options.cluster.is_on();
   log.Info(is_node ? "standby" : "ready", {{"address", address}, {"version", kVersion}});
   PrintStartupMessage(*settings, server);
-  if (is_node) server.AllowClaims();
+  if (is_node) server.BeginMembership();
 
   using Event = Signals::Event;
+  std::optional<server::FileWatch> watch;
+  if (options.shard.watches_file) {
+    // The first read counts as a change, since the file may have changed during the start.
+    watch.emplace(files, options.config, config::kConfigBytesMax, "",
+                  [&signals](const auto&) { signals.Post(Event::kConfigChanged); });
+  }
   Event event = signals.Wait();
-  for (; event != Event::kStop && event != Event::kHandOver; event = signals.Wait()) {
+  for (; event != Event::kStop && event != Event::kRestart; event = signals.Wait()) {
     if (event == Event::kReload) {
       Reload(flags, files, server);
+      continue;
+    }
+    if (event == Event::kConfigChanged) {
+      server.ReloadShardList(Load(flags, files));
       continue;
     }
     if (const auto failure = server.TakeOver()) return FailServer(*failure);
@@ -222,7 +240,8 @@ ExitCode Serve(const FlagValues& flags) {
   log.Info("stopping", {{"grace", absl::FormatDuration(options.shutdown_grace)}});
   server.Stop();
   log.Info("stopped");
-  return event == Event::kHandOver ? process.ReturnAsStandby("hand-over") : ExitCode::kOk;
+  return event == Event::kRestart ? process.ReturnAsStandby(process.restart_reason())
+                                  : ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -37,6 +37,16 @@ net::GrpcChannelOptions ChannelTo(const std::string& owner, const LinkOptions& l
 
 }  // namespace
 
+Status NoLease() { return Unavailable("the owner has no lease: its journal does not respond"); }
+
+Status CheckFollowing(const engine::ClusterView& view) {
+  if (view.standing == journal::Standing::kNeedsCopy) {
+    return Unavailable("this node needs a copy of the data; `sluice cluster` shows its progress");
+  }
+  if (!view.needs_recovery) return {};
+  return Unavailable("the journal has lost confirmed records; run `sluice cluster recover`");
+}
+
 OwnerLink::OwnerLink(LinkOptions options, const engine::ClusterNode* node,
                      std::shared_ptr<net::LoopThread> loop)
     : options_(std::move(options)),
@@ -63,10 +73,16 @@ void OwnerLink::Wake() {
   woken_.NotifyOne();
 }
 
+void OwnerLink::OnLeaseLost() {
+  const env::MutexLock lock(mutex_);
+  reachability_ = NoLease();
+}
+
 RouteOr OwnerLink::Find() const {
   const env::MutexLock lock(mutex_);
-  if (!reachability_.ok()) return reachability_;
-  return route_;
+  if (reachability_.ok()) return route_;
+  SLUICE_RETURN_IF_ERROR(CheckFollowing(node_.view()));
+  return reachability_;
 }
 
 void OwnerLink::Await(Found found) {
@@ -91,8 +107,17 @@ void OwnerLink::BeginDrain() {
 
 void OwnerLink::Run() {
   env::NameThisThread("owner-link");
+  env::MonotonicTime overdue_at = env::MonotonicTime::max();
   while (true) {
     const engine::ClusterView view = node_.view();
+    const env::MonotonicTime now = std::chrono::steady_clock::now();
+    if (!view.is_owner || view.has_lease) {
+      overdue_at = env::MonotonicTime::max();
+    } else if (now >= overdue_at || overdue_at == env::MonotonicTime::max()) {
+      if (now >= overdue_at) options_.on_lease_overdue();
+      overdue_at = env::After(now, options_.wait_max);
+    }
+    if (view.is_owner && !view.has_lease) OnLeaseLost();  // a report may have succeeded just before
     Follow(view);
     ReportIfDue(view);
     ReleaseWaiting();
@@ -121,7 +146,8 @@ void OwnerLink::Follow(const engine::ClusterView& view) {
 
 void OwnerLink::ReportIfDue(const engine::ClusterView& view) {
   const env::MutexLock lock(mutex_);
-  const bool needs_owner = !is_draining_ && (!view.is_owner || !waiting_.empty());
+  const bool needs_owner =
+      !is_draining_ && (!view.is_owner || (view.has_lease && !waiting_.empty()));
   if (!needs_owner || view.owner.empty() || std::chrono::steady_clock::now() < report_at_) return;
   report_at_ = env::MonotonicTime::max();
   wire::ReportRequest report;

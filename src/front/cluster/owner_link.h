@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <thread>
 
@@ -31,7 +32,13 @@ struct LinkOptions {
   NodeInfo self;
   net::MakeSecureStream secure = {};     // none: plain text
   Duration wait_max = absl::Seconds(5);  // for an owner
+  /// Called every `wait_max` while this node is an owner without its lease. Must not block.
+  std::function<void()> on_lease_overdue = [] {};
 };
+
+[[nodiscard]] Status NoLease();
+/// UNAVAILABLE with the reason if the node is stranded, or the cluster needs a recovery.
+Status CheckFollowing(const engine::ClusterView& view);
 
 class OwnerLink {
  public:
@@ -46,6 +53,7 @@ class OwnerLink {
 
   /// The view of the node has changed.
   void Wake();
+  void OnLeaseLost();
 
   [[nodiscard]] RouteOr Find() const;
   /// Like Find, but waits up to `wait_max`. `found` is called once, perhaps before this returns,

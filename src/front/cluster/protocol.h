@@ -14,6 +14,7 @@ namespace wire = sluice::cluster::v1;
 
 inline constexpr std::string_view kReportPath = "/sluice.cluster.v1.Node/Report";
 inline constexpr std::string_view kForwardPath = "/sluice.cluster.v1.Node/Forward";
+inline constexpr std::string_view kCopyPath = "/sluice.cluster.v1.Node/Copy";
 inline constexpr std::string_view kDescribePath = "/sluice.cluster.v1.Shard/Describe";
 inline constexpr std::string_view kShardForwardPath = "/sluice.cluster.v1.Shard/Forward";
 

@@ -56,7 +56,7 @@ class Router::RoutedMethod final : public net::GrpcMethod {
   RoutedMethod(Router* router, net::GrpcMethod* local) : router_(*router), local_(*local) {}
 
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
-    if (router_.is_serving()) return local_.Begin(call);
+    if (router_.takes_calls()) return local_.Begin(call);
     ++router_.forwarded_;
     return ForwardCall(call, &router_.link_);
   }
@@ -77,7 +77,7 @@ net::GrpcMethods Router::Wrap(net::GrpcMethods local, HandleRequest handle) {
   methods.Add(std::string(kReportPath),
               std::make_unique<Report>([this](const auto& report, auto* /*response*/) {
                 Note(report);
-                return net::GrpcStatus();
+                return has_lease_ ? net::GrpcStatus() : ToGrpcStatus(NoLease());
               }));
   methods.Add(std::string(kForwardPath), MakeTunnelEnd(std::move(handle)));
   methods.SetGuard(this);
@@ -109,7 +109,14 @@ void Router::BeginServing() {
   is_serving_ = true;
 }
 
+void Router::SetLease(bool has_lease) {
+  // First, since a call that still found the way to this node would return here at once.
+  if (is_serving_ && !has_lease) link_.OnLeaseLost();
+  has_lease_ = has_lease;
+}
+
 bool Router::Admit(std::string_view path, net::GrpcCall* call) {
+  if (path == kCopyPath) return true;  // which checks a token of its own
   const bool is_for_nodes = path == kReportPath || path == kForwardPath;
   if (is_for_nodes || HasProofHeader(call->request_headers())) {
     if (const Status status = AdmitFromNode(path, call); !status.ok()) {

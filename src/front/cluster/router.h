@@ -2,10 +2,10 @@
 #pragma once
 
 // Decides where the calls to a node of a cluster are served: by the owner until this node serves,
-// and here from then on.
+// and here from then on. While it has no lease, calls wait as they do on a standby.
 //
 // A call passes the access control of both nodes, each time as its client; a node has no rights of
-// its own. Only a node that serves takes calls from other nodes, so none is forwarded twice.
+// its own. Only a node that serves takes calls from other nodes, so none passes a third one.
 //
 // Threading: any thread; nothing blocks.
 // Ownership: the node outlives it, and it outlives the server that has its methods.
@@ -42,6 +42,9 @@ class Router final : private net::GrpcGuard {
   /// This node has taken over.
   void BeginServing();
   [[nodiscard]] bool is_serving() const { return is_serving_; }
+  /// Whether it also has its lease, so that new calls go to its engine.
+  [[nodiscard]] bool takes_calls() const { return is_serving_ && has_lease_; }
+  void SetLease(bool has_lease);
 
   [[nodiscard]] OwnerLink& link() { return link_; }
   [[nodiscard]] const Roster& roster() const { return roster_; }
@@ -59,6 +62,7 @@ class Router final : private net::GrpcGuard {
   net::GrpcMethods local_;
   Roster roster_;
   std::atomic<bool> is_serving_ = false;
+  std::atomic<bool> has_lease_ = true;
   std::atomic<std::uint64_t> forwarded_ = 0;
   OwnerLink link_;
 };

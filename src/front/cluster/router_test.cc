@@ -93,6 +93,11 @@ class FakeNode final : public engine::ClusterNode {
     return view_;
   }
   void AllowClaims() override {}
+  journal::RepairState repair_state() const override { return {}; }
+  journal::LocalData data() const override { return {}; }
+  void Announce(std::string, std::string) override {}
+  bool TakeGrant(const std::string&) override { return false; }
+  StatusOr<std::uint64_t> Recover(std::string_view) override { return Unimplemented("fake"); }
   Status Backup(const std::string&) override { return {}; }
   StatusOr<std::unique_ptr<engine::Engine>> TakeOver() override { return Unimplemented("fake"); }
   void PrepareHandOver(std::string, Duration) override {}
@@ -131,7 +136,8 @@ struct RoutedServer {
     node.Set({.secret = "secret",
               .epoch = epoch,
               .owner = fmt::format("127.0.0.1:{}", owner.server.port()),
-              .is_owner = &owner == this});
+              .is_owner = &owner == this,
+              .has_lease = &owner == this});
     router.link().Wake();
   }
 

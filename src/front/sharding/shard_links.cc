@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
+#include <set>
 
 #include "front/errors_grpc.h"
 #include "net/grpc_message.h"
@@ -189,7 +191,10 @@ std::string ShardLinks::HomeOf(const shards::ShardState& own, std::string_view r
     for (const auto& [shard, nodes] : listed_) {
       for (const Node* const node : nodes) {
         const shards::StatePtr& state = node->report.state;
-        if (state != nullptr && state->list.version < own.list.version && state->Serves(resource)) {
+        // A server that has refused its first list serves every name, but only to shards that are
+        // new.
+        if (state == nullptr || (state->list.version == 0 && own.has_resources())) continue;
+        if (state->list.version < own.list.version && state->Serves(resource)) {
           return shard;
         }
       }
@@ -201,8 +206,18 @@ std::string ShardLinks::HomeOf(const shards::ShardState& own, std::string_view r
 StatusOr<std::vector<std::string>> ShardLinks::HomesBelow(const shards::ShardState& own,
                                                           std::string_view parent) const {
   SLUICE_RETURN_IF_ERROR(shards::CheckCurrent(own, Reports()));
-  // Until a list is confirmed, a shard that refuses it may keep any resource.
-  return own.is_confirmed ? own.list.HomesBelow(parent) : own.list.Names();
+  if (own.is_confirmed) return own.list.HomesBelow(parent);
+  // Until a list is confirmed, a resource may still be where an earlier one put it. A new shard
+  // does not know those lists.
+  std::vector<std::string> homes = own.list.Names();
+  if (own.earlier.empty()) return homes;
+  std::set<std::string> possible;
+  std::ranges::copy(own.list.HomesBelow(parent), std::inserter(possible, possible.end()));
+  for (const shards::ShardList& list : own.earlier) {
+    std::ranges::copy(list.HomesBelow(parent), std::inserter(possible, possible.end()));
+  }
+  std::erase_if(homes, [&possible](const std::string& name) { return !possible.contains(name); });
+  return homes;
 }
 
 cluster::RouteOr ShardLinks::Find(const std::string& shard, CallLength length) const {

@@ -15,8 +15,10 @@ namespace sluice::net {
 namespace {
 
 constexpr std::size_t kAddressesMax = 16;  // more are not tried anyway
-constexpr int kQueryTimeoutMs = 2000;      // doubled with each try
-constexpr int kTriesMax = 3;
+// The timeout doubles with each try, and late responses still count. The first is short, so that a
+// silent name server leaves time to ask the next one within a connect timeout.
+constexpr int kQueryTimeoutMs = 250;
+constexpr int kTriesMax = 6;
 
 SocketAddress WithPort(const sockaddr* address, socklen_t length, std::uint16_t port) {
   if (address->sa_family == AF_INET) {

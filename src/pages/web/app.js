@@ -9,6 +9,7 @@ import {queues, subscriptions, topics} from './lists.js';
 import {address, cache, clearNotices, here, live, messageOf, remember} from './live.js';
 import {LogIn} from './login.js';
 import {message} from './message.js';
+import {nodes} from './nodes.js';
 import {overview} from './overview.js';
 import {queue} from './queue.js';
 import {chooseProject, identify, logOut, session} from './session.js';
@@ -33,6 +34,7 @@ const PAGES = {
   subscription,
   message,
   'dead-letters': deadLetters,
+  nodes,
 };
 /** Former addresses, for bookmarks. @type {Record<string, string>} */
 const ALIASES = {'gave-up': 'dead-letters'};

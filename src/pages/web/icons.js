@@ -10,6 +10,7 @@ const PATHS = {
   topic: 'M2 8h4M6 8l4-4.5h4M6 8h8M6 8l4 4.5h4',
   subscription: 'M2 9.5h3.5l1 2h3l1-2H14v4H2zM8 2v5.5M5.75 5.5L8 7.75l2.25-2.25',
   letter: 'M8 12.5H2v-9h12V8M2 4l6 4.25L14 4M11 10.5l3.5 3.5M14.5 10.5L11 14',
+  node: 'M2.5 2.5h11v4.5h-11zM2.5 9h11v4.5h-11zM5 4.75h.5M5 11.25h.5',
   check: `${RING}M5.25 8.25l2 2l3.5-4`,
   alert: 'M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.01',
   clock: `${RING}M8 4.75V8l2.25 1.5`,

@@ -17,6 +17,7 @@ const SECTIONS = [
   ['topics', 'Topics', 'topic'],
   ['subscriptions', 'Subscriptions', 'subscription'],
   ['dead-letters', 'Dead letters', 'letter'],
+  ['nodes', 'Nodes', 'node'],
 ];
 const THEME = 'sluice-theme';
 /** Not the id of a project. */

@@ -9,7 +9,7 @@
 {{- $_ := set $config "shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) }}
 
 {{- $services := list (include "sluice.fullname" .) }}
-{{- if .Values.shards.list }}{{ $services = append $services $shard.fullname }}{{ end }}
+{{- if (include "sluice.isSharded" .) }}{{ $services = append $services $shard.fullname }}{{ end }}
 {{- $hosts := append (dig "http" "allowed_hosts" list $config) (print "*." (include "sluice.podDomain" .)) }}
 {{- range $services }}
   {{- $name := print . "." $root.Release.Namespace }}
@@ -19,7 +19,7 @@
 
 {{- if .Values.tls.secretName }}
   {{- $_ = set $config "tls" (dict "cert" "/etc/sluice/tls/tls.crt" "key" "/etc/sluice/tls/tls.key") }}
-  {{- if and .Values.tls.caKey (or $shard.journal.url .Values.shards.list) }}
+  {{- if and .Values.tls.caKey (or $shard.journal.url (include "sluice.isSharded" .)) }}
     {{- $_ = merge $config (dict "cluster" (dict "ca" (print "/etc/sluice/tls/" .Values.tls.caKey))) }}
   {{- end }}
 {{- end }}
@@ -39,7 +39,7 @@
   {{- end }}
 {{- end }}
 
-{{- if .Values.shards.list }}
+{{- if (include "sluice.isSharded" .) }}
   {{- $list := list }}
   {{- range $each := include "sluice.shards" . | fromJsonArray }}
     {{- $addresses := list }}
@@ -47,7 +47,7 @@
       {{- $addresses = append $addresses (printf "%s-%d.%s:8085" $each.fullname . (include "sluice.podDomain" $root)) }}
     {{- end }}
     {{- $entry := dict "name" $each.name "addresses" $addresses }}
-    {{- with $each.patterns }}{{ $_ = set $entry "resources" . }}{{ end }}
+    {{- if hasKey $each "patterns" }}{{ $_ = set $entry "resources" $each.patterns }}{{ end }}
     {{- $list = append $list $entry }}
   {{- end }}
   {{- $secret := print "/etc/sluice/shards/" .Values.shards.secretKey }}

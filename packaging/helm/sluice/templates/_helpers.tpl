@@ -13,6 +13,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
 {{- end }}
 
+{{/* Not empty if the pods have a shard list. */}}
+{{- define "sluice.isSharded" -}}
+{{ if or .Values.shards.list .Values.shards.mainOnly }}true{{ end }}
+{{- end }}
+
 {{/* The host name of the client Service. */}}
 {{- define "sluice.host" -}}
 {{ include "sluice.fullname" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}

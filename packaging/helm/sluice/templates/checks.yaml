@@ -2,8 +2,11 @@
 {{- if not (and .Values.image.repository .Values.image.tag) }}
   {{- fail "set image.repository and image.tag: no image is published, so push the one that `make packages` builds" }}
 {{- end }}
-{{- if and .Values.shards.list (not .Values.shards.secretName) }}
+{{- if and (include "sluice.isSharded" .) (not .Values.shards.secretName) }}
   {{- fail "set shards.secretName: shards authenticate each other with a secret, such as the output of `openssl rand -hex 32`" }}
+{{- end }}
+{{- if and .Values.shards.mainOnly .Values.shards.list }}
+  {{- fail "shards.mainOnly needs an empty shards.list" }}
 {{- end }}
 
 {{- $config := .Values.config | default dict }}

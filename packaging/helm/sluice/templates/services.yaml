@@ -28,7 +28,7 @@ spec:
   selector: {{- include "sluice.selector" . | nindent 4 }}
   ports:
     - {name: api, port: 8085, targetPort: api}
-{{- if .Values.shards.list }}
+{{- if (include "sluice.isSharded" .) }}
 {{- range include "sluice.shards" . | fromJsonArray }}
 ---
 # For clients of one shard's resources, whose calls then pass through no other shard.

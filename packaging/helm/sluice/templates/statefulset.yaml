@@ -1,8 +1,8 @@
 {{- range $shard := include "sluice.shards" . | fromJsonArray }}
 {{- with $ }}
 {{- $secrets := dict "tls" .Values.tls.secretName "access" .Values.accessTokens.secretName "journal" $shard.journal.secretName }}
-{{- if .Values.shards.list }}{{ $_ := set $secrets "shards" .Values.shards.secretName }}{{ end }}
-{{- $probe := printf "{path: /, port: api, scheme: %s}" (ternary "HTTP" "HTTPS" (empty .Values.tls.secretName)) }}
+{{- if (include "sluice.isSharded" .) }}{{ $_ := set $secrets "shards" .Values.shards.secretName }}{{ end }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.secretName) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -19,7 +19,10 @@ spec:
   template:
     metadata:
       labels: {{- merge dict $shard.selector (.Values.podLabels | default dict) | toYaml | nindent 8 }}
-      {{- $checksum := dict "checksum/config" (include "sluice.config" (list . $shard) | sha256sum) }}
+      {{- /* The pods reload the shard list by themselves. */}}
+      {{- $config := include "sluice.config" (list . $shard) | fromYaml }}
+      {{- with $config.shards }}{{ $_ := set $config "shards" (omit . "version" "list") }}{{ end }}
+      {{- $checksum := dict "checksum/config" (toYaml $config | sha256sum) }}
       annotations: {{- merge $checksum (.Values.podAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
       # An owner may spend shutdown_grace twice, on attempts and then on calls. The rest is for preStop and the last writes.
@@ -63,8 +66,9 @@ spec:
             {{- if $shard.journal.url }}
             - --advertise=$(POD_NAME).{{ include "sluice.podDomain" . }}:8085
             {{- end }}
-            {{- if .Values.shards.list }}
+            {{- if (include "sluice.isSharded" .) }}
             - --shard={{ $shard.name }}
+            - --shards-watch
             {{- end }}
             {{- with $shard.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
           env:
@@ -73,26 +77,22 @@ spec:
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: api, containerPort: 8085}
-          # The port opens after recovery. /healthz would also fail on standbys, on a shard that waits for the others,
-          # and on a full disk, which only clients can drain.
+          # The port opens after recovery. GET / succeeds from then on, also while a node fetches a copy of the data.
           startupProbe:
-            httpGet: {{ $probe }}
+            httpGet: {path: /, port: api, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: {{ div .Values.startupSeconds 2 }}
           readinessProbe:
-            httpGet: {{ $probe }}
+            httpGet: {path: /readyz, port: api, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
-            {{- if gt (int $shard.replicas) 1 }}
-            successThreshold: 3 # time for a standby to catch up before an update or a drain stops the next pod
-            {{- end }}
           livenessProbe:
-            httpGet: {{ $probe }}
+            httpGet: {path: /, port: api, scheme: {{ $scheme }}}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          {{- if or (gt (int $shard.replicas) 1) .Values.shards.list }}
+          {{- if or (gt (int $shard.replicas) 1) (include "sluice.isSharded" .) }}
           lifecycle:
             preStop: {exec: {command: [sleep, "5"]}} # until the Service sends new connections to the other pods
           {{- end }}

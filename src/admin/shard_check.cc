@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/shard_check.h"
+
+#include <algorithm>
+
+#include "admin/json_response.h"
+#include "admin/shard_api.h"
+#include "admin/submit_all.h"
+#include "base/status.h"
+#include "responses/server.h"
+#include "shards/shard_state.h"
+
+namespace sluice::admin {
+namespace {
+
+/// An address cannot be tested before a node listens on it, so a complete change only gets a
+/// warning.
+responses::ShardListCheck WarningsAbout(const shards::ShardList& current,
+                                        const shards::ShardList& next) {
+  responses::ShardListCheck check;
+  for (const shards::Shard& shard : current.shards) {
+    const shards::Shard* const listed = next.Find(shard.name);
+    if (listed == nullptr ||
+        std::ranges::find_first_of(shard.addresses, listed->addresses) != shard.addresses.end())
+      continue;
+    check.warnings.push_back(fmt::format(
+        "shard {} keeps none of its addresses, and is unreachable until it listens on a new one",
+        shard.name));
+  }
+  return check;
+}
+
+}  // namespace
+
+std::vector<std::string> ResourceNamesIn(const engine::Result& queues,
+                                         const engine::Result& others) {
+  std::vector<std::string> names;
+  for (const engine::NamedStats& queue : std::get<std::vector<engine::NamedStats>>(queues)) {
+    names.push_back(queue.name.ToString());
+  }
+  const auto& more = std::get<std::vector<std::string>>(std::get<engine::MessageResult>(others));
+  names.insert(names.end(), more.begin(), more.end());
+  return names;
+}
+
+void handlers::CheckShardList(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"version", "shards"});
+  const StatusOr<shards::ShardList> list =
+      json.ok() ? shards::DecodeList(request.body) : json.status();
+  if (!list.ok()) return respond(ErrorResponse(list.status()));
+  const shards::ShardState current = api.parts.shards != nullptr
+                                         ? *api.parts.shards->state()
+                                         : shards::ShardState{.shard = list->shards.back().name};
+  SubmitAll(*api.parts.engine, *api.parts.worker,
+            Commands(engine::CollectStats{}, engine::MessageCommand(engine::ListResourceNames{})),
+            [current, next = *list, respond](const std::vector<engine::Reply>& replies) {
+              Status status = shards::WithList(current, next).status();
+              for (const engine::Reply& reply : replies) status.Update(reply.status());
+              if (status.ok())
+                status = shards::CheckKept(next, current.shard,
+                                           ResourceNamesIn(*replies[0], *replies[1]));
+              respond(status.ok() ? OkResponse(WarningsAbout(current.list, next))
+                                  : ErrorResponse(status));
+            });
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The dry run of a shard list: whether this server would adopt it. A server without shards is taken
+// to become the last shard.
+//
+// Threading: as in handlers.h.
+
+#include <string>
+#include <vector>
+
+#include "admin/handlers.h"
+
+namespace sluice::admin {
+
+/// The names in the results of CollectStats and ListResourceNames.
+[[nodiscard]] std::vector<std::string> ResourceNamesIn(const engine::Result& queues,
+                                                       const engine::Result& others);
+
+namespace handlers {
+
+void CheckShardList(Context& api, const Request& request, const Respond& respond);
+
+}  // namespace handlers
+}  // namespace sluice::admin

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page of the nodes, with a card for each shard: roles, lag and the newest backup.
+
+import {get, notLoaded, optional, rows} from './api.js';
+import {errorView} from './dialogs.js';
+import {h} from './dom.js';
+import {capitalised, counted, span} from './text.js';
+import {badge, card, heading, table} from './widgets.js';
+
+/** @type {Record<string, Parameters<typeof badge>>} */
+const ROLES = {
+  OWNER: ['Owner', 'good'],
+  STANDBY: ['Standby', 'good'],
+  CATCHING_UP: ['Catching up', 'warn'],
+  NEEDS_COPY: ['Needs a copy', 'warn'],
+  AHEAD: ['Ahead of the journal', 'bad'],
+  ABSENT: ['Absent', 'bad'],
+};
+
+/** @param {Admin.NodeGroup} group */
+function backupState({cluster, backup_age_seconds}) {
+  const age = cluster?.backups?.newest_age_seconds ?? backup_age_seconds;
+  return h(
+    'span',
+    {class: 'soft'},
+    age === undefined ? 'No backup' : `Newest backup: ${span(age)} ago`,
+    cluster?.backups?.restorable === false && [' ', badge('Would not survive the loss of all disks', 'warn')],
+  );
+}
+
+/** @param {Admin.ClusterNode} node */
+const nodeRow = ({address, state, behind, version, activity}) => ({
+  key: address,
+  cells: [
+    [address, activity && h('small', {}, capitalised(activity))],
+    badge(...(ROLES[state] ?? [state, 'calm'])),
+    behind === undefined ? '–' : counted(behind, 'record'),
+    version || '–',
+  ],
+});
+
+/** @param {Admin.NodeGroup} group @param {Admin.Shard | undefined} shard */
+function groupCard(group, shard) {
+  const {cluster, version} = group;
+  const title = group.shard ? `Shard ${group.shard}` : cluster ? `Cluster ${cluster.name}` : 'Server';
+  const single = {key: '', cells: [shard?.nodes[0]?.address ?? location.host, badge('Single server', 'good'), '–', version]};
+  const refusal = shard?.nodes.find((node) => node.version !== undefined)?.problem;
+  return [
+    [cluster?.problem, refusal ?? shard?.problem].map((text) => text && errorView(`${title}: ${text}.`)),
+    card(
+      title,
+      backupState(group),
+      table(
+        title,
+        [{title: 'Node', style: 'name'}, {title: 'Role'}, {title: 'Lag'}, {title: 'Version'}],
+        cluster?.nodes.map(nodeRow) ?? [single],
+        null,
+      ),
+    ),
+  ];
+}
+
+/** @returns {import('./live.js').Page} */
+export function nodes() {
+  /** @type {Admin.Nodes} */
+  let all = notLoaded();
+  /** @type {Admin.Shard[]} */
+  let shards = [];
+  return {
+    title: 'Nodes',
+    section: 'nodes',
+    async load() {
+      all = await get('/admin/v1/nodes');
+      if (all.groups[0]?.shard) shards = rows((await optional(get('/admin/v1/shards'))).shards);
+    },
+    view: () => [
+      heading({title: 'Nodes'}),
+      rows(all.unavailable_shards).map(({reason}) => errorView(`${capitalised(reason)}.`)),
+      all.groups.map((group) =>
+        groupCard(
+          group,
+          shards.find(({name}) => name === group.shard),
+        ),
+      ),
+    ],
+  };
+}

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/copy_fetcher.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/codec.h"
+#include "base/hmac.h"
+#include "base/status.h"
+#include "engine/backup.h"
+#include "engine/cluster_records.h"
+#include "engine/recovery.h"
+#include "engine/verification.h"
+#include "journal/inspection.h"
+#include "server/backup_schedule.h"
+#include "server/data_replacement.h"
+#include "store/rocksdb_store.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr Duration kFetcherPollInterval = absl::Milliseconds(200);
+/// Other nodes get this long to respond to the first notice before a backup is considered.
+constexpr Duration kDonorsWait = absl::Seconds(4);
+constexpr std::chrono::seconds kProgressLogInterval{5};
+constexpr std::uint64_t kVerificationCacheBytes = 4u << 20;
+
+/// Whether no other source needs to be tried.
+bool EndsSearch(const Status& status) { return status.ok() || absl::IsResourceExhausted(status); }
+
+}  // namespace
+
+CopyFetcher::CopyFetcher(Dependencies dependencies) : parts_(std::move(dependencies)) {
+  thread_.Post([this] { Poll(); });
+}
+
+Status CopyFetcher::CheckStillNeeded() const {
+  const bool is_needed =
+      !is_stopping_ && parts_.node.view().standing == journal::Standing::kNeedsCopy;
+  return is_needed ? Status() : Unavailable("the node no longer needs the copy");
+}
+
+void CopyFetcher::Poll() {
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (!CheckStillNeeded().ok()) {
+    try_at_ = {};
+  } else if (try_at_ == env::MonotonicTime()) {
+    try_at_ = env::After(now, kDonorsWait);
+    parts_.log.Warn("copy_needed", {{"reason", parts_.node.repair_state().own.activity}});
+  } else if (now >= try_at_ || parts_.node.repair_state().Donors() != donors_) {
+    const Status status = TrySources();
+    IgnoreError(AbandonReplacement(parts_.files, parts_.options.data_dir),
+                "the next try removes it");
+    if (is_stopping_) return;
+    if (EndsSearch(status)) return parts_.on_done(status);
+    parts_.node.Announce(std::string(Message(status)), "");
+    parts_.log.Warn("copy_unavailable", {{"reason", Message(status)}});
+    try_at_ = env::After(std::chrono::steady_clock::now(), backoff_.Next(random_));
+  }
+  thread_.PostAfter(kFetcherPollInterval, [this] { Poll(); });
+}
+
+Status CopyFetcher::TrySources() {
+  const journal::RepairState state = parts_.node.repair_state();
+  donors_ = state.Donors();
+  std::string of_peers = "no running node has data that the journal continues";
+  for (const std::string& donor : donors_) {
+    Status status = TryPeer(donor);
+    if (EndsSearch(status)) return status;
+    parts_.log.Warn("copy_failed", {{"from", donor}, {"reason", Message(status)}});
+    of_peers = fmt::format("the copy from {} failed: {}", donor, Message(status));
+  }
+  const std::string& folder = parts_.options.backup.to;
+  std::string of_backups =
+      folder.empty() ? "backup.to is not set" : folder + " has no backup of this cluster";
+  const std::vector<std::string> backups = BackupsOfCluster(parts_.files, folder, state.cluster_id);
+  for (const std::string& path : backups) {
+    Status status = TryBackup(path);
+    if (EndsSearch(status)) return status;
+    if (path == backups.front())
+      of_backups = fmt::format("the backup {} is unusable: {}", path, Message(status));
+  }
+  if (Status status = TryWholeJournal(); EndsSearch(status)) return status;
+  return Unavailable("waiting for a copy: {}; {}", of_peers, of_backups);
+}
+
+Status CopyFetcher::TryPeer(const std::string& donor) {
+  std::string token;
+  while (token.size() < Hmac::kBytes) ByteWriter(&token).U64(random_.Bits());
+  parts_.node.Announce("requesting a copy from " + donor, front::cluster::GrantOf(token, donor));
+  SLUICE_ASSIGN_OR_RETURN(auto source,
+                          front::cluster::OpenPeerCopy(donor, parts_.secure, token, is_stopping_));
+  return Fetch(std::move(source), donor);
+}
+
+Status CopyFetcher::TryBackup(const std::string& path) {
+  if (const auto found = rejected_backups_.find(path); found != rejected_backups_.end())
+    return found->second;
+  SLUICE_ASSIGN_OR_RETURN(auto source, front::cluster::OpenFolderCopy(parts_.files, path));
+  Status status = Fetch(std::move(source), path);
+  if (!status.ok()) parts_.log.Warn("copy_failed", {{"from", path}, {"reason", Message(status)}});
+  if (absl::IsDataLoss(status) || absl::IsFailedPrecondition(status))
+    rejected_backups_[path] = status;
+  return status;
+}
+
+// The copy is empty, and the node then reads the journal from its first record.
+Status CopyFetcher::TryWholeJournal() {
+  const journal::RepairState state = parts_.node.repair_state();
+  if (parts_.node.data().is_empty || state.own.recoveries.floor >= 0) {
+    return FailedPrecondition("the journal does not continue an empty node");
+  }
+  SLUICE_ASSIGN_OR_RETURN(const auto journal, parts_.open_journal());
+  SLUICE_ASSIGN_OR_RETURN(const bool is_whole,
+                          journal::HasWholeHistory(*journal, state.cluster_id));
+  if (!is_whole) return FailedPrecondition("the journal does not have the whole history");
+  SLUICE_RETURN_IF_ERROR(BeginReplacement(parts_.files, parts_.options.data_dir).status());
+  return Commit(journal::kFromJournal);
+}
+
+Status CopyFetcher::Fetch(std::unique_ptr<Source> source, const std::string& origin) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string dir,
+                          BeginReplacement(parts_.files, parts_.options.data_dir));
+  SLUICE_RETURN_IF_ERROR(Download(*source, origin, dir));
+  source.reset();
+  parts_.node.Announce("verifying the copy from " + origin, "");
+  SLUICE_ASSIGN_OR_RETURN(const journal::Position position, Verify(dir));
+  SLUICE_ASSIGN_OR_RETURN(const auto journal, parts_.open_journal());
+  SLUICE_ASSIGN_OR_RETURN(const bool is_in_journal, journal::Contains(*journal, position.link));
+  SLUICE_RETURN_IF_ERROR(
+      parts_.node.repair_state().CheckCopy(position, journal->bounds().first, is_in_journal));
+  return Commit(origin);
+}
+
+Status CopyFetcher::Download(Source& source, const std::string& origin, const std::string& dir) {
+  env::FileSystem& files = parts_.files;
+  std::uint64_t total = 0;
+  for (const Source::File& file : source.files()) total += file.bytes;
+  SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free, files.FreeBytes(dir));
+  if (const std::uint64_t needed = total + parts_.engine.free_bytes_reserve; free < needed) {
+    return ResourceExhausted(
+        "the disk of {} has {} MiB free, but the copy from {} needs {} MiB. The node deletes no "
+        "data by "
+        "itself: add space, or remove what you no longer need from the data directory",
+        parts_.options.data_dir, free >> 20, origin, needed >> 20);
+  }
+  std::uint64_t done = 0;
+  env::MonotonicTime log_at;
+  for (std::size_t index = 0; index < source.files().size(); ++index) {
+    const Source::File& file = source.files()[index];
+    const std::string path = env::JoinPath(dir, file.name);
+    SLUICE_RETURN_IF_ERROR(files.CreateDirectory(env::ParentPath(path)));
+    SLUICE_ASSIGN_OR_RETURN(const auto out, files.Open(path, env::OpenMode::kCreateNew));
+    for (std::uint64_t offset = 0; offset < file.bytes;) {
+      SLUICE_RETURN_IF_ERROR(CheckStillNeeded());
+      parts_.node.Announce(
+          fmt::format("copying from {}: {} of {} MiB", origin, done >> 20, total >> 20), "");
+      if (const env::MonotonicTime now = std::chrono::steady_clock::now(); now >= log_at) {
+        log_at = now + kProgressLogInterval;
+        parts_.log.Info("copy_progress", {{"from", origin}, {"bytes", done}, {"total", total}});
+      }
+      SLUICE_ASSIGN_OR_RETURN(const std::string chunk, source.Read(index, offset));
+      SLUICE_RETURN_IF_ERROR(out->WriteAt(offset, chunk));
+      offset += chunk.size();
+      done += chunk.size();
+    }
+    SLUICE_RETURN_IF_ERROR(out->SyncData());
+    SLUICE_RETURN_IF_ERROR(files.SyncDirectory(env::ParentPath(path)));
+  }
+  return {};
+}
+
+StatusOr<journal::Position> CopyFetcher::Verify(const std::string& dir) {
+  SLUICE_ASSIGN_OR_RETURN(const auto store,
+                          store::OpenRocksDb({.path = env::JoinPath(dir, engine::kStoreDirName),
+                                              .block_cache_bytes = kVerificationCacheBytes,
+                                              .create_if_missing = false,
+                                              .flush_on_close = true}));
+  log::Options options = parts_.engine.log;
+  options.has_all_applied = true;
+  SLUICE_ASSIGN_OR_RETURN(const engine::Recovered recovered,
+                          engine::Recover(parts_.files, env::JoinPath(dir, engine::kLogDirName),
+                                          options, *store, /*fresh_id_key=*/0));
+  SLUICE_RETURN_IF_ERROR(engine::VerifyData(*store, recovered.log.get(), is_stopping_));
+  SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, engine::ReadLocalData(*store));
+  return data.position;
+}
+
+Status CopyFetcher::Commit(std::string_view origin) {
+  SLUICE_RETURN_IF_ERROR(CheckStillNeeded());
+  const std::string& dir = parts_.options.data_dir;
+  const std::string aside = parts_.node.data().is_empty
+                                ? ""
+                                : absl::FormatTime("replaced-%E4Y%m%dT%H%M%E3SZ",
+                                                   parts_.clock.Now(), absl::UTCTimeZone());
+  SLUICE_RETURN_IF_ERROR(CommitReplacement(parts_.files, dir, aside));
+  parts_.log.Info("copy_verified", {{"from", origin}});
+  if (!aside.empty()) {
+    parts_.log.Warn("data_set_aside", {{"dir", env::JoinPath(dir, aside)},
+                                       {"advice", "delete it when you no longer need it"}});
+  }
+  return {};
+}
+
+}  // namespace sluice::server
