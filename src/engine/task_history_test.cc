@@ -94,7 +94,8 @@ TEST(HistoryRecords, HaveTheDocumentedBytes) {
             "839206e3"
             "0000000000000007"
             "fffffffffffffffc");
-  const std::string bytes = absl::HexStringToBytes("01041405017403683a31016b0704e8071a0600");
+  const std::string bytes(
+      "\x01\x04\x14\x05\x01\x74\x03\x68\x3a\x31\x01\x6b\x07\x04\xe8\x07\x1a\x06\x00", 19);
   const StatusOr<core::HistoryEntry> entry = DecodeHistoryEntry(7, bytes);
   ASSERT_TRUE(entry.ok()) << entry.status();
   EXPECT_EQ(entry->end, core::TaskEnd::kExhausted);

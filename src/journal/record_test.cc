@@ -57,11 +57,9 @@ TEST(JournalRecord, LaterVersionIsNoDamage) {
 TEST(Record, NoticeAndRecoveryKeepTheirBytes) {
   const Notice notice{Standing::kAhead, "a", "c", {{1, 2}, FromMicros(3), 4}, {},
                       {5, 6, -1},       "g", "t"};
-  const std::string bytes = absl::HexStringToBytes(
-      "03016101630100000000000000040604"
-      "0000000000000000010000"
-      "050c0101670174");
-  EXPECT_EQ(EncodeNotice(notice), bytes);
+  const std::string bytes = EncodeNotice(notice);
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "030161016301000000000000000406040000000000000000010000050c0101670174");
   EXPECT_EQ(*DecodeNotice(bytes), notice);
   EXPECT_FALSE(DecodeNotice(bytes.substr(0, bytes.size() - 1)).ok());
   const Recovery recovery{1, 2, 3};
