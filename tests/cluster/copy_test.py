@@ -56,7 +56,7 @@ class CopyTest(PostgresCase):
         empty = cluster.add()
         cluster.start()
         self.assertEqual([len(set_aside(node)) for node in (empty, outdated, damaged)], [0, 1, 1])
-        self.assertRegex(empty.output(), r"(?s)copy_needed.*copy_progress .* total=\d+.*copy_verified")
+        self.assertRegex(empty.whole_output(), r"(?s)copy_needed.*copy_progress .* total=\d+.*copy_verified")
         self.assertEqual(list(pathlib.Path(owner.data_dir).glob("copy.*/*")), [])
         self.assert_serves_alone(cluster, damaged)
         old = Server(self.binary, str(set_aside(outdated)[0]), "--cluster-detach").start()
@@ -74,7 +74,7 @@ class CopyTest(PostgresCase):
         wait_until(lambda: node.http("GET", "/v2/projects/p/locations/l/queues/held/tasks?responseView=FULL") and not node.is_running,
                    READY_SECONDS, node.output)
         self.assertEqual(NodeClients(cluster.start().owner()).task_bodies(), [body])
-        self.assertIn("copy_verified from=journal", node.output())
+        self.assertIn("copy_verified from=journal", node.whole_output())
 
     def test_all_disks_are_restored_from_the_newest_sound_backup(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -82,8 +82,8 @@ class CopyTest(PostgresCase):
         owner = cluster.owner()
         Traffic(owner.address).create("events").publish("events", [b"a message in the log"])
         self.age(cluster)
-        written = owner.output().count("backup_written")
-        wait_until(lambda: owner.output().count("backup_written") >= written + 3, READY_SECONDS, owner.output)
+        written = owner.whole_output().count("backup_written")
+        wait_until(lambda: owner.whole_output().count("backup_written") >= written + 3, READY_SECONDS, owner.output)
         self.assertEqual(metric(owner, "sluice_cluster_restorable"), 1)
         [group] = json.loads(cluster.standbys()[0].http("GET", "/admin/v1/nodes")[1])["groups"]
         self.assertLess(group["cluster"]["backups"]["newest_age_seconds"], READY_SECONDS)
@@ -96,12 +96,12 @@ class CopyTest(PostgresCase):
             overwrite(path, b"a message in the log")
         self.assert_serves_alone(cluster.start(), owner, b"later")
         self.assertEqual(Traffic(owner.address).bodies("events", 1), [b"a message in the log"])
-        self.assertIn(f"copy_failed from={newest}", cluster.output())
+        self.assertIn(f"copy_failed from={newest}", "".join(node.whole_output() for node in cluster.nodes))
 
     def test_a_node_without_a_source_waits_and_says_why(self):
         cluster = self.start_cluster(1)
         owner = cluster.owner()
-        self.assertIn("cluster_not_restorable", owner.output())
+        self.assertIn("cluster_not_restorable", owner.whole_output())
         self.assertEqual(metric(owner, "sluice_cluster_restorable"), 0)
         self.age(cluster)
         owner.stop()

@@ -74,11 +74,11 @@ class PostgresTableTest(PostgresCase):
         self.database.query(f"CREATE OR REPLACE PROCEDURE sluice.{self.table}_begin() LANGUAGE plpgsql AS 'BEGIN COMMIT; END';"
                             f"ALTER PROCEDURE sluice.{self.table}_begin OWNER TO postgres")
         cluster = self.start_cluster(1)
-        self.await_output(cluster.owner(), "cannot replace the outdated procedures")
-        self.database.query(re.search(r"(?ms)^BEGIN;.*^COMMIT;", cluster.owner().output())[0])
+        wait_until(lambda: "cannot replace the outdated procedures" in cluster.owner().whole_output(), READY_SECONDS, cluster.output)
+        self.database.query(re.search(r"(?ms)^BEGIN;.*^COMMIT;", cluster.owner().whole_output())[0])
         second = cluster.add()
         cluster.start()
-        self.assertNotIn("outdated procedures", second.output())
+        self.assertNotIn("outdated procedures", second.whole_output())
 
     def test_an_empty_search_path_on_pooled_connections_is_harmless(self):
         with pgbouncer(self.database, "transaction") as address:

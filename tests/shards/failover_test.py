@@ -130,7 +130,7 @@ class Failover(ShardCase):
         self.assertEqual(self.call(follower, "POST", "/admin/v1/overview", {})["count"], 1)
 
     def test_a_cluster_keeps_serving_when_it_refuses_its_first_list(self):
-        shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
+        shards = self.shards({"a": BY_SUFFIX["a"], "main": None}, journals={"main": shared_postgres().journal_url("first_list")})
         nodes = shards.nodes_of("main")
         as_shard = {node: node.arguments for node in nodes}
 

@@ -58,8 +58,11 @@ class Server:
     def address(self):
         return f"127.0.0.1:{self.port}"
 
+    def whole_output(self):
+        return pathlib.Path(self.data_dir + ".out").read_text(errors="replace")
+
     def output(self):
-        return pathlib.Path(self.data_dir + ".out").read_text(errors="replace")[-4000:]
+        return self.whole_output()[-4000:]
 
     def kill(self):
         """Kills the process with SIGKILL."""
