@@ -306,6 +306,11 @@ sluice_binary_test(sink_python
     --server "$<TARGET_FILE:sluice>"
   LABELS sink TIMEOUT 300)
 
+# SLUICE_SOAK_ROUNDS sets the number of kills.
+sluice_binary_test(sink_outbox
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/sink/outbox_test.py" --server "$<TARGET_FILE:sluice>"
+  LABELS crash TIMEOUT 1800)
+
 sluice_binary_test(sink_recovery
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/sink/recovery_test.py"
     --server "$<TARGET_FILE:sluice>"

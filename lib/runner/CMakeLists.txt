@@ -12,7 +12,7 @@ sluice_library(sluice_runner
     json_text.cc not_json.cc option_defaults.cc option_parser.cc option_rules.cc option_table.cc
     option_values.cc progress.cc record_mapper.cc sink_settings.cc taken_messages.cc template_text.cc
     file_source_checksums.cc text_input.cc topic_position.cc
-  DEPS sluice_env sluice_kafka_names sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
+  DEPS sluice_env sluice_kafka_names sluice_postgres_url sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
     simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")
 target_include_directories(sluice_runner SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
@@ -31,6 +31,7 @@ sluice_test(runner_test
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_task_sink  # the part with real clients
-    SOURCES kafka_source.cc make_source.cc subscription_client.cc subscription_source.cc task_sink.cc
-    DEPS sluice_kafka sluice_runner sluice_sink_client sluice_sink_staged)
+    SOURCES kafka_source.cc make_source.cc outbox_table.cc postgres_source.cc subscription_client.cc
+      subscription_source.cc task_sink.cc
+    DEPS sluice_kafka sluice_postgres sluice_runner sluice_sink_client sluice_sink_staged)
 endif()

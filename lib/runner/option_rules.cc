@@ -35,6 +35,7 @@ class Checker {
     SLUICE_RETURN_IF_ERROR(CheckEndpoints());
     SLUICE_RETURN_IF_ERROR(CheckMessages());
     SLUICE_RETURN_IF_ERROR(CheckKafka());
+    SLUICE_RETURN_IF_ERROR(CheckPostgres());
     SLUICE_RETURN_IF_ERROR(CheckTarget());
     SLUICE_RETURN_IF_ERROR(CheckBody());
     return CheckSink();
@@ -73,10 +74,12 @@ class Checker {
   }
 
   Status CheckInput() const {
-    const bool has_files = options_.subscription.empty() && options_.kafka.topic.empty();
+    const bool has_files = options_.subscription.empty() && options_.kafka.topic.empty() &&
+                           options_.postgres.table.empty();
     if (has_files && options_.stops_when_empty) {
       return InvalidArgument(
-          "until-empty requires --from pubsub:SUBSCRIPTION or kafka:TOPIC: a run ends at the end "
+          "until-empty requires --from pubsub:SUBSCRIPTION, kafka:TOPIC or postgres:TABLE: a run "
+          "ends at the end "
           "of its files anyway");
     }
     const std::string csv_key = FirstWith("csv.");
@@ -136,6 +139,29 @@ class Checker {
       }
     }
     return {};
+  }
+
+  Status CheckPostgres() const {
+    const PostgresOptions& source = options_.postgres;
+    if (source.table.empty()) {
+      if (!Has("postgres.")) return {};
+      return InvalidArgument("{} requires --from postgres:TABLE", FirstWith("postgres."));
+    }
+    if (options_.from.size() > 1)
+      return InvalidArgument("from postgres:{} cannot be combined with other sources",
+                             source.table);
+    if (source.url.empty())
+      return InvalidArgument("--postgres.url is required: the database of the table");
+    if (!source.deletes_rows) {
+      return InvalidArgument(
+          "--postgres.delete-rows is required, to confirm that the sink will empty the table {}",
+          source.table);
+    }
+    if (!Has("checkpoint-") && !options_.sink_options.is_exactly_once()) return {};
+    return InvalidArgument(
+        "a table needs neither checkpoints nor exactly-once. Each committed row becomes exactly "
+        "one task, provided that after a "
+        "crash some run resumes within the queue's tombstone_ttl");
   }
 
   Status CheckKafka() const {

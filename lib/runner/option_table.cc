@@ -13,6 +13,7 @@
 #include "base/target_limits.h"
 #include "base/text.h"
 #include "kafka/names.h"
+#include "postgres/url.h"
 #include "runner/option_values.h"
 #include "sink/src/option_parsing.h"
 #include "sink/src/service_location.h"
@@ -64,9 +65,13 @@ auto Method() { return OneOf({"POST", "GET", "HEAD", "PUT", "DELETE", "PATCH", "
 Status SetFrom(RunnerOptions& o, std::string_view value) {
   constexpr std::string_view kPubSub = "pubsub:";
   constexpr std::string_view kKafka = "kafka:";
+  constexpr std::string_view kPostgres = "postgres:";
   if (value.starts_with("kafka://")) {
     return InvalidArgument("write kafka:TOPIC, and name the brokers with kafka.brokers");
   }
+  if (postgres::IsUrl(value) || value == kPostgres)
+    return InvalidArgument("write postgres:TABLE, and name the database with postgres.url");
+  if (value.starts_with(kPostgres)) o.postgres.table = value.substr(kPostgres.size());
   if (value.starts_with(kKafka)) {
     SLUICE_ASSIGN_OR_RETURN(o.kafka.topic, kafka::ParseTopic(value.substr(kKafka.size())));
   }
@@ -149,9 +154,10 @@ std::vector<Option> CsvOptions() {
 
 std::vector<Option> SourceAndQueueOptions() {
   std::vector<Option> table = {
-      {"from", kValue, "SOURCE", "FILE or - (repeatable); pubsub:SUBSCRIPTION; kafka:TOPIC",
-       SetFrom},
-      {"until-empty", kSwitch, "", "Exit when the subscription or Kafka topic has no more records",
+      {"from", kValue, "SOURCE",
+       "FILE or - (repeatable); pubsub:SUBSCRIPTION; kafka:TOPIC; postgres:TABLE", SetFrom},
+      {"until-empty", kSwitch, "",
+       "Exit when the subscription, Kafka topic or table has no more records",
        StoreIn(ParseBool, &RunnerOptions::stops_when_empty)},
       {"queue", kValue, "NAME", "A short name, or projects/P/locations/L/queues/Q",
        StoreIn(AnyText, &RunnerOptions::queue)},
@@ -228,6 +234,37 @@ std::vector<Option> KafkaSourceOptions() {
   };
 }
 
+StatusOr<std::string> ParsePostgresUrl(std::string_view value) {
+  if (!postgres::IsUrl(value))
+    return InvalidArgument("the URL must begin with postgres:// or postgresql://");
+  SLUICE_RETURN_IF_ERROR(postgres::CheckNoPassword(value, "postgres.password-file"));
+  return std::string(value);
+}
+
+StatusOr<std::int64_t> ParseBatchRows(std::string_view value) {
+  constexpr std::int64_t kRowsMax = 100'000;
+  SLUICE_ASSIGN_OR_RETURN(const std::int64_t rows, ParsePositive(value));
+  if (rows > kRowsMax) return InvalidArgument("a batch has at most {} rows", kRowsMax);
+  return rows;
+}
+
+std::vector<Option> PostgresSourceOptions() {
+  using R = RunnerOptions;
+  using P = PostgresOptions;
+  return {
+      {"postgres.url", kValue, "URL", "The database of the table, as postgres://USER@HOST/DATABASE",
+       StoreIn(ParsePostgresUrl, &R::postgres, &P::url)},
+      {"postgres.password-file", kValue, "FILE", "A file with the user's password",
+       StoreIn(AnyText, &R::postgres, &P::password_file)},
+      {"postgres.delete-rows", kSwitch, "", "Confirm that each row is deleted once its task exists",
+       StoreIn(ParseBool, &R::postgres, &P::deletes_rows)},
+      {"postgres.batch-rows", kValue, "N", "Rows in one transaction",
+       StoreIn(ParseBatchRows, &R::postgres, &P::batch_rows), "1000"},
+      {"postgres.poll-interval", kValue, "TIME", "Time between reads of an empty table",
+       StoreIn(DurationFrom(absl::Milliseconds(1)), &R::postgres, &P::poll_interval), "100ms"},
+  };
+}
+
 std::vector<Option> TargetOptions() {
   using M = MappingOptions;
   return {
@@ -287,7 +324,7 @@ std::vector<Option> BuildTable() {
   std::vector<Option> table;
   for (const std::vector<Option>& part :
        {SourceAndQueueOptions(), CsvOptions(), PubSubOptions(), CheckpointAndFailureOptions(),
-        KafkaSourceOptions(), TargetOptions(), LibraryOptions()}) {
+        KafkaSourceOptions(), PostgresSourceOptions(), TargetOptions(), LibraryOptions()}) {
     table.insert(table.end(), part.begin(), part.end());
   }
   return table;

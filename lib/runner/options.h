@@ -52,11 +52,21 @@ struct KafkaOptions {
   Duration discovery_interval = absl::Seconds(30);
 };
 
+/// The options `postgres.*`.
+struct PostgresOptions {
+  std::string table;  // set when that is the source
+  std::string url;
+  std::string password_file;
+  bool deletes_rows = false;
+  std::int64_t batch_rows = 1000;
+  Duration poll_interval = absl::Milliseconds(100);
+};
+
 struct RunnerOptions {
   std::vector<std::string> from;
   std::string subscription;  // projects/P/subscriptions/S when that is the source
   InputOptions input;
-  bool stops_when_empty = false;  // of a subscription or a Kafka topic
+  bool stops_when_empty = false;  // of any source but files
   std::string queue;
   sink::ServiceLocation tasks_at;
   sink::ServiceLocation messages_at;  // of the subscription and the dead-letter topic
@@ -69,6 +79,7 @@ struct RunnerOptions {
   std::string dead_letter_file;
   std::optional<TopicName> dead_letter_topic;
   KafkaOptions kafka;
+  PostgresOptions postgres;
   MappingOptions mapping;
   sink::SinkDraft sink_options;
   /// Not in `sink_options`: it also guards the first batch of exactly-once delivery (host.h).

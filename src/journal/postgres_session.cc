@@ -28,11 +28,9 @@ SELECT current_setting('server_version_num')::bigint, current_setting('transacti
      AND relname ~ '^{}_(state|segment_[0-9]+)$' AND pg_table_is_visible(oid)),
   {}, pg_backend_pid()::bigint, EXISTS (SELECT FROM pg_stat_replication))sql";
 
-// The query has one snapshot, with all or nothing of what another node is creating. pg_dump leaves
-// an empty search_path on a pooled connection, in which case the session's default applies.
+// The query has one snapshot, with all or nothing of what another node is creating.
 constexpr std::string_view kFindTablesSql = R"sql(
-SELECT set_config(name, reset_val, true) FROM pg_settings
-WHERE name = 'search_path' AND current_schema() IS NULL;
+{1}
 SELECT quote_ident(nspname), quote_literal(quote_ident(nspname)), count(relname)
 FROM unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, place)
   JOIN pg_namespace USING (nspname)
@@ -101,7 +99,8 @@ std::string PostgresSession::NameOf(std::string_view suffix) const {
 
 StatusOr<int> PostgresSession::FindTables() {
   SLUICE_ASSIGN_OR_RETURN(const Row row,
-                          connection_->QueryScript(fmt::format(kFindTablesSql, options_.table)));
+                          connection_->QueryScript(fmt::format(kFindTablesSql, options_.table,
+                                                               postgres::kRestoreSearchPathSql)));
   schema_ = {std::string(row.Bytes(0)), std::string(row.Bytes(1))};
   return ParseNumber<int>(row.Bytes(2)).value_or(0);
 }

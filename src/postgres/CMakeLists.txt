@@ -1,7 +1,9 @@
+sluice_library(sluice_postgres_url SOURCES url.cc DEPS sluice_base absl::strings)
+
 find_path(SLUICE_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # only the header: see library.h
 sluice_library(sluice_postgres
-  SOURCES connection.cc library.cc login.cc url.cc
-  DEPS sluice_env absl::strings ${CMAKE_DL_LIBS})
+  SOURCES connection.cc library.cc login.cc
+  DEPS sluice_env sluice_postgres_url absl::strings ${CMAKE_DL_LIBS})
 target_include_directories(sluice_postgres SYSTEM PUBLIC "${SLUICE_LIBPQ_INCLUDE}")
 
 # What needs a server is tested in tests/cluster.

@@ -36,7 +36,7 @@ Status StatusOf(const PGresult* result) {
       "PostgreSQL: " + OneLine(state.empty() ? PQresultErrorMessage(result)
                                              : FieldOf(result, PG_DIAG_MESSAGE_PRIMARY));
   using Code = absl::StatusCode;
-  constexpr std::array<std::pair<std::string_view, Code>, 9> kCodes = {{
+  constexpr std::array<std::pair<std::string_view, Code>, 12> kCodes = {{
       {"42P01", Code::kNotFound},           // undefined_table
       {"42883", Code::kNotFound},           // undefined_function
       {"42P07", Code::kAlreadyExists},      // duplicate_table
@@ -45,6 +45,9 @@ Status StatusOf(const PGresult* result) {
       {"P0002", Code::kOutOfRange},         // no_data_found
       {"53100", Code::kResourceExhausted},  // disk_full
       {"42", Code::kFailedPrecondition},    // syntax error or access rule violation
+      {"22", Code::kFailedPrecondition},    // data exception
+      {"23", Code::kFailedPrecondition},    // integrity constraint violation
+      {"P0", Code::kFailedPrecondition},    // raised by a trigger
       {"3F", Code::kFailedPrecondition},    // invalid schema name
   }};
   for (const auto& [prefix, code] : kCodes) {

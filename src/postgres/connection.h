@@ -26,6 +26,12 @@
 
 namespace sluice::postgres {
 
+/// pg_dump leaves an empty search_path on a pooled connection. This statement then restores the
+/// session's default, until the end of the transaction.
+inline constexpr std::string_view kRestoreSearchPathSql =
+    "SELECT set_config(name, reset_val, true) FROM pg_settings WHERE name = 'search_path' AND "
+    "current_schema() IS NULL;";
+
 /// A parameter of the type bigint, or a timestamptz as Row::Int64 returns it.
 [[nodiscard]] std::string EncodeInt64(std::int64_t value);
 

@@ -29,14 +29,15 @@ constexpr std::array<std::pair<const char*, const char*>, 7> kDefaults = {{
     {"tcp_user_timeout", "10000"},
 }};
 
-StatusOr<std::string> ReadPassword(const std::string& path) {
+StatusOr<std::string> ReadPassword(const Login& login) {
+  const std::string& path = login.password_file;
   if (path.empty()) return "";
   env::PosixFileSystem files;
   StatusOr<std::string> text = env::ReadFile(files, path, kPasswordBytesMax);
-  if (!text.ok()) return InvalidArgument("journal_password_file: {}", Message(text.status()));
+  if (!text.ok()) return InvalidArgument("{}: {}", login.password_key, Message(text.status()));
   text->erase(text->find_last_not_of("\r\n") + 1);
   if (text->empty() || text->find('\n') != std::string::npos) {
-    return InvalidArgument("journal_password_file: {} must contain one line, the password", path);
+    return InvalidArgument("{}: {} must contain one line, the password", login.password_key, path);
   }
   return text;
 }
@@ -49,13 +50,12 @@ Status CheckParameter(std::string_view name, const std::string& value) {
   if (name == "sslmode" &&
       !IsOneOf(value, {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"})) {
     return InvalidArgument(
-        "journal: sslmode={} is not disable, allow, prefer, require, verify-ca or verify-full",
-        value);
+        "sslmode={} is not disable, allow, prefer, require, verify-ca or verify-full", value);
   }
   // libpq may ignore a file that is missing, and then verifies less than was intended.
   if (IsOneOf(name, {"sslrootcert", "sslcert", "sslcrl"}) && value != "system") {
     const Status found = env::PosixFileSystem().Stat(value).status();
-    if (!found.ok()) return InvalidArgument("journal: {}: {}", name, Message(found));
+    if (!found.ok()) return InvalidArgument("{}: {}", name, Message(found));
   }
   return {};
 }
@@ -75,29 +75,32 @@ bool AreAllReadOnly(std::string_view message) {
 
 /// libpq has no error codes for a failed connection. A message that is not recognised, such as a
 /// translated one, counts as transient, which only delays the same report.
-Status ExplainFailure(const PGconn* connection) {
+Status ExplainFailure(const PGconn* connection, const Login& login) {
   const std::string message = OneLine(PQerrorMessage(connection));
   const auto mentions = [&message](std::initializer_list<std::string_view> phrases) {
     return std::ranges::any_of(phrases, [&](auto each) { return message.find(each) != each.npos; });
   };
-  const auto refuse = [&message](std::string_view advice) {
-    return FailedPrecondition("cannot connect to PostgreSQL: {}. {}", message, advice);
+  const std::string password_flag =
+      absl::StrReplaceAll(std::string(login.password_key), {{"_", "-"}});
+  const auto refuse = [&](std::string_view advice) {
+    return FailedPrecondition("cannot connect to PostgreSQL: {}. {}", message,
+                              fmt::format(fmt::runtime(advice), login.url_key, password_flag));
   };
   if (PQconnectionNeedsPassword(connection) != 0 || mentions({"authentication failed"})) {
-    return refuse("Check the user in --journal and the password in --journal-password-file");
+    return refuse("Check the user in --{} and the password in --{}");
   }
   if (mentions({"certificate", "does not support SSL"})) {
-    return refuse("Check the host, sslmode and sslrootcert in --journal");
+    return refuse("Check the host, sslmode and sslrootcert in --{}");
   }
   if (mentions({"does not exist", "no such database", "pg_hba.conf", "permission denied"})) {
-    return refuse("Create the database and the user that --journal names, and allow access");
+    return refuse("Create the database and the user that --{} names, and allow access");
   }
-  if (mentions({"invalid port", "invalid integer", " value: \""})) return refuse("Check --journal");
+  if (mentions({"invalid port", "invalid integer", " value: \""})) return refuse("Check --{}");
   if (AreAllReadOnly(message)) {
     return Unavailable(
-        "cannot connect to PostgreSQL: {}. A read-only replica cannot keep a journal: unless a "
-        "failover is in progress, name the primary in --journal",
-        message);
+        "cannot connect to PostgreSQL: {}. This is a read-only replica: unless a failover is in "
+        "progress, name the primary in --{}",
+        message, login.url_key);
   }
   return Unavailable("cannot connect to PostgreSQL: {}", message);
 }
@@ -112,23 +115,26 @@ std::string OneLine(std::string_view message) {
 }
 
 Status CheckLogin(const Login& login) {
-  SLUICE_RETURN_IF_ERROR(ReadPassword(login.password_file).status());
+  SLUICE_RETURN_IF_ERROR(ReadPassword(login).status());
   SLUICE_RETURN_IF_ERROR(LoadLibrary());
   char* error = nullptr;
   const std::unique_ptr<PQconninfoOption, Release> parameters(
       PQconninfoParse(login.url.c_str(), &error));
   const std::unique_ptr<char, Release> owned_error(error);
   if (parameters == nullptr) {
-    return InvalidArgument("journal: {}", OneLine(error != nullptr ? error : "out of memory"));
+    return InvalidArgument("{}: {}", login.url_key,
+                           OneLine(error != nullptr ? error : "out of memory"));
   }
   for (const PQconninfoOption* each = parameters.get(); each->keyword != nullptr; ++each) {
-    if (each->val != nullptr) SLUICE_RETURN_IF_ERROR(CheckParameter(each->keyword, each->val));
+    const Status status =
+        each->val == nullptr ? Status() : CheckParameter(each->keyword, each->val);
+    if (!status.ok()) return InvalidArgument("{}: {}", login.url_key, Message(status));
   }
   return {};
 }
 
 StatusOr<std::unique_ptr<PGconn, Release>> LogIn(const Login& login) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string password, ReadPassword(login.password_file));
+  SLUICE_ASSIGN_OR_RETURN(const std::string password, ReadPassword(login));
   std::vector<const char*> names;
   std::vector<const char*> values;
   for (const auto& [name, value] : kDefaults) {
@@ -139,7 +145,7 @@ StatusOr<std::unique_ptr<PGconn, Release>> LogIn(const Login& login) {
   values.insert(values.end(), {login.url.c_str(), password.c_str(), nullptr});
   std::unique_ptr<PGconn, Release> connection(
       PQconnectdbParams(names.data(), values.data(), /*expand_dbname=*/1));
-  if (PQstatus(connection.get()) != CONNECTION_OK) return ExplainFailure(connection.get());
+  if (PQstatus(connection.get()) != CONNECTION_OK) return ExplainFailure(connection.get(), login);
   return connection;
 }
 

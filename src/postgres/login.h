@@ -18,6 +18,9 @@ struct Login {
   std::string url;  // for libpq, without a password
   /// Read for each connection, so that the password can be rotated. Empty: there is none.
   std::string password_file;
+  /// The settings for these two, which errors name.
+  std::string_view url_key = "journal";
+  std::string_view password_key = "journal_password_file";
 };
 
 /// Checks the URL and the files without connecting.

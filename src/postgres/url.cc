@@ -16,18 +16,6 @@ namespace {
 constexpr std::string_view kTableParameter = "table=";
 constexpr std::string_view kDefaultTable = "sluice_journal";
 
-/// Does not rely on the structure of the URL, which a password with `/` or `?` breaks.
-Status CheckNoPassword(std::string_view url) {
-  url.remove_prefix(SplitUrl(url).prefix.size());
-  const std::size_t at = url.rfind('@');
-  const bool is_in_authority = at != std::string_view::npos && url.find(':') < at;
-  const std::string decoded = absl::AsciiStrToLower(DecodePercent(url).value_or(std::string(url)));
-  if (!is_in_authority && decoded.find("password=") == std::string::npos) return {};
-  return InvalidArgument(
-      "the URL contains a password, which other users and the log would see; put it into a file "
-      "and set journal_password_file. In a parameter, write @ as %40");
-}
-
 Status CheckTableName(std::string_view name) {
   const auto is_allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
@@ -42,12 +30,25 @@ Status CheckTableName(std::string_view name) {
 
 }  // namespace
 
+// Does not rely on the structure of the URL, which a password with `/` or `?` breaks.
+Status CheckNoPassword(std::string_view url, std::string_view file_key) {
+  url.remove_prefix(SplitUrl(url).prefix.size());
+  const std::size_t at = url.rfind('@');
+  const bool is_in_authority = at != std::string_view::npos && url.find(':') < at;
+  const std::string decoded = absl::AsciiStrToLower(DecodePercent(url).value_or(std::string(url)));
+  if (!is_in_authority && decoded.find("password=") == std::string::npos) return {};
+  return InvalidArgument(
+      "the URL contains a password, which other users and the log would see; put it into a file "
+      "and set {}. In a parameter, write @ as %40",
+      file_key);
+}
+
 bool IsUrl(std::string_view text) {
   return text.starts_with("postgres://") || text.starts_with("postgresql://");
 }
 
 StatusOr<TableAddress> ParseUrl(std::string_view url) {
-  SLUICE_RETURN_IF_ERROR(CheckNoPassword(url));
+  SLUICE_RETURN_IF_ERROR(CheckNoPassword(url, "journal_password_file"));
   const std::size_t question_mark = url.find('?');
   TableAddress address{std::string(url.substr(0, question_mark)), std::string(kDefaultTable)};
   if (question_mark == std::string_view::npos) return address;

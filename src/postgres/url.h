@@ -25,6 +25,9 @@ struct TableAddress {
 /// Whether `text` begins with postgres:// or postgresql://.
 [[nodiscard]] bool IsUrl(std::string_view text);
 
+/// The error recommends the setting `file_key` instead. Requires: IsUrl.
+Status CheckNoPassword(std::string_view url, std::string_view file_key);
+
 /// Refuses a password, so that a URL that was accepted may be printed. Requires: IsUrl.
 StatusOr<TableAddress> ParseUrl(std::string_view url);
 

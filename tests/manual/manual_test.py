@@ -26,7 +26,7 @@ from kafka import Brokers  # noqa: E402
 from loopback import restart_with_only_loopback  # noqa: E402
 from page import Commands, File, PageError, steps  # noqa: E402
 from ports import free_ports  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, find_programs  # noqa: E402
 from shell import SUBSTITUTIONS, Shell  # noqa: E402
 
 SKIPPED = 77
@@ -99,6 +99,7 @@ class Reader:
             database = self._stack.enter_context(Postgres())
             database.query("CREATE DATABASE sluice OWNER sluice")
             self._ports[POSTGRES_PORT] = database.port
+            self._environment["PATH"] += f":{find_programs()}"
 
     def _make_clone(self) -> None:
         """Only what pages use, as it is after `make server`."""

@@ -27,6 +27,7 @@ auth_type = trust
 auth_file = {folder}/users
 pool_mode = {pool_mode}
 server_round_robin = 1
+server_login_retry = 1
 """
 
 

@@ -230,7 +230,7 @@ Status RunWithProgress(runner::Host& host, runner::Progress& progress) {
   return host.Run();
 }
 
-ExitCode RunWith(const runner::RunnerOptions& options) {
+ExitCode RunWith(runner::RunnerOptions options) {
   Status token = CheckClientToken(ServiceOptionsOf(options.tasks_at));
   token.Update(CheckClientToken(ServiceOptionsOf(options.messages_at)));
   if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
@@ -239,6 +239,7 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   const auto warn = [](std::string_view line) { PrintError("{}", line); };
   auto source = runner::MakeSource(options, warn);
   if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
+  if (options.mapping.task_id.empty()) options.mapping.task_id = (*source)->default_task_id();
 
   std::optional<runner::CheckpointStore> checkpoints;
   if (!options.checkpoint_dir.empty()) {
