@@ -10,12 +10,14 @@
 #include "base/names.h"
 #include "base/operation_name.h"
 #include "base/text.h"
+#include "core/jobs/schedule.h"
 #include "core/messages/batch.h"
 #include "core/messages/filter.h"
 #include "engine/checkpoint.h"
 #include "engine/frame.h"
 #include "engine/message_records.h"
 #include "engine/task_records.h"
+#include "env/time_zones.h"
 #include "log/format.h"
 #include "sluice/status.h"
 
@@ -143,6 +145,22 @@ void FuzzMessageFilter(std::string_view input) {
   SLUICE_CHECK(!filter->matches_everything() || of_none,
                "a filter that matches everything must match all messages");
   static_cast<void>(filter->Matches([](std::string_view) { return Value("value"); }));
+}
+
+void FuzzSchedule(std::string_view input) {
+  const auto schedule = core::Schedule::Parse(input);
+  if (!schedule.ok()) return;
+  // This zone has no midnight on the day after `time`.
+  static const absl::TimeZone kZone = env::LoadTimeZone("America/Havana").value();
+  Time time = absl::FromCivil(absl::CivilSecond(2028, 3, 11, 23, 58, 20), kZone);
+  static_cast<void>(schedule->ClockChangeWarning(time, kZone));
+  for (int i = 0; i < 4; ++i) {
+    const std::optional<Time> next = schedule->Next(time, kZone);
+    if (!next) return;
+    SLUICE_CHECK(*next > time && absl::ToUnixSeconds(*next) % 60 == 0,
+                 "a run must be due at a later whole minute");
+    time = *next;
+  }
 }
 
 }  // namespace sluice::fuzz

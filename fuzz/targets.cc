@@ -19,6 +19,7 @@ const std::vector<Target>& Targets() {
       {"records", FuzzRecords},
       {"messages", FuzzMessages},
       {"message_filter", FuzzMessageFilter},
+      {"schedule", FuzzSchedule},
       {"http1", FuzzHttp1},
       {"http2", FuzzHttp2},
       {"grpc_body", FuzzGrpcBody},

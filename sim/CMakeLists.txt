@@ -6,6 +6,7 @@ sluice_library(sluice_sim_world
     dead_letter_client.cc
     flow_workload.cc
     history_checker.cc
+    job_workload.cc
     message_admin.cc
     message_checker.cc
     message_receivers.cc
@@ -40,25 +41,27 @@ set(seeds_of_tasks 500)
 set(seeds_of_messages 200)
 set(seeds_of_both 100)
 set(seeds_of_flows 200)
+set(seeds_of_jobs 100)
 if(SLUICE_SANITIZE)
   set(seeds_of_tasks 50)
   set(seeds_of_messages 10)
   set(seeds_of_both 5)
   set(seeds_of_flows 10)
+  set(seeds_of_jobs 5)
 endif()
-foreach(clients tasks messages both flows)
+foreach(clients tasks messages both flows jobs)
   add_test(NAME simulation_of_${clients}
     COMMAND sluice_sim --clients ${clients} --seeds ${seeds_of_${clients}})
   set_tests_properties(simulation_of_${clients} PROPERTIES TIMEOUT 900 LABELS "simulation")
 endforeach()
-foreach(clients tasks messages flows)
+foreach(clients tasks messages flows jobs)
   add_test(NAME simulation_of_${clients}_soak
     COMMAND sh -c "exec $<TARGET_FILE:sluice_sim> --clients ${clients} --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
   set_tests_properties(simulation_of_${clients}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
-# A cluster: 500 seeds, and 20,000 others in `make soak`. One with messages takes ten times as long.
-foreach(run "tasks;400" "flows;25" "messages;50" "both;25")
+# A cluster: about 500 seeds, and 40 times as many in `make soak`. One with messages takes ten times as long.
+foreach(run "tasks;400" "flows;25" "jobs;25" "messages;50" "both;25")
   list(POP_FRONT run clients seeds)
   set(name simulation_of_cluster_with_${clients})
   if(SLUICE_SANITIZE)
@@ -97,6 +100,7 @@ function(sluice_simulation_notices clients)
   endforeach()
 endfunction()
 sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive hide-losses)
+sluice_simulation_notices(jobs reply-before-sync drop-unflushed)
 if(NOT SLUICE_SANITIZE)
   foreach(run "ignore-keys;has overtaken" "ignore-key-rate;exceeds its rate" "ignore-key-concurrency;exceeds its concurrency"
       "ignore-key-order;out of order" "forget-history;history lacks")

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
-//   --clients tasks|messages|both|flows   which APIs the simulated clients use
-//   --cluster                             three nodes on a journal instead of one server
+//   --clients tasks|messages|both|flows|jobs   which APIs the simulated clients use
+//   --cluster                                  three nodes on a journal instead of one server
 
 #include <map>
 #include <string>
@@ -23,7 +23,8 @@ struct EngineSimulation {
     static const std::map<std::string, Clients> all = {{"tasks", Clients::kTasks},
                                                        {"messages", Clients::kMessages},
                                                        {"both", Clients::kBoth},
-                                                       {"flows", Clients::kFlows}};
+                                                       {"flows", Clients::kFlows},
+                                                       {"jobs", Clients::kJobs}};
     return all;
   }
 

@@ -18,6 +18,14 @@ log::Position FlushedPosition(const store::ModelStore& store) {
   return meta ? engine::DecodeMeta(*meta)->applied : log::kBeginning;
 }
 
+StatusOr<engine::Publish> PublishOfJob(const core::JobMessage& message,
+                                       const core::SchemaCheckNeeded*) {
+  core::MessageWriter writer;
+  writer.Begin("");
+  writer.End(message.data);
+  return engine::Publish{TopicName::Parse(message.topic).value(), writer.Take(), {}};
+}
+
 void DrawMessageOptions(Random& random, engine::LaneOptions* lane) {
   lane->message_cache_bytes = random.Pick<std::size_t>(1, 3000, 64u << 20);
   core::MessageLimits& limits = lane->message_limits;
@@ -56,6 +64,7 @@ ServerOptions ServerOptions::Draw(Random& random) {
   if (random.OneIn(4)) k.lane.limits.dead_letter_ttl = absl::Seconds(random.Between(5, 60));
   k.lane.task_cache_bytes = random.Pick<std::size_t>(1, 4000, 64u << 20);
   k.lane.limits.flow_cache_bytes = k.lane.task_cache_bytes;  // no flow, about three, or all
+  k.lane.jobs.make_publish = &PublishOfJob;
   k.lane.frame_bytes_soft_max = random.Pick<std::size_t>(200, 8u << 20);
   k.store_cold_fraction = random.Pick<double>(0.0, 0.2, 0.9);
   k.sync_time_max = random.Pick<Duration>(absl::Microseconds(150), absl::Milliseconds(5),

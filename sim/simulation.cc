@@ -6,6 +6,7 @@
 
 #include "sim/cluster.h"
 #include "sim/flow_workload.h"
+#include "sim/job_workload.h"
 #include "sim/message_workload.h"
 #include "sim/one_machine.h"
 #include "sim/task_workload.h"
@@ -16,6 +17,7 @@ namespace sluice::sim {
 namespace {
 
 constexpr Duration kChaosTime = absl::Seconds(90);
+constexpr Duration kChaosTimeOfJobs = absl::Minutes(10);
 constexpr Duration kDrainTimeMax = absl::Hours(6);
 constexpr Duration kDrainStep = absl::Seconds(20);
 // Less than the time after which the engine follows a clock that jumped (engine/engine_time.h).
@@ -27,18 +29,23 @@ class Simulation {
       : world_(seed, options),
         deployment_((options.is_cluster ? MakeCluster : MakeOneMachine)(world_, workloads_)),
         start_(world_.now()),
+        chaos_time_(options.clients == Clients::kJobs ? kChaosTimeOfJobs : kChaosTime),
         clock_random_(seed),
         fault_gap_max_(world_.random().Pick<Duration>(absl::Seconds(40), absl::Seconds(10),
                                                       absl::Seconds(4))) {
+    if (options.clients == Clients::kJobs) {
+      workloads_.push_back(MakeJobWorkload(world_));
+      return;
+    }
     if (options.clients == Clients::kFlows) {
-      workloads_.push_back(MakeFlowWorkload(world_, start_ + kChaosTime));
+      workloads_.push_back(MakeFlowWorkload(world_, start_ + chaos_time_));
       return;
     }
     if (options.clients != Clients::kMessages) {
-      workloads_.push_back(MakeTaskWorkload(world_, start_ + kChaosTime));
+      workloads_.push_back(MakeTaskWorkload(world_, start_ + chaos_time_));
     }
     if (options.clients != Clients::kTasks) {
-      workloads_.push_back(MakeMessageWorkload(world_, start_ + kChaosTime));
+      workloads_.push_back(MakeMessageWorkload(world_, start_ + chaos_time_));
     }
   }
 
@@ -47,7 +54,7 @@ class Simulation {
     for (const auto& workload : workloads_) workload->Begin();
     ScheduleNextFault();
     ScheduleClockJump();
-    world_.RunUntil(start_ + kChaosTime);
+    world_.RunUntil(start_ + chaos_time_);
     if (world_.ok()) Drain();
     world_.report().counts["cold task commands"] += world_.server().cold_commands();
     world_.report().counts["segments compacted"] += world_.server().evacuated_segments();
@@ -57,8 +64,15 @@ class Simulation {
 
  private:
   void ScheduleNextFault() {
-    world_.loop().At(world_.now() + world_.random().UpTo(fault_gap_max_), [this] {
-      if (world_.now() - start_ > kChaosTime * 0.8) return;
+    Random& random = world_.random();
+    Time time = world_.now() + random.UpTo(fault_gap_max_);
+    if (world_.options().clients ==
+        Clients::kJobs) {  // one fault hits each minute's runs as they start
+      const Time minute = start_ + absl::Ceil(world_.now() - start_, absl::Minutes(1));
+      time = std::min(time, minute + random.UpTo(absl::Milliseconds(random.Pick(2, 20, 200))));
+    }
+    world_.loop().At(time, [this] {
+      if (world_.now() - start_ > chaos_time_ * 0.8) return;
       deployment_->InjectFault();
       ScheduleNextFault();
     });
@@ -77,7 +91,7 @@ class Simulation {
     world_.loop().At(end, [this] {
       world_.Trace("the clock is correct again");
       world_.server().SetClockAhead(absl::ZeroDuration());
-      if (world_.now() - start_ < kChaosTime) ScheduleClockJump();
+      if (world_.now() - start_ < chaos_time_) ScheduleClockJump();
     });
   }
 
@@ -107,6 +121,7 @@ class Simulation {
   Workloads workloads_;
   const std::unique_ptr<Deployment> deployment_;
   const Time start_;
+  const Duration chaos_time_;
   Random clock_random_;
   const Duration fault_gap_max_;
 };

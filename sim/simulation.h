@@ -2,7 +2,7 @@
 #pragma once
 
 // A deterministic simulation of the whole engine. Workloads simulate clients and targets, while
-// the server is killed, loses power or has disk errors. After 90 simulated seconds the faults stop,
+// the server is killed, loses power or has disk errors. After a while the faults stop,
 // and everything must drain. The same seed always produces the same sequence of events.
 
 #include <cstdint>

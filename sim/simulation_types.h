@@ -14,7 +14,7 @@ namespace sluice::sim {
 
 /// Which APIs the simulated clients use. Both share the lane, the log and the store. kFlows
 /// creates tasks for many receivers (flow_workload.h).
-enum class Clients : std::uint8_t { kTasks, kMessages, kBoth, kFlows };
+enum class Clients : std::uint8_t { kTasks, kMessages, kBoth, kFlows, kJobs };
 
 struct SimulationOptions {
   bool is_verbose = false;  // prints every event

@@ -37,6 +37,14 @@ groups:
         annotations:
           summary: "Most attempts of {{ $labels.queue }} fail; `sluice explain {{ $labels.queue }}` shows the last response"
 
+      # An hourly job may fail once. A nightly job raises this in the night of its first failure.
+      - alert: SluiceJobFailing
+        expr: sluice_job_failing == 1
+        for: 90m
+        labels: {severity: warning}
+        annotations:
+          summary: "The job {{ $labels.name }} keeps failing; `sluice explain {{ $labels.name }}` shows its last attempts"
+
       - alert: SluiceReloadFailed
         expr: sluice_reload_failed == 1
         for: 5m

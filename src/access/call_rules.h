@@ -89,6 +89,22 @@ inline constexpr std::array kOperationRules{
     CallRule{"WaitOperation", Permission("cloudtasks.tasks.fullView")},
 };
 
+// --- Cloud Scheduler ---
+
+inline constexpr NamedResource kTopicOfJob{"job.pubsub_target.topic_name",
+                                           Permission("pubsub.topics.publish")};
+
+inline constexpr std::array kSchedulerRules{
+    CallRule{"ListJobs", Permission("cloudscheduler.jobs.list")},
+    CallRule{"GetJob", Permission("cloudscheduler.jobs.get")},
+    CallRule{"CreateJob", Permission("cloudscheduler.jobs.create"), {kTopicOfJob}},
+    CallRule{"UpdateJob", Permission("cloudscheduler.jobs.update"), {kTopicOfJob}},
+    CallRule{"DeleteJob", Permission("cloudscheduler.jobs.delete")},
+    CallRule{"PauseJob", Permission("cloudscheduler.jobs.pause")},
+    CallRule{"ResumeJob", Permission("cloudscheduler.jobs.enable")},
+    CallRule{"RunJob", Permission("cloudscheduler.jobs.run")},
+};
+
 // --- Pub/Sub ---
 
 inline constexpr std::array kPublisherRules{
@@ -189,6 +205,7 @@ inline constexpr std::array kServiceRules{
     ServiceRules{"google.cloud.tasks.v2beta3.CloudTasks", kTasksRules},
     ServiceRules{"google.cloud.location.Locations", kLocationRules},
     ServiceRules{"google.longrunning.Operations", kOperationRules},
+    ServiceRules{"google.cloud.scheduler.v1.CloudScheduler", kSchedulerRules},
     ServiceRules{"google.pubsub.v1.Publisher", kPublisherRules},
     ServiceRules{"google.pubsub.v1.Subscriber", kSubscriberRules},
     ServiceRules{"google.pubsub.v1.SchemaService", kSchemaRules},

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The permissions that calls need, with Google's names for Cloud Tasks and Pub/Sub and names of
+// The permissions that calls need, with Google's names for its APIs and names of
 // their own for the admin API, and sets of them.
 //
 // Pure values; any thread. Failure: a constant with an unknown name does not compile.
@@ -15,7 +15,15 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 76> kPermissionNames{
+inline constexpr std::array<std::string_view, 84> kPermissionNames{
+    "cloudscheduler.jobs.create",
+    "cloudscheduler.jobs.delete",
+    "cloudscheduler.jobs.enable",
+    "cloudscheduler.jobs.get",
+    "cloudscheduler.jobs.list",
+    "cloudscheduler.jobs.pause",
+    "cloudscheduler.jobs.run",
+    "cloudscheduler.jobs.update",
     "cloudtasks.cmekConfig.get",
     "cloudtasks.cmekConfig.update",
     "cloudtasks.locations.get",

@@ -31,15 +31,19 @@ constexpr PermissionSet kPublisher{"pubsub.topics.publish"};
 constexpr PermissionSet kSubscriber{"pubsub.snapshots.seek", "pubsub.subscriptions.consume",
                                     "pubsub.topics.attachSubscription"};
 
+// --- Cloud Scheduler, which shares the list of locations with Cloud Tasks ---
+constexpr PermissionSet kJobsViewer{"cloudscheduler.jobs.get", "cloudscheduler.jobs.list",
+                                    "cloudtasks.locations.*"};
+
 // --- Sluice ---
 constexpr PermissionSet kReader =
-    kTasksViewer | kPubsubViewer |
+    kTasksViewer | kPubsubViewer | kJobsViewer |
     PermissionSet{"cloudtasks.cmekConfig.get", "sluice.cluster.get",   "sluice.deadLetters.list",
                   "sluice.faults.get",         "sluice.messages.peek", "sluice.metrics.get",
                   "sluice.resources.*",        "sluice.responses.get", "sluice.time.get"};
 
 constexpr PermissionSet kProjectViewer =
-    kTasksViewer | kPubsubViewer | PermissionSet{"cloudtasks.cmekConfig.get"};
+    kTasksViewer | kPubsubViewer | kJobsViewer | PermissionSet{"cloudtasks.cmekConfig.get"};
 
 constexpr std::array kRoles{
     Role{"reader",
@@ -67,6 +71,11 @@ constexpr std::array kRoles{
          PermissionSet{"cloudtasks.tasks.fullView", "cloudtasks.tasks.run"}},
     Role{"roles/cloudtasks.viewer", "reads queues and tasks", kTasksViewer},
 
+    Role{"roles/cloudscheduler.admin", "manages jobs",
+         kJobsViewer | PermissionSet{"cloudscheduler.*"}},
+    Role{"roles/cloudscheduler.jobRunner", "runs jobs now",
+         PermissionSet{"cloudscheduler.jobs.run"}},
+    Role{"roles/cloudscheduler.viewer", "reads jobs", kJobsViewer},
     Role{"roles/pubsub.admin", "all of Pub/Sub", PermissionSet{"pubsub.*"}},
     Role{"roles/pubsub.editor", "all of Pub/Sub except access policies",
          PermissionSet{"pubsub.*"} - kPolicies},
@@ -79,11 +88,12 @@ constexpr std::array kRoles{
     Role{"roles/iam.serviceAccountUser", "attaches tokens of service accounts to tasks and pushes",
          PermissionSet{"iam.serviceAccounts.actAs"}},
 
-    Role{"roles/viewer", "reads everything in both APIs", kProjectViewer},
-    Role{"roles/editor", "both APIs except access policies and encryption keys",
-         PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"} - kPolicies -
+    Role{"roles/viewer", "reads everything in Google's APIs", kProjectViewer},
+    Role{"roles/editor", "Google's APIs except access policies and encryption keys",
+         PermissionSet{"cloudscheduler.*", "cloudtasks.*", "iam.*", "pubsub.*"} - kPolicies -
              PermissionSet{"cloudtasks.cmekConfig.update"}},
-    Role{"roles/owner", "all of both APIs", PermissionSet{"cloudtasks.*", "iam.*", "pubsub.*"}},
+    Role{"roles/owner", "all of Google's APIs",
+         PermissionSet{"cloudscheduler.*", "cloudtasks.*", "iam.*", "pubsub.*"}},
 };
 
 }  // namespace

@@ -12,7 +12,7 @@ sluice_library(sluice_admin
     explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc
     explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
     idle_waits.cc issuer_api.cc json_response.cc overview.cc resource_history.cc resource_history_samples.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
-    explain/key.cc explain/response.cc queue_handlers.cc
+    explain/job.cc explain/key.cc explain/response.cc job_handlers.cc queue_handlers.cc
     explain/message_causes.cc explain/message_details.cc message_call.cc message_groups.cc message_handlers.cc
     message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
     audit.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc history_handlers.cc task_selection.cc

@@ -15,6 +15,7 @@ namespace {
 bool IsDelivery(const net::HttpRequest& request) {
   const std::string* const agent = request.FindHeader("User-Agent");
   return (agent != nullptr && *agent == dispatch::kPushUserAgent) ||
+         request.FindHeader(dispatch::kJobHeader) != nullptr ||
          request.FindHeader(dispatch::kHttpQueueHeader) != nullptr ||
          request.FindHeader(dispatch::kAppEngineQueueHeader) != nullptr;
 }

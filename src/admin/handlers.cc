@@ -18,6 +18,7 @@
 #include "admin/explain/queue.h"
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
+#include "admin/job_handlers.h"
 #include "admin/resource_history.h"
 #include "admin/shard_api.h"
 #include "admin/submit_all.h"
@@ -187,10 +188,12 @@ void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond
     input.queues = std::get<std::vector<engine::NamedStats>>(*std::move(replies[0]));
     input.subscriptions = std::get<std::vector<core::SubscriptionStats>>(
         std::get<engine::MessageResult>(*std::move(replies[1])));
+    input.jobs = std::get<std::vector<core::Job>>(*std::move(replies[2]));
     respond(MetricsResponse(std::move(input)));
   };
   SubmitAll(*api.parts.engine, *api.parts.worker,
-            Commands(engine::CollectStats{}, engine::MessageCommand(engine::CollectMessageStats{})),
+            Commands(engine::CollectStats{}, engine::MessageCommand(engine::CollectMessageStats{}),
+                     engine::JobCommand(engine::ListJobs{})),
             render);
 }
 
@@ -209,6 +212,8 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
   const std::string_view name = PathAfter("/explain/", request);
   const StatusOr<std::string> decoded = DecodeName(name);
   if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
+  if (JobName::Parse(*decoded).ok())
+    return ExplainJob(api, *decoded, ResponseAccessOf(api, request, *decoded), respond);
   if (MessageExplainer::IsFor(name)) {
     const std::string_view resource = MessageExplainer::ResourceOf(*decoded);
     const MessageAccess readable{ResponseAccessOf(api, request, resource),

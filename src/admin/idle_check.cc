@@ -161,8 +161,29 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
 
   void ReadQueues() {
     engine::CollectStats collect;
-    if (query_->has_names()) collect.queues.emplace(query_->queues.begin(), query_->queues.end());
-    Submit(Commands(std::move(collect)), &Run::OnQueues);
+    if (query_->has_names()) {
+      collect.queues.emplace(query_->queues.begin(), query_->queues.end());
+      return Submit(Commands(std::move(collect)), &Run::OnQueues);
+    }
+    const std::string prefix =
+        query_->project.empty() ? "" : fmt::format("projects/{}/", query_->project);
+    const auto is_busy = [query = query_](const core::Job& job, Time now) {
+      return job.has_open_attempt() || job.DueTime() <= now ||
+             (!job.progress.runs.empty() && !query->ignores_scheduled);
+    };
+    const engine::JobCommand any = engine::ListJobs{.prefix = prefix, .count_max = 1};
+    const engine::JobCommand busy =
+        engine::ListJobs{.prefix = prefix, .count_max = kBusyListedMax, .filter = is_busy};
+    Submit(Commands(any, busy, std::move(collect), busy), &Run::OnJobsAndQueues);
+  }
+
+  void OnJobsAndQueues(const Replies& replies) {
+    using Jobs = std::vector<core::Job>;
+    has_jobs_ = !std::get<Jobs>(*replies[0]).empty();
+    for (const engine::Reply* reply : {&replies[1], &replies[3]}) {
+      for (const core::Job& job : std::get<Jobs>(**reply)) busy_jobs_.insert(job.name);
+    }
+    OnQueues({replies[2]});
   }
 
   void OnQueues(const Replies& replies) {
@@ -172,7 +193,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
       return done_(NotFound("queue {} does not exist", name.ToString()));
     }
     const Time now = checker_.engine_.now();
-    bool is_anything_chosen = !before_.empty();
+    bool is_anything_chosen = !before_.empty() || has_jobs_;
     for (const engine::NamedStats& row : rows) {
       if (!IsInProject(row.name.location.project)) continue;
       is_anything_chosen = true;
@@ -183,7 +204,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     if (!is_anything_chosen && !query_->project.empty()) {
       return done_(NotFound("project {} has no queues and no subscriptions", query_->project));
     }
-    if (!busy_queues_.empty() || !busy_subscriptions_.empty()) return ExplainBusy();
+    if (!busy_jobs_.empty() || !busy_queues_.empty() || !busy_subscriptions_.empty())
+      return ExplainBusy();
     ReadSubscriptions(&Run::OnSecondReading);
   }
 
@@ -199,7 +221,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
   }
 
   void ExplainBusy() {
-    if (!lists_busy_) return done_(Report(false));
+    if (!lists_busy_ || (busy_queues_.empty() && busy_subscriptions_.empty()))
+      return done_(Report(false));
     std::vector<engine::Command> commands;
     commands.reserve(busy_queues_.size() + busy_subscriptions_.size());
     for (const engine::NamedStats& row : busy_queues_) {
@@ -233,6 +256,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
   [[nodiscard]] responses::IdleReport Report(bool is_idle) const {
     responses::IdleReport report{.idle = is_idle};
     if (dead_letters_ > 0) report.dead_letters = dead_letters_;
+    if (lists_busy_ && !busy_jobs_.empty())
+      report.jobs.emplace(busy_jobs_.begin(), busy_jobs_.end());
     return report;
   }
 
@@ -284,6 +309,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
   std::uint64_t dead_letters_ = 0;
   std::vector<engine::NamedStats> busy_queues_;
   std::set<SubscriptionName> busy_subscriptions_;
+  bool has_jobs_ = false;
+  std::set<std::string> busy_jobs_;
 };
 
 void IdleChecker::Check(std::shared_ptr<const IdleQuery> query, bool lists_busy, Done done) {

@@ -5,7 +5,8 @@
 //
 // Work moves between them: the handler of a task publishes, that of a message creates a task. So
 // the queues are read in one command, between two readings of the subscriptions. A subscription
-// that was idle at the first and has the same counts at the second was idle in between.
+// that was idle at the first and has the same counts at the second was idle in between. Jobs
+// are read before and after the queues, and are busy from when a run is due until it ends.
 //
 // Threading: any thread; `done` runs on the worker. Ownership: engine and worker outlive the
 // callbacks, and so does the checker. Failure: NOT_FOUND for a name; errors of the engine.

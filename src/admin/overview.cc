@@ -258,13 +258,20 @@ void Overview::ListProjects(
     const std::function<void(const StatusOr<std::set<std::string>>&)>& done) {
   queues_.Run([this, done](const StatusOr<StatsScan<NamedStats>::Rows>& queues) {
     if (!queues.ok()) return done(queues.status());
-    subscriptions_.Run([done, queues](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-      if (!rows.ok()) return done(rows.status());
-      std::set<std::string> projects;
-      for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
-      for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
-      done(projects);
-    });
+    subscriptions_.Run(
+        [this, done, queues](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+          if (!rows.ok()) return done(rows.status());
+          std::set<std::string> projects;
+          for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
+          for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
+          SubmitAll(engine_, worker_, Commands(engine::JobCommand(engine::OneJobPerLocation(""))),
+                    [done, projects](const std::vector<engine::Reply>& replies) mutable {
+                      if (!replies[0].ok()) return done(replies[0].status());
+                      for (const core::Job& job : std::get<std::vector<core::Job>>(*replies[0]))
+                        projects.insert(JobName::Parse(job.name)->location.project);
+                      done(projects);
+                    });
+        });
   });
 }
 

@@ -4,6 +4,7 @@
 #include "access/permission.h"
 #include "admin/bulk/bulk_handlers.h"
 #include "admin/history_handlers.h"
+#include "admin/job_handlers.h"
 #include "admin/message_handlers.h"
 #include "admin/queue_handlers.h"
 #include "admin/shard_check.h"
@@ -40,6 +41,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/tasks:expedite",       P("cloudtasks.tasks.run"), kBody, "queue"},           &ExpediteTasks, kAudited},
       {{"POST",   "/admin/v1/tasks:replay",         P("sluice.history.replay"), kBody, "queue"},          &ReplayTasks, kAudited},
       {{"POST",   "/admin/v1/keys:list",            P("cloudtasks.tasks.list"), kBody, "queue"},          &ListKeys},
+      {{"POST",   "/admin/v1/jobs:list",            P("cloudscheduler.jobs.list"), kProject, "project"},  &ListJobs, kNone, &ShardApi::ListJobs},
       {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue, kAudited},
       {{"POST",   "/admin/v1/queues:delete-empty",  P("cloudtasks.queues.delete"), kBody, "queue"},       &DeleteEmptyQueue, kAudited},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},

@@ -153,6 +153,10 @@ void ShardApi::ShowNodes(const net::HttpRequest& request, const Respond& respond
   MergeAvailable(request, respond, &MergeNodes);
 }
 
+void ShardApi::ListJobs(const net::HttpRequest& request, const Respond& respond) const {
+  MergeAvailable(request, respond, &MergeJobPages);
+}
+
 void ShardApi::Broadcast(const net::HttpRequest& request, const Respond& respond) const {
   const shards::StatePtr state = ownership_.state();
   calls_.Send(SameRequestTo(state->list.Names(), request), kShardRequestTimeout,

@@ -51,6 +51,7 @@ class ShardApi {
   void ShowCaller(const net::HttpRequest& request, const Respond& respond) const;
   void FindTasks(const net::HttpRequest& request, const Respond& respond) const;
   void ShowNodes(const net::HttpRequest& request, const Respond& respond) const;
+  void ListJobs(const net::HttpRequest& request, const Respond& respond) const;
   void ShowHistory(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds as this shard did, unless another one failed.
   void Broadcast(const net::HttpRequest& request, const Respond& respond) const;

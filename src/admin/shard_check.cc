@@ -32,15 +32,20 @@ responses::ShardListCheck WarningsAbout(const shards::ShardList& current,
 
 }  // namespace
 
-std::vector<std::string> ResourceNamesIn(const engine::Result& queues,
-                                         const engine::Result& others) {
-  std::vector<std::string> names;
-  for (const engine::NamedStats& queue : std::get<std::vector<engine::NamedStats>>(queues)) {
-    names.push_back(queue.name.ToString());
+std::vector<engine::Command> ResourceListings() {
+  return Commands(engine::CollectStats{}, engine::MessageCommand(engine::ListResourceNames{}),
+                  engine::JobCommand(engine::ListJobs{}));
+}
+
+void AddResourceNames(const engine::Result& result, std::vector<std::string>* names) {
+  if (const auto* queues = std::get_if<std::vector<engine::NamedStats>>(&result)) {
+    for (const engine::NamedStats& queue : *queues) names->push_back(queue.name.ToString());
+  } else if (const auto* jobs = std::get_if<std::vector<core::Job>>(&result)) {
+    for (const core::Job& job : *jobs) names->push_back(job.name);
+  } else {
+    const auto& more = std::get<std::vector<std::string>>(std::get<engine::MessageResult>(result));
+    names->insert(names->end(), more.begin(), more.end());
   }
-  const auto& more = std::get<std::vector<std::string>>(std::get<engine::MessageResult>(others));
-  names.insert(names.end(), more.begin(), more.end());
-  return names;
 }
 
 void handlers::CheckShardList(Context& api, const Request& request, const Respond& respond) {
@@ -51,14 +56,13 @@ void handlers::CheckShardList(Context& api, const Request& request, const Respon
   const shards::ShardState current = api.parts.shards != nullptr
                                          ? *api.parts.shards->state()
                                          : shards::ShardState{.shard = list->shards.back().name};
-  SubmitAll(*api.parts.engine, *api.parts.worker,
-            Commands(engine::CollectStats{}, engine::MessageCommand(engine::ListResourceNames{})),
+  SubmitAll(*api.parts.engine, *api.parts.worker, ResourceListings(),
             [current, next = *list, respond](const std::vector<engine::Reply>& replies) {
               Status status = shards::WithList(current, next).status();
-              for (const engine::Reply& reply : replies) status.Update(reply.status());
-              if (status.ok())
-                status = shards::CheckKept(next, current.shard,
-                                           ResourceNamesIn(*replies[0], *replies[1]));
+              std::vector<std::string> names;
+              for (const engine::Reply& reply : replies)
+                reply.ok() ? AddResourceNames(*reply, &names) : status.Update(reply.status());
+              status.Update(shards::CheckKept(next, current.shard, names));
               respond(status.ok() ? OkResponse(WarningsAbout(current.list, next))
                                   : ErrorResponse(status));
             });

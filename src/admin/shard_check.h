@@ -13,9 +13,9 @@
 
 namespace sluice::admin {
 
-/// The names in the results of CollectStats and ListResourceNames.
-[[nodiscard]] std::vector<std::string> ResourceNamesIn(const engine::Result& queues,
-                                                       const engine::Result& others);
+/// The commands that find all resources, and the names in the result of each.
+[[nodiscard]] std::vector<engine::Command> ResourceListings();
+void AddResourceNames(const engine::Result& result, std::vector<std::string>* names);
 
 namespace handlers {
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "admin/explain/job.h"
 #include "admin/idle_check.h"
 #include "base/text.h"
 
@@ -157,8 +158,21 @@ responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& rep
     merged.idle = merged.idle && report.idle;
     if (report.dead_letters)
       merged.dead_letters = merged.dead_letters.value_or(0) + report.dead_letters.value_or(0);
+    if (report.jobs) append(*report.jobs, merged.jobs ? &*merged.jobs : &merged.jobs.emplace());
     append(report.queues, &merged.queues);
     append(report.subscriptions, &merged.subscriptions);
+  }
+  return merged;
+}
+
+responses::JobPage MergeJobPages(const ByShard<responses::JobPage>& pages) {
+  responses::JobPage merged;
+  for (const auto& [shard, page] : pages)
+    merged.jobs.insert(merged.jobs.end(), page.jobs.begin(), page.jobs.end());
+  std::ranges::sort(merged.jobs, {}, &responses::Job::name);
+  if (merged.jobs.size() >= kJobsPerPage) {
+    merged.jobs.resize(kJobsPerPage);
+    merged.next_page_token = merged.jobs.back().name;
   }
   return merged;
 }

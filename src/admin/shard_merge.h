@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "admin/shard_calls.h"
+#include "responses/jobs.h"
 #include "responses/overview.h"
 #include "sluice/status.h"
 
@@ -37,5 +38,6 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
 [[nodiscard]] responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found);
 
 [[nodiscard]] responses::Nodes MergeNodes(const ByShard<responses::Nodes>& nodes);
+[[nodiscard]] responses::JobPage MergeJobPages(const ByShard<responses::JobPage>& pages);
 
 }  // namespace sluice::admin

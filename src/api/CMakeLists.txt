@@ -24,3 +24,9 @@ sluice_test(api_test
     pubsub/inactive_settings_test.cc pubsub/strict_rules_test.cc schemas/avro_binary_test.cc
     schemas/avro_schema_test.cc schemas/protobuf_schema_test.cc
   DEPS sluice_api_pubsub)
+
+if(TARGET sluice_proto_scheduler_messages)
+  sluice_library(sluice_api_jobs
+    SOURCES jobs/job_codec.cc jobs/job_targets.cc
+    DEPS sluice_api sluice_api_pubsub sluice_env sluice_proto_scheduler_messages)
+endif()

@@ -13,6 +13,8 @@ namespace sluice {
 
 /// The User-Agent of every HTTP task; also part of the stored task.
 inline constexpr std::string_view kTaskUserAgent = "Google-Cloud-Tasks";
+/// Every request of a job has this header, and others whose names begin with it.
+inline constexpr std::string_view kJobHeader = "X-CloudScheduler";
 /// The User-Agent of an App Engine task, appended to the caller's.
 inline constexpr std::string_view kAppEngineUserAgent =
     "AppEngine-Google; (+http://code.google.com/appengine)";

@@ -11,6 +11,8 @@ namespace {
 
 constexpr ResourceKind kQueueKind = ResourceKindOf("queues");
 constexpr IdRule kQueueRule{kQueueKind.collection(), kQueueKind.id_noun, "-", kQueueIdLengthMax};
+constexpr ResourceKind kJobKind = ResourceKindOf("jobs");
+constexpr IdRule kJobRule{kJobKind.collection(), kJobKind.id_noun, "-_", 500};
 constexpr IdRule kTaskRule{"tasks", "task id", "-_", kTaskIdLengthMax};
 
 }  // namespace
@@ -27,6 +29,13 @@ StatusOr<QueueName> QueueName::Parse(std::string_view name) {
   std::array<std::string_view, kRules.size()> ids;
   SLUICE_RETURN_IF_ERROR(MatchName(name, kRules, ids));
   return QueueName{{std::string(ids[0]), std::string(ids[1])}, std::string(ids[2])};
+}
+
+StatusOr<JobName> JobName::Parse(std::string_view name) {
+  static constexpr std::array kRules{kProjectRule, kLocationRule, kJobRule};
+  std::array<std::string_view, kRules.size()> ids;
+  SLUICE_RETURN_IF_ERROR(MatchName(name, kRules, ids));
+  return JobName{{std::string(ids[0]), std::string(ids[1])}, std::string(ids[2])};
 }
 
 StatusOr<TaskName> TaskName::Parse(std::string_view name) {

@@ -39,6 +39,16 @@ struct QueueName {
   friend auto operator<=>(const QueueName&, const QueueName&) = default;
 };
 
+/// `projects/{project}/locations/{location}/jobs/{job}`
+struct JobName {
+  LocationName location;
+  std::string job_id;
+
+  /// Errors: INVALID_ARGUMENT naming the value and the rule it breaks.
+  static StatusOr<JobName> Parse(std::string_view name);
+  [[nodiscard]] std::string ToString() const { return location.ToString() + "/jobs/" + job_id; }
+};
+
 /// `projects/{project}/locations/{location}/queues/{queue}/tasks/{task}`
 struct TaskName {
   QueueName queue;

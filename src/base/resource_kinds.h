@@ -29,6 +29,7 @@ struct ResourceKind {
 // A request with the fields of several kinds is routed by the first one in this order.
 inline constexpr std::array kResourceKinds = {
     ResourceKind{"projects/*/locations/*/queues/*", "queue", "queue id"},
+    ResourceKind{"projects/*/locations/*/jobs/*", "job", "job id"},
     ResourceKind{"projects/*/topics/*", "topic", "topic id"},
     ResourceKind{"projects/*/subscriptions/*", "subscription", "subscription id"},
     ResourceKind{"projects/*/snapshots/*", "snapshot", "snapshot id"},

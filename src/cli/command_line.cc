@@ -28,6 +28,7 @@
 #include "cli/remote/cluster.h"
 #include "cli/remote/dead_letters.h"
 #include "cli/remote/explain.h"
+#include "cli/remote/jobs.h"
 #include "cli/remote/messages.h"
 #include "cli/remote/queues.h"
 #include "cli/remote/shards.h"
@@ -138,11 +139,12 @@ class Commands {
         app->add_subcommand("version", "Print the version and the commit it was built from.");
     backup_ = app->add_subcommand("backup", "Back up a running server.");
     backup_->add_option("DIR", backup_dir_, "A new directory on the server's machine")->required();
-    explain_ =
-        app->add_subcommand("explain", "Explain why a task, a queue or a message is waiting.");
+    explain_ = app->add_subcommand("explain",
+                                   "Explain why a task, a queue, a message or a job is waiting.");
     explain_
-        ->add_option("NAME", explained_,
-                     "queues/Q, queues/Q/tasks/T, subscriptions/S, topics/T, or a full name")
+        ->add_option(
+            "NAME", explained_,
+            "queues/Q, queues/Q/tasks/T, subscriptions/S, topics/T, jobs/J, or a full name")
         ->required();
     names_.AddLocationOptions(explain_);
     explain_->add_option("MESSAGE_ID", message_, "A message in the subscription");
@@ -155,6 +157,7 @@ class Commands {
     history_.AddTo(tasks);
     bulk_.AddTo(tasks);
     dead_letters_.AddTo(tasks);
+    jobs_.AddTo(app);
     topics_.AddTo(app);
     subscriptions_.AddTo(app);
     publish_.AddTo(app);
@@ -181,6 +184,7 @@ class Commands {
     if (history_.is_chosen()) return history_.Run();
     if (bulk_.is_chosen()) return bulk_.Run();
     if (dead_letters_.is_chosen()) return dead_letters_.Run();
+    if (jobs_.is_chosen()) return jobs_.Run();
     if (topics_.is_chosen()) return topics_.Run();
     if (subscriptions_.is_chosen()) return subscriptions_.Run();
     if (publish_.is_chosen()) return publish_.Run();
@@ -214,6 +218,7 @@ class Commands {
   HistoryCommands history_;
   BulkCommands bulk_;
   DeadLetterCommands dead_letters_;
+  JobCommands jobs_;
   TopicCommands topics_;
   SubscriptionCommands subscriptions_;
   PublishCommand publish_;

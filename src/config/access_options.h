@@ -19,9 +19,9 @@ struct AccessOptions {
   std::string client_ca;
   std::string tokens;
   std::vector<std::string> issuers;  // ISSUER=KEYS, see ParseIssuerKeys
-  std::vector<std::string> audiences = {"https://cloudtasks.googleapis.com/",
-                                        "https://pubsub.googleapis.com/",
-                                        "https://www.googleapis.com/auth/cloud-platform"};
+  std::vector<std::string> audiences = {
+      "https://cloudtasks.googleapis.com/", "https://pubsub.googleapis.com/",
+      "https://cloudscheduler.googleapis.com/", "https://www.googleapis.com/auth/cloud-platform"};
   std::vector<std::string> trusted_email_issuers;
   Duration keys_max_age = absl::Hours(24);
   bool iam_policies = false;

@@ -12,6 +12,7 @@
 #include "base/text_encoding.h"
 #include "base/value_text.h"
 #include "config/access_bindings.h"
+#include "config/cron_list.h"
 #include "config/option_table.h"
 #include "config/other_files.h"
 #include "config/queue_list.h"
@@ -19,6 +20,7 @@
 #include "config/shard_list_reader.h"
 #include "config/yaml_reader.h"
 #include "core/tasks/queue_config.h"
+#include "google/cloud/scheduler/v1/job.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"
 
@@ -30,8 +32,10 @@ namespace pubsub = google::pubsub::v1;
 constexpr std::string_view kSchemasKey = "schemas";
 constexpr std::string_view kTopicsKey = "topics";
 constexpr std::string_view kSubscriptionsKey = "subscriptions";
-constexpr std::array kListKeys = {kQueuesKey, kAppEngineQueuesKey, kSchemasKey, kTopicsKey,
-                                  kSubscriptionsKey};
+constexpr std::string_view kJobsKey = "jobs";
+constexpr std::array kListKeys = {kQueuesKey, kAppEngineQueuesKey, kSchemasKey,
+                                  kTopicsKey, kSubscriptionsKey,   kJobsKey,
+                                  kCronKey};
 // The other top-level keys of App Engine's queue.yaml.
 constexpr std::string_view kStorageLimitKey = "total_storage_limit";
 constexpr std::string_view kApplicationKey = "application";
@@ -115,6 +119,11 @@ class ConfigReader {
       } else if (list.key == kSubscriptionsKey) {
         ReadResources(list.node, list.key, *pubsub::Subscription::descriptor(), &ReadSubscription,
                       &messaging.subscriptions);
+      } else if (list.key == kJobsKey) {
+        ReadResources(list.node, list.key, *google::cloud::scheduler::v1::Job::descriptor(),
+                      &ReadJob, &config_.jobs.list);
+      } else if (list.key == kCronKey) {
+        ReadCronList(list.node, options_, &reader_, &config_.jobs);
       } else {
         queues.Read(list.key, list.node, list.position);
       }

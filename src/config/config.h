@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The configuration file: server options, and declared queues, topics, subscriptions and schemas.
-// App Engine's queue.yaml is such a file.
+// The configuration file: server options, and declared queues, topics, subscriptions, schemas
+// and jobs. App Engine's queue.yaml and cron.yaml are such files.
 // ParseConfig checks all that can be known from the text and reports all errors together, each with
 // file, line, column, key, value and what is allowed. It opens no file and changes no server:
 // queue_apply.h and messaging_declarations.h create what is declared.
@@ -17,6 +17,7 @@
 
 #include "access/policy.h"
 #include "config/file_position.h"
+#include "config/job_declarations.h"
 #include "config/messaging_declarations.h"
 #include "config/notes.h"
 #include "config/queue_declaration.h"
@@ -42,6 +43,7 @@ struct Config {
   shards::ShardList shards;
   std::vector<QueueDeclaration> queues;
   MessagingDeclarations messaging;
+  JobDeclarations jobs;
   std::vector<Note> notes;
 };
 

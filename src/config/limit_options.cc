@@ -116,6 +116,8 @@ void AddMessaging(std::vector<Option>* table) {
   add(IntegerOption("limits.snapshots_max", 1, 10'000'000,
                     "Maximum number of snapshots in all projects.", &O::message_limits,
                     &L::snapshots_max));
+  add(IntegerOption("limits.jobs_max", 1, 100'000, "Maximum number of jobs in all projects.",
+                    &O::jobs_max));
   add(IntegerOption("limits.schemas_max", 1, 10'000'000,
                     "Maximum number of schemas in all projects.", &O::message_limits,
                     &L::schemas_max));

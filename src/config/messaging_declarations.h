@@ -55,6 +55,7 @@ struct MessagingDeclarations {
 struct MessagingReport {
   std::vector<std::string> created;  // full names
   std::vector<std::string> updated;
+  std::vector<std::string> deleted;
   std::map<std::string, std::string> changes;  // the old and new values of each updated resource
   std::size_t unchanged = 0;
   std::vector<std::string> failures;

@@ -157,7 +157,8 @@ void AddStorageAndProcess(std::vector<Option>* table) {
   add(SwitchOption("allow_remote_reset",
                    "Serve /reset and /shutdown on an address that other machines reach.",
                    &O::allow_remote_reset));
-  add(SwitchOption("hold_deliveries", "Send no tasks or pushes, for example to inspect a backup.",
+  add(SwitchOption("hold_deliveries",
+                   "Send no tasks or pushes and run no jobs, for example to inspect a backup.",
                    &O::hold_deliveries));
   add(SwitchOption("virtual_time",
                    "Stop the clock; it advances only through /admin/v1/time:advance.",

@@ -4,18 +4,13 @@
 #include <algorithm>
 
 namespace sluice::config {
-namespace {
-
-constexpr std::string_view kCronAdvice =
-    "Sluice has no periodic jobs, so it cannot use App Engine's cron.yaml or cron.xml; let cron or "
-    "a systemd timer run \"sluice tasks create QUEUE URL\" or \"sluice publish TOPIC MESSAGE\"";
-
-}  // namespace
 
 std::optional<std::string_view> AdviceForXml(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
   if (!text.starts_with('<') || text.starts_with("<<")) return std::nullopt;  // YAML's merge key
-  if (text.find("<cronentries") != std::string_view::npos) return kCronAdvice;
+  if (text.find("<cronentries") != std::string_view::npos) {
+    return "Sluice reads App Engine's cron.yaml, but not cron.xml; write the same entries as YAML";
+  }
   if (text.find("<queue-entries") != std::string_view::npos) {
     return "Sluice reads App Engine's queue.yaml, but not queue.xml; write the same settings as "
            "YAML, with underscores in the keys (bucket_size for <bucket-size>)";
@@ -24,7 +19,6 @@ std::optional<std::string_view> AdviceForXml(std::string_view text) {
 }
 
 std::optional<std::string_view> AdviceForKey(std::string_view key, const YAML::Node& value) {
-  if (key == "cron") return kCronAdvice;
   if (key == "runtime" || key == "handlers") {
     return "Sluice does not run applications, so it cannot use App Engine's app.yaml; use the "
            "application's queue.yaml, and set app_engine.targets to the URLs of its services";

@@ -209,6 +209,12 @@ void KeepPauses(const Config& previous, Config* config) {
       queue.state.reset();
     }
   }
+  for (const JobDeclaration& job : previous.jobs.list) {
+    if (job.is_paused == false) were_running.insert(job.name.ToString());
+  }
+  for (JobDeclaration& job : config->jobs.list) {
+    if (job.is_paused == false && were_running.contains(job.name.ToString())) job.is_paused.reset();
+  }
 }
 
 std::string Summary(const ApplyReport& report) {

@@ -35,7 +35,8 @@ struct ApplyReport {
 ApplyReport ApplyQueues(const Config& config, engine::Engine& engine);
 
 /// Prepares a reload: removes the state RUNNING from the queues that `previous` declared with it,
-/// too. An operator who has paused such a queue does not expect a reload to resume it.
+/// too. An operator who has paused such a queue does not expect a reload to resume it. The same
+/// applies to the state ENABLED of jobs.
 void KeepPauses(const Config& previous, Config* config);
 
 /// For example `2 created, 1 updated, 5 unchanged`.

@@ -243,13 +243,11 @@ TEST_F(QueueYamlTest, FilesAsEditorsSaveThemDeclareTheSame) {
 
 TEST(OtherFiles, EachGetsOneSentence) {
   const std::pair<std::string_view, std::string_view> cases[] = {
-      {"cron:\n- url: /nightly\n  schedule: every day 03:00\n", "no periodic jobs"},
-      {"cron:\n", "sluice tasks create"},
       {"service: web\nruntime: python312\nentrypoint: main\n", "app.yaml"},
       {"dispatch:\n- url: '*/jobs/*'\n  service: worker\n", "dispatch.yaml"},
       {"indexes:\n- kind: Order\n", "index.yaml"},
       {"\xef\xbb\xbf<?xml version=\"1.0\"?>\n<queue-entries>\n</queue-entries>\n", "not queue.xml"},
-      {"\n<cronentries/>", "no periodic jobs"},
+      {"\n<cronentries/>", "not cron.xml"},
       {"<appengine-web-app/>", "must be YAML"},
   };
   for (const auto& [text, advice] : cases) {

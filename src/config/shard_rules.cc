@@ -28,9 +28,12 @@ Status CheckShardAddresses(const shards::ShardList& list, const ServerOptions& o
 
 }  // namespace
 
-Status CheckDeclaredReferences(const shards::ShardList& list,
-                               const MessagingDeclarations& declared) {
+Status CheckDeclaredReferences(const shards::ShardList& list, const Config& config) {
+  const MessagingDeclarations& declared = config.messaging;
   Status status;
+  for (const JobDeclaration& job : config.jobs.list) {
+    status.Update(CheckReferences(list, job.name.ToString(), job.definition));
+  }
   for (const TopicDeclaration& topic : declared.topics) {
     status.Update(CheckReferences(list, topic.name, topic.config));
   }
@@ -74,7 +77,7 @@ Status CheckShards(const Config& config, const ServerOptions& options) {
         "to all nodes");
   }
   SLUICE_RETURN_IF_ERROR(CheckShardAddresses(list, options));
-  return CheckDeclaredReferences(list, config.messaging);
+  return CheckDeclaredReferences(list, config);
 }
 
 Config DeclaredFor(const shards::ShardState& state, Config config) {
@@ -85,6 +88,7 @@ Config DeclaredFor(const shards::ShardState& state, Config config) {
   std::erase_if(config.messaging.schemas, is_foreign);
   std::erase_if(config.messaging.topics, is_foreign);
   std::erase_if(config.messaging.subscriptions, is_foreign);
+  std::erase_if(config.jobs.list, is_foreign);
   return config;
 }
 
@@ -99,6 +103,12 @@ Status CheckReferences(const shards::ShardList& list, const SubscriptionName& na
   if (!config.dead_letters) return {};
   return list.CheckReference(name.ToString(), "dead letter topic",
                              config.dead_letters->topic.ToString());
+}
+
+Status CheckReferences(const shards::ShardList& list, const std::string& name,
+                       const core::JobDefinition& job) {
+  return job.message() == nullptr ? Status()
+                                  : list.CheckReference(name, "topic", job.message()->topic);
 }
 
 }  // namespace sluice::config

@@ -17,8 +17,7 @@ namespace sluice::config {
 /// OK also without shards. Errors: INVALID_ARGUMENT.
 Status CheckShards(const Config& config, const ServerOptions& options);
 /// The part of that check which needs no options.
-Status CheckDeclaredReferences(const shards::ShardList& list,
-                               const MessagingDeclarations& declared);
+Status CheckDeclaredReferences(const shards::ShardList& list, const Config& config);
 
 /// `config` without the resources that the shard does not serve.
 [[nodiscard]] Config DeclaredFor(const shards::ShardState& state, Config config);
@@ -28,5 +27,7 @@ Status CheckReferences(const shards::ShardList& list, const TopicName& name,
                        const core::TopicConfig& config);
 Status CheckReferences(const shards::ShardList& list, const SubscriptionName& name,
                        const core::SubscriptionConfig& config);
+Status CheckReferences(const shards::ShardList& list, const std::string& name,
+                       const core::JobDefinition& job);
 
 }  // namespace sluice::config

@@ -5,6 +5,11 @@ sluice_library(sluice_core
     id_map.cc
     removal.cc
     responsiveness.cc
+    jobs/cron.cc
+    jobs/groc.cc
+    jobs/job.cc
+    jobs/machine.cc
+    jobs/schedule.cc
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
@@ -101,7 +106,7 @@ sluice_test_library(sluice_core_testing
 
 sluice_test(core_test
   SOURCES
-    id_map_test.cc
+    id_map_test.cc jobs/machine_test.cc
     messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
@@ -114,7 +119,8 @@ sluice_test(core_test
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
     tasks/minute_counter_test.cc tasks/retry_test.cc tasks/target_config_test.cc tasks/task_id_test.cc
     tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/window_test.cc
-  DEPS sluice_core sluice_core_testing)
+  DEPS sluice_core sluice_core_testing
+  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # With sanitizers, these three run a tenth of their seeds.
 sluice_test(core_machine_model_test OPTIMISED

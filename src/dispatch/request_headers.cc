@@ -16,6 +16,7 @@
 #include "base/sluice_headers.h"
 #include "base/trace_parent.h"
 #include "dispatch/delivery_marks.h"
+#include "env/time_zones.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -145,9 +146,26 @@ Status AddCallers(const std::vector<core::Header>& task, const std::vector<core:
   return {};
 }
 
+Status AddJobHeaders(const core::StartAttempt& attempt, HeaderLines* headers) {
+  // Google reports the time with the Pacific offset, whatever the zone of the job.
+  static const absl::TimeZone kPacific =
+      env::LoadTimeZone("America/Los_Angeles").value_or(absl::UTCTimeZone());
+  const core::TaskBody& body = *attempt.task.body;
+  SLUICE_RETURN_IF_ERROR(AddCallers(body.request.headers, {}, headers));
+  if (const core::Header* agent = Find(body.request.headers, kUserAgent))
+    SLUICE_RETURN_IF_ERROR(headers->Add(kUserAgent, agent->value));
+  if (body.request.app_engine) SLUICE_RETURN_IF_ERROR(headers->Add("X-Appengine-Cron", "true"));
+  SLUICE_RETURN_IF_ERROR(headers->Add(kJobHeader, "true"));
+  SLUICE_RETURN_IF_ERROR(
+      headers->Add("X-CloudScheduler-JobName", attempt.job.substr(attempt.job.rfind('/') + 1)));
+  return headers->Add("X-CloudScheduler-ScheduleTime",
+                      absl::FormatTime(body.schedule_time, kPacific));
+}
+
 }  // namespace
 
 Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers) {
+  if (!attempt.job.empty()) return AddJobHeaders(attempt, headers);
   const core::TaskProgress& progress = attempt.task.progress;
   const core::TaskBody& body = *attempt.task.body;
   const bool is_app_engine = body.request.app_engine.has_value();

@@ -83,8 +83,8 @@ void SigningSecrets::Replace(SecretTable table) {
   table_.swap(other);  // the old table is destroyed after the lock is released
 }
 
-bool SigningSecrets::Has(std::string_view name, const QueueName& queue) const {
-  return Find(name, queue.ToString()) != nullptr;
+bool SigningSecrets::Has(std::string_view name, std::string_view resource) const {
+  return Find(name, resource) != nullptr;
 }
 
 std::shared_ptr<const SecretLine> SigningSecrets::Find(std::string_view name,

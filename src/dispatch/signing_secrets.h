@@ -39,7 +39,7 @@ class SigningSecrets final : public core::SecretDirectory {
  public:
   void Replace(SecretTable table);
 
-  [[nodiscard]] bool Has(std::string_view name, const QueueName& queue) const override;
+  [[nodiscard]] bool Has(std::string_view name, std::string_view resource) const override;
   /// Null if there is no such line, or if the queue may not use it.
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;

@@ -29,10 +29,10 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
   HeaderLines& headers = request->headers;
   SLUICE_ASSIGN_OR_RETURN(const auto references,
                           core::ParseSignHeader(headers.Find(kSignHeader).value_or("")));
-  const std::string queue = attempt.queue.ToString();
+  const std::string resource = attempt.job.empty() ? attempt.queue.ToString() : attempt.job;
   const std::optional<std::string_view> own_id = headers.Find(kWebhookIdHeader);
   const std::string id =
-      own_id ? std::string(*own_id) : DefaultWebhookId(queue, *attempt.task.body);
+      own_id ? std::string(*own_id) : DefaultWebhookId(resource, *attempt.task.body);
   SLUICE_RETURN_IF_ERROR(core::CheckWebhookId(id));
   const std::string timestamp = std::to_string(absl::ToUnixSeconds(now));
   const std::string_view body = HasBody(request->method) ? request->body : "";
@@ -40,8 +40,8 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
   thread_local Hmac hmac;
   std::string signatures;
   for (const core::SecretReference& reference : references) {
-    const auto line = secrets == nullptr ? nullptr : secrets->Find(reference.name, queue);
-    if (line == nullptr) return core::UnknownSecret(reference.name, attempt.queue);
+    const auto line = secrets == nullptr ? nullptr : secrets->Find(reference.name, resource);
+    if (line == nullptr) return core::UnknownSecret(reference.name, resource);
     for (const std::string& secret : line->secrets) {
       signatures += signatures.empty() ? "v1," : " v1,";
       signatures += absl::Base64Escape(

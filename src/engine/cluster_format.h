@@ -18,6 +18,8 @@ inline constexpr std::uint32_t kFormatWithResponses = 4;
 inline constexpr std::uint32_t kFormatWithIdBlocks = 5;  // see Lane::BeginIdsIfAllowed
 inline constexpr std::uint32_t kFormatWithFlows = 5;     // see core::TaskMachine::AllowFlowRecords
 inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;  // and with signatures
+/// Releases without jobs refuse the frames of this format, so they cannot overlook a job.
+inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
 // Released ranges, moved messages and gaps in the log (docs/adr/0032) begin with the id blocks.
 static_assert(kFormatWithIdBlocks == journal::kFormatNewest);
 

@@ -18,6 +18,7 @@
 #include "base/names.h"
 #include "core/tasks/machine.h"
 #include "engine/history_query.h"
+#include "engine/job_commands.h"
 #include "engine/message_commands.h"
 #include "sluice/status.h"
 
@@ -144,7 +145,7 @@ using AnyCommand =
                  RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExpediteTask,
                  AddTasks, ReadHistory, ExplainTask, ListTasks, ListKeys, ListCompletedTasks,
                  ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
-                 MessageCommand>;
+                 MessageCommand, JobCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
@@ -170,7 +171,8 @@ using AnyResult =
     std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                  std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
                  std::vector<core::CompletedTask>, core::BatchResult, core::Operation,
-                 core::KeyPage, HistoryPage, std::vector<Status>, MessageResult>;
+                 core::KeyPage, HistoryPage, std::vector<Status>, MessageResult, core::Job,
+                 std::vector<core::Job>>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

@@ -35,6 +35,7 @@ namespace sluice::engine {
 struct Options {
   core::TaskLimits limits;
   core::MessageLimits message_limits;
+  JobOptions jobs;
   log::Options log;
   std::size_t inbox_commands_max = 20'000;
   std::size_t inbox_bytes_max = 256u << 20;
@@ -97,6 +98,7 @@ class EngineListener {
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& expired) = 0;
   virtual void OnQueueWarning(const core::QueueWarning& warning) = 0;
+  virtual void OnJobWarning(const core::JobWarning& warning) = 0;
   /// The clock is ahead of the engine's time, or behind it when negative (docs/adr/0017). Zero:
   /// they agree again.
   virtual void OnClockSkew(Duration clock_ahead) = 0;

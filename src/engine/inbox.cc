@@ -30,6 +30,11 @@ std::size_t InboxBytesOf(const Command& command) {
     }
     return bytes;
   }
+  const auto* const job = std::get_if<JobCommand>(&command);
+  if (const auto* create = std::get_if<CreateJob>(job))
+    return kCommandBytes + core::BytesOfJob(*create->definition);
+  if (const auto* update = std::get_if<UpdateJob>(job))
+    return kCommandBytes + core::BytesOfJob(*update->definition);
   const auto* create = std::get_if<CreateTask>(&command);
   if (create == nullptr) return kCommandBytes;
   return kCommandBytes + core::BytesOf(create->task.request);

@@ -21,6 +21,8 @@ bool NeedsSpace(const Command& command) {
                    CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
                    SetMessagePolicy, RedriveMessages>(*message);
   }
+  if (const auto* job = std::get_if<JobCommand>(&command))
+    return IsOneOf<CreateJob, UpdateJob>(*job);
   return IsOneOf<CreateTask, CreateTasks, AddTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
                  RedriveDeadLetters>(command);
 }
@@ -38,7 +40,8 @@ Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host
       outbox_(overlay_, host),
       tasks_(options.limits, ledger_, {overlay_, time_, reads_, outbox_, host}),
       messages_(options.message_limits, options.message_cache_bytes,
-                {overlay_, time_, reads_, outbox_, host}) {}
+                {overlay_, time_, reads_, outbox_, host}),
+      jobs_(options_.jobs, options_.limits, messages_, {overlay_, time_, reads_, outbox_, host}) {}
 
 Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& clock) {
   time_.Start({.last = checkpoint.time, .ended_by = checkpoint.tombstone_floor}, clock);
@@ -53,6 +56,7 @@ Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& cloc
   RequestFrame();
   SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint));
   messages_.AddDowntime(time_.TakeDowntime());
+  SLUICE_RETURN_IF_ERROR(jobs_.Recover(store_));
   closed_sequence_ = tasks_.machine().next_sequence();
   if (checkpoint.next_id != 0) BeginIds(checkpoint.next_id, clock);
   BeginIdsIfAllowed(clock);
@@ -101,6 +105,8 @@ void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock
     outbox_.AddReply(std::move(done), std::move(status));
   } else if (auto* message = std::get_if<MessageCommand>(&command)) {
     messages_.Handle(std::move(*message), std::move(done));
+  } else if (const auto* job = std::get_if<JobCommand>(&command)) {
+    outbox_.AddReply(std::move(done), jobs_.Run(*job));
   } else {
     tasks_.Handle(std::move(command), std::move(done));
   }
@@ -141,6 +147,7 @@ void Lane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& out
                              const env::ClockReading& clock) {
   Observe(clock);
   BeginIdsIfAllowed(clock);
+  if (id >= core::kFirstJobAttempt) return jobs_.machine().AttemptFinished(id, outcome, now());
   tasks_.OnAttemptFinished(id, outcome);
 }
 
@@ -161,6 +168,8 @@ void Lane::PutRecord(std::string key, std::string value, Outbox::Action done) {
 
 void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
   Observe(clock);
+  // Jobs come first, so that a backlog of tasks leaves them slots.
+  jobs_.machine().Step(now(), RoomForJobs());
   tasks_.FinishRound();
   messages_.FinishRound();
   if (host_.HasLease(clock.passed)) outbox_.SendThrough(committed_);
@@ -205,22 +214,34 @@ void Lane::OnApplied(FrameNumber frame) {
 
 // --- Dispatch ---
 
+core::JobMachine::Room Lane::RoomForJobs() const {
+  if (are_jobs_held_ || is_stopping_) return {};
+  const std::int32_t slots = options_.limits.in_flight_max;
+  return {.requests = std::min(slots - in_flight(),
+                               core::JobAttemptsMax(slots) - jobs_.machine().in_flight()),
+          .message_bytes = is_space_low_ ? 0 : frame_bytes_left()};
+}
+
 Time Lane::NextDeadline() const {
-  return time_.ClockAt(std::min(tasks_.NextDeadline(), messages_.NextDeadline()));
+  return time_.ClockAt(std::min({tasks_.NextDeadline(), messages_.NextDeadline(),
+                                 jobs_.machine().NextDeadline(RoomForJobs())}));
 }
 
 void Lane::HoldDispatch() {
+  are_jobs_held_ = true;
   tasks_.HoldDispatch();
   messages_.HoldPushes();
 }
 
 void Lane::StartDispatch(const env::ClockReading& clock) {
   Observe(clock);
+  are_jobs_held_ = false;
   tasks_.StartDispatch();
   messages_.StartPushes();
 }
 
 void Lane::StopDispatch() {
+  is_stopping_ = true;
   tasks_.StopDispatch();
   messages_.HoldPushes();
   RequestFrame();  // its checkpoint says when the server stopped

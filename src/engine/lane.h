@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A lane runs both state machines: the task half (task_lane.h) and the message half
-// (message_lane.h). This class has what they share: the open frame, the time, the replies and
+// A lane runs the state machines of tasks (task_lane.h), messages (message_lane.h) and jobs
+// (job_lane.h). This class has what they share: the open frame, the time, the replies and
 // attempts that wait for a frame, the reads, and the refusal of new work when space is low.
 //
 // Nothing leaves before it is durable (ARCHITECTURE.md, rule 2): replies, attempts and deliveries
@@ -26,6 +26,7 @@
 #include "engine/checkpoint.h"
 #include "engine/commands.h"
 #include "engine/engine_time.h"
+#include "engine/job_lane.h"
 #include "engine/lane_context.h"
 #include "engine/lane_host.h"
 #include "engine/message_lane.h"
@@ -53,6 +54,7 @@ struct LaneOptions {
   bool is_time_virtual = false;
   std::uint64_t random_seed = 0;
   bool names_space_holders = false;  // as in engine::Options
+  JobOptions jobs = {};
 };
 
 class Lane {
@@ -130,7 +132,9 @@ class Lane {
   [[nodiscard]] const TaskStats& task_stats() const { return tasks_.stats(); }
   [[nodiscard]] const MessageStats& message_stats() const { return messages_.stats(); }
   [[nodiscard]] std::size_t overlay_keys() const { return overlay_.key_count(); }
-  [[nodiscard]] std::int32_t in_flight() const { return tasks_.machine().in_flight(); }
+  [[nodiscard]] std::int32_t in_flight() const {
+    return tasks_.machine().in_flight() + jobs_.machine().in_flight();
+  }
   [[nodiscard]] const core::DeadLetterStats& dead_letter_stats() const {
     return tasks_.machine().dead_letter_stats();
   }
@@ -148,6 +152,7 @@ class Lane {
   void BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock);
   [[nodiscard]] bool has_id_blocks() const { return messages_.machine().next_id() != 0; }
   bool IsRefusedForSpace(const Command& command, Status* status) const;
+  [[nodiscard]] core::JobMachine::Room RoomForJobs() const;
   [[nodiscard]] Checkpoint CheckpointNow() const;
 
   const LaneOptions options_;
@@ -160,6 +165,9 @@ class Lane {
   Outbox outbox_;
   TaskLane tasks_;
   MessageLane messages_;
+  JobLane jobs_;
+  bool are_jobs_held_ = false;
+  bool is_stopping_ = false;
 
   std::uint64_t generated_id_key_ = 0;
   std::uint64_t epoch_ = 0;

@@ -3,6 +3,7 @@
 
 // What a lane needs from its host: the engine's threads, the simulator or a test.
 
+#include "core/jobs/job.h"
 #include "core/messages/effects.h"
 #include "core/tasks/effects.h"
 #include "engine/frame.h"
@@ -40,6 +41,7 @@ class LaneHost {
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& /*expired*/) {}
   virtual void OnTaskGaveUp(const core::TaskGaveUp& /*task*/) {}
   virtual void OnQueueWarning(const core::QueueWarning& /*warning*/) {}
+  virtual void OnJobWarning(const core::JobWarning& /*warning*/) {}
   virtual void OnPushFailed(const core::FailedPush& /*push*/) {}
   virtual void OnWorkRemoved(const core::Removal& /*removal*/) {}
 };

@@ -234,6 +234,13 @@ void MessageLane::Handle(MessageCommand command, Done done) {
   Run({std::move(command), std::move(done)});
 }
 
+Reply MessageLane::PublishNow(const Publish& command) {
+  Done unused;
+  Reply reply = CommandRunner(*this, unused)(command).value();
+  DrainEffects();
+  return reply;
+}
+
 void MessageLane::Run(WaitingCommand work) {
   const std::uint64_t removed_before = effects_.removals.total();
   std::optional<Reply> reply = std::visit(CommandRunner(*this, work.done), work.command);

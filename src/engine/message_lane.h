@@ -34,6 +34,8 @@ class MessageLane {
   /// Loads the state from the store and starts the machine. Errors: those of the records.
   Status Recover(const store::Store& store, const Checkpoint& checkpoint);
   void Handle(MessageCommand command, Done done);
+  /// Publishes into the open frame. The reply is not durable yet.
+  Reply PublishNow(const Publish& command);
   void OnRead(const MessageRead& read, MessagesFound& found);
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome);
   /// Does what is due and passes on what the machine computed.

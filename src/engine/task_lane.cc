@@ -140,6 +140,7 @@ class TaskLane::CommandRunner {
   Reply operator()(const ListKeys&) { return Internal("a listing runs as a read"); }
   Reply operator()(const ReadHistory&) { return Internal("a listing runs as a read"); }
   Reply operator()(const MessageCommand&) { return Internal("runs in the message lane"); }
+  Reply operator()(const JobCommand&) { return Internal("runs in the job lane"); }
 
  private:
   TaskLane& lane_;

@@ -9,40 +9,12 @@
 #include <vector>
 
 #include "engine/record_codec.h"
+#include "engine/request_fields.h"
 #include "store/keys.h"
 
 namespace sluice::engine {
 
 // Targets, which queues and tasks share.
-
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::Header> header) {
-  c.Bytes(header.name);
-  c.Bytes(header.value);
-}
-
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::Token> token) {
-  // The stored kind is the index of the alternative: 1 OAuth, 2 OIDC.
-  static_assert(std::is_same_v<std::variant_alternative_t<1, core::Token>, core::OAuthToken> &&
-                std::is_same_v<std::variant_alternative_t<2, core::Token>, core::OidcToken>);
-  c.Alternative(token, "token kind");
-  if (auto* oauth = std::get_if<core::OAuthToken>(&token)) {
-    c.Bytes(oauth->service_account_email);
-    c.Bytes(oauth->scope);
-  } else if (auto* oidc = std::get_if<core::OidcToken>(&token)) {
-    c.Bytes(oidc->service_account_email);
-    c.Bytes(oidc->audience);
-  }
-}
-
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::AppEngineRouting> routing) {
-  c.Bytes(routing.service);
-  c.Bytes(routing.version);
-  c.Bytes(routing.instance);
-  c.Bytes(routing.host);
-}
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::UriOverride> uri) {
@@ -86,15 +58,6 @@ static void Fields(RecordDecoder& c, core::QueueTargets& targets) {
 /// Version 2 of a queue and of its counters adds flow control. A queue that has never used it is
 /// written as version 1.
 constexpr std::uint8_t kQueueWithFlowsVersion = 2;
-
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::RetryConfig> retry) {
-  c.Int(retry.max_attempts);
-  c.Duration(retry.max_retry_duration);
-  c.Duration(retry.min_backoff);
-  c.Duration(retry.max_backoff);
-  c.Int(retry.max_doublings);
-}
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::Queue> queue) {
@@ -224,13 +187,6 @@ static void Fields(Codec& c, FieldRef<Codec, core::PastAttempt> attempt) {
 constexpr std::uint8_t kProgressWithResponsesVersion = 2;
 
 enum class StoredResponse : std::uint8_t { kNone, kRepeated, kWithheld, kComplete, kTruncated };
-
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::KeptResponse> response) {
-  c.Bytes(response.content_type);
-  c.Bytes(response.location);
-  c.Bytes(response.body);
-}
 
 static void ResponseFields(RecordEncoder& c, const std::vector<core::PastAttempt>& past) {
   core::SharedResponse previous;

@@ -40,6 +40,7 @@ bool IsOfSubscriber(const Command& command) {
 
 LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   LaneOptions lane;
+  lane.jobs = options.jobs;
   lane.random_seed = random_seed;
   lane.limits = options.limits;
   lane.message_limits = options.message_limits;
@@ -202,6 +203,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
   }
   void OnQueueWarning(const core::QueueWarning& warning) override {
     if (listener_ != nullptr) listener_->OnQueueWarning(warning);
+  }
+  void OnJobWarning(const core::JobWarning& warning) override {
+    if (listener_ != nullptr) listener_->OnJobWarning(warning);
   }
   void OnTaskGaveUp(const core::TaskGaveUp& task) override {
     if (listener_ != nullptr) listener_->OnTaskGaveUp(task);

@@ -1,7 +1,7 @@
 # The outside world as interfaces, the real ones, and the simulated disk of the tests.
 sluice_library(sluice_env
   SOURCES
-    backoff.cc circuit_breaker.cc file_system.cc thread_pool.cc virtual_clock.cc warnings.cc
+    backoff.cc circuit_breaker.cc file_system.cc thread_pool.cc time_zones.cc virtual_clock.cc warnings.cc
     memory/file_system.cc memory/sparse_bytes.cc
     posix/ca_bundle.cc posix/child_process.cc posix/clock.cc posix/cpu_times.cc posix/file_system.cc
     posix/gradual_removal.cc posix/owner_rights.cc

@@ -42,12 +42,14 @@ sluice_library(sluice_front_pubsub
     pubsub/stream_requests.cc pubsub/streaming_pull.cc pubsub/subscriber.cc pubsub/unless_missing.cc
   DEPS sluice_front sluice_api_pubsub sluice_proto_pubsub_messages sluice_engine)
 
+sluice_library(sluice_front_jobs SOURCES jobs/service.cc DEPS sluice_front sluice_api_jobs)
+
 # Calls between shards.
 sluice_library(sluice_front_sharding
   SOURCES
     sharding/page_merge.cc sharding/request_resource.cc sharding/shard_links.cc sharding/shard_router.cc
     sharding/shard_secrets.cc sharding/spanning_calls.cc
-  DEPS sluice_front_cluster sluice_front_pubsub sluice_shards)
+  DEPS sluice_front_cluster sluice_front_jobs sluice_front_pubsub sluice_shards)
 
 # Fake engines, and messages with random or all fields.
 sluice_test_library(sluice_front_testing

@@ -73,7 +73,8 @@ struct IdleReport {
   std::vector<Queue> queues;
   std::vector<Subscription> subscriptions;
   std::optional<std::uint64_t> dead_letters;
-  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions, dead_letters);
+  std::optional<std::vector<std::string>> jobs;
+  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions, dead_letters, jobs);
 };
 
 struct ResourceSeries {

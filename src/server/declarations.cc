@@ -26,9 +26,11 @@ config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::En
   return report;
 }
 
-bool ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine,
                             telemetry::Logger& log) {
-  const config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
+  config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
+  config::ApplyJobs(config.jobs, engine, &report);
+  for (const std::string& name : report.deleted) log.Info("resource_deleted", {{"name", name}});
   for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
   for (const std::string& name : report.updated) {
     log.Info("resource_updated", {{"name", name}, {"changes", report.changes.at(name)}});
@@ -55,6 +57,14 @@ void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOp
   }
   for (const config::SubscriptionDeclaration& each : config.messaging.subscriptions) {
     if (each.config.push) check(each.name, each.config.push->service_account_email);
+  }
+  for (const config::JobDeclaration& job : config.jobs.list) {
+    if (job.definition.request() == nullptr) continue;
+    const core::Token& token = job.definition.request()->token;
+    if (const auto* oidc = std::get_if<core::OidcToken>(&token))
+      check(job.name, oidc->service_account_email);
+    if (const auto* oauth = std::get_if<core::OAuthToken>(&token))
+      check(job.name, oauth->service_account_email);
   }
   for (const auto& [name, account] : unlisted) {
     log.Warn(

@@ -15,8 +15,8 @@ namespace sluice::server {
 
 config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
                                         telemetry::Logger& log);
-/// Returns false if a resource was refused.
-bool ApplyDeclaredMessaging(const config::Config& config, engine::Engine& engine,
+/// Applies everything except queues. Returns false if a resource was refused.
+bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine,
                             telemetry::Logger& log);
 
 /// Warns of declared service accounts that a non-empty tokens.service_accounts lacks. This is not

@@ -16,8 +16,10 @@
 #include <variant>
 #include <vector>
 
+#include "core/jobs/machine.h"
 #include "dispatch/app_engine.h"
 #include "engine/verification.h"
+#include "front/jobs/service.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
@@ -109,7 +111,7 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
 std::vector<std::string> FaultMethodNames() {
   std::set<std::string> names;
   for (const auto methods : {front::TasksServiceV2::Methods(), front::LocationsService::Methods(),
-                             front::OperationsService::Methods()}) {
+                             front::OperationsService::Methods(), front::JobsService::Methods()}) {
     for (const front::Method& method : methods) names.emplace(method.name);
   }
   for (const front::Method* method : front::method::kPubsubMethods) names.emplace(method->name);
@@ -138,6 +140,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.is_time_virtual = options.virtual_time;
   engine.limits = options.limits;
   engine.limits.signing_secrets = context.signing_file->secrets();
+  engine.jobs = {options.jobs_max, front::MakeJobPublish};
   engine.message_limits = options.message_limits;
   engine.limits.compatibility = engine.message_limits.compatibility = context.compatibility;
   engine.log.durability = options.durability;
@@ -182,7 +185,8 @@ std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects) {
   }
   const std::initializer_list<std::span<const front::Method>> services = {
       front::TasksServiceV2::Methods(), front::TasksServiceV2Beta3::Methods(),
-      front::LocationsService::Methods(), front::OperationsService::Methods()};
+      front::LocationsService::Methods(), front::OperationsService::Methods(),
+      front::JobsService::Methods()};
   context.rpc_recorder =
       objects.Make<telemetry::RpcRecorder>(services, front::method::kPubsubMethods);
   return std::nullopt;
@@ -235,7 +239,9 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
   client.transfer.compatibility = context.compatibility;
   client.threads = std::clamp(std::thread::hardware_concurrency(), 1u, kSendingThreadsMax);
   client.in_flight_max =
-      static_cast<std::size_t>(options.limits.in_flight_max) + core::kForcedAttemptsMax;
+      static_cast<std::size_t>(options.limits.in_flight_max) +
+      static_cast<std::size_t>(core::JobAttemptsMax(options.limits.in_flight_max)) +
+      core::kForcedAttemptsMax;
   context.dispatcher =
       objects.Make<dispatch::TaskDispatcher>(client, TargetOptionsOf(context), tokens);
   client.in_flight_max = options.message_limits.pushes_max;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "admin/issuer_api.h"
+#include "front/jobs/service.h"
 #include "front/pubsub/grpc.h"
 #include "front/pubsub/rest.h"
 #include "front/rest/firebase_rest.h"
@@ -78,6 +79,7 @@ struct ApiServices {
   front::TasksServiceV2Beta3* tasks_beta = nullptr;
   front::LocationsService* locations = nullptr;
   front::OperationsService* operations = nullptr;
+  front::JobsService* jobs = nullptr;
   front::PubsubServices* pubsub = nullptr;
   front::FirebaseTasks* firebase = nullptr;
   front::ProjectsService* projects = nullptr;
@@ -110,6 +112,7 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
       context.engine, context.clock, context.schema_worker, context.faults, context.audit_log,
       ack_ids, pubsub, access, options.tokens_service_accounts});
+  services.jobs = objects.Make<front::JobsService>(tasks, context.schema_worker);
   services.projects = objects.Make<front::ProjectsService>(access);
   services.firebase =
       objects.Make<front::FirebaseTasks>(services.tasks, options.firebase_functions_url);
@@ -124,6 +127,7 @@ std::unique_ptr<front::RestApi> MakeRestApi(const ApiServices& services, env::Ex
   front::AddTasks(services.tasks, rest.get());
   front::AddTasks(services.tasks_beta, rest.get());
   front::AddLocations(services.locations, rest.get());
+  services.jobs->AddTo(rest.get());
   services.firebase->AddTo(rest.get());
   services.projects->AddTo(rest.get());
   front::AddOperations(services.operations, rest.get());
@@ -137,6 +141,7 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
   front::AddLocations(services.locations, &methods);
   front::AddOperations(services.operations, &methods);
   front::AddPubsub(services.pubsub, &methods);
+  services.jobs->AddTo(&methods);
   if (context.access != nullptr) methods.SetGuard(context.access->guard());
   const auto handle = std::bind_front(&HttpRoutes::HandleForwarded, context.routes);
   if (context.router != nullptr) methods = context.router->Wrap(std::move(methods), handle);

@@ -104,6 +104,12 @@ void Readiness::OnQueueWarning(const core::QueueWarning& warning) {
   });
 }
 
+void Readiness::OnJobWarning(const core::JobWarning& warning) {
+  jobs_.Warn(warning.job, [warning](telemetry::Logger& log) {
+    log.Warn(warning.event, {{"job", warning.job}, {"reason", warning.reason}});
+  });
+}
+
 void Readiness::OnClockSkew(Duration clock_ahead) {
   writer_.Post([this, clock_ahead] {
     if (clock_ahead == absl::ZeroDuration()) {
@@ -160,6 +166,7 @@ void Readiness::EndWarnings() {
   tasks_.Stop();
   expiries_.Stop();
   pushes_.Stop();
+  jobs_.Stop();
   removals_.Stop();
 }
 

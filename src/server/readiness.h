@@ -27,6 +27,7 @@ class Readiness final : public engine::EngineListener {
         tasks_("tasks_gave_up", "queue", &log, &writer),
         expiries_("tasks_expired", "queue", &log, &writer),
         pushes_("pushes_failed", "subscription", &log, &writer),
+        jobs_("job_warnings", "job", &log, &writer),
         removals_(&log, &writer, &clock) {}
 
   [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
@@ -52,6 +53,7 @@ class Readiness final : public engine::EngineListener {
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override;
   void OnQueueWarning(const core::QueueWarning& warning) override;
+  void OnJobWarning(const core::JobWarning& warning) override;
   void OnClockSkew(Duration clock_ahead) override;
   void OnTaskGaveUp(const core::TaskGaveUp& task) override;
   void OnPushFailed(const core::FailedPush& push) override;
@@ -65,6 +67,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter tasks_;
   telemetry::WarningLimiter expiries_;
   telemetry::WarningLimiter pushes_;
+  telemetry::WarningLimiter jobs_;
   telemetry::RemovalLog removals_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;

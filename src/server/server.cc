@@ -41,7 +41,7 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
     }
     // These errors do not stop the start: API calls may have changed a resource so that its
     // declaration no longer fits, and only a running server can be repaired.
-    ApplyDeclaredMessaging(own, *context.engine, *context.host.log);
+    ApplyDeclaredResources(own, *context.engine, *context.host.log);
   }
   ReportDeclaredMessaging(config, context);
   LogNotes(config, context.compatibility, *context.host.log);
@@ -197,7 +197,7 @@ std::optional<Failure> Server::TakeOver() {
   // A declaration that does not fit is only logged: it would make one node after another exit.
   const config::Config own = OwnDeclarations(context_);
   ApplyDeclaredQueues(own, *context_.engine, *context_.host.log);
-  ApplyDeclaredMessaging(own, *context_.engine, *context_.host.log);
+  ApplyDeclaredResources(own, *context_.engine, *context_.host.log);
   context_.is_standby = false;
   BeginWork(context_);
   context_.membership->BeginServing();
@@ -253,7 +253,7 @@ void Server::Reload(const Settings& settings) {
     config::KeepPauses(previous, &own);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
-    const bool is_applied = ApplyDeclaredMessaging(own, *context_.engine, log);
+    const bool is_applied = ApplyDeclaredResources(own, *context_.engine, log);
     context_.has_config_reload_failed = !is_applied || !report.failures.empty();
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {

@@ -34,7 +34,8 @@ concept NeedsNoGuard = kIsAnyOf<
     engine::GetMessagePolicy, engine::SetMessagePolicy, engine::CollectMessageStats,
     engine::PeekMessages, engine::ExplainSubscription, engine::ExplainTopic, engine::TailMessages,
     engine::RedriveMessages, engine::DeleteMessages, engine::ListResourceNames,
-    engine::ExemptFromExpiration>;
+    engine::ExemptFromExpiration, engine::GetJob, engine::ListJobs, engine::DeleteJob,
+    engine::SetJobPaused, engine::RunJob>;
 
 /// Checks the references of a command. Returns the name that it may create, or an empty one.
 class CommandInspector {
@@ -45,6 +46,17 @@ class CommandInspector {
 
   Created operator()(engine::MessageCommand& command) const {
     return std::visit(*this, static_cast<engine::AnyMessageCommand&>(command));
+  }
+  Created operator()(engine::JobCommand& command) const { return std::visit(*this, command); }
+  Created operator()(engine::CreateJob& c) const {
+    SLUICE_RETURN_IF_ERROR(
+        config::CheckReferences(ownership_.state()->list, c.name, *c.definition));
+    return c.name;
+  }
+  Created operator()(engine::UpdateJob& c) const {
+    SLUICE_RETURN_IF_ERROR(
+        config::CheckReferences(ownership_.state()->list, c.name, *c.definition));
+    return "";
   }
   Created operator()(engine::CreateQueue& c) const { return c.name.ToString(); }
   Created operator()(engine::UpdateQueue& c) const { return c.name.ToString(); }

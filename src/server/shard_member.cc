@@ -24,13 +24,11 @@ constexpr Duration kSaveRetryInterval = absl::Seconds(1);
 
 /// Adds the names of all resources in the engine. The reply is durable, so are their deletions.
 Status AddResourceNames(engine::Engine& engine, std::vector<std::string>* names) {
-  SLUICE_ASSIGN_OR_RETURN(const engine::Result queues, config::Call(engine, engine::CollectStats{},
-                                                                    config::kDeclarationWaitMax));
-  SLUICE_ASSIGN_OR_RETURN(const engine::Result others,
-                          config::Call(engine, engine::MessageCommand(engine::ListResourceNames{}),
-                                       config::kDeclarationWaitMax));
-  const std::vector<std::string> more = admin::ResourceNamesIn(queues, others);
-  names->insert(names->end(), more.begin(), more.end());
+  for (engine::Command& listing : admin::ResourceListings()) {
+    SLUICE_ASSIGN_OR_RETURN(const engine::Result result,
+                            config::Call(engine, std::move(listing), config::kDeclarationWaitMax));
+    admin::AddResourceNames(result, names);
+  }
   return {};
 }
 

@@ -65,7 +65,7 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
       const env::MutexLock lock(context.declarations_mutex);
       const config::Config declared = config::DeclaredFor(state, context.settings.config);
       ApplyDeclaredQueues(declared, engine, *context.host.log);
-      ApplyDeclaredMessaging(declared, engine, *context.host.log);
+      ApplyDeclaredResources(declared, engine, *context.host.log);
     };
     context.shard =
         objects.Make<ShardMember>(identity->name, identity->list,

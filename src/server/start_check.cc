@@ -81,6 +81,7 @@ StatusOr<std::unique_ptr<MemoryEngine>> MakeTrialEngine(const config::ServerOpti
   trial.is_dispatching = false;
   trial.limits = options.limits;
   trial.limits.signing_secrets = signing.secrets();
+  trial.jobs.jobs_max = options.jobs_max;
   trial.message_limits = options.message_limits;
   trial.limits.compatibility = trial.message_limits.compatibility = compatibility;
   trial.log.segment_bytes_first = kTrialSegmentBytes;
@@ -102,6 +103,9 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
       errors.push_back(std::move(error));
     }
   }
+  config::MessagingReport jobs;
+  config::ApplyJobs(declared.jobs, trial, &jobs);
+  errors.insert(errors.end(), jobs.failures.begin(), jobs.failures.end());
   return errors;
 }
 

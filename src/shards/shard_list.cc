@@ -35,7 +35,7 @@ std::optional<std::string> Narrowed(std::string_view form, std::string_view patt
 /// Whether the wildcards of a result of Narrowed can be replaced so that the name is valid.
 bool HasValidName(const std::string& narrowed) {
   const std::string name = absl::StrReplaceAll(narrowed, {{"*", "abc"}});
-  return QueueName::Parse(name).ok() || TopicName::Parse(name).ok() ||
+  return QueueName::Parse(name).ok() || JobName::Parse(name).ok() || TopicName::Parse(name).ok() ||
          SubscriptionName::Parse(name).ok() || SnapshotName::Parse(name).ok() ||
          SchemaName::Parse(name).ok();
 }
@@ -126,7 +126,7 @@ Status ShardList::CheckNextPattern(const ResourcePattern& pattern) const {
   }
   return InvalidArgument(
       "{} can never match a valid name. Write projects/P, projects/P/locations/L/queues/Q, or "
-      "projects/P/topics/T, and likewise for subscriptions, snapshots and schemas",
+      "projects/P/topics/T, and likewise for jobs, subscriptions, snapshots and schemas",
       pattern.text());
 }
 

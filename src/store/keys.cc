@@ -303,6 +303,8 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
     case Family::kCluster:
     case Family::kExpiry:
     case Family::kHistory:
+    case Family::kJob:
+    case Family::kJobProgress:
     case Family::kMeta:
     case Family::kOperation:
     case Family::kQueue:

@@ -45,6 +45,8 @@ enum class Family : char {
   kExpiry = 'X',        // time, incarnation, task id: when a tombstone ends
   kHistory = 'Y',       // finished tasks; engine/history_records.h has the fields
   kSnapshot = 'Z',      // snapshot name
+  kJob = 'j',           // job name: its settings
+  kJobProgress = 'p',   // job name: its state, runs and outcomes
 };
 
 /// Holds the applied position. The batch of every frame writes it.

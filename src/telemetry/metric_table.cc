@@ -17,6 +17,16 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_fault_calls_held", kGauge, "calls", "",
        "Calls currently delayed by fault injection."},
 
+      // Jobs.
+      {"sluice_jobs", kGauge, "jobs", "",
+       "Recurring jobs. At most 1000 have series of their own, failing ones first."},
+      {"sluice_job_failing", kGauge, "0 or 1", "name",
+       "1 if the job is enabled, and its last attempt failed or its time zone is unknown."},
+      {"sluice_job_runs_succeeded_total", kCounter, "runs", "name", "Runs that succeeded."},
+      {"sluice_job_runs_failed_total", kCounter, "runs", "name", "Runs whose last retry failed."},
+      {"sluice_job_last_success_timestamp_seconds", kGauge, "seconds", "name",
+       "When a run last succeeded; 0 if none has."},
+
       // The engine.
       {"sluice_commands_total", kCounter, "commands", "", "Commands processed by the lane."},
       {"sluice_commands_refused_total", kCounter, "commands", "",

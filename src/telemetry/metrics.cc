@@ -100,6 +100,19 @@ void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
   }
 }
 
+void AddJobs(std::vector<core::Job>* jobs, Page* page) {
+  std::ranges::stable_partition(*jobs, &core::Job::is_failing);  // so that alerts see them
+  page->Set("sluice_jobs", jobs->size());
+  for (const core::Job& job : std::span(*jobs).first(std::min(jobs->size(), kQueuesShownMax))) {
+    const Labels labels = {{"name", job.name}};  // Prometheus reserves the label "job"
+    page->Set("sluice_job_failing", job.is_failing() ? 1 : 0, labels);
+    page->Set("sluice_job_runs_succeeded_total", job.progress.runs_succeeded, labels);
+    page->Set("sluice_job_runs_failed_total", job.progress.runs_failed, labels);
+    page->Set("sluice_job_last_success_timestamp_seconds",
+              Seconds(job.progress.last_success_time.value_or(absl::UnixEpoch())), labels);
+  }
+}
+
 void AddDispatch(const dispatch::DispatchStats& dispatch, Page* page) {
   // In the order of core::AttemptOutcome::Kind.
   constexpr std::array<const char*, dispatch::kOutcomeKinds> kOutcomes = {"response", "timed_out",
@@ -247,6 +260,7 @@ std::string RenderMetrics(MetricsInput input) {
     AddEngine(input.engine, &page);
     AddDeadLetters(input.engine.dead_letters, &page);
     AddQueues(&input.queues, &page);
+    AddJobs(&input.jobs, &page);
     AddMessages(input.engine.messages, &page);
     AddSubscriptions(input.subscriptions, &page);
   }

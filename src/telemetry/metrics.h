@@ -21,7 +21,7 @@
 
 namespace sluice::telemetry {
 
-/// Queues, and subscriptions, with metrics of their own: each is a handful of series.
+/// Queues, subscriptions and jobs with metrics of their own: each is a handful of series.
 inline constexpr std::size_t kQueuesShownMax = 1000;
 inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -62,10 +62,11 @@ struct UpkeepStats {
 };
 
 struct MetricsInput {
-  bool has_engine = true;  // false: the next three are not known
+  bool has_engine = true;  // false: the next four are not known
   engine::EngineMetrics engine;
   std::vector<engine::NamedStats> queues;
   std::vector<core::SubscriptionStats> subscriptions;  // in name order
+  std::vector<core::Job> jobs;
   core::RemovalCounts removals = {};
   dispatch::DispatchStats dispatch;
   listener::ListenerStats connections;

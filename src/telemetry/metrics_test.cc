@@ -34,6 +34,7 @@ MetricsInput FullInput() {
   queue.stats.task_count = 5;
   queue.stats.next_schedule_time = absl::FromUnixSeconds(1000);
   input.queues.push_back(queue);
+  input.jobs.push_back({"projects/p/locations/l/jobs/j", std::make_shared<core::JobDefinition>()});
   core::SubscriptionStats subscription;
   subscription.name = {"p", "sub"};
   subscription.backlog = 7;

@@ -28,6 +28,7 @@ ROLES = ("reader", "sender", "receiver", "operator", "admin")
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/access.md"
 REFUSED = (grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED)
 BODY = {}
+REST_PACKAGES = ("google.cloud.scheduler", "google.cloud.tasks", "google.pubsub")
 
 
 def roles_in(cells):
@@ -137,7 +138,7 @@ class Methods(unittest.TestCase):
             rule = method.GetOptions().Extensions[annotations_pb2.http]
             for each in (rule, *rule.additional_bindings):
                 verb = each.WhichOneof("pattern")
-                if not verb or not method.containing_service.full_name.startswith(("google.cloud.tasks", "google.pubsub")):
+                if not verb or not method.containing_service.full_name.startswith(REST_PACKAGES):
                     continue
                 # {name=projects/*/topics/*} becomes projects/x-1/topics/x-1
                 path = re.sub(r"\{[\w.]+=([^}]*)\}", lambda match: match[1].replace("*", "x-1"), getattr(each, verb))

@@ -74,6 +74,7 @@ class Packages(unittest.TestCase):
             self.assertIn("sluice", [binary.name for binary in binaries], package.name)
             (licences,) = package.rglob("third-party-licenses.txt")
             self.assertIn("Daniel Stenberg", licences.read_text())
+            self.assertEqual(len(list(package.rglob("share/sluice/zoneinfo/US/Pacific"))), 1, package.name)
             for binary in binaries:
                 for entry in library_search_path(binary):
                     self.assertRegex(entry, r"^(/|\$ORIGIN(/|$))", binary.relative_to(unpacked))
@@ -175,8 +176,10 @@ def test_virtual_time(sluice_server):
         root = pathlib.Path(self.folder.name, "debian")
         run("dpkg-deb", "--extract", self.package("*.deb"), root)
         server = Server(root / "usr/bin/sluice", root / "data", "--config", str(root / "etc/sluice/sluice.yaml"),
-                        "--project", "demo", "--topics", "orders:worker", "--queues", "mail").start()
+                        "--project", "demo", "--topics", "orders:worker", "--queues", "mail", environment={"TZDIR": str(root)}).start()
         use_official_clients(server.address)
+        run(BINARY, "jobs", "create", "tick", "--schedule", "0 6 * * *", "--time-zone", "US/Pacific", "--topic", "orders",
+            "--message", "x", "--server", server.address)
         server.stop()
 
     def test_monitoring_uses_metrics_that_the_server_has(self):
@@ -189,6 +192,7 @@ def test_virtual_time(sluice_server):
         server = shards.start()["main"]
         # Some metrics exist only with a backlog.
         run(BINARY, "publish", "orders", "hello", "--server", server.address)
+        run(BINARY, "jobs", "create", "tick", "--schedule", "0 3 * * *", "--topic", "orders", "--message", "x", "--server", server.address)
         run(BINARY, "tasks", "create", "mail", "http://127.0.0.1:9/", "--delay", "1h", "--server", server.address)
         with urllib.request.urlopen(f"http://{server.address}/metrics") as response:
             page = response.read().decode()

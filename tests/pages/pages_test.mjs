@@ -10,5 +10,6 @@ import './story_suite.mjs';
 import './webhooks_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';
+import './jobs_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

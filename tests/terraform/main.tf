@@ -280,3 +280,48 @@ resource "google_pubsub_topic_iam_policy" "orders" {
   topic       = google_pubsub_topic.orders.id
   policy_data = data.google_iam_policy.orders.policy_data
 }
+
+# --- Jobs ---
+
+resource "google_cloud_scheduler_job" "request" {
+  name             = "request"
+  region           = "europe-west1"
+  schedule         = var.changed ? "every monday 09:00" : "30 3 * * *"
+  time_zone        = "Europe/Berlin"
+  attempt_deadline = "320s"
+  retry_config {
+    retry_count = 2
+  }
+  http_target {
+    uri     = "https://shop.test/nightly"
+    body    = base64encode("{}")
+    headers = { X-Team = "shop" }
+    oidc_token {
+      service_account_email = local.account
+    }
+  }
+}
+
+resource "google_cloud_scheduler_job" "message" {
+  name     = "message"
+  region   = "europe-west1"
+  schedule = "0 4 * * *"
+  paused   = var.changed
+  pubsub_target {
+    topic_name = google_pubsub_topic.dead.id
+    attributes = { kind = "tick" }
+  }
+}
+
+resource "google_cloud_scheduler_job" "app_engine" {
+  name     = "app-engine"
+  region   = "europe-west1"
+  schedule = "every 12 hours"
+  app_engine_http_target {
+    http_method  = "GET"
+    relative_uri = var.changed ? "/clean" : "/tidy"
+    app_engine_routing {
+      service = "worker"
+    }
+  }
+}

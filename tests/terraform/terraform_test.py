@@ -28,7 +28,7 @@ SKIPPED = 77
 COMMAND_SECONDS = 240
 PAGE = HERE.parents[1] / "docs/operations/terraform.md"
 COLLECTIONS = {"queues": "v2/projects/shop/locations/europe-west1", "topics": "v1/projects/shop",
-               "subscriptions": "v1/projects/shop", "schemas": "v1/projects/shop"}
+               "subscriptions": "v1/projects/shop", "schemas": "v1/projects/shop", "jobs": "v1/projects/shop/locations/europe-west1"}
 
 
 def import_id(kind, attributes):

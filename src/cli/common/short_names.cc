@@ -61,6 +61,8 @@ std::string ShortNames::Queue(std::string_view text) const {
   return Below(Location(), "queues", text);
 }
 
+std::string ShortNames::Job(std::string_view text) const { return Below(Location(), "jobs", text); }
+
 std::string ShortNames::Task(std::string_view text) const {
   const std::size_t slash = text.find('/');
   if (text.starts_with(kProjects) || slash == std::string_view::npos) return std::string(text);

@@ -29,6 +29,7 @@ class ShortNames {
   [[nodiscard]] std::string Subscription(std::string_view text) const;
   [[nodiscard]] std::string Snapshot(std::string_view text) const;
   [[nodiscard]] std::string Queue(std::string_view text) const;
+  [[nodiscard]] std::string Job(std::string_view text) const;
   /// QUEUE/TASK is the short form.
   [[nodiscard]] std::string Task(std::string_view text) const;
   /// For a name that starts with its collection: `topics/T`, `subscriptions/S`, `queues/Q` or

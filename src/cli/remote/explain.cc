@@ -12,6 +12,7 @@
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_client.h"
 #include "cli/remote/failure_text.h"
+#include "responses/jobs.h"
 
 namespace sluice::cli {
 namespace {
@@ -156,6 +157,21 @@ void PrintTopic(const responses::Topic& response) {
             Retention(response.retention));
 }
 
+void PrintJob(const responses::Job& job) {
+  PrintExplainedName(job.name, "status", job.status);
+  PrintLine("  {}", job.summary);
+  PrintReasons(job.warnings);
+  PrintLine("  {} {}", job.method.value_or("publishes to"),
+            job.url.value_or(job.topic.value_or("")));
+  PrintLine("  schedule \"{}\" in {}", job.schedule, job.time_zone);
+  PrintLine("  {} succeeded, {} failed", Counted(job.runs_succeeded, "run"), job.runs_failed);
+  if (!job.next_runs.empty()) PrintLine("  next runs:");
+  for (const std::string& time : job.next_runs) PrintLine("    {}", time);
+  if (!job.attempts.empty()) PrintLine("  last attempts:");
+  for (const responses::JobAttempt& each : job.attempts)
+    PrintLine("    {:<27}  {:.3f} s  {}", each.dispatch_time, each.latency_seconds, each.text);
+}
+
 template <typename T>
 CommandResult FetchAndPrint(const AdminRequest& request, bool is_json, void (*print)(const T&)) {
   SLUICE_ASSIGN_OR_RETURN(const T response, CallAdmin<T>(request));
@@ -170,9 +186,10 @@ Status CheckName(const std::string& name) {
   if (has("/topics/")) return TopicName::Parse(name).status();
   if (has("/tasks/")) return TaskName::Parse(name).status();
   if (has("/queues/")) return QueueName::Parse(name).status();
+  if (has("/jobs/")) return JobName::Parse(name).status();
   return InvalidArgument(
-      "\"{}\" is not a task, queue, subscription or topic; use queues/Q, queues/Q/tasks/T, "
-      "subscriptions/S, topics/T or a full name",
+      "\"{}\" is not a task, queue, subscription, topic or job; use queues/Q, queues/Q/tasks/T, "
+      "subscriptions/S, topics/T, jobs/J or a full name",
       name);
 }
 
@@ -203,6 +220,7 @@ CommandResult Explain(const std::string& server, const std::string& name,
   const AdminRequest request = ExplainRequest(server, name, message);
   if (is_subscription) return FetchAndPrint(request, is_json, &PrintSubscription);
   if (is_topic) return FetchAndPrint(request, is_json, &PrintTopic);
+  if (JobName::Parse(name).ok()) return FetchAndPrint(request, is_json, &PrintJob);
   if (is_queue) return FetchAndPrint(request, is_json, &PrintQueue);
   return FetchAndPrint(request, is_json, &PrintTask);
 }

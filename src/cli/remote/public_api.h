@@ -31,6 +31,7 @@ class PublicApi {
   /// This version of Cloud Tasks has more fields of queues, and returns all tasks.
   static constexpr std::string_view kCloudTasks = "/v2beta3/";
   static constexpr std::string_view kPubsub = "/v1/";
+  static constexpr std::string_view kScheduler = "/v1/";
 
   /// The field by which a response is recognized. Google's JSON omits an empty list, so some
   /// responses have no field at all.

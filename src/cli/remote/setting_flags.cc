@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/remote/setting_flags.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -26,7 +31,10 @@ const char* TypeNameOf(SettingKind kind) {
       return "NUMBER";
     case SettingKind::kText:
     case SettingKind::kMainText:
+    case SettingKind::kBytes:
       return "TEXT";
+    case SettingKind::kPairs:
+      return "NAME=VALUE";
     case SettingKind::kHeader:
       return "SETTINGS";
     case SettingKind::kTopic:
@@ -68,6 +76,19 @@ StatusOr<Json> DurationSetting(const SettingFlag& flag, const std::string& text)
   return flag.kind == SettingKind::kExpiration ? Json::object({{"ttl", whole}}) : Json(whole);
 }
 
+/// Null characters separate the pairs, because no argument can contain one.
+StatusOr<Json> PairsSetting(const SettingFlag& flag, const std::string& text) {
+  Json map;
+  const std::vector<std::string> pairs = absl::StrSplit(text, '\0', absl::SkipEmpty());
+  for (const std::string& pair : pairs) {
+    const std::size_t end = pair.find_first_of("=:");
+    if (end == std::string::npos)
+      return InvalidArgument("--{} {}: expected NAME=VALUE", flag.name, pair);
+    map[pair.substr(0, end)] = std::string(absl::StripLeadingAsciiWhitespace(pair.substr(end + 1)));
+  }
+  return map;
+}
+
 /// Null: the field is left out, which gives it its default.
 StatusOr<Json> SettingValue(const SettingFlag& flag, const std::string& text,
                             const ShortNames& names) {
@@ -81,6 +102,10 @@ StatusOr<Json> SettingValue(const SettingFlag& flag, const std::string& text,
     case SettingKind::kTopic:
       SLUICE_RETURN_IF_ERROR(TopicName::Parse(names.Topic(text)).status());
       return Json(names.Topic(text));
+    case SettingKind::kBytes:
+      return Json(absl::Base64Escape(text));
+    case SettingKind::kPairs:
+      return PairsSetting(flag, text);
     case SettingKind::kSwitch:
       return Json(text == "true");
     case SettingKind::kClear:
@@ -117,6 +142,12 @@ void SettingFlags::Add(CLI::App* command, const SettingFlag& flag) {
     const bool has_negation = is_switch && flag.traits != SettingFlag::kCreateOnly;
     option = command->add_flag_function(
         has_negation ? fmt::format("{},!--no-{}", name, flag.name) : name, set, help);
+  } else if (flag.kind == SettingKind::kPairs) {
+    const auto set = [this, &flag](const std::vector<std::string>& pairs) {
+      given_.push_back({&flag, absl::StrJoin(pairs, std::string(1, '\0'))});
+    };
+    option = command->add_option_function<std::vector<std::string>>(name, set, help);
+    option->type_name(TypeNameOf(flag.kind))->allow_extra_args(false);
   } else {
     const auto set = [this, &flag](const std::string& value) { given_.push_back({&flag, value}); };
     option = command->add_option_function<std::string>(name, set, help);

@@ -29,6 +29,8 @@ struct SettingFlag {
     kExpiration,     // a duration or `never`, for a message with the field `ttl`
     kText,
     kMainText,  // an empty one clears the whole message that has the field
+    kBytes,
+    kPairs,  // the entries of a map, each `NAME=VALUE` or `NAME: VALUE`; an empty one adds none
     kTopic,
     kHeader,  // the value of a queue's header override, whose name is `path`; empty removes it
     kSwitch,  // `--NAME` and `--no-NAME`

@@ -89,7 +89,7 @@ CommandResult ShardsCommand::Check(const std::string& file) const {
   const shards::ShardList& list = config.shards;
   if (list.shards.empty() || list.version == 0)
     return InvalidArgument("{} needs shards.version and shards.list", file);
-  SLUICE_RETURN_IF_ERROR(config::CheckDeclaredReferences(list, config.messaging));
+  SLUICE_RETURN_IF_ERROR(config::CheckDeclaredReferences(list, config));
   SLUICE_ASSIGN_OR_RETURN(
       const auto check,
       CallAdmin<responses::ShardListCheck>(

@@ -36,6 +36,9 @@ void PrintBusy(const responses::IdleReport& report) {
   for (const responses::Subscription& row : report.subscriptions) {
     PrintLine(kRow, row.backlog, row.leased, row.name, row.summary);
   }
+  for (const std::string& job : responses::OrEmpty(report.jobs)) {
+    PrintLine(kRow, "-", "-", job, "a run has not ended");
+  }
 }
 
 }  // namespace

@@ -162,10 +162,14 @@ ExitCode CheckServe(const FlagValues& flags) {
   }
   if (code != ExitCode::kOk) return code;
   const config::Config& declared = settings->config;
-  Print(stdout, fmt::format("the settings are valid{}; queues: {}, topics: {}, subscriptions: {}\n",
-                            options.config.empty() ? "" : fmt::format(" ({})", options.config),
-                            declared.queues.size(), declared.messaging.topics.size(),
-                            declared.messaging.subscriptions.size()));
+  Print(
+      stdout,
+      fmt::format(
+          "the settings are valid{}; queues: {}, topics: {}, subscriptions: {}{}\n",
+          options.config.empty() ? "" : fmt::format(" ({})", options.config),
+          declared.queues.size(), declared.messaging.topics.size(),
+          declared.messaging.subscriptions.size(),
+          declared.jobs.list.empty() ? "" : fmt::format(", jobs: {}", declared.jobs.list.size())));
   return code;
 }
 

@@ -37,6 +37,8 @@ struct StartAttempt {
   // Sluice has acted on these headers, so they are not sent (base/sluice_headers.h).
   bool omits_key_headers = false;
   bool omits_option_headers = false;
+  /// Not empty: the attempt belongs to this job, has no queue, and has only the body of a task.
+  std::string job = {};
 };
 
 /// Read the next entries of a flow's schedule, in order, from `after`

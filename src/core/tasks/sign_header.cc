@@ -55,9 +55,9 @@ Status CheckWebhookId(std::string_view id) {
                          kWebhookIdHeader);
 }
 
-Status UnknownSecret(std::string_view name, const QueueName& queue) {
-  return FailedPrecondition("{}: dispatch.signing_secrets has no secret \"{}\" for queue {}",
-                            kSignHeader, name, queue.ToString());
+Status UnknownSecret(std::string_view name, std::string_view resource) {
+  return FailedPrecondition("{}: dispatch.signing_secrets has no secret \"{}\" for {}", kSignHeader,
+                            name, resource);
 }
 
 }  // namespace sluice::core

@@ -20,11 +20,11 @@ struct SecretReference {
   std::string_view label;
 };
 
-/// Tells which secrets a queue may use. It is thread-safe, and can change at any time.
+/// Tells which secrets a queue or job may use. It is thread-safe, and can change at any time.
 class SecretDirectory {
  public:
   virtual ~SecretDirectory() = default;
-  [[nodiscard]] virtual bool Has(std::string_view name, const QueueName& queue) const = 0;
+  [[nodiscard]] virtual bool Has(std::string_view name, std::string_view resource) const = 0;
 };
 
 [[nodiscard]] bool IsSecretName(std::string_view text);
@@ -37,6 +37,6 @@ StatusOr<std::vector<SecretReference>> ParseSignHeader(std::string_view value);
 Status CheckWebhookId(std::string_view id);
 
 /// FAILED_PRECONDITION. The message does not reveal whether other queues have such a secret.
-[[nodiscard]] Status UnknownSecret(std::string_view name, const QueueName& queue);
+[[nodiscard]] Status UnknownSecret(std::string_view name, std::string_view resource);
 
 }  // namespace sluice::core

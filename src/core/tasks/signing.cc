@@ -8,6 +8,19 @@
 namespace sluice::core {
 namespace {
 
+Status CheckSecrets(const TaskLimits& limits, std::string_view resource,
+                    const std::vector<SecretReference>& references) {
+  const SecretDirectory* const secrets = limits.signing_secrets;
+  for (const SecretReference& each : references) {
+    if (secrets == nullptr || !secrets->Has(each.name, resource))
+      return UnknownSecret(each.name, resource);
+  }
+  // The result does not matter, because strict mode signs too.
+  static_cast<void>(limits.compatibility.Follow(
+      "signature", "Google does not sign requests, and sends Sluice-Sign to the target"));
+  return {};
+}
+
 Status CheckSignHeader(const MachineState& state, const QueueName& queue, const Header& header) {
   SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header.value));
   if (!state.can_store_flows) {
@@ -15,15 +28,7 @@ Status CheckSignHeader(const MachineState& state, const QueueName& queue, const 
         "{} needs cluster format 5; upgrade all nodes, and then run `sluice cluster raise-format`",
         kSignHeader);
   }
-  const SecretDirectory* const secrets = state.limits.signing_secrets;
-  for (const SecretReference& each : references) {
-    if (secrets == nullptr || !secrets->Has(each.name, queue))
-      return UnknownSecret(each.name, queue);
-  }
-  // The result does not matter, because strict mode signs too.
-  static_cast<void>(state.limits.compatibility.Follow(
-      "signature", "Google does not sign requests, and sends Sluice-Sign to the target"));
-  return {};
+  return CheckSecrets(state.limits, queue.ToString(), references);
 }
 
 Status CheckWebhookIdIn(const std::vector<Header>& headers) {
@@ -39,6 +44,14 @@ Status CheckTaskSigning(const MachineState& state, const Queue& queue, const Htt
   } else if (FindHeader(queue.config.targets.http().headers, kSignHeader) == nullptr) {
     return {};
   }
+  return CheckWebhookIdIn(request.headers);
+}
+
+Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request) {
+  const Header* const header = FindHeader(request.headers, kSignHeader);
+  if (header == nullptr) return {};
+  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header->value));
+  SLUICE_RETURN_IF_ERROR(CheckSecrets(limits, job, references));
   return CheckWebhookIdIn(request.headers);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Refuses tasks and queues that ask for a signature which the server could not compute.
+// Refuses tasks, queues and jobs that ask for a signature which the server could not compute.
 //
 // Threading: one thread. Failure: INVALID_ARGUMENT for a malformed header; FAILED_PRECONDITION for
 // an unknown secret, and while a cluster may have nodes that would send the task unsigned.
@@ -11,6 +11,8 @@
 namespace sluice::core {
 
 Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request);
+
+Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request);
 
 /// `before` has the queue's header overrides before the update.
 Status CheckQueueSigning(const MachineState& state, const Queue& queue, const QueueTargets& before);

@@ -82,7 +82,9 @@ void AddTasks(TasksServiceV2* service, RestApi* api) { AddRoutes(service, api); 
 void AddTasks(TasksServiceV2Beta3* service, RestApi* api) { AddRoutes(service, api); }
 
 void AddLocations(LocationsService* service, RestApi* api) {
-  for (const std::string_view version : {ApiV2::kVersion, ApiV2Beta3::kVersion}) {
+  constexpr std::string_view kSchedulerVersion = "v1";
+  for (const std::string_view version :
+       {ApiV2::kVersion, ApiV2Beta3::kVersion, kSchedulerVersion}) {
     api->AddGet(fmt::format("/{}/{{name=projects/*}}/locations", version), service,
                 &LocationsService::ListLocations);
     api->AddGet(fmt::format("/{}/{{name=projects/*/locations/*}}", version), service,

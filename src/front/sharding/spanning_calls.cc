@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "front/jobs/service.h"
 #include "front/pubsub/service.h"
 #include "front/rest/query_fields.h"
 #include "front/sharding/gather.h"
@@ -41,6 +42,7 @@ constexpr SpanningRule kSpanningRules[] = {
     {"google.pubsub.v1.Subscriber.ListSubscriptions",    "project", "/subscriptions", "ListSubscriptions",        kPubsubPageMax},
     {"google.pubsub.v1.Subscriber.ListSnapshots",        "project", "/snapshots",     "ListSnapshots",            kPubsubPageMax},
     {"google.pubsub.v1.SchemaService.ListSchemas",       "parent",  "/schemas",       "ListSchemas",              kPubsubPageMax},
+    {"google.cloud.scheduler.v1.CloudScheduler.ListJobs", "parent", "/jobs",          "scheduler.ListJobs",       kJobsPageMax},
     // A location exists if it has a queue. An operation stays where its queue was.
     {"google.cloud.location.Locations.GetLocation",      "name",    "/queues"},
     {"google.longrunning.Operations.GetOperation"},

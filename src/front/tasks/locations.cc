@@ -88,7 +88,17 @@ void LocationsService::WithLocations(const Context& context, std::string project
                     const LocationName& at = queue.name.location;
                     if (at.project == project) ids.insert(at.location);
                   }
-                  then(next_context, ids);
+                  auto add_jobs = [ids, then = std::move(then)](const Context& last_context,
+                                                                engine::Result& jobs) {
+                    std::set<std::string> all = ids;
+                    for (const core::Job& job : Expect<std::vector<core::Job>>(jobs))
+                      all.insert(JobName::Parse(job.name)->location.location);
+                    then(last_context, all);
+                  };
+                  SubmitCommand(
+                      *engine_, flow_, next_context,
+                      engine::JobCommand(engine::OneJobPerLocation("projects/" + project + "/")),
+                      kLocationType, std::move(add_jobs));
                 });
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// google.cloud.location.Locations: the configured locations, and those that have a queue. Queues
-// can also be created in other locations.
+// google.cloud.location.Locations: the configured locations, and those that have a queue or a job.
+// Queues can also be created in other locations.
 //
 // Threading: calls from any thread, replies on the engine's lane.
 // Ownership: engine, clock, gate and observer outlive it; it outlives its calls.

@@ -106,6 +106,10 @@ Status ServiceAccounts::Check(const Context& context,
                     "push_config.oidc_token.service_account_email");
 }
 
+Status ServiceAccounts::CheckJob(const Context& context, const core::Token& token) const {
+  return CheckEmail(context, std::string(AccountOfToken(token)), "http_target");
+}
+
 Status ServiceAccounts::CheckTaskInQueue(const Context& context, const core::HttpRequest& task,
                                          const core::HttpTarget& queue) const {
   const std::string_view account = AccountOfToken(queue.token);

@@ -38,6 +38,8 @@ class ServiceAccounts {
   // --- Accounts that a request names ---
   /// The token of a new task.
   [[nodiscard]] Status Check(const Context& context, const core::Token& token) const;
+  /// The token of a job whose request is new or changed.
+  [[nodiscard]] Status CheckJob(const Context& context, const core::Token& token) const;
   /// The token in an update of a queue; null: there is none.
   [[nodiscard]] Status Check(const Context& context, const core::TargetPatch* patch) const;
   /// A new or changed push configuration.

@@ -9,7 +9,7 @@ import {Problem} from './text.js';
  * @typedef {Admin.QueueOverview & Admin.SubscriptionOverview} Overview
  * @typedef {{
  *   'overview': Overview, 'history': Admin.ResourceHistory, 'tasks:list': Admin.TaskPage,
- *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged,
+ *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged, 'jobs:list': Admin.JobPage,
  *   'tasks:history': Admin.TaskHistory, 'tasks:find': Admin.FoundTasks, 'tasks:select': Admin.SelectedTasks,
  *   'tasks:replay': Admin.TasksChanged, 'tasks:expedite': Admin.TasksChanged, 'tasks:delete': Admin.TasksChanged,
  *   'dead-letters:list': Admin.DeadLetterPage, 'dead-letters:groups': Admin.DeadLetterGroups,
@@ -71,6 +71,7 @@ export function pathOf(name) {
 export const tasksPath = (name) => `/v2/${pathOf(name)}`;
 /** The path of a topic or subscription. @param {string} name */
 export const pubsubPath = (name) => `/v1/${pathOf(name)}`;
+export const jobPath = pubsubPath;
 
 /** @param {string} path */
 export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
@@ -90,7 +91,7 @@ export async function queryOverview(body) {
 /** One that changes something.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
 export const command = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body));
-/** @param {string} name of a task, queue, message, subscription or topic */
+/** @param {string} name of a task, queue, message, subscription, topic or job */
 const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
 /** @type {(name: string) => Promise<Admin.Task>} */
 export const explainTask = explain;
@@ -98,6 +99,8 @@ export const explainTask = explain;
 export const explainQueue = explain;
 /** @type {(name: string) => Promise<Admin.Topic>} */
 export const explainTopic = explain;
+/** @type {(name: string) => Promise<Admin.Job>} */
+export const explainJob = explain;
 /** Also explains a message in a subscription. @type {(name: string) => Promise<Admin.Subscription>} */
 export const explainSubscription = explain;
 

@@ -5,6 +5,7 @@ import {get, optional, token, unavailableShards} from './api.js';
 import {deadLetters, findLetters} from './dead_letters.js';
 import {errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
+import {job, jobs} from './jobs.js';
 import {queues, subscriptions, topics} from './lists.js';
 import {address, cache, clearNotices, here, live, messageOf, remember} from './live.js';
 import {LogIn} from './login.js';
@@ -34,6 +35,8 @@ const PAGES = {
   subscription,
   message,
   'dead-letters': deadLetters,
+  jobs,
+  job,
   nodes,
 };
 /** Former addresses, for bookmarks. @type {Record<string, string>} */

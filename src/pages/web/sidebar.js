@@ -16,6 +16,7 @@ const SECTIONS = [
   ['queues', 'Queues', 'queue'],
   ['topics', 'Topics', 'topic'],
   ['subscriptions', 'Subscriptions', 'subscription'],
+  ['jobs', 'Jobs', 'clock'],
   ['dead-letters', 'Dead letters', 'letter'],
   ['nodes', 'Nodes', 'node'],
 ];

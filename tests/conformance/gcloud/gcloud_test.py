@@ -41,6 +41,8 @@ class Gcloud(unittest.TestCase):
             CLOUDSDK_CORE_DISABLE_PROMPTS="1",
             CLOUDSDK_CORE_DISABLE_USAGE_REPORTING="true",
             CLOUDSDK_COMPONENT_MANAGER_DISABLE_UPDATE_CHECK="true",
+            CLOUDSDK_CORE_CHECK_GCE_METADATA="false",
+            CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDSCHEDULER=f"http://{cls.server.address}/",
             CLOUDSDK_API_ENDPOINT_OVERRIDES_CLOUDTASKS=f"http://{cls.server.address}/")
 
     @classmethod
@@ -53,15 +55,15 @@ class Gcloud(unittest.TestCase):
         self.target = Target()
         self.addCleanup(self.target.close)
 
-    def run_gcloud(self, *words):
+    def run_gcloud(self, *words, group="tasks"):
         return subprocess.run(
-            ["gcloud", *self.release, "tasks", *words, "--format=json", "--quiet"],
+            ["gcloud", *self.release, group, *words, "--format=json", "--quiet"],
             env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
 
-    def gcloud(self, *words):
+    def gcloud(self, *words, group="tasks"):
         """Runs a command, which must succeed, and returns its output."""
-        done = self.run_gcloud(*words)
-        self.assertEqual(done.returncode, 0, f"gcloud tasks {' '.join(words)}:\n{done.stdout}{done.stderr}")
+        done = self.run_gcloud(*words, group=group)
+        self.assertEqual(done.returncode, 0, f"gcloud {group} {' '.join(words)}:\n{done.stdout}{done.stderr}")
         return json.loads(done.stdout) if done.stdout.strip() else None
 
     def queues(self, verb, queue, *flags):
@@ -142,6 +144,19 @@ class Gcloud(unittest.TestCase):
         wait_until(lambda: self.target.count() == 2, SOON, lambda: "the task that was run did not arrive")
         self.gcloud("delete", "two", *at)
         self.assertNotIn("two", [one["name"].rsplit("/", 1)[1] for one in self.gcloud("list", *at) or []])
+
+    def test_job_is_created_updated_run_and_deleted(self):
+        def jobs(*words):
+            return self.gcloud("jobs", *words, f"--location={LOCATION}", group="scheduler")
+
+        jobs("create", "http", "report", "--schedule=every 12 hours", f"--uri={self.target.url}/report", "--headers=X-A=1")
+        jobs("update", "http", "report", "--message-body=new", "--update-headers=X-B=2", "--max-retry-attempts=2")
+        jobs("run", "report")
+        request = self.target.wait_for(1)[0]
+        self.assertEqual((request.path, request.body, request.header("X-A"), request.header("X-B")), ("/report", b"new", "1", "2"))
+        jobs("pause", "report")
+        self.assertEqual([(job["state"], job["retryConfig"]["retryCount"]) for job in jobs("list")], [("PAUSED", 2)])
+        jobs("delete", "report")
 
 
 class GcloudBeta(Gcloud):

@@ -12,6 +12,7 @@ import {after, before, test} from 'node:test';
 import {Server, waitUntil} from './server.mjs';
 
 const require = createRequire(path.join(process.env.SLUICE_NODE_MODULES, 'anchor.js'));
+const {CloudSchedulerClient} = require('@google-cloud/scheduler');
 const {CloudTasksClient} = require('@google-cloud/tasks');
 const grpc = require('@grpc/grpc-js');
 const {GoogleAuth, OAuth2Client, PassThroughClient} = require('google-auth-library');
@@ -171,4 +172,19 @@ test('errors carry their code and name what is wrong', async () => {
   await assert.rejects(
       client.createTask({parent: queue, task: {appEngineHttpRequest: {relativeUri: 'x'}}}),
       {code: INVALID_ARGUMENT});
+});
+
+test('a job is created, updated, run, paused and deleted', async () => {
+  const jobs = new CloudSchedulerClient({servicePath: '127.0.0.1', port: server.port, ...(IS_REST ? REST : GRPC)});
+  const name = `${PARENT}/jobs/report`;
+  await jobs.createJob({parent: PARENT, job: {name, schedule: 'every 12 hours', httpTarget: {uri: url('/job')}}});
+  await jobs.updateJob({job: {name, httpTarget: {body: Buffer.from('new')}}, updateMask: {paths: ['http_target.body']}});
+  await jobs.runJob({name});
+  await waitUntil(() => arrived('/job').length === 1, () => 'the run did not arrive');
+  assert.equal(arrived('/job')[0].body, 'new');
+  await jobs.pauseJob({name});
+  assert.deepEqual((await jobs.listJobs({parent: PARENT}))[0].map((job) => [job.name, job.state]), [[name, 'PAUSED']]);
+  await jobs.deleteJob({name});
+  await assert.rejects(jobs.getJob({name}), {code: NOT_FOUND});
+  await jobs.close();
 });

@@ -110,6 +110,7 @@ struct TaskCommandRunner {
     }
     return engine::Result(std::move(page));
   }
+  engine::Reply operator()(engine::JobCommand&) { return engine::Result(std::vector<core::Job>()); }
   engine::Reply operator()(engine::MessageCommand&) {
     return Unimplemented("this engine has no messages");
   }

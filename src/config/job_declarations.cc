@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/job_declarations.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "api/jobs/job_codec.h"
+#include "config/engine_call.h"
+#include "config/full_name.h"
+#include "front/rest/json_text.h"
+
+namespace sluice::config {
+namespace {
+
+/// Whether a schedule has any run does not depend on the year, so parsing needs no clock.
+constexpr Time kScheduleCheckTime = absl::FromUnixSeconds(1'800'000'000);
+constexpr std::size_t kJobCommandsPerCall = 256;
+
+/// Names the fields without their values, because a target may contain secrets.
+std::string ChangedJobFields(const core::JobSettings& a, const core::JobSettings& b) {
+  std::vector<std::string_view> fields;
+  if (a.description != b.description) fields.emplace_back("description");
+  if (a.schedule != b.schedule) fields.emplace_back("schedule");
+  if (a.time_zone != b.time_zone) fields.emplace_back("time_zone");
+  if (a.attempt_deadline != b.attempt_deadline) fields.emplace_back("attempt_deadline");
+  if (a.retry != b.retry) fields.emplace_back("retry_config");
+  if (a.target != b.target) fields.emplace_back("target");
+  return fmt::format("{}", fmt::join(fields, ", "));
+}
+
+/// Runs commands in batches that share a commit, and reports their results.
+class JobChanges {
+ public:
+  JobChanges(engine::Engine& engine, MessagingReport* report) : engine_(engine), report_(*report) {}
+
+  /// `present` is null if the job does not exist.
+  void Declare(const JobDeclaration& declared, const core::Job* present) {
+    const std::string name = declared.name.ToString();
+    auto definition = std::make_shared<const core::JobDefinition>(declared.definition);
+    if (present == nullptr) {
+      return Add(engine::CreateJob{name, definition, declared.is_paused.value_or(false)},
+                 &report_.created);
+    }
+    if (present->definition->settings != definition->settings) {
+      report_.changes[name] = ChangedJobFields(present->definition->settings, definition->settings);
+      Add(engine::UpdateJob{name, present->definition, definition}, &report_.updated);
+    }
+    if (declared.is_paused && *declared.is_paused != present->progress.is_paused) {
+      report_.changes[name] += report_.changes[name].empty() ? "state" : ", state";
+      Add(engine::SetJobPaused{name, *declared.is_paused}, &report_.updated);
+    }
+    if (!report_.changes.contains(name)) ++report_.unchanged;
+  }
+
+  void Delete(const std::string& name) { Add(engine::DeleteJob{name}, &report_.deleted); }
+
+  /// Returns whether all commands so far have succeeded.
+  bool Flush() {
+    const auto replies = CallAll(engine_, std::exchange(commands_, {}), kDeclarationWaitMax);
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      const auto& [name, list] = subjects_[i];
+      if (!replies[i].ok()) {
+        has_failed_ = true;
+        report_.failures.push_back(fmt::format("{}: {}", name, Message(replies[i].status())));
+      } else if (list->empty() || list->back() != name) {
+        list->push_back(name);
+      }
+    }
+    subjects_.clear();
+    return !has_failed_;
+  }
+
+ private:
+  void Add(const auto& command, std::vector<std::string>* list) {
+    subjects_.emplace_back(command.name, list);
+    commands_.emplace_back(engine::JobCommand(command));
+    if (commands_.size() == kJobCommandsPerCall) Flush();
+  }
+
+  engine::Engine& engine_;
+  MessagingReport& report_;
+  std::vector<engine::Command> commands_;
+  std::vector<std::pair<std::string, std::vector<std::string>*>> subjects_;
+  bool has_failed_ = false;
+};
+
+}  // namespace
+
+StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options) {
+  using Job = google::cloud::scheduler::v1::Job;
+  Job job;
+  SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &job));
+  if (job.has_pubsub_target()) {
+    job.mutable_pubsub_target()->set_topic_name(
+        FullName(options, "topics", job.pubsub_target().topic_name()));
+  }
+  JobDeclaration declared;
+  const std::string collection = fmt::format("locations/{}/jobs", options.location);
+  SLUICE_ASSIGN_OR_RETURN(declared.name, JobName::Parse(FullName(options, collection, job.name())));
+  if (job.state() == Job::ENABLED || job.state() == Job::PAUSED) {
+    declared.is_paused = job.state() == Job::PAUSED;
+  } else if (job.state() != Job::STATE_UNSPECIFIED) {
+    return InvalidArgument("state: must be ENABLED or PAUSED");
+  }
+  SLUICE_ASSIGN_OR_RETURN(declared.definition,
+                          api::DecodeJob(std::move(job), declared.name.location, kScheduleCheckTime,
+                                         options.limits.compatibility));
+  return declared;
+}
+
+void ApplyJobs(const JobDeclarations& declared, engine::Engine& engine, MessagingReport* report) {
+  if (declared.list.empty() && !declared.cron_names) return;
+  const engine::Reply listed =
+      Call(engine, engine::JobCommand(engine::ListJobs{}), kDeclarationWaitMax);
+  if (!listed.ok())
+    return report->failures.push_back(fmt::format("jobs: {}", Message(listed.status())));
+  const auto& present = std::get<std::vector<core::Job>>(*listed);
+  JobChanges changes(engine, report);
+  for (const JobDeclaration& each : declared.list) {
+    const auto found =
+        std::ranges::equal_range(present, each.name.ToString(), {}, &core::Job::name);
+    changes.Declare(each, found.empty() ? nullptr : &found.front());
+  }
+  if (!changes.Flush() || !declared.cron_names) return;
+  for (const core::Job& job : present) {
+    // An entry of `jobs` may just have adopted it.
+    const bool is_kept =
+        declared.cron_names->contains(job.name) || report->changes.contains(job.name);
+    if (job.definition->settings.is_from_cron_file && !is_kept) changes.Delete(job.name);
+  }
+  changes.Flush();
+}
+
+}  // namespace sluice::config

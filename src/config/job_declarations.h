@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The jobs that the configuration file declares, in the list `jobs` or in App Engine's list `cron`.
+// An entry is the whole job, except that a job without a declared state keeps its present one.
+//
+// Threading: plain values; ApplyJobs blocks on the engine.
+// Failure: INVALID_ARGUMENT with the field and the reason.
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "config/messaging_declarations.h"
+#include "config/server_options.h"
+#include "core/jobs/job.h"
+
+namespace sluice::config {
+
+struct JobDeclaration {
+  JobName name;
+  core::JobDefinition definition;
+  std::optional<bool> is_paused;
+};
+
+struct JobDeclarations {
+  std::vector<JobDeclaration> list;
+  /// The names in the list `cron`, if the file has one, including those of other shards.
+  std::optional<std::set<std::string>> cron_names;
+};
+
+/// Parses the JSON of a job. Its name and its topic may be short.
+StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options);
+
+/// Creates missing jobs and updates those that differ. If that succeeds, it deletes the jobs that
+/// have been removed from the list `cron`.
+void ApplyJobs(const JobDeclarations& declared, engine::Engine& engine, MessagingReport* report);
+
+}  // namespace sluice::config

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The two records of a job (docs/format/records.md). A run rewrites only the progress.
+//
+// Pure functions; any thread. Failure: as in task_records.h.
+
+#include <string>
+#include <string_view>
+
+#include "core/jobs/job.h"
+
+namespace sluice::engine {
+
+[[nodiscard]] std::string EncodeJobSettings(const core::JobSettings& settings);
+[[nodiscard]] StatusOr<core::JobSettings> DecodeJobSettings(std::string_view value);
+
+[[nodiscard]] std::string EncodeJobProgress(const core::JobProgress& progress);
+[[nodiscard]] StatusOr<core::JobProgress> DecodeJobProgress(std::string_view value);
+
+}  // namespace sluice::engine

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of recurring jobs, and the page of one job.
+
+import {call, explainJob, jobPath, notLoaded, post, query, rows} from './api.js';
+import {requestLine} from './attempts.js';
+import {Choice, Pager, Search} from './controls.js';
+import {ask, errorView} from './dialogs.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {NO_MATCH} from './lists.js';
+import {address, go, parameter} from './live.js';
+import {session} from './session.js';
+import {capitalised, count, idOf, latency, placeOf, sentence} from './text.js';
+import {action, ago, badge, card, clipped, empty, facts, heading, link, nameCell, table} from './widgets.js';
+
+/** @type {Record<string, import('./widgets.js').Tone>} */
+const TONES = {SCHEDULED: 'good', RUNNING: 'good', OVERDUE: 'warn', FAILING: 'bad'};
+const NO_JOBS = empty('clock', 'No jobs yet', 'A job sends a request or publishes a message on a schedule. See "sluice jobs create".');
+
+/** @param {Admin.Job} job */
+const statusBadge = ({status}) => badge(capitalised(status.toLowerCase()), TONES[status] ?? 'calm');
+
+/** @param {Admin.Job} job */
+const jobRow = (job) => ({
+  key: job.name,
+  cells: [
+    [nameCell('job', job.name), job.description && h('small', {}, job.description)],
+    statusBadge(job),
+    [clipped(job.schedule), h('small', {}, job.time_zone)],
+    ago(job.next_runs[0], job.now),
+    ago(job.last_success_time, job.now),
+  ],
+});
+
+/** @returns {import('./live.js').Page} */
+export function jobs() {
+  const pager = new Pager();
+  const search = new Search('Find jobs', 'Find by name or description', pager.restart);
+  const shown = new Choice('Status', {all: 'All jobs', failing: 'Failing jobs'}, pager.restart);
+  const columns = [{title: 'Job', style: 'name'}, {title: 'Status'}, {title: 'Schedule'}, {title: 'Next run'}, {title: 'Last success'}];
+  /** @type {Admin.JobPage} */
+  let found = notLoaded();
+  return {
+    title: 'Jobs',
+    section: 'jobs',
+    async load() {
+      const {token} = pager;
+      found = await query('jobs:list', {project: session.project, filter: search.value, failing: shown.value === 'failing', page_token: token});
+      pager.loaded(token, found.next_page_token);
+    },
+    view: () => [
+      heading({title: 'Jobs'}),
+      rows(found.unavailable_shards).map(({reason}) => errorView(`The list is incomplete: ${reason}.`)),
+      h(
+        'div',
+        {class: 'card'},
+        h('div', {class: 'head'}, search.view(), shown.list()),
+        table('Jobs', columns, found.jobs.map(jobRow), search.value || pager.token || shown.value === 'failing' ? NO_MATCH : NO_JOBS),
+        pager.view(),
+      ),
+    ],
+  };
+}
+
+/** @param {string} name */
+const deleteJob = (name) =>
+  ask({
+    title: `Delete ${idOf(name)}?`,
+    action: 'Delete job',
+    isDangerous: true,
+    text: `This permanently deletes the job ${idOf(name)} in ${placeOf(name)}, and cancels its retries.`,
+    async submit() {
+      await call('DELETE', jobPath(name));
+      go('jobs');
+      return `Deleted the job ${idOf(name)}.`;
+    },
+  });
+
+/** @param {Admin.Job} job */
+function jobActions({name, status}) {
+  /** @param {string} verb @param {string} result */
+  const send = (verb, result) => async () => {
+    await post(`${jobPath(name)}:${verb}`);
+    return `${result} ${idOf(name)}.`;
+  };
+  return [
+    status === 'PAUSED'
+      ? action(['cloudscheduler.jobs.enable', name], 'Resume', send('resume', 'Resumed'), {icon: 'play', style: 'primary'})
+      : [
+          action(['cloudscheduler.jobs.run', name], 'Run now', send('run', 'Started a run of'), {icon: 'play', style: 'primary'}),
+          action(['cloudscheduler.jobs.pause', name], 'Pause', send('pause', 'Paused'), {icon: 'pause'}),
+        ],
+    action(['cloudscheduler.jobs.delete', name], 'Delete', () => deleteJob(name), {style: 'danger'}),
+  ];
+}
+
+/** @param {string} title @param {string[]} columns @param {import('./dom.js').Child[][]} lines @param {string} otherwise */
+const tableCard = (title, columns, lines, otherwise) =>
+  card(
+    title,
+    null,
+    table(title, columns.map((column) => ({title: column})), lines.map((cells, index) => ({key: String(index), cells})), empty('clock', otherwise)),
+  );
+
+/** @param {Admin.Job} job */
+const jobView = (job) => [
+  heading({
+    title: idOf(job.name),
+    trail: [h('a', {href: address('jobs')}, 'Jobs'), placeOf(job.name)],
+    badge: statusBadge(job),
+    about: sentence(job.summary, job.now),
+    actions: jobActions(job),
+  }),
+  job.warnings.map(({text}) => h('p', {class: 'banner info'}, icon('info'), sentence(text, job.now))),
+  card(
+    job.description || 'Job',
+    null,
+    facts([
+      ['Schedule', `${job.schedule} (${job.time_zone})`],
+      ['Target', job.topic ? link('topic', job.topic) : requestLine(job.method ?? '', job.url ?? '')],
+      ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed`],
+      ['Last success', ago(job.last_success_time, job.now)],
+    ]),
+  ),
+  tableCard(
+    'Last attempts',
+    ['Started', 'Outcome', 'Latency', 'Details'],
+    [...job.attempts].reverse().map((each) => [
+      ago(each.dispatch_time, job.now),
+      each.succeeded ? badge('Succeeded', 'good') : badge('Failed', 'bad'),
+      latency(each.latency_seconds),
+      clipped(each.text),
+    ]),
+    'No attempt has ended yet',
+  ),
+  tableCard('Next runs', [`Time in ${job.time_zone}`, 'Due'], job.next_runs.map((time) => [time.slice(0, 16).replace('T', ' '), ago(time, job.now)]), 'No run is scheduled'),
+];
+
+/** @returns {import('./live.js').Page} */
+export function job() {
+  const name = parameter('name');
+  /** @type {Admin.Job} */
+  let found = notLoaded();
+  return {
+    title: idOf(name),
+    section: 'jobs',
+    async load() {
+      found = await explainJob(name);
+    },
+    view: () => jobView(found),
+  };
+}

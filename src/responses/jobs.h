@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Responses about recurring jobs.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/common.h"
+#include "responses/fields.h"
+#include "responses/server.h"
+
+namespace sluice::responses {
+
+struct JobAttempt {
+  std::string dispatch_time;
+  double latency_seconds = 0;
+  bool succeeded = false;
+  std::string text;
+  std::optional<std::int64_t> http_status;
+  std::optional<TargetResponse> response;
+  SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, succeeded, text, http_status, response);
+};
+
+/// `explain` of a job, and a row of `jobs:list`.
+struct Job {
+  std::string name;
+  std::string now;
+  std::string status;
+  std::string summary;
+  std::string description;
+  std::string schedule;
+  std::string time_zone;
+  std::optional<std::string> method;
+  std::optional<std::string> url;
+  std::optional<std::string> topic;
+  std::vector<std::string> next_runs;
+  std::vector<JobAttempt> attempts;
+  std::vector<Reason> warnings;
+  std::uint64_t runs_succeeded = 0;
+  std::uint64_t runs_failed = 0;
+  std::optional<std::string> last_success_time;
+  SLUICE_RESPONSE_FIELDS(name, now, status, summary, description, schedule, time_zone, method, url,
+                         topic, next_runs, attempts, warnings, runs_succeeded, runs_failed,
+                         last_success_time);
+};
+
+/// `jobs:list`
+struct JobPage {
+  std::vector<Job> jobs;
+  std::optional<std::string> next_page_token;
+  std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  SLUICE_RESPONSE_FIELDS(jobs, next_page_token, unavailable_shards);
+};
+
+}  // namespace sluice::responses

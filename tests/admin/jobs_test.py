@@ -1,0 +1,286 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Recurring jobs, through Google's Python client, the commands and the configuration file.
+
+    tests/admin/jobs_test.py --server build/sluice
+"""
+
+import base64
+import json
+import pathlib
+import shutil
+import signal
+import sys
+import threading
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import grpc  # noqa: E402
+from commands import CommandTest  # noqa: E402
+from google.api_core import exceptions  # noqa: E402
+from google.auth.credentials import AnonymousCredentials  # noqa: E402
+from google.cloud import scheduler_v1  # noqa: E402
+from google.cloud.scheduler_v1.services.cloud_scheduler import transports  # noqa: E402
+from pubsub import SOON, http_call, main, metric  # noqa: E402
+from server import Server, Target, wait_until  # noqa: E402
+from standardwebhooks import Webhook  # noqa: E402
+
+PARENT = "projects/local/locations/local"
+JOB = f"{PARENT}/jobs/j"
+CRON = """cron:
+- description: Daily summary
+  url: /summary?all=1
+  schedule: every 24 hours
+  target: worker
+  retry_parameters: {job_retry_limit: 2, job_age_limit: 2m, min_backoff_seconds: 2.5}
+- {url: /mail, schedule: 1 of jan 09:00, timezone: Australia/Sydney}
+"""
+
+
+class JobTest(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.target = self.enterContext(Target())
+
+    def create(self, *flags, name="j", schedule="every 1 hours", code=0):
+        target = [] if {"--topic", "--url"} & set(flags) else ["--url", self.target.url]
+        return self.sluice("jobs", "create", name, "--schedule", schedule, *target, *flags, code=code)
+
+    def advance(self, **move):
+        self.call("POST", "/admin/v1/time:advance", move)
+        self.sluice("wait", "--ignore-scheduled")
+
+    def run_now(self, name="j"):
+        self.sluice("jobs", "run", name)
+        wait_until(lambda: self.explain(name)["attempts"], SOON, self.server.output)
+        return self.explain(name)
+
+    def explain(self, name="j"):
+        return self.rows("explain", f"jobs/{name}")[0]
+
+    def jobs(self):
+        return self.call("GET", f"/v1/{PARENT}/jobs").get("jobs", [])
+
+
+class Api(JobTest):
+    def test_over_grpc(self):
+        self.serve()
+        self.manage(transports.CloudSchedulerGrpcTransport(channel=self.enterContext(grpc.insecure_channel(self.server.address))))
+
+    def test_over_rest(self):
+        self.serve("--strict")
+        self.manage(transports.CloudSchedulerRestTransport(host=self.server.address, credentials=AnonymousCredentials(), url_scheme="http"))
+
+    def manage(self, transport):
+        client = scheduler_v1.CloudSchedulerClient(transport=transport)
+        fields = {"schedule": "every 5 hours", "http_target": {"uri": self.target.url, "headers": {"X-A": "1"}}}
+        job = client.create_job(parent=PARENT, job={"name": JOB, "retry_config": {"retry_count": 1}, **fields})
+        self.assertEqual((job.state.name, job.status.code, job.attempt_deadline.seconds, job.retry_config.max_doublings),
+                         ("ENABLED", -1, 180, 5))
+        self.assertEqual(job.http_target.headers["User-Agent"], "Google-Cloud-Scheduler")
+        self.assertRaises(exceptions.Conflict, client.create_job, parent=PARENT, job=job)
+        other = client.create_job(parent=PARENT, job=fields).name
+        self.assertEqual([each.name for each in client.list_jobs({"parent": PARENT, "page_size": 1})], sorted([JOB, other]))
+        self.assertIn("local", [each.location_id for each in client.list_locations({"name": "projects/local"}).locations])
+
+        changed = client.update_job(job={"name": JOB, "http_target": {"headers": {"X-B": "2"}}},
+                                    update_mask={"paths": ["http_target.headers"]})
+        self.assertEqual((set(changed.http_target.headers), changed.schedule_time), ({"User-Agent", "X-B"}, job.schedule_time))
+        self.assertNotIn("retry_config", client.update_job(job={"name": JOB, **fields}))
+        self.assertEqual(client.resume_job(name=JOB).schedule_time, job.schedule_time)
+        client.run_job(name=JOB)
+        self.sluice("wait")
+        self.assertEqual((client.get_job(name=JOB).status.code, client.get_job(name=JOB).schedule_time), (0, job.schedule_time))
+        self.assertIsNone(client.pause_job(name=JOB).schedule_time)
+        self.assertRaisesRegex(exceptions.BadRequest, "Job.state must be ENABLED", client.run_job, name=JOB)
+        client.delete_job(name=JOB)
+        self.assertRaisesRegex(exceptions.NotFound, "Job not found", client.update_job, job=job)
+
+    def test_an_invalid_field_is_named(self):
+        self.serve()
+        http = {"uri": self.target.url}
+        for change, text in [
+                ({"schedule": "0 24 * * *"}, "schedule: .*24"), ({"schedule": "0 0 31 2 *"}, "schedule: no such date"),
+                ({"schedule": ""}, "schedule: "), ({"schedule": "every 7 minutes synchronized"}, "schedule: "),
+                *(({"timeZone": zone}, "time_zone: .*unknown") for zone in ("Europe/Bern", "localtime", "Etc/../UTC", "Europe")),
+                ({"name": "projects/other/locations/local/jobs/j"}, "name"), ({"description": "é" * 501}, "description"),
+                ({"attemptDeadline": "14s"}, "attempt_deadline"), ({"retryConfig": {"retryCount": 6}}, "retry_count"),
+                ({"httpTarget": None}, "target"), ({"httpTarget": {"uri": "ftp://files.test/"}}, "uri"),
+                ({"httpTarget": {**http, "httpMethod": "GET", "body": "eA=="}}, "body"),
+                ({"httpTarget": {**http, "headers": {"X-A": "a" * 90_000}}}, "header"),
+                ({"httpTarget": None, "appEngineHttpTarget": {"httpMethod": "PATCH"}}, "http_method"),
+                ({"httpTarget": None, "pubsubTarget": {"topicName": "projects/other/topics/ticks", "data": "eA=="}}, "topic_name"),
+                ({"httpTarget": None, "pubsubTarget": {"topicName": "projects/local/topics/ticks"}}, "data")]:
+            with self.subTest(text):
+                job = {key: value for key, value in {"schedule": "* * * * *", "httpTarget": http, **change}.items() if value}
+                status, response = http_call(self.server, "POST", f"/v1/{PARENT}/jobs", job)
+                self.assertEqual(status, 400, response)
+                self.assertRegex(response["error"]["message"], text)
+        self.assertEqual(self.jobs(), [])
+
+
+class Runs(JobTest):
+    def test_a_failing_job_is_retried_explained_and_reported_until_it_succeeds(self):
+        self.serve("--virtual-time")
+        self.target.answer = lambda _: (500, {}, b"no database")
+        created = self.create("--time-zone", "Europe/Berlin", "--max-retry-attempts", 1, "--body", "all", "--header", "X-A: b=c",
+                              "--header", "X-CloudScheduler-JobName=other", schedule="30 2 * * *")
+        self.assertRegex(created.stderr, "warning: .*02:30")
+        runs = self.explain()["next_runs"]
+        self.assertEqual([time[11:16] for time in runs], ["02:30"] * 5)
+        self.advance(to=runs[0])
+        self.assertIn(JOB, self.sluice("wait", "--project", "local", "--timeout", "0s", code=1).stdout)
+        self.advance(by="6s")
+        first, retry = self.target.requests
+        self.assertEqual(first.headers, retry.headers)
+        self.assertEqual([first.header(name) for name in ("X-CloudScheduler", "X-CloudScheduler-JobName", "X-A", "Content-Type")],
+                         ["true", "j", "b=c", "application/octet-stream"])
+        self.assertRegex(first.header("X-CloudScheduler-ScheduleTime"), r":30:00-0[78]:00$")
+        self.serve("--virtual-time")
+        self.assertRegex(self.sluice("explain", "jobs/j").stdout, "(?s)FAILING.*CLOCK_CHANGE.*HTTP 500: no database")
+        self.assertEqual([metric(self.server, f"sluice_job_{name}", JOB) for name in ("failing", "runs_failed_total")], [1, 1])
+        self.assertIn(JOB, self.sluice("jobs", "list", "--failing").stdout)
+
+        self.target.answer = lambda _: 200
+        self.advance(by="40d")
+        self.assertEqual((self.target.count(), self.rows("jobs", "list", "--failing")), (3, []))
+
+    def test_a_hanging_run_blocks_no_other_job_and_is_repeated_after_a_crash(self):
+        self.serve()
+        release = threading.Event()
+        hanging = self.enterContext(Target(lambda _: release.wait() and 200))
+        self.addCleanup(release.set)
+        self.create("--url", hanging.url, name="hangs")
+        self.create()
+        self.sluice("jobs", "run", "hangs")
+        hanging.wait_for(1)
+        self.assertEqual(self.run_now()["runs_succeeded"], 1)
+        self.server.kill()
+        release.set()
+        self.server.start(self.server.port)
+        self.sluice("wait")
+        self.assertEqual((hanging.count(), self.target.count(), self.explain("hangs")["runs_succeeded"]), (2, 1, 1))
+
+    def test_a_message_needs_its_topic_and_must_fit_its_schema(self):
+        config = {"schemas": [{"name": "count", "type": "AVRO", "definition": '"int"'}],
+                  "topics": [{"name": "ticks", "schemaSettings": {"schema": "count", "encoding": "JSON"}}],
+                  "subscriptions": [{"name": "ticks", "topic": "ticks"}]}
+        self.serve("--config", self.write("c.yaml", json.dumps(config)))
+        for name, topic, data, status in ("a", "ticks", "7", "SCHEDULED"), ("b", "ticks", "x", "FAILING"), ("c", "gone", "7", "FAILING"):
+            self.create("--topic", topic, "--message", data, "--attribute", "k=v", name=name)
+            self.assertEqual(self.run_now(name)["status"], status)
+        (pulled,) = self.call("POST", "/v1/projects/local/subscriptions/ticks:pull", {"maxMessages": 9})["receivedMessages"]
+        self.assertEqual((pulled["message"]["data"], pulled["message"]["attributes"]["k"]), ("Nw==", "v"))
+
+    def test_a_backup_has_the_jobs_and_held_deliveries_hold_them(self):
+        self.serve("--topics", "ticks:ticks")
+        self.create()
+        self.create("--topic", "ticks", "--message", "x", name="m")
+        self.sluice("backup", self.folder / "copy")
+        self.server.stop()
+        shutil.rmtree(self.folder / "data")
+        (self.folder / "copy").rename(self.folder / "data")
+        self.server = None
+        self.serve("--hold-deliveries", "--virtual-time")
+        self.call("POST", "/admin/v1/time:advance", {"by": "5h"})
+        self.assertEqual([job["status"] for job in self.rows("jobs", "list")], ["OVERDUE"] * 2)
+        self.assertEqual((self.target.count(), self.backlog("ticks")), (0, 0))
+
+    def test_a_job_whose_zone_is_missing_does_not_run_in_utc(self):
+        self.serve()
+        self.create("--time-zone", "Asia/Tokyo")
+        self.server.stop()
+        self.server = Server(self.binary, self.folder / "data", "--virtual-time", environment={"TZDIR": str(self.folder)}
+                             ).start(self.server.port)
+        self.addCleanup(self.server.kill)
+        self.advance(by="2d")
+        self.assertIn("install tzdata", self.explain()["summary"])
+        self.assertEqual((self.target.count(), metric(self.server, "sluice_job_failing", JOB)), (0, 1))
+
+
+class Security(JobTest):
+    def test_requests_are_signed_and_reach_neither_denied_targets_nor_the_admin_api(self):
+        secret, denied = "whsec_" + base64.b64encode(bytes(32)).decode(), self.enterContext(Target())
+        self.serve("--dispatch-signing-secrets", self.write("secrets", f"hooks {JOB} {secret}\n"),
+                   "--dispatch-deny", denied.url.removeprefix("http://"))
+        self.create("--header", "Sluice-Sign=hooks", "--body", "{}", "--service-account", "a@local.iam.gserviceaccount.com")
+        self.run_now()
+        (request,) = self.target.requests
+        Webhook(secret).verify(request.body, dict(request.headers))
+        self.assertRegex(request.header("Authorization"), r"^Bearer ey")
+        self.assertIn("hooks", self.create("--header", "Sluice-Sign=hooks", name="other", code=1).stderr)
+        self.create("--url", denied.url, name="denied")
+        self.assertIn("dispatch.deny", self.run_now("denied")["summary"])
+        self.create("--url", f"http://{self.server.address}/admin/v1/time", "--method", "GET", name="admin")
+        self.assertEqual((self.run_now("admin")["attempts"][0]["http_status"], denied.count()), (403, 0))
+
+    def test_a_job_gives_its_author_no_further_permission_and_changes_are_audited(self):
+        token = self.sluice("token", "create", "ann", "--file", "tokens").stdout
+        self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", token))
+        bindings = [{"role": role, "members": "serviceAccount:ann", "resources": [resource]} for role, resource in
+                    (("roles/cloudscheduler.admin", "projects/local"), ("roles/pubsub.publisher", "projects/local/topics/own"))]
+        access = {"tokens": str(self.folder / "tokens"), "require_act_as": True, "bindings": bindings}
+        self.serve("--config", self.write("c.yaml", json.dumps({"access": access})))
+        self.assertIn("pubsub.topics.publish", self.create("--topic", "other", "--message", "x", code=1).stderr)
+        self.assertIn("actAs", self.create("--service-account", "a@local.iam.gserviceaccount.com", code=1).stderr)
+        self.create("--project", "other", code=1)
+        self.sluice("jobs", "list", "--project", "other", code=1)
+        self.create("--topic", "own", "--message", "x")
+        self.assertIn("pubsub.topics.publish", self.sluice("jobs", "update", "j", "--topic", "other", code=1).stderr)
+        self.sluice("jobs", "update", "j", "--message", "y")
+        self.sluice("jobs", "delete", "j")
+        self.wait_for("DeleteJob", "data.out")
+        self.assertRegex(self.read("data.out"), f"audit(?=.*DeleteJob)(?=.*{JOB}).*serviceAccount:ann")
+
+
+class Configuration(JobTest):
+    def reload(self, text, event):
+        self.write("cron.yaml", text)
+        self.server.process.send_signal(signal.SIGHUP)
+        self.wait_for(event, "data.out")
+
+    def test_a_cron_file_owns_its_jobs_and_no_others(self):
+        file = self.write("cron.yaml", CRON)
+        flags = "--config", file, "--virtual-time", "--app-engine-targets", f"worker={self.target.url}"
+        self.serve(*flags)
+        self.create("--topic", "ticks", "--message", "x", name="cron-mine")
+        summary = next(job for job in self.jobs() if "description" in job)
+        self.assertEqual(summary["name"], f"{PARENT}/jobs/cron-b6928b00d709edbd")
+        self.assertEqual(summary["retryConfig"], {"retryCount": 2, "maxRetryDuration": "120s", "minBackoffDuration": "2.500s",
+                                                  "maxBackoffDuration": "3600s", "maxDoublings": 16})
+        before = self.jobs()
+        for encoding in "utf-8-sig", "utf-16":
+            file.write_text(CRON, encoding=encoding, newline="\r\n")
+            self.serve(*flags)
+        self.reload(CRON.replace("24 hours", "2 hours").replace("1 of jan", "1 of jnu"), "cron.yaml:7:3: cron[1]")
+        self.reload(CRON.replace("timezone", "time_zone"), "time_zone")
+        self.assertEqual(self.jobs(), before)
+
+        self.reload(CRON[:CRON.index("- {")], "resource_deleted")
+        self.assertEqual([job["name"] for job in self.jobs()], [summary["name"], f"{PARENT}/jobs/cron-mine"])
+        self.advance(to=summary["scheduleTime"])
+        self.assertEqual([(each.method, each.path, each.header("X-Appengine-Cron")) for each in self.target.requests],
+                         [("GET", "/summary?all=1", "true")])
+        self.serve()
+        self.assertEqual(len(self.jobs()), 2)
+
+    def test_a_declared_job_is_restored_but_stays_paused(self):
+        file = self.write("c.yaml", "jobs: [{name: j, schedule: 0 3 * * *, pubsub_target: {topic_name: ticks, data: eA==}}]")
+        self.assertIn("jobs: 1", self.sluice("serve", "--config", file, "--check").stdout)
+        self.serve("--config", file)
+        self.sluice("jobs", "update", "j", "--url", self.target.url)
+        self.sluice("jobs", "pause", "j")
+        self.serve("--config", file)
+        self.assertEqual((self.explain()["status"], self.explain()["topic"]), ("PAUSED", "projects/local/topics/ticks"))
+        self.assertEqual(self.call("GET", "/admin/v1/whoami")["projects"], ["local"])
+
+        self.spawn("serve", "--in-memory", "--config", file, "--listen", "127.0.0.1:0", "--port-file", "port")
+        self.wait_for("\n", "port")
+        self.server.port = int(self.read("port"))
+        self.environment["SLUICE_SERVER"] = self.server.address
+        self.create(name="extra")
+        self.call("POST", "/reset")
+        self.assertEqual([job["name"] for job in self.jobs()], [JOB])
+
+
+if __name__ == "__main__":
+    main(CommandTest)
