@@ -53,12 +53,13 @@ class JobWorkload final : public Workload {
     }
     world_.report().counts["job runs"] += started_.size();
     std::map<std::string, std::uint64_t> runs;
-    for (std::uint64_t i = kJobsOfEachKind; i < 2 * kJobsOfEachKind; ++i) {
+    for (std::uint64_t i = 0; i < 2 * kJobsOfEachKind; ++i) {
       const auto reply =
           world_.Call("pause", engine::JobCommand(engine::SetJobPaused{NameOf(i), true}));
       if (!reply) return world_.Fail("a job cannot be paused");
-      runs[NameOf(i)] = std::get<core::Job>(**reply).progress.runs_begun;
+      if (i >= kJobsOfEachKind) runs[NameOf(i)] = std::get<core::Job>(**reply).progress.runs_begun;
     }
+    world_.RunUntil(world_.now() + absl::Seconds(10));  // for the attempts that are still open
     if (CountMessages() != runs) world_.Fail("the messages of a job differ from its runs");
   }
 

@@ -211,7 +211,8 @@ class Security(JobTest):
         self.create("--url", denied.url, name="denied")
         self.assertIn("dispatch.deny", self.run_now("denied")["summary"])
         self.create("--url", f"http://{self.server.address}/admin/v1/time", "--method", "GET", name="admin")
-        self.assertEqual((self.run_now("admin")["attempts"][0]["http_status"], denied.count()), (403, 0))
+        self.assertIn("denied by the default rule", self.run_now("admin")["summary"])
+        self.assertEqual(denied.count(), 0)
 
     def test_a_job_gives_its_author_no_further_permission_and_changes_are_audited(self):
         token = self.sluice("token", "create", "ann", "--file", "tokens").stdout

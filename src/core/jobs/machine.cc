@@ -71,10 +71,12 @@ void JobMachine::Unindex(const Job& job) {
 
 template <typename Function>
 void JobMachine::Change(Job& job, Function change) {
+  const std::uint64_t failed_before = job.progress.runs_failed;
   Unindex(job);
   change();
   Index(job);
   host_.PutProgress(job);
+  if (job.progress.runs_failed != failed_before) host_.OnRunFailed(job);
 }
 
 StatusOr<Job*> JobMachine::Find(const std::string& name) {
@@ -182,11 +184,13 @@ void JobMachine::Step(Time now, Room room) {
     } else {
       room.message_bytes -= std::min(room.message_bytes, BytesOfJob(*job.definition));
     }
-    Change(job, [&] { StartDueAttempt(job, now); });
+    std::optional<StartAttempt> request;
+    Change(job, [&] { request = StartDueAttempt(job, now); });
+    if (request) host_.Send(*std::move(request));
   }
 }
 
-void JobMachine::StartDueAttempt(Job& job, Time now) {
+std::optional<StartAttempt> JobMachine::StartDueAttempt(Job& job, Time now) {
   JobProgress& progress = job.progress;
   if (progress.runs.empty()) {
     BeginRun(now, /*is_manual=*/false, &progress);
@@ -199,11 +203,12 @@ void JobMachine::StartDueAttempt(Job& job, Time now) {
   if (const JobMessage* const message = job.definition->message()) {
     const Status status = host_.Publish(*message);
     progress.last_response.reset();
-    return EndAttempt(job, run, {now, now, 0, {status.raw_code(), std::string(Message(status))}});
+    EndAttempt(job, run, {now, now, 0, {status.raw_code(), std::string(Message(status))}});
+    return std::nullopt;
   }
   run.attempt = next_attempt_++;
   open_.emplace(run.attempt, job.name);
-  host_.Send(AttemptOfRun(job, run));
+  return AttemptOfRun(job, run);
 }
 
 void JobMachine::AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now) {
@@ -244,7 +249,6 @@ void JobMachine::EndAttempt(Job& job, JobRun& run, JobOutcome outcome) {
   const bool makes_up_missed = schedule.is_cron && before.failures == 0;
   if (restarts_interval || (progress.next_occurrence < now && !makes_up_missed))
     ScheduleFrom(now, &job);
-  if (!is_success) host_.OnRunFailed(job);
 }
 
 }  // namespace sluice::core

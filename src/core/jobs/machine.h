@@ -34,6 +34,7 @@ class JobHost {
   virtual void PutSettings(const Job& job) = 0;
   virtual void PutProgress(const Job& job) = 0;
   virtual void Delete(const std::string& name) = 0;
+  /// The request leaves once what was put before it is durable.
   /// Result: JobMachine::AttemptFinished.
   virtual void Send(StartAttempt attempt) = 0;
   virtual Status Publish(const JobMessage& message) = 0;
@@ -87,7 +88,8 @@ class JobMachine {
   /// Runs `change`, stores the progress, and keeps the job's place among the due ones right.
   template <typename Function>
   void Change(Job& job, Function change);
-  void StartDueAttempt(Job& job, Time now);
+  /// Returns the request to send, unless the job publishes.
+  std::optional<StartAttempt> StartDueAttempt(Job& job, Time now);
   void EndAttempt(Job& job, JobRun& run, JobOutcome outcome);
 
   const std::size_t jobs_max_;
