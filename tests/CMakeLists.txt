@@ -192,7 +192,7 @@ sluice_binary_test(conformance_google_sink_here
   LABELS conformance TIMEOUT 120)
 
 foreach(suite access access_methods client_identity commands daily_commands dead_letters deliveries https operations failure_commands parser_limits
-    audit flow_control history http_in_practice jobs queue_faults removals reset restarts reverse_proxy scheduled_backups signatures unique_ids wrong_server)
+    audit flow_control history http_in_practice jobs project_hints queue_faults removals reset restarts reverse_proxy scheduled_backups signatures unique_ids wrong_server)
   sluice_binary_test(${suite}
     COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/admin/${suite}_test.py"
       --server "$<TARGET_FILE:sluice>"

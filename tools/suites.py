@@ -114,7 +114,7 @@ RULES = [
     Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|log_loss|clock|released_data|unique_ids", "server",
          f"{STORAGE} src/front src/server"),
     Rule("access.*|client_identity", "server", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
-    Rule("audit|flow_control|history|http_in_practice|jobs|signatures", "server", f"{ADMIN} {API}"),
+    Rule("audit|flow_control|history|http_in_practice|jobs|project_hints|signatures", "server", f"{ADMIN} {API}"),
     Rule("deliveries|https", "server", "src/dispatch src/config src/engine src/net"),
     Rule(".*commands|dead_letters|operations|queue_faults|removals|reset|restarts|pubsub_(settings|faults|explain)",
          "server", f"{ADMIN} {ENGINE}"),

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "base/counted.h"
 #include "base/printable.h"
 #include "runner/create_results.h"
 
@@ -30,18 +31,19 @@ std::string ProgressText(const ProgressStats& stats) {
   const auto add = [&rare](auto count, std::string_view what) {
     if (count > 0) rare += fmt::format("{} {}, ", count, what);
   };
-  add(stats.blank_lines, "blank lines");
-  add(stats.tombstones, "tombstones");
-  add(stats.duplicates, "duplicate messages");
+  add(stats.blank_lines, stats.blank_lines == 1 ? "blank line" : "blank lines");
+  add(stats.tombstones, stats.tombstones == 1 ? "tombstone" : "tombstones");
+  add(stats.duplicates, stats.duplicates == 1 ? "duplicate message" : "duplicate messages");
   add(stats.expired_dropped, "expired and dropped");
   add(stats.expired_assumed, "expired and assumed committed");
   add(stats.expired_created, "expired and created anyway");
   add(stats.failed, "failed permanently");
   add(stats.held, "held by the startup guard");
-  add(stats.existing, "tasks already existed");
+  add(stats.existing, stats.existing == 1 ? "task already existed" : "tasks already existed");
   std::string text =
-      fmt::format("{} records, {}{} tasks created, {} records/s, {} failed attempts", stats.records,
-                  rare, stats.tasks, RateText(stats.records_per_second), stats.failed_attempts);
+      fmt::format("{}, {}{} created, {} records/s, {}", Counted(stats.records, "record"), rare,
+                  Counted(stats.tasks, "task"), RateText(stats.records_per_second),
+                  Counted(stats.failed_attempts, "failed attempt"));
   if (stats.checkpoint_age_seconds) {
     text += fmt::format(", checkpoint {:.1f} s old", *stats.checkpoint_age_seconds);
   }
@@ -65,8 +67,8 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
   }
   std::string text;
   for (const auto& [queue, counts] : queues) {
-    text += fmt::format("{}: {} tasks sent, {} failed permanently\n", Printable(queue),
-                        counts.sends, counts.errors);
+    text += fmt::format("{}: {} sent, {} failed permanently\n", Printable(queue),
+                        Counted(counts.sends, "task"), counts.errors);
   }
   return text;
 }

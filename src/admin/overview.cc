@@ -264,9 +264,16 @@ void Overview::ListProjects(
           std::set<std::string> projects;
           for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
           for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
-          SubmitAll(engine_, worker_, Commands(engine::JobCommand(engine::OneJobPerLocation(""))),
+          SubmitAll(engine_, worker_,
+                    Commands(engine::JobCommand(engine::OneJobPerLocation("")),
+                             engine::MessageCommand(engine::ListTopics{"", "", SIZE_MAX})),
                     [done, projects](const std::vector<engine::Reply>& replies) mutable {
-                      if (!replies[0].ok()) return done(replies[0].status());
+                      for (const engine::Reply& reply : replies) {
+                        if (!reply.ok()) return done(reply.status());
+                      }
+                      const auto& topics = std::get<engine::MessageResult>(*replies[1]);
+                      for (const core::Topic& topic : std::get<std::vector<core::Topic>>(topics))
+                        projects.insert(topic.name.project);
                       for (const core::Job& job : std::get<std::vector<core::Job>>(*replies[0]))
                         projects.insert(JobName::Parse(job.name)->location.project);
                       done(projects);

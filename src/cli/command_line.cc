@@ -240,8 +240,10 @@ int RunCommandLine(int argc, char** argv) {
   // for each call, in clients and servers.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   Commands commands;
-  CLI::App app("Sluice: durable task queues and messaging, with the Cloud Tasks and Pub/Sub APIs.",
-               "sluice");
+  CLI::App app(
+      "Sluice: durable task queues and messaging, with the Cloud Tasks, Pub/Sub and Cloud "
+      "Scheduler APIs.",
+      "sluice");
   app.set_version_flag("--version", VersionLine());
   app.require_subcommand(1);
   commands.AddTo(&app);

@@ -198,7 +198,7 @@ std::vector<QueueSetting> MakeSettings() {
               "Attempts of a task, the first included; 0 or 1: no retry; -1: no limit.",
               Store(ParseAttempts, &QueuePatch::max_attempts)),
       Setting(kRetryDuration, "DURATION",
-              "How long after the first attempt a task is still retried; 0s: no limit.",
+              "Retries end once both this time and max_attempts are reached; 0s: no time limit.",
               Store(DurationIn(kZero, kForever), &QueuePatch::max_retry_duration)),
       Setting(kMinBackoff, "DURATION", "Backoff before the first retry.",
               Store(DurationIn(kZero, kForever), &QueuePatch::min_backoff)),

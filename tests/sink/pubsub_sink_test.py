@@ -367,7 +367,7 @@ class ForgottenNamesTest(SinkFixture):
         self.assertEqual(self.backlog(), 51)
         process = self.start_sink(mode="exactly-once")
         self.wait_backlog(0)
-        self.assertIn("1 records, 50 duplicate messages, 1 tasks created", self.stop_sink(process))
+        self.assertIn("1 record, 50 duplicate messages, 1 task created", self.stop_sink(process))
         self.assertEqual(sink.bodies(self.api, self.queue), {'{"new":1}': 1})
 
 

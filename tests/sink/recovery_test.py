@@ -77,7 +77,7 @@ class RecoveryTest(sink.SinkTestCase):
             self.assertEqual(code, 0, output)
             self.assertEqual(len(list(self.api.list_tasks(parent=self.queue))), 2)
             self.assertEqual(self.known() - before, 1)
-            self.assertIn("1 tasks already existed, 1 tasks created", output)
+            self.assertIn("1 task already existed, 1 task created", output)
             shutil.rmtree(self.checkpoints)
 
     def test_each_policy_applies_to_expired_tasks(self):

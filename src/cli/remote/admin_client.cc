@@ -14,7 +14,10 @@
 #include "base/server_address.h"
 #include "cli/common/client_token.h"
 #include "cli/common/server_url.h"
+#include "cli/common/terminal.h"
+#include "cli/remote/project_hint.h"
 #include "config/server_options.h"
+#include "responses/server.h"
 #include "sluice/gcp/credentials.h"
 
 namespace sluice::cli {
@@ -63,6 +66,14 @@ Status CredentialsRefused(const std::string& server) {
       fmt::format("{} refused the {} in {}; {}. The server's log has the reason (access_refused)",
                   server, has_token ? "token" : "certificate",
                   has_token ? identity.token_file : identity.certificate_file, kAdvice));
+}
+
+/// `subject` contains the name of what was not found.
+std::string FetchProjectHint(const std::string& server, std::string_view subject) {
+  const std::string project = FirstProjectIn(subject);
+  if (project.empty()) return "";
+  const auto caller = CallAdmin<responses::Caller>({.server = server, .path = "/admin/v1/whoami"});
+  return caller.ok() ? OtherProjectsHint(project, caller->projects) : "";
 }
 
 }  // namespace
@@ -128,8 +139,18 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
       !error.value("message", Json("")).is_string()) {
     return Internal("HTTP {}", response.http_status);
   }
-  return Status(StatusCodeNamed(error.value("status", "")),
-                error.value("message", fmt::format("HTTP {}", response.http_status)));
+  return Status(
+      StatusCodeNamed(error.value("status", "")),
+      error.value("message", fmt::format("HTTP {}", response.http_status)) +
+          (response.http_status == 404
+               ? FetchProjectHint(request.server, request.path + request.json_body.value_or(""))
+               : ""));
+}
+
+void PrintEmptyListHint(const std::string& server, std::string_view parent,
+                        std::string_view resources) {
+  const std::string hint = FetchProjectHint(server, parent);
+  if (!hint.empty()) PrintError("{} has no {}{}", parent, resources, hint);
 }
 
 }  // namespace sluice::cli

@@ -47,6 +47,11 @@ StatusOr<T> CallAdmin(const AdminRequest& request) {
   return response;
 }
 
+/// Names the other projects that the caller may see, after `parent` has turned out to have no
+/// `resources`, such as "queues".
+void PrintEmptyListHint(const std::string& server, std::string_view parent,
+                        std::string_view resources);
+
 /// The response with any status and content.
 using RawResponse = server::FetchResponse;
 StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request);

@@ -118,14 +118,18 @@ void DeadLetterCommands::AddNames(CLI::App* command) {
 void DeadLetterCommands::AddFilters(CLI::App* command) {
   AddSearchOption(command, &selection_.search,
                   "Only tasks with this text in their name, URL, body, error or responses");
-  command->add_option("--group,--cause", selection_.group, "Only this group, as printed by groups")
+  command
+      ->add_option("--group,--cause", selection_.group,
+                   "Only this group, as printed by the command groups")
       ->type_name("GROUP")
       ->check(&CheckNotEmpty);
   command
       ->add_option("--ended-from", selection_.ended_from,
                    "Only tasks that ended at or after this time, or this duration before now")
       ->type_name("TIME");
-  command->add_option("--ended-before", selection_.ended_before, "Only tasks that ended before it")
+  command
+      ->add_option("--ended-before", selection_.ended_before,
+                   "Only tasks that ended before this time")
       ->type_name("TIME");
   command->add_option("--last-status", selection_.last_status,
                       "Only tasks with this last HTTP status; 0: no response");

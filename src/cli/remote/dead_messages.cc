@@ -157,7 +157,8 @@ class DeadMessageChange {
 
 void DeadMessageCommands::AddSelection(CLI::App* command) {
   AddSearchOption(command, &search_, kMessageSearchHelp);
-  command->add_option("--group,--source", group_, "Only those of this original subscription")
+  command
+      ->add_option("--group,--source", group_, "Only dead letters that came from this subscription")
       ->type_name("SUBSCRIPTION")
       ->check(&CheckNotEmpty);
   if (command == list_ || command == groups_) return AddLimitOption(command, &limit_);
@@ -179,7 +180,8 @@ void DeadMessageCommands::AddTo(CLI::App* subscriptions) {
   for (CLI::App* command : {list_, groups_, show_, redrive_, delete_}) {
     command
         ->add_option("SUBSCRIPTION", subscription_,
-                     "The original subscription, or one of the dead letter topic")
+                     "The subscription where the messages failed, or a subscription to its dead "
+                     "letter topic")
         ->required();
     if (command != show_) AddSelection(command);
     command

@@ -97,8 +97,8 @@ void PrintMessageWaits(const responses::Message& message) {
   PrintWaits(OrEmpty(message.waits), message.summary.value_or(""));
   if (message.receiver) PrintReceiver(*message.receiver);
   if (message.publish_time) {
-    PrintLine("  published {}, failed {} times", message.publish_time.value_or(""),
-              message.failures.value_or(0));
+    PrintLine("  published {}, failed {}", message.publish_time.value_or(""),
+              Counted(message.failures.value_or(0), "time"));
   }
   if (message.ordering_key) PrintLine("  key {}", message.ordering_key.value_or(""));
   if (message.data) {
@@ -153,7 +153,7 @@ void PrintTopic(const responses::Topic& response) {
   PrintLine("{}", response.name);
   PrintLine("  {}", response.summary);
   PrintReasons(OrEmpty(response.warnings));
-  PrintLine("  {} messages published; retention {}", response.messages_published,
+  PrintLine("  {} published; retention {}", Counted(response.messages_published, "message"),
             Retention(response.retention));
 }
 

@@ -110,7 +110,7 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
                           is_new ? service.Create(name.substr(0, name.rfind('/')), patch.resource)
                                  : service.Patch(name, "updateMask=" + patch.mask, patch.resource));
   is_new ? PrintName(job, is_json_) : PrintChange(job, "updated", is_json_);
-  // The caller may lack the permission to explain the job, which is no reason to fail.
+  // The caller may lack the permission to explain the job, so an error is ignored.
   if (const auto explained = CallAdmin<responses::Job>(ExplainRequest(server_, name, ""));
       explained.ok()) {
     for (const responses::Reason& each : explained->warnings) PrintError("warning: {}", each.text);
@@ -132,6 +132,7 @@ Status JobCommands::List() const {
     }
     if (const auto& missing = OrEmpty(page.unavailable_shards); !missing.empty())
       return Unavailable("the list is incomplete: {}", missing.front().reason);
+    if (left == limit_ && !only_failing_) PrintEmptyListHint(server_, names_.Project(), "jobs");
     if (!page.next_page_token) break;
     request["page_token"] = *page.next_page_token;
   }

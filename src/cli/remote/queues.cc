@@ -39,7 +39,7 @@ constexpr SettingFlag kQueueFlags[] = {
     {"max-attempts", "retryConfig.maxAttempts", SettingFlag::Kind::kInteger,
      "Attempts before a task becomes a dead letter; -1: unlimited", SettingFlag::kNotZero},
     {"max-retry-duration", "retryConfig.maxRetryDuration", SettingFlag::Kind::kWholeDuration,
-     "How long after its first attempt a task is still retried; 0s: unlimited"},
+     "Keep retrying for this long, even after --max-attempts; 0s: only the attempts count"},
     {"min-backoff", "retryConfig.minBackoff", SettingFlag::Kind::kDuration,
      "Backoff before the first retry", SettingFlag::kNotZero},
     {"max-backoff", "retryConfig.maxBackoff", SettingFlag::Kind::kDuration, "Maximum backoff",
@@ -248,6 +248,7 @@ CommandResult QueueCommands::List() const {
     SLUICE_RETURN_IF_ERROR(service.List(location, "queues", kWithStats, &left, add));
   }
   SLUICE_RETURN_IF_ERROR(listing.End(absl::OkStatus()));
+  if (left > 0 && left == limit_) PrintEmptyListHint(server_, parent, "queues");
   return ExitCode::kOk;
 }
 

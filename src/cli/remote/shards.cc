@@ -66,8 +66,9 @@ void PrintShards(const responses::Shards& view) {
 
 void ShardsCommand::AddTo(CLI::App* app) {
   command_ = app->add_subcommand(
-      "shards", "Show the shards; exit with 1 unless all serve by one confirmed list.");
-  command_->add_option("--wait", wait_, "Wait up to this long for that, and for the server")
+      "shards",
+      "Show the shards. Exit with 1 if one is down or has not confirmed the current shard list.");
+  command_->add_option("--wait", wait_, "Wait up to this long for all shards to be ready")
       ->type_name("DURATION");
   command_->add_option("--list-version", version_, "Require this version of the list")
       ->type_name("N");

@@ -52,11 +52,11 @@ constexpr SettingFlag kSubscriptionFlags[] = {
     {"clear-dead-letter-policy", "deadLetterPolicy", SettingFlag::Kind::kClear,
      "Redeliver messages until they expire", SettingFlag::kUpdateOnly},
     {"push-endpoint", "pushConfig.pushEndpoint", SettingFlag::Kind::kMainText,
-     "Push messages to this URL; empty: they are pulled"},
+     "Push messages to this URL; an empty value switches to pull delivery"},
     {"push-auth-service-account", "pushConfig.oidcToken.serviceAccountEmail",
      SettingFlag::Kind::kMainText, "Send a token of this account with each push; empty: none"},
     {"push-auth-token-audience", "pushConfig.oidcToken.audience", SettingFlag::Kind::kText,
-     "Audience of that token"},
+     "Audience of the token that is sent with each push"},
 };
 
 void PrintPeeked(const responses::Message& message) {
@@ -235,6 +235,7 @@ CommandResult SubscriptionCommands::List() const {
                         names.push_back(subscription.value("name", ""));
                       });
   if (!listed.ok()) return listed;
+  if (left > 0 && names.empty()) PrintEmptyListHint(server_, project, "subscriptions");
   if (!is_json_) {
     PrintLine(kSubscriptionRow, "BACKLOG", "LEASED", "OLDEST", "WAITS FOR", "STATUS", "NAME");
   }

@@ -55,7 +55,10 @@ void BulkCommands::AddTo(CLI::App* tasks) {
     if (action == &kBulkReplay) {
       selection_.AddOutcomeTo(
           command, "Replay completed (the default), exhausted, expired or deleted tasks");
-      command->add_option("--replay-id", replay_id_, "A task is replayed only once for each id")
+      command
+          ->add_option(
+              "--replay-id", replay_id_,
+              "Repeating the command creates no duplicates; use a new ID to replay tasks again")
           ->capture_default_str();
     }
     command->add_flag("--all", is_all_, "Select without a key or a time range")

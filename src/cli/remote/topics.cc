@@ -88,6 +88,7 @@ CommandResult TopicCommands::List() const {
                       .List(project, "topics", "", &left,
                             [this](const Json& topic) { PrintName(topic, is_json_); });
   if (!status.ok()) return status;
+  if (left > 0 && left == limit_) PrintEmptyListHint(server_, project, "topics");
   return ExitCode::kOk;
 }
 

@@ -44,12 +44,14 @@ void PrintBusy(const responses::IdleReport& report) {
 }  // namespace
 
 void WaitCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("wait", "Wait until queues and subscriptions are idle.");
+  command_ = app->add_subcommand("wait", "Wait until queues, subscriptions and jobs are idle.");
   command_->add_option("NAME", resources_,
                        "queues/Q, subscriptions/S, or a full name; default: all, or with "
                        "--project all of that project");
   timeout_ = DurationText(admin::kIdleTimeoutDefault);
-  command_->add_option("--timeout", timeout_, "Then list the remaining work and exit with 1")
+  command_
+      ->add_option("--timeout", timeout_,
+                   "If work remains after this time, list it and exit with 1")
       ->type_name("DURATION")
       ->capture_default_str();
   command_->add_flag("--ignore-scheduled", ignores_scheduled_,

@@ -44,7 +44,7 @@ void AppendExamples(const StartupInfo& input, std::string* text) {
   *text += "\nThree things to try, in another terminal:\n";
   if (input.is_source_tree) {
     const std::string_view queue = input.queue.empty() ? kExampleQueue : input.queue;
-    *text += fmt::format(R"(  1. Watch a thousand orders pass a queue at 100 a second:
+    *text += fmt::format(R"(  1. Watch webhooks reach two customers while a third is down:
        make demo
   2. Receive tasks, and create three with the official client, which `make demo` installs:
        python3 docs/examples/receiver.py &

@@ -80,7 +80,7 @@ class MessageMachine {
   /// Errors: NOT_FOUND; those of `change`; those of the schema settings.
   StatusOr<Topic> UpdateTopic(const TopicName& name, const TopicChange& change);
   StatusOr<Topic> GetTopic(const TopicName& name) const;
-  /// Topics of a project in name order, after `after_id` (exclusive).
+  /// Topics of a project in name order, after `after_id`. Without a project, the first of each.
   [[nodiscard]] std::vector<Topic> ListTopics(std::string_view project, std::string_view after_id,
                                               std::size_t count_max) const;
   /// Subscriptions stay, with their backlog. Errors: NOT_FOUND.

@@ -97,6 +97,14 @@ StatusOr<Topic> MessageMachine::GetTopic(const TopicName& name) const {
 
 std::vector<Topic> MessageMachine::ListTopics(std::string_view project, std::string_view after_id,
                                               std::size_t count_max) const {
+  if (project.empty()) {
+    std::vector<Topic> firsts;
+    for (auto at = state_->topics.begin(); at != state_->topics.end() && firsts.size() < count_max;
+         at = state_->topics.lower_bound(TopicName{at->first.project + '\0', ""})) {
+      firsts.push_back(*at->second->topic);
+    }
+    return firsts;
+  }
   return ListOf<Topic>(state_->topics, TopicName{std::string(project), std::string(after_id)},
                        count_max, [](const TopicState* topic) { return *topic->topic; });
 }
