@@ -127,7 +127,7 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
   const [guest, app] = ['guest', 'app'].map((name) =>
     execFileSync(options.server, ['token', 'create', name, '--file', tokens], {encoding: 'utf8', stdio: 'pipe'}).trim());
   fs.writeFileSync(config, JSON.stringify({queues: [{name: data.queue('mail')}, {name: 'projects/other/locations/local/queues/secret'}],
-    access: {tokens, bindings: [{role: 'reader', members: ['serviceAccount:guest'], resources: [data.project]},
+    access: {tokens, bindings: [{role: 'reader', members: ['serviceAccount:guest'], resources: [data.project, 'projects/vacant']},
       {role: 'sender', members: ['serviceAccount:app'], resources: [data.project]}]}}));
   const guarded = await startServer('--config', config);
   const tab = await open('', guarded.address);
@@ -148,6 +148,8 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
   assert.equal(await tab.page.getByRole('button', {name: 'Pause', exact: true}).count(), 0);
   await tab.follow('Dead letters');
   await tab.says('No dead letters');
+  await tab.go('#/?project=vacant');
+  await tab.says('export SLUICE_TOKEN_FILE=');
   await tab.choice('Project').selectOption('Other…');
   await tab.submit('Open', {Project: 'other'});
   await tab.says('You may not see this');

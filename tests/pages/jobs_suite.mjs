@@ -19,6 +19,9 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   await tab.press('Run now');
   for (const text of ['HTTP 500: no database', 'The last run failed', 'Time in Europe/Berlin']) await tab.says(text);
   await tab.checkAccessibility();
+  await tab.go('#/');
+  await tab.says('is failing: the last run failed');
+  await tab.follow('report');
   await tab.press('Pause');
   await tab.says('No run is scheduled');
   await tab.press('Resume');

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Overview: what needs attention and why, the activity of the server, and the queues and subscriptions that matter most.
 
-import {notLoaded, optional, queryOverview, rows} from './api.js';
+import {notLoaded, optional, query, queryOverview, rows} from './api.js';
 import {failureText} from './attempts.js';
 import {Charts} from './charts.js';
 import {h} from './dom.js';
@@ -72,6 +72,8 @@ class Overview {
   subscriptions = notLoaded();
   /** @type {Row[]} */
   attention = [];
+  /** @type {Admin.Job[]} */
+  failingJobs = [];
   isEmpty = false;
   isPartial = false;
 
@@ -88,6 +90,9 @@ class Overview {
         : undefined;
     this.isPartial = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
     this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
+    const jobs = rows((await optional(query('jobs:list', {project, failing: !this.isEmpty}))).jobs);
+    this.isEmpty &&= jobs.length === 0;
+    this.failingJobs = jobs.filter(({status}) => status === 'FAILING');
     const lists = /** @type {Row[][]} */ ([queues.queues, withLetters?.queues, subscriptions.subscriptions]);
     const candidates = new Map(lists.flatMap(rows).map((row) => [row.name, row]));
     this.attention = [...candidates.values()].filter((row) => isTroubled(row) || lettersOf(row)).sort(byUrgency);
@@ -102,7 +107,7 @@ class Overview {
     const losses = [queues.losses, subscriptions.losses].flatMap(rows);
     const space = [queues.space, subscriptions.space].flatMap(rows);
     // Exhausted tasks need attention only for as long as their dead letters exist.
-    const isFine = !this.isPartial && losses.every((loss) => loss.reason === 'exhausted');
+    const isFine = !this.isPartial && !this.failingJobs.length && losses.every((loss) => loss.reason === 'exhausted');
     /** @param {string} page @param {number} n */
     const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
     return [
@@ -124,6 +129,7 @@ class Overview {
             h('ul', {class: 'attention'}, attention.slice(0, ATTENTION_MAX).map(attentionItem)),
           )
         : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+      this.failingJobs.slice(0, ATTENTION_MAX).map(({name, summary}) => h('p', {class: 'banner bad'}, icon('alert'), h('span', {}, 'The job ', link('job', name), ` is failing: ${summary}.`))),
       losses.length > 0 && lossesCard(losses, queues.now),
       session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
       card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // First steps: the overview of an empty server, and the commands that fill a new queue or topic.
 
+import {token} from './api.js';
 import {quote} from './curl.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -32,6 +33,9 @@ export function taskCommand(queue) {
 /** @param {string} topic */
 export const publishCommand = (topic) => `sluice publish ${quote(idOf(topic))} hello${flags(topic.split('/')[1])}`;
 
+/** Commands read their token from a file, so the page never shows it. */
+const tokenSetup = () => (token.get() ? ['export SLUICE_TOKEN_FILE=~/sluice.token  # a file that contains your token'] : []);
+
 export function welcome() {
   const project = defaultProject();
   /** @param {import('./icons.js').Icon} symbol @param {string} title @param {string} text @param {import('./dom.js').Child} tools
@@ -45,7 +49,7 @@ export function welcome() {
       h('p', {class: 'soft'}, text),
       h('div', {class: 'actions'}, tools),
       h('h3', {}, session.hasActions ? 'Or in a terminal' : 'In a terminal'),
-      commandView(commands.join('\n')),
+      commandView([...tokenSetup(), ...commands].join('\n')),
     );
   return h(
     'div',
