@@ -249,7 +249,7 @@ class RepairRun {
   LossyJournal journal_{loop_, random_};
   std::deque<RepairNode> nodes_;
   std::vector<RepairDisk> backups_;
-  Frames promised_;  // acknowledged, and not given up by an operator
+  Frames promised_;  // acknowledged, and not discarded by an operator
   bool is_tail_lost_ = false;
   bool is_choice_due_ = false;
   RepairReport report_;

@@ -15,10 +15,10 @@
 #include "admin/audit.h"
 #include "admin/cluster_api.h"
 #include "admin/dead_letters.h"
+#include "admin/explain/job.h"
 #include "admin/explain/queue.h"
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
-#include "admin/job_handlers.h"
 #include "admin/resource_history.h"
 #include "admin/shard_api.h"
 #include "admin/submit_all.h"
@@ -112,6 +112,14 @@ ResponseAccess ResponseAccessByBody(const Context& api, const Request& request,
   using enum access::RouteRule::Resource;
   const access::RouteRule rule{"", "", {}, field == "project" ? kProject : kBody, field};
   return ResponseAccessOf(api, request, front::ResourceOfRoute(request, rule));
+}
+
+void ExplainJob(Context& api, const std::string& name, ResponseAccess access,
+                const Respond& respond) {
+  SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name}), respond,
+                       [&api, access, respond](const core::Job& job) {
+                         respond(OkResponse(JobExplanation(job, api.parts.engine->now(), access)));
+                       });
 }
 
 }  // namespace

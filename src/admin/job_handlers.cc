@@ -45,12 +45,4 @@ void ListJobs(Context& api, const Request& request, const Respond& respond) {
                                     });
 }
 
-void ExplainJob(Context& api, const std::string& name, ResponseAccess access,
-                const Respond& respond) {
-  SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name}), respond,
-                       [&api, access, respond](const core::Job& job) {
-                         respond(OkResponse(JobExplanation(job, api.parts.engine->now(), access)));
-                       });
-}
-
 }  // namespace sluice::admin::handlers

@@ -10,6 +10,7 @@ sluice_library(sluice_core
     jobs/job.cc
     jobs/machine.cc
     jobs/schedule.cc
+    jobs/schedule_parsers.cc
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc

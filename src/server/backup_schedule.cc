@@ -14,23 +14,8 @@ constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
 constexpr Duration kBackupStuckMin = absl::Hours(1);
 constexpr char kBackupTimeFormat[] = "%E4Y%m%dT%H%M%SZ";
-// A folder has this suffix while it is written or removed.
-constexpr char kPartialSuffix[] = ".partial";
 
 }  // namespace
-
-std::vector<std::string> BackupsOfCluster(const env::FileSystem& files, const std::string& folder,
-                                          std::uint64_t cluster_id) {
-  std::vector<std::string> paths;
-  if (folder.empty()) return paths;
-  for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
-    std::string path = env::JoinPath(folder, name);
-    if (name.ends_with(kPartialSuffix) || DataDirectory::WasOpened(files, path)) continue;
-    if (ReadClusterMark(files, path).cluster_id == cluster_id) paths.push_back(std::move(path));
-  }
-  std::ranges::reverse(paths);
-  return paths;
-}
 
 void WarnNotRestorable(telemetry::Logger& log, std::string_view reason) {
   log.Warn("cluster_not_restorable",

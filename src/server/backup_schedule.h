@@ -19,12 +19,6 @@
 
 namespace sluice::server {
 
-/// The complete scheduled backups of a cluster in `folder`, which may be unset. The newest is
-/// first.
-[[nodiscard]] std::vector<std::string> BackupsOfCluster(const env::FileSystem& files,
-                                                        const std::string& folder,
-                                                        std::uint64_t cluster_id);
-
 void WarnNotRestorable(telemetry::Logger& log, std::string_view reason);
 
 class BackupSchedule {

@@ -12,7 +12,8 @@
 #include "engine/recovery.h"
 #include "engine/verification.h"
 #include "journal/inspection.h"
-#include "server/backup_schedule.h"
+#include "server/cluster_mark.h"
+#include "server/data_directory.h"
 #include "server/data_replacement.h"
 #include "store/rocksdb_store.h"
 
@@ -27,6 +28,20 @@ constexpr std::uint64_t kVerificationCacheBytes = 4u << 20;
 
 /// Whether no other source needs to be tried.
 bool EndsSearch(const Status& status) { return status.ok() || absl::IsResourceExhausted(status); }
+
+/// The complete scheduled backups of a cluster in `folder`, which may be unset, newest first.
+std::vector<std::string> BackupsOfCluster(const env::FileSystem& files, const std::string& folder,
+                                          std::uint64_t cluster_id) {
+  std::vector<std::string> paths;
+  if (folder.empty()) return paths;
+  for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
+    std::string path = env::JoinPath(folder, name);
+    if (name.ends_with(kPartialSuffix) || DataDirectory::WasOpened(files, path)) continue;
+    if (ReadClusterMark(files, path).cluster_id == cluster_id) paths.push_back(std::move(path));
+  }
+  std::ranges::reverse(paths);
+  return paths;
+}
 
 }  // namespace
 

@@ -25,6 +25,9 @@
 
 namespace sluice::server {
 
+/// A scheduled backup has this suffix while it is written or removed.
+inline constexpr char kPartialSuffix[] = ".partial";
+
 class DataDirectory {
  public:
   /// Finds, without a lock or a write, that `path` is not meant to be a data directory. Failures:

@@ -3,10 +3,16 @@
 
 // The part of job_codec.h for a job's HTTP, App Engine or Pub/Sub target.
 
-#include "api/jobs/job_codec.h"
+#include <google/cloud/scheduler/v1/job.pb.h>
+
 #include "api/pubsub/message_codec.h"
+#include "base/compatibility.h"
+#include "base/names.h"
+#include "core/jobs/job.h"
 
 namespace sluice::api {
+
+namespace scheduler = google::cloud::scheduler::v1;
 
 /// INVALID_ARGUMENT with the text "FIELD RULE".
 [[nodiscard]] Status InvalidJobField(std::string_view field, std::string_view rule);

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/jobs/schedule.h"
 
-#include <absl/strings/ascii.h>
-
 #include <algorithm>
 
 #include "base/status.h"
-#include "core/jobs/schedule_parsers.h"
 
 namespace sluice::core {
 namespace {
 
-constexpr std::size_t kScheduleBytesMax = 1000;
 constexpr int kSearchDays = 40 * 366;
 constexpr Duration kCivilDay = absl::Hours(24);
 
@@ -81,17 +77,6 @@ std::optional<Time> NextOf(const RangeSchedule& rule, Time after, const absl::Ti
 }
 
 }  // namespace
-
-StatusOr<Schedule> Schedule::Parse(std::string_view text) {
-  if (text.size() > kScheduleBytesMax)
-    return InvalidArgument("a schedule has at most {} characters", kScheduleBytesMax);
-  std::string words = absl::AsciiStrToLower(std::string(text));
-  std::ranges::replace_if(words, absl::ascii_isspace, ' ');
-  absl::RemoveExtraAsciiWhitespace(&words);
-  const bool is_english = words.starts_with("every") || words.find(':') != std::string::npos ||
-                          words.find(" of ") != std::string::npos;
-  return is_english ? ParseGroc(words) : ParseCron(words);
-}
 
 std::optional<Time> Schedule::Next(Time after, const absl::TimeZone& zone) const {
   return std::visit([&](const auto& each) { return NextOf(each, after, zone); }, rule);

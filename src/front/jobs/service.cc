@@ -213,7 +213,7 @@ StatusOr<engine::UpdateJob> JobsService::DecodeUpdate(
                                          parts_.clock->Now(), parts_.compatibility));
   const core::JobSettings& before = present.definition->settings;
   job.settings.is_from_cron_file = before.is_from_cron_file;
-  // Whoever changes the request decides what is done with its token.
+  // A caller who changes the request decides what is done with its token.
   if (job.request() != nullptr && job.settings.target != before.target)
     SLUICE_RETURN_IF_ERROR(accounts_.CheckJob(context, job.request()->token));
   return engine::UpdateJob{present.name, present.definition,
