@@ -218,17 +218,20 @@ def test_virtual_time(sluice_server):
                 self.assertLessEqual(set(labels.split(", ")), known, file)
 
     def test_completion_knows_commands_and_flags(self):
-        script = (ROOT / "packaging" / "completion.bash").as_posix()
+        self.check_completion("bash", '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _sluice; echo "${COMPREPLY[@]}"')
+        # zsh has compadd only in its line editor.
+        self.check_completion("zsh", 'compadd() { shift; print -- ${(M)@:#$words[CURRENT]*} }; words=("$@"); CURRENT=$#; . $0')
+        self.check_completion("fish", 'source $argv[1]; complete -C "$argv[2..]"')
 
+    def check_completion(self, shell, program):
         def complete(*words):
-            shell = '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _sluice; echo "${COMPREPLY[@]}"'
-            path = f"{BINARY.parent}:{os.environ['PATH']}"
-            return run("bash", "-c", shell, script, *words, env={**os.environ, "PATH": path}).split()
+            environment = {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "HOME": self.folder.name}
+            return sorted(run(shell, "-c", program, ROOT / f"packaging/completion.{shell}", *words, env=environment).split())
 
         self.assertEqual(complete("sluice", "top"), ["topics"])
         self.assertEqual(complete("sluice", "wa"), ["wait"])
         self.assertEqual(complete("sluice", "wait", "queues/mail", "--ig"), ["--ignore-scheduled"])
-        self.assertEqual(complete("sluice", "topics", ""), ["create", "list", "show", "delete", "update", "tail"])
+        self.assertEqual(complete("sluice", "topics", ""), ["create", "delete", "list", "show", "tail", "update"])
         self.assertEqual(complete("sluice", "queues", "list", "--pro"), ["--project"])
         self.assertEqual(complete("sluice", "sink", "--from", "a.json", "--conf"), ["--config"])
 

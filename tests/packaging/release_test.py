@@ -29,6 +29,7 @@ from unpacking import elf_files, library_search_path, run, unpack_image
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 from server import Server, Target, end_with_the_test, wait_until  # noqa: E402
+from standardwebhooks import Webhook  # noqa: E402
 
 OPTIONS = None
 MACHINES = {"amd64": "x86_64", "arm64": "aarch64"}
@@ -116,15 +117,24 @@ class Release(unittest.TestCase):
         files = [path.name for path in self.dist.iterdir() if path.name != "SHA256SUMS"]
         self.assertCountEqual(checked.splitlines(), [f"{name}: OK" for name in files])
 
-    def test_each_package_dispatches_a_task(self):
+    def test_each_package_delivers_a_signed_task_a_message_and_a_job_in_a_named_zone(self):
         for key, launcher in self.launchers.items():
-            with self.subTest(key):
-                target = Target()
-                self.addCleanup(target.close)
-                server = Server(launcher, launcher.with_suffix(".data"), "--queues", "mail").start()
-                run(launcher, "tasks", "create", "mail", f"{target.url}/hello", "--server", server.address)
-                wait_until(target.count, 60, server.output)
-                self.assertEqual(target.requests[0].path, "/hello")
+            with self.subTest(key), Target() as target:
+                secret, secrets = run(launcher, "secret", "create").strip(), launcher.with_suffix(".secrets")
+                secrets.write_text(f"hooks * {secret}\n")
+                # The image's program is started through its loader, and so cannot find its own folder.
+                zones = self.prefixes[key] / "share/sluice/zoneinfo" if key[0] == "image" else self.folder
+                server = Server(launcher, launcher.with_suffix(".data"), "--queues", "mail", "--topics", "orders",
+                                "--dispatch-signing-secrets", secrets, environment={"TZDIR": str(zones)}).start()
+                for command in (["tasks", "create", "mail", f"{target.url}/task", "--header", "Sluice-Sign: hooks"],
+                                ["subscriptions", "create", "push", "--topic", "orders", "--push-endpoint", f"{target.url}/message"],
+                                ["publish", "orders", "hello"],
+                                ["jobs", "create", "j", "--schedule", "0 6 * * *", "--time-zone", "Asia/Tokyo", "--url", f"{target.url}/job"],
+                                ["jobs", "run", "j"], ["wait"]):
+                    run(launcher, *command, "--server", server.address)
+                requests = {each.path: each for each in target.requests}
+                self.assertEqual(set(requests), {"/task", "/message", "/job"})
+                Webhook(secret).verify(b"", dict(requests["/task"].headers), json_parse=False)
                 server.stop()
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
