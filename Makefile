@@ -60,7 +60,7 @@ server:
 run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
 	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
 
-demo: server ## send 1,000 orders through a queue limited to 100 per second and watch them arrive
+demo: server ## send webhooks to three customers while one is down, and look at the console
 	@tools/bootstrap demo
 	@exec .deps/venv/bin/python tools/demo/run --server build/sluice $(ARGS)
 
