@@ -11,7 +11,7 @@ from flows import Judge
 from https import OURS, Load, Rig, call, peak_mb
 
 JOBS = Load("jobs", 10_000)
-IDLE_SECONDS = 5
+IDLE_SECONDS = 20  # long enough that the phase of the server's periodic maintenance does not matter
 
 
 def idle_wakeups(pid: int) -> float:
@@ -31,7 +31,7 @@ def measure(rig: Rig) -> tuple[float, float, float]:
     with rig.receivers(JOBS) as (urls, wait_for), rig.server(rig.builds[OURS], {}) as server:
         pid = server.process.pid
         wakeups_before, memory_before = idle_wakeups(pid), peak_mb(pid)
-        due = (time.time() + 100) // 60 * 60
+        due = (time.time() + 120) // 60 * 60
         for index in range(JOBS.count):
             call(server, "POST", "/v1/projects/p/locations/l/jobs",
                  {"schedule": f"{time.gmtime(due).tm_min} * * * *", "timeZone": "Europe/Berlin", "httpTarget": {"uri": urls[index % len(urls)]}})

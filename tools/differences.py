@@ -53,7 +53,7 @@ def row_of(path, test, parts):
     if not about or any(not texts.get(part) for part in parts) or set(texts) != set(parts):
         raise Mistake(path, test.lineno, f"{test.name} needs a docstring: a title, "
                       + " and ".join(f'"{part}: ..."' for part in parts))
-    return [about, *(texts[part] for part in parts), f"`{test.name}`"]
+    return [about, *(texts[part] for part in parts)]
 
 
 def topics_of(path, source):
@@ -81,7 +81,7 @@ def page_of(read):
     topics = [topic for path in (STRICT, KNOWN, ASKED) for topic in topics_of(path, read(path))]
     for topic, said, parts, rows in sorted(topics, key=lambda each: each[2] != PARTS):  # differences first
         text += f"\n## {topic}\n" + (f"\n{said}\n" if said else "")
-        text += table(["Subject", *parts, "Test"], rows)
+        text += table(["Subject", *parts], rows)
     return text
 
 

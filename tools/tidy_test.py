@@ -117,8 +117,8 @@ class TidyTest(unittest.TestCase):
                  tidy.differences.ASKED: suite("Who?\n        Sluice: a | b\n        ")}
         page = tidy.differences.page_of(files.get)
         self.assertIn("\n## Topic\n", page)
-        self.assertIn("| About | does this | does that | `test_a` |\n", page)
-        self.assertIn("| Who? | a \\| b | `test_a` |\n", page)
+        self.assertIn("| About | does this | does that |\n", page)
+        self.assertIn("| Who? | a \\| b |\n", page)
         rule = "differences-page"
         self.assert_clean({**files, tidy.differences.PAGE: page}, rule)
         self.assert_found(files, rule, "run tools/differences.py --write")

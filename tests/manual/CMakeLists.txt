@@ -16,6 +16,13 @@ sluice_binary_test(manual_conventions
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/conventions_test.py"
   LABELS manual TIMEOUT 60)
 
+sluice_binary_test(manual_log_events
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/log_events_test.py"
+  LABELS manual TIMEOUT 60)
+sluice_binary_test(manual_demo
+  COMMAND "${SLUICE_PYTHON}" "${PROJECT_SOURCE_DIR}/tools/demo/run" --server "$<TARGET_FILE:sluice>"
+  LABELS soak-only TIMEOUT 120)
+
 sluice_manual_test(manual_readme README.md)
 
 set(slow_connect "Terraform")
