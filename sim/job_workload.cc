@@ -61,6 +61,9 @@ class JobWorkload final : public Workload {
     }
     world_.RunUntil(world_.now() + absl::Seconds(10));  // for the attempts that are still open
     if (CountMessages() != runs) world_.Fail("the messages of a job differ from its runs");
+    // A cluster then checks that no node keeps its log.
+    world_.Call("delete", engine::MessageCommand(engine::DeleteSubscription{subscription_}));
+    world_.Call("delete", engine::MessageCommand(engine::DeleteTopic{topic_}));
   }
 
  private:

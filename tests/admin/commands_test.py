@@ -65,12 +65,12 @@ class Commands(unittest.TestCase):
         return self.client.create_task(parent=self.queue, task={
             "name": f"{self.queue}/tasks/{task_id}", "http_request": {"url": url, **request}}).name
 
-    def sluice(self, *arguments, code=OK, server=None):
+    def sluice(self, *arguments, warns=False, code=OK, server=None):
         """Runs the command, which must exit with `code`. Returns standard output and error."""
         run = subprocess.run([str(BINARY), *arguments, "--server", server or self.server.address],
                              capture_output=True, text=True, timeout=60)
         self.assertEqual(run.returncode, code, run.stdout + run.stderr)
-        self.assertEqual(run.stderr == "", code == OK, run.stderr)
+        self.assertEqual(run.stderr == "", code == OK and not warns, run.stderr)
         return run.stdout, run.stderr
 
     def objects(self, *arguments):
@@ -137,11 +137,11 @@ class Commands(unittest.TestCase):
         queue, empty = self.new_queue("giving-up"), self.new_queue("empty")
         self.sluice("queues", "update", queue, "--max-attempts", "1")
         self.client.create_task(parent=queue, task={"http_request": {"url": f"http://{self.nobody}/"}})
-        self.assertIn("hold 1 dead letter;", self.sluice("wait", queue)[1])
+        self.assertIn("hold 1 dead letter;", self.sluice("wait", queue, warns=True)[1])
         output, error = self.sluice("queues", "delete", "--if-empty", queue, empty, code=1)
         self.assertEqual(output, f"{empty}: deleted\n")
         self.assertIn("has 0 tasks and 1 dead letter", error)
-        self.assertIn("removed 0 tasks and 1 dead letter", self.sluice("queues", "delete", queue)[1])
+        self.assertIn("removed 0 tasks and 1 dead letter", self.sluice("queues", "delete", queue, warns=True)[1])
 
     def test_purge_and_delete_touch_only_what_is_named(self):
         kept = self.new_queue("q2")  # has the same prefix as the other queue

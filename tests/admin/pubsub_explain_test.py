@@ -73,7 +73,8 @@ class Explain(PubsubTest):
         self.assertEqual({line.index("projects/") for line in rows}, {head.index("NAME")})
         shown = self.run_sluice("subscriptions", "list", "projects/p", "--json").splitlines()
         self.assertEqual({json.loads(line)["name"]: json.loads(line)["backlog"] for line in shown}[idle], 0)
-        self.assertEqual(self.run_sluice("subscriptions", "list", "projects/nobody").splitlines(), [head])
+        self.assertEqual(self.run_sluice("subscriptions", "list", "projects/nobody").splitlines(),
+                         [head, "sluice: projects/nobody has no subscriptions (other projects, for --project or SLUICE_PROJECT: p)"])
         self.assertIn("is not a project", self.run_sluice("subscriptions", "list", self.topic, code=2))
 
     def test_a_dead_letter_topic_without_a_subscription_is_reported(self):

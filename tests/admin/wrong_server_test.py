@@ -19,7 +19,7 @@ QUEUE = "projects/p/locations/l/queues/orders"
 TOPIC = "projects/p/topics/events"
 SUBSCRIPTION = "projects/p/subscriptions/worker"
 COMMANDS = [
-    "backup copy", "wait", "cluster", "cluster hand-over", "cluster raise-format", "shards",
+    "backup copy", "wait", "cluster", "cluster hand-over", "cluster raise-format", "cluster recover", "shards",
     *(f"explain {name}" for name in (QUEUE, f"{QUEUE}/tasks/a", TOPIC, SUBSCRIPTION)),
     *(f"{group} list" for group in ("queues", "topics", "subscriptions")),
     *(f"queues {verb} {QUEUE}" for verb in ("create", "show", "update --max-attempts 1", "pause", "resume", "purge", "delete",
@@ -32,6 +32,8 @@ COMMANDS = [
         f"create --topic {TOPIC}", "peek", "show", "update --ack-deadline 20s", "purge", "seek --time 2026-01-01T00:00:00Z", "delete")),
     *(f"{group} dead-letters {verb} {name} {rest}" for group, name in (("tasks", QUEUE), ("subscriptions", SUBSCRIPTION))
       for verb, rest in (("list", ""), ("groups", ""), ("show", "1"), ("redrive", "--all"), ("delete", "--all"))),
+    "jobs list", "explain jobs/a",
+    *(f"jobs {verb} a" for verb in ("create --topic events", "update --description b", "show", "pause", "resume", "run", "delete")),
     f"publish {TOPIC} hello", f"pull {SUBSCRIPTION}", "consume worker -- true",
 ]
 

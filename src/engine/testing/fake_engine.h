@@ -106,7 +106,10 @@ class FakeEngine final : public Engine {
     }
     return Result(std::move(page));
   }
+  static Reply Handle(const JobCommand&) { return Result(std::vector<core::Job>()); }
   Reply Handle(const MessageCommand& c) {
+    if (std::holds_alternative<ListTopics>(c))
+      return Result(MessageResult(std::vector<core::Topic>()));
     if (const auto* explain = std::get_if<ExplainSubscription>(&c)) {
       core::SubscriptionExplanation explanation;
       explanation.resource.name = explain->name;

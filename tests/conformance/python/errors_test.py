@@ -104,7 +104,7 @@ CASES = {
         lambda client: create_task(client, oidc_token={"service_account_email": "other@p"}),
     "the operation of a batch never existed or has expired: the last 10,000 are kept for a day":
         lambda client: client.get_operation({"name": f"{PARENT}/operations/none"}),
-    "the location has no queue and is not in `locations`":
+    "the location has no queue or job, and is not in `locations`":
         lambda client: client.get_location(request={"name": "projects/p/locations/nowhere"}),
     "a queue with this name exists":
         create_queue,
