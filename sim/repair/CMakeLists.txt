@@ -11,7 +11,7 @@ add_test(NAME repair_simulation_soak
   COMMAND sh -c "exec $<TARGET_FILE:sluice_repair_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
 set_tests_properties(repair_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 
-foreach(run "lose-confirmed;needs an operator" "take-any-copy;do not converge" "reset-nodes-ahead;before the operator chose|needs no recovery")
+foreach(run "lose-confirmed;needs an operator" "take-any-copy;do not converge" "reset-nodes-ahead;before the operator chose")
   list(POP_FRONT run rule failure)
   add_test(NAME repair_simulation_notices_${rule} COMMAND sluice_repair_sim --seeds 100 --sabotage ${rule})
   set_tests_properties(repair_simulation_notices_${rule} PROPERTIES

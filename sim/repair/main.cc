@@ -188,6 +188,10 @@ class RepairRun {
       return !journal_.Contains(node.disk.data.position.link);
     };
     if (std::ranges::none_of(nodes_, has_lost_frames)) return;
+    std::map<const RepairNode*, Frames> tails;
+    for (const RepairNode& node : nodes_) {
+      if (has_lost_frames(node)) tails[&node] = node.disk.frames;
+    }
     is_tail_lost_ = true;
     Wait(30);  // all nodes have started
     // Once a hold is the last word, it outlasts the nodes that wrote it.
@@ -200,6 +204,10 @@ class RepairRun {
       Disturb();
     Wait(30);
     is_choice_due_ = false;
+    for (const auto& [node, frames] : tails) {
+      if (!IsPrefix(frames, node->disk.frames))
+        Fail("a node has discarded frames before the operator chose a history");
+    }
 
     RepairNode& chosen = AnyNode();
     const bool is_from_journal = random_.OneIn(3);
