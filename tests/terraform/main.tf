@@ -293,9 +293,10 @@ resource "google_cloud_scheduler_job" "request" {
     retry_count = 2
   }
   http_target {
-    uri     = "https://shop.test/nightly"
-    body    = base64encode("{}")
-    headers = { X-Team = "shop" }
+    http_method = "POST"
+    uri         = "https://shop.test/nightly"
+    body        = base64encode("{}")
+    headers     = { X-Team = "shop" }
     oidc_token {
       service_account_email = local.account
     }

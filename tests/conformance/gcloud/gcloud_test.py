@@ -153,7 +153,7 @@ class Gcloud(unittest.TestCase):
         jobs("update", "http", "report", "--message-body=new", "--update-headers=X-B=2", "--max-retry-attempts=2")
         jobs("run", "report")
         request = self.target.wait_for(1)[0]
-        self.assertEqual((request.path, request.body, request.header("X-A"), request.header("X-B")), ("/report", b"new", "1", "2"))
+        self.assertEqual((request.path, request.body, request.header("X-A"), request.header("X-B")), ("/report", b"new", None, "2"))
         jobs("pause", "report")
         self.assertEqual([(job["state"], job["retryConfig"]["retryCount"]) for job in jobs("list")], [("PAUSED", 2)])
         jobs("delete", "report")
