@@ -29,8 +29,8 @@ struct ShardIdentity {
 /// shard that has lost its settings, as after the rollback of a deployment, keeps serving its own
 /// resources.
 StatusOr<ShardIdentity> IdentityOf(const Context& context) {
-  const ShardIdentity configured{context.options.shard.name, context.settings.config.shards,
-                                 context.settings.shard_secrets};
+  ShardIdentity configured{context.options.shard.name, context.settings.config.shards,
+                           context.settings.shard_secrets};
   // OpenShardState reports a state that cannot be read.
   const std::optional<shards::ShardState> stored =
       ShardStoreOf(context).Load().value_or(std::nullopt);
