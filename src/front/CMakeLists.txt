@@ -79,4 +79,5 @@ sluice_test(front_pubsub_test
     pubsub/stream_outbox_test.cc pubsub/stream_requests_test.cc pubsub/streaming_pull_test.cc
     pubsub/subscriber_test.cc  pubsub/unless_missing_test.cc
     sharding/page_merge_test.cc sharding/request_resource_test.cc sharding/served_methods_test.cc
-  DEPS sluice_front_sharding sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub)
+  DEPS sluice_front_sharding sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub
+    sluice_proto_scheduler_messages)

@@ -123,7 +123,7 @@ class KafkaSinkTest(sink.SinkTestCase):
             "--http.headers.X-A", "${@message.headers.a.b}", "--body.format", "template", "--body.template",
             "${@message.key|url} ${@message.headers.a.b} ${@message.topic} ${@message.partition} ${@message.offset}",
             "--on-failure", "dead-letter-file", "--dead-letter-file", letters)
-        self.assertIn("1 tombstones", output)
+        self.assertIn("1 tombstone,", output)
         self.assert_each_once([f"k%FF 2 {self.topic} 0 1"])
         self.assertEqual([json.loads(line)["message"]["key"] for line in letters.read_text().splitlines()],
                          ["binary", "empty"])

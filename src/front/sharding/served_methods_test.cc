@@ -3,6 +3,7 @@
 // A method that is none of these would silently run on whichever shard received it.
 
 #include <google/api/annotations.pb.h>
+#include <google/cloud/scheduler/v1/cloudscheduler.pb.h>
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>
 
@@ -35,6 +36,7 @@ bool IsLocal(std::string_view service, std::string_view method) {
 /// The fields with which a client names the resource. Most methods have them in their REST path.
 Fields NamingFields(const MethodDescriptor& method) {
   if (method.name() == "CreateQueue") return {{"queue.name", "projects/*/locations/*/queues/*"}};
+  if (method.name() == "CreateJob") return {{"job.name", "projects/*/locations/*/jobs/*"}};
   if (method.name() == "CreateSchema") return {{"parent", "projects/*"}, {"schema_id", "*"}};
   if (method.name() == "ValidateMessage") return {{"name", "projects/*/schemas/*"}};
   if (method.name() == "StreamingPull") return {{"subscription", "projects/*/subscriptions/*"}};
@@ -66,6 +68,7 @@ bool IsRouted(const MethodDescriptor& method) {
 }
 
 TEST(ServedMethods, AreRoutedOrSpanningOrLocal) {
+  google::protobuf::LinkMessageReflection<google::cloud::scheduler::v1::CreateJobRequest>();
   // A served method without a row in these rules does not compile.
   for (const ::sluice::access::ServiceRules& rules : ::sluice::access::kServiceRules) {
     const auto* service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(
