@@ -100,6 +100,8 @@ class RepairRun {
       if (is_choice_due_) Fail("a node has taken over before the operator chose a history");
     }
     if (kind != journal::Kind::kFrame) return;
+    // A former owner that was frozen learns late of a frame that its successor already has.
+    if (IsPrefix(node.disk.frames, promised_)) return Note("late confirmations", node.address());
     if (is_tail_lost_ && !IsPrefix(promised_, node.disk.frames))
       return Note("diverged frames", node.address());
     if (!IsPrefix(promised_, node.disk.frames)) Fail("the owner lacks an acknowledged frame");
