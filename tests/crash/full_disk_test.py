@@ -91,6 +91,26 @@ class FullDisk(PubsubTest):
         self.publish_once("yes")
         self.assertEqual(texts(self.pull_until(1)), ["yes"])
 
+    def test_a_job_publishes_once_the_disk_has_room(self):
+        self.new_pair()
+        parent = self.topic.split("/topics/")[0] + "/locations/l"
+        job = {"name": f"{parent}/jobs/j", "schedule": "every 24 hours", "pubsubTarget": {"topicName": self.topic, "data": "eA=="}}
+        self.wait_ready(True)
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{parent}/jobs", job)[0], 200)
+        self.leave_free(100)
+        self.wait_ready(False)
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{parent}/jobs", {**job, "name": f"{parent}/jobs/new"})[0], 429)
+
+        def explain(name):
+            return http_call(self.server, "GET", f"/admin/v1/explain/{name}")[1]
+
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
+        wait_until(lambda: explain(job["name"])["status"] == "OVERDUE", ENDS_SOON, lambda: str(explain(job["name"])))
+        self.assertEqual(explain(self.subscription)["backlog"], 0)
+        self.ballast.unlink()
+        self.assertEqual(texts(self.pull_until(1)), ["x"])
+        self.assertEqual(http_call(self.server, "DELETE", f"/v1/{job['name']}")[0], 200)
+
     def test_a_filling_disk_loses_history_before_work_is_refused(self):
         queue = "projects/p/locations/l/queues/hooks"
         options = {"headerOverrides": [{"header": {"key": "Sluice-Queue", "value": "history=full"}}]}

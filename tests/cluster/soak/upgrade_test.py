@@ -73,6 +73,10 @@ class UpgradeTest(ClusterCase):
         return subprocess.run([self.binary, "queues", verb, QUEUE, *flags, "--server", self.cluster.owner().address],
                               capture_output=True, text=True, timeout=90)
 
+    def create_job(self):
+        return subprocess.run([self.binary, "jobs", "create", "yearly", "--schedule", "0 0 1 1 *", "--topic", "ticks", "--message", "x",
+                               "--server", self.cluster.owner().address], capture_output=True, text=True, timeout=90)
+
     def test_upgrade_with_a_way_back(self):
         new, old = self.binary, os.environ["SLUICE_PREVIOUS_BINARY"]
         self.cluster, self.bodies = self.start_cluster(0), []
@@ -90,6 +94,7 @@ class UpgradeTest(ClusterCase):
         self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {PREVIOUS_FORMAT}")
         self.assertEqual(len(self.add_two_keys()), 1)
         self.assertIn("raise-format", self.queues("update", "--flow-control", "on").stderr)
+        self.assertIn("raise-format", self.create_job().stderr)
         second.kill()  # a node of the previous release continues what the new one wrote
         self.cluster.owner()
         self.cluster.start()
@@ -106,6 +111,7 @@ class UpgradeTest(ClusterCase):
         self.assertEqual(self.command("raise-format").returncode, 0)
         [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
         self.assertEqual(len(new_id), 19)
+        self.assertEqual(self.create_job().returncode, 0)
         self.assertLess({"a", "b"}, self.add_two_keys())
         self.hand_over(self.cluster.standbys()[0])
         clients = NodeClients(self.cluster.owner())
