@@ -368,7 +368,7 @@ sluice_binary_test(work_services_kill_rounds
 sluice_binary_test(work_queue_kill_rounds_cloud
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/kill_test.py"
     --server "$<TARGET_FILE:sluice>" --cloud-server "$<TARGET_FILE:workqueue_cloud_server>"
-  LABELS crash TIMEOUT 1800)
+  LABELS soak-only TIMEOUT 1800)
 
 sluice_binary_test(work_queue_conditions
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/workqueue/conditions_test.py"
@@ -469,7 +469,7 @@ foreach(suite resources publish delivery stream replay push rest examples)
   sluice_suite_on_shards(pubsub_python_${suite} SERVED CreateSubscription=a
     COMMAND "${SLUICE_PYTHON}" "${suites}/python/pubsub_${suite}_test.py" --server {server})
 endforeach()
-sluice_suite_on_shards(pubsub_node QUICK SERVED Publish=a StreamingPull=a
+sluice_suite_on_shards(pubsub_node SERVED Publish=a StreamingPull=a
   COMMAND "${SLUICE_NODE}" --test "${suites}/node/pubsub_test.mjs"
   ENVIRONMENT "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules")
 sluice_suite_on_shards(conformance_go QUICK SERVED CreateQueue=a,b,main StreamingPull=b

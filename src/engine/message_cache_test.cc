@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/testing/rounds.h"
+
 namespace sluice::engine {
 namespace {
 
@@ -16,10 +18,11 @@ core::MessageBatch OneMessage(core::MessageSequence sequence) {
 TEST(MessageCache, KeepsNoKeysOfErasedMessages) {
   constexpr core::Incarnation kIdle = 1;
   constexpr core::Incarnation kBusy = 2;
+  constexpr FrameNumber kFrames = Rounds(100'000);
   MessageCache cache(1 << 20);
   // The first message stays in the queue before all others.
   cache.Add(kIdle, OneMessage(1), 1);
-  for (FrameNumber frame = 1; frame <= 100'000; ++frame) {
+  for (FrameNumber frame = 1; frame <= kFrames; ++frame) {
     cache.Add(kBusy, OneMessage(frame), frame);
     cache.OnApplied(frame);
     cache.EraseBefore(kBusy, frame + 1);
@@ -27,7 +30,7 @@ TEST(MessageCache, KeepsNoKeysOfErasedMessages) {
     ASSERT_LT(cache.keys(), 2000U) << frame;
   }
   EXPECT_NE(cache.Find(kIdle, 1), nullptr);
-  EXPECT_EQ(cache.Find(kBusy, 100'000), nullptr);
+  EXPECT_EQ(cache.Find(kBusy, kFrames), nullptr);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <map>
 #include <random>
 
+#include "base/testing/rounds.h"
 #include "shards/testing.h"
 
 namespace sluice::shards {
@@ -92,7 +93,7 @@ TEST(ShardState, NoHistoryGivesAResourceTwoHomes) {
   const std::vector<std::string> names = {"a", "b", "c", "d"};
   const std::vector<std::string> projects = {"projects/x", "projects/y", "projects/z"};
   int changes_of_home = 0;
-  for (unsigned seed = 0; seed < 300; ++seed) {
+  for (unsigned seed = 0; seed < Rounds(300U); ++seed) {
     std::mt19937 random(seed);  // NOLINT(cert-msc51-cpp): repeatable
     const auto pick = [&random](const auto& items) { return items[random() % items.size()]; };
     std::vector<ShardList> lists;
@@ -134,7 +135,7 @@ TEST(ShardState, NoHistoryGivesAResourceTwoHomes) {
       }
     }
   }
-  EXPECT_GT(changes_of_home, 300) << "the histories must move resources";
+  EXPECT_GT(changes_of_home, Rounds(300)) << "the histories must move resources";
 }
 
 // Do not change this text: it is format 1 as stored by released versions.

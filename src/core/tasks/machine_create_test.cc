@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "base/testing/rounds.h"
 #include "core/tasks/task_id.h"
 #include "core/tasks/testing/machine_harness.h"
 
@@ -84,7 +85,7 @@ TEST_F(MachineCreate, RetrySettingsOfATaskAreValidated) {
 
 TEST_F(MachineCreate, GeneratedIdsAreUniqueAndFindTheirTasks) {
   std::set<std::string> ids;
-  for (int i = 0; i < 1000; ++i) {
+  for (int i = 0; i < Rounds(1000); ++i) {
     const auto task = h.CreateTask("q", {.schedule_time = h.now() + absl::Hours(1)});
     ASSERT_TRUE(task.ok());
     EXPECT_EQ(task->body->task_id.size(), kGeneratedIdLength);

@@ -8,6 +8,8 @@
 #include <set>
 #include <vector>
 
+#include "base/testing/rounds.h"
+
 namespace sluice::core {
 namespace {
 
@@ -169,7 +171,7 @@ TEST(Window, ManyChangesDuringALoadShortenWhatTheAnswerIsWorth) {
 // A set of keys changes at random, while answers arrive late and with a mix of old and new entries.
 // Up to its bound, the window must equal the set.
 TEST(Window, EqualsTheLedgerUpToItsBoundWhateverAnswersAreLate) {
-  for (std::uint32_t seed = 1; seed <= 300; ++seed) {
+  for (std::uint32_t seed = 1; seed <= Rounds(300U); ++seed) {
     std::mt19937 random(seed);
     const auto pick = [&random](int n) {
       return std::uniform_int_distribution<>(0, n - 1)(random);
