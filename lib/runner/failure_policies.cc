@@ -52,18 +52,24 @@ std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn)
   return std::make_unique<DropHandler>(std::move(origin), std::move(warn));
 }
 
+std::string NoTaskCreated(std::uint64_t records, std::string_view singular,
+                          std::string_view plural) {
+  if (records == 1) return fmt::format("1 record {}, and none became a task", singular);
+  return fmt::format("all {} records {}, and none became a task", records, plural);
+}
+
 Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped) {
   if (records == 0 || dropped < records) return {};
-  return FailedPrecondition(
-      "all {} records were dropped, and none became a task: check the input and the options",
-      records);
+  return FailedPrecondition("{}: check the input and the options",
+                            NoTaskCreated(records, "was dropped", "were dropped"));
 }
 
 Status CheckNotAllDeadLetters(std::uint64_t records, std::uint64_t dead_letters,
                               std::string_view destination) {
   if (records == 0 || dead_letters < records) return {};
-  return FailedPrecondition("all {} records became dead letters, and none became a task; see {}",
-                            records, destination);
+  return FailedPrecondition("{}; see {}",
+                            NoTaskCreated(records, "became a dead letter", "became dead letters"),
+                            destination);
 }
 
 std::unique_ptr<sink::DeadLetterQueue> LogAndForward(std::unique_ptr<sink::DeadLetterQueue> letters,

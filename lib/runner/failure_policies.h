@@ -29,6 +29,11 @@ using Warn = std::function<void(std::string_view)>;
 /// Logs the position and the error of each record and continues.
 std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn);
 
+/// Describes a run in which all records had the same outcome, such as "all 2 records were dropped,
+/// and none became a task". The outcome is given in both grammatical numbers.
+[[nodiscard]] std::string NoTaskCreated(std::uint64_t records, std::string_view singular,
+                                        std::string_view plural);
+
 /// Checks a run that has ended. Errors: FAILED_PRECONDITION if all records were
 /// dropped.
 Status CheckNotAllDropped(std::uint64_t records, std::uint64_t dropped);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "base/counted.h"
 #include "runner/csv_header.h"
 #include "runner/file_source.h"
 
@@ -106,9 +107,9 @@ StatusOr<bool> FileSource::EmitRow(std::size_t end, Record* record) {
   if (layout_.delimiter == '\t' && scanned.line_breaks() > 0 &&
       HasOnlyWholeRows(row, layout_.names.size())) {
     return RowError(
-        fmt::format("a quote in this row would join it with the next {} rows; put such a value in "
+        fmt::format("a quote in this row would join it with the next {}; put such a value in "
                     "quotes, and double the quotes within it",
-                    scanned.line_breaks()));
+                    Counted(scanned.line_breaks(), "row")));
   }
   if (options_.format == InputFormat::kAuto && IsObjectLine(row)) {
     return RowError(

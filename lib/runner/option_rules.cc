@@ -79,8 +79,7 @@ class Checker {
     if (has_files && options_.stops_when_empty) {
       return InvalidArgument(
           "until-empty requires --from pubsub:SUBSCRIPTION, kafka:TOPIC or postgres:TABLE: a run "
-          "ends at the end "
-          "of its files anyway");
+          "ends at the end of its files anyway");
     }
     const std::string csv_key = FirstWith("csv.");
     if (!has_files && (!csv_key.empty() || options_.input.format == InputFormat::kCsv)) {

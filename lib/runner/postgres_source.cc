@@ -41,9 +41,8 @@ StatusOr<std::unique_ptr<PostgresSource>> PostgresSource::Make(
   if (options.mapping.task_id.empty() && source->default_task_id().empty()) {
     return InvalidArgument(
         "--task-id is required, because {} has no column `id uuid NOT NULL`. Use values that are "
-        "never "
-        "reused: a serial number starts again after a restore, and new rows would be discarded as "
-        "duplicates",
+        "never reused: a serial number starts again after a restore, and new rows would be "
+        "discarded as duplicates",
         options.postgres.table);
   }
   return source;

@@ -226,11 +226,12 @@ class TaskSink : public SinkPort {
     SLUICE_RETURN_IF_ERROR(ExplainHeld(writer_->Flush(is_end_of_input)));
     if (unmapped_.ok()) return {};
     return FailedPrecondition(
-        "all {} records {}, and none became a task: {}; they were not acknowledged or "
-        "checkpointed. If the options are right, --{} false {}",
-        unmapped_records_, drops_ ? "were dropped" : "failed", Message(unmapped_),
+        "{}: {}; {} not acknowledged or checkpointed. If the options are right, --{} false {}",
+        drops_ ? NoTaskCreated(unmapped_records_, "was dropped", "were dropped")
+               : NoTaskCreated(unmapped_records_, "failed", "failed"),
+        Message(unmapped_), unmapped_records_ == 1 ? "it was" : "they were",
         sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard),
-        drops_ ? "discards them" : "makes them dead letters");
+        drops_ ? "discards such records" : "makes such records dead letters");
   }
 
   StatusOr<std::unique_ptr<Batch>> TakeBatch() override {

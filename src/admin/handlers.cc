@@ -95,8 +95,7 @@ Status CheckEmulatorCall(const Context& api, const Request& request, bool is_ava
   if ((!request.is_loopback_listener || IsFromProxy(request)) && !api.parts.allows_remote_reset) {
     return absl::PermissionDeniedError(
         fmt::format("{} is off on addresses that other machines reach, and through a proxy; start "
-                    "the server with "
-                    "--allow-remote-reset",
+                    "the server with --allow-remote-reset",
                     request.path));
   }
   // A caller that names a project or a queue does not expect to lose everything.

@@ -130,10 +130,12 @@ class Commands {
  public:
   /// This must outlive the parser.
   void AddTo(CLI::App* app) {
-    serve_ = app->add_subcommand(
-        "serve", "Run the server. Precedence: flags, environment, configuration file.");
-    serve_->add_flag("--check", is_check_,
-                     "Validate the settings and their files, and exit; safe beside a server");
+    serve_ = app->add_subcommand("serve",
+                                 "Run the server. Flags override environment variables, which "
+                                 "override the configuration file.");
+    serve_->add_flag(
+        "--check", is_check_,
+        "Validate the settings and their files, and exit. This is safe while a server runs.");
     AddServeFlags(serve_, &serve_flags_);
     version_ =
         app->add_subcommand("version", "Print the version and the commit it was built from.");

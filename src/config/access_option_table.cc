@@ -33,7 +33,7 @@ void AddAccessOptions(std::vector<Option>* table) {
                  ParseIssuers, &O::access, &A::issuers));
   add(ListOption(
       "access.audiences", "AUDIENCE",
-      "Accepted audiences of these tokens, or scopes for tokens without an audience.",
+      "Accepted audiences of JSON Web Tokens, or scopes for tokens without an audience.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
   add(ListOption(
       "access.trusted_email_issuers", "ISSUER",

@@ -85,8 +85,8 @@ void AddMessaging(std::vector<Option>* table) {
                    "Reject unary calls that set an acknowledgement deadline of 1 to 9 seconds.",
                    &O::pubsub, &P::is_modack_range_strict));
   add(ChoiceOption("pubsub.ack_failure_status", "FAILED_PRECONDITION|INVALID_ARGUMENT",
-                   "Status of a failed acknowledgement under exactly-once delivery; the latter is "
-                   "Google's.",
+                   "Status of a failed acknowledgement under exactly-once delivery. Google returns "
+                   "INVALID_ARGUMENT.",
                    &O::pubsub, &P::is_ack_failure_invalid_argument));
   add(SwitchOption("pubsub.accept_exports",
                    "Store the settings of export and ingestion instead of refusing them; they stay "

@@ -95,15 +95,16 @@ void AddListener(std::vector<Option>* table) {
                  "http://localhost:4200; http://localhost:* for any port, * for any page.",
                  ParseAllowedOrigins, &O::web, &WebAccessOptions::origins));
   add(ChoiceOption("ui", "on|read-only|off",
-                   "The web pages under /ui/. Read-only ones offer no actions, but restrict no "
-                   "other client.",
+                   "Whether to serve the console under /ui/. A read-only console hides its "
+                   "actions, but does not restrict API clients.",
                    &O::ui));
   add(NotInFile(TextOption("port_file", "FILE",
-                           "Write the first listener's port here once ready, atomically.",
+                           "Write the port of the first listen address to this file, atomically, "
+                           "when the server is ready.",
                            &O::port_file)));
   add(NotInFile(TextOption("ready_message", "TEXT",
-                           "Print this once ready, for tools that wait for a certain text; {port} "
-                           "is the first listener's port.",
+                           "Print this text when the server is ready, for tools that wait for it; "
+                           "{port} is the first listener's port.",
                            &O::ready_message)));
 }
 
@@ -135,8 +136,8 @@ void AddStorageAndProcess(std::vector<Option>* table) {
   add(SwitchOption("in_memory", "Keep everything in memory: nothing survives the process.",
                    &O::in_memory));
   add(ChoiceOption("durability", "sync|os",
-                   "sync: a power cut loses nothing acknowledged. os: a killed process loses "
-                   "nothing, a power cut up to a second.",
+                   "With sync, acknowledged work survives a power failure. With os, it survives a "
+                   "crash of the server, but a power failure can lose the last second.",
                    &O::durability));
   add(NotInFile(ListOption(
       "accept_log_loss", "POSITION",

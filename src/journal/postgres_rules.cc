@@ -34,8 +34,7 @@ Status CheckPostgres(const PostgresSettings& settings, bool trusts_storage) {
   if (settings.is_read_only) {
     return Unavailable(
         "PostgreSQL is read-only: unless a failover is in progress, name the primary in --journal, "
-        "and check "
-        "default_transaction_read_only");
+        "and check default_transaction_read_only");
   }
   if (!trusts_storage && !settings.has_fsync) return RefuseStorage("fsync");
   if (!trusts_storage && !settings.has_full_page_writes) return RefuseStorage("full_page_writes");

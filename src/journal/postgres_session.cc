@@ -170,8 +170,7 @@ Status PostgresSession::UpdateRoutines() {
   if (!absl::IsFailedPrecondition(status)) return status;
   Warn(
       fmt::format("cannot replace the outdated procedures of {}: {}. Until their owner runs the "
-                  "SQL on this node's "
-                  "standard error, dumps and reindexing can block writes",
+                  "SQL on this node's standard error, dumps and reindexing can block writes",
                   options_.table, Message(status)));
   if (options_.show_script) options_.show_script(fmt::format("BEGIN;{}COMMIT;\n", script));
   return {};

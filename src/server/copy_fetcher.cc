@@ -155,8 +155,7 @@ Status CopyFetcher::Download(Source& source, const std::string& origin, const st
   if (const std::uint64_t needed = total + parts_.engine.free_bytes_reserve; free < needed) {
     return ResourceExhausted(
         "the disk of {} has {} MiB free, but the copy from {} needs {} MiB. The node deletes no "
-        "data by "
-        "itself: add space, or remove what you no longer need from the data directory",
+        "data by itself: add space, or remove what you no longer need from the data directory",
         parts_.options.data_dir, free >> 20, origin, needed >> 20);
   }
   std::uint64_t done = 0;

@@ -60,8 +60,8 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
   const bool shows_key = may_peek && !failing.ordering_key.empty();
   if (shows_key) explanation->failing_message->ordering_key = failing.ordering_key;
   AddCauseWarning("MESSAGE_FAILING",
-                  fmt::format("message {} has failed {} times; {}", failing.id, failing.failures,
-                              FateOfFailingMessage(e)),
+                  fmt::format("message {} has failed {}; {}", failing.id,
+                              Counted(failing.failures, "time"), FateOfFailingMessage(e)),
                   explanation);
   if (failing.blocked == 0) return;
   AddCauseWarning("KEY_BLOCKED",

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/counted.h"
 #include "base/message_names.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"
@@ -52,9 +53,9 @@ class Publisher {
     const StatusOr<Json> published =
         service_.Call(topic_, "publish", request, PublicApi::kPublished);
     if (!published.ok()) {
-      return Status(
-          published.status().code(),
-          fmt::format("{} ({} messages were published)", Message(published.status()), published_));
+      return Status(published.status().code(),
+                    fmt::format("{} ({} {} published)", Message(published.status()),
+                                Counted(published_, "message"), published_ == 1 ? "was" : "were"));
     }
     for (const Json& id : published->value("messageIds", Json::array())) {
       if (is_json_) PrintJson({{"messageId", id}});

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_replace.h"
+#include "base/counted.h"
 #include "cli/version.h"
 
 namespace sluice::cli {
@@ -82,9 +83,9 @@ std::string RecoverySentence(const log::RecoveryReport& report) {
   if (report.frames_replayed == 0 && report.end == log::kBeginning) {
     return "new, nothing to recover";
   }
-  std::string text =
-      fmt::format("{} frames ({} bytes) replayed{}", report.frames_replayed, report.bytes_replayed,
-                  report.was_sealed ? ", clean shutdown" : ", unclean shutdown");
+  std::string text = fmt::format("{} ({} bytes) replayed{}",
+                                 Counted(report.frames_replayed, "frame"), report.bytes_replayed,
+                                 report.was_sealed ? ", clean shutdown" : ", unclean shutdown");
   if (report.bytes_cut > 0) {
     text += fmt::format("; an incomplete last frame of {} bytes was removed: {}", report.bytes_cut,
                         report.cut_reason);
