@@ -10,7 +10,7 @@ import {pause, Server} from '../conformance/node/server.mjs';
 import {Browser} from './browser.mjs';
 import {Demo} from './demo.mjs';
 
-const MANUAL = ['overview', 'queue', 'dead-letters', 'subscription'];
+const MANUAL = ['overview', 'queue', 'keys', 'dead-letters', 'subscription'];
 const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, out: {type: 'string'},
                                                all: {type: 'boolean'}, seconds: {type: 'string', default: '190'}}});
 process.env.SLUICE_BINARY = options.server;
