@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/counted.h"
+
 namespace sluice {
 namespace {
 
@@ -36,8 +38,9 @@ bool SplitIds(std::string_view name, std::span<const IdRule> rules,
 
 Status CheckId(std::string_view id, const IdRule& rule, std::string_view whole) {
   if (id.size() < rule.length_min || id.size() > rule.length_max) {
-    return InvalidArgument("resource name \"{}\": the {} has {} characters; allowed are {} to {}",
-                           Shown(whole), rule.noun, id.size(), rule.length_min, rule.length_max);
+    return InvalidArgument("resource name \"{}\": the {} has {}, but must have {} to {}",
+                           Shown(whole), rule.noun, Counted(id.size(), "character"),
+                           rule.length_min, rule.length_max);
   }
   for (const char c : id) {
     if (!absl::ascii_isalnum(static_cast<unsigned char>(c)) &&
