@@ -67,6 +67,7 @@ RULES = [
     Rule("tidy_pages", "lint", "src/pages src/responses"),
     Rule("tidy_npm_types", "lint", "packaging/npm"),
     Rule("tidy_workflows", "lint", ".github"),
+    Rule("tidy_bench_starts", "lint", "bench tests/support"),
     Rule("tidy_build_tools", "lint", "tools"),
 
     Rule("admin_test", "unit", "src/config src/responses src/telemetry"),
