@@ -222,9 +222,10 @@ class PlainMutex(unittest.TestCase):
         self.assertEqual(findings({"lib/gcp/src/a.h": "std::mutex mutex_;\n"}, "plain-mutex"),
                          ["lib/gcp/src/a.h:1: uses std::mutex; see sluice/env/mutex.h [plain-mutex]"])
 
-    def test_tests_and_waits_with_a_stop_token_pass(self):
+    def test_only_tests_may_use_the_standard_types(self):
         files = {"src/log/a_test.cc": "std::mutex mutex;\n", "src/log/a.h": "std::condition_variable_any changed_;\n"}
-        self.assertEqual(findings(files, "plain-mutex"), [])
+        self.assertEqual(findings(files, "plain-mutex"),
+                         ["src/log/a.h:1: uses std::condition_variable_any; see sluice/env/mutex.h [plain-mutex]"])
 
 
 class FmtJoin(unittest.TestCase):

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Blocks the calling thread, for waits without an event to wait for.
+// Blocks the calling thread, for a time or until a stop is requested.
 
 #include <chrono>
-#include <condition_variable>
-#include <mutex>
 #include <stop_token>
 #include <thread>
 
-#include "sluice/env/monotonic_clock.h"
+#include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
 namespace sluice::env {
@@ -18,12 +16,28 @@ inline void SleepFor(Duration span) {
   std::this_thread::sleep_for(absl::ToChronoNanoseconds(span));
 }
 
+/// Locks `mutex` and waits until `is_done` holds, a stop is requested, or `span` has passed.
+/// Returns the last result of `is_done`. The thread that requests the stop must not hold the mutex.
+template <typename Predicate>
+bool WaitOrStop(Mutex& mutex, CondVar& changed, const std::stop_token& stop, Duration span,
+                Predicate is_done) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  const std::stop_callback wake(stop, [&] {
+    const MutexLock lock(mutex);
+    changed.NotifyAll();
+  });
+  const MonotonicTime deadline = After(std::chrono::steady_clock::now(), span);
+  const MutexLock lock(mutex);
+  while (!is_done() && !stop.stop_requested()) {
+    if (!changed.WaitUntil(mutex, deadline)) break;
+  }
+  return is_done();
+}
+
 /// Returns early, with false, if a stop is requested.
 inline bool SleepFor(Duration span, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_until(
-      lock, stop, After(std::chrono::steady_clock::now(), span), [] { return false; });
+  Mutex mutex;
+  CondVar stopped;
+  WaitOrStop(mutex, stopped, stop, span, [] { return false; });
   return !stop.stop_requested();
 }
 

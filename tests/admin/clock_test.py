@@ -136,6 +136,13 @@ class WrongClock(ClockTest):
         """The difference between the time of the engine and the real time in seconds."""
         return (self.engine_time() - real_time()).total_seconds()
 
+    def test_timed_waits_do_not_use_the_wall_clock(self):
+        # To the kernel, a deadline on the shifted clock looks like one that was computed before the clock was set back.
+        queue = self.tasks.create_queue(parent=PARENT, queue={"name": f"{PARENT}/queues/timed"}).name
+        self.set_clock(3600)
+        self.create(queue, b"due", schedule_time=self.engine_time() + datetime.timedelta(seconds=2))
+        self.wait_for(b"due")
+
     def test_a_temporary_clock_jump_dispatches_and_expires_nothing(self):
         self.fill()
         self.create(QUEUE, b"next week", after=7 * DAY)

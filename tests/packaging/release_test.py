@@ -38,7 +38,7 @@ WHEEL_BYTES_MAX = 35_000_000
 REPEATED_TESTS = (
     "conformance_python_grpc", "conformance_python_rest", "conformance_reflection", "dispatch_python", "errors_python",
     "pubsub_python_resources", "pubsub_python_publish", "pubsub_python_push", "pubsub_python_rest", "rest_bad_input",
-    "access", "commands", "full_disk", "log_loss", "kill_rounds", "consume", "sink_python", "work_queue",
+    "access", "clock", "commands", "full_disk", "log_loss", "kill_rounds", "consume", "sink_python", "work_queue",
     "released_work_queue", "cluster")
 
 

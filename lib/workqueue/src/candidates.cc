@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "env/sleep.h"
 #include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
@@ -49,7 +50,7 @@ std::optional<Object> Candidates::Take(Time now, double random) {
   ++begun_;
   own_.insert(best->name);
   ++live_[shortlist_.TenantOfName(best->name)];
-  if (HasFewKeys()) low_.notify_one();
+  if (HasFewKeys()) low_.NotifyOne();
   return best;
 }
 
@@ -109,13 +110,13 @@ void Candidates::EndListing(const std::vector<RunningKey>& running, Time now) {
   for (const std::string& name : ended) ReturnTwin(name, now);
   if (HasLimits()) {  // others may have made room
     ++changes_;
-    changed_.notify_all();
+    changed_.NotifyAll();
   }
 }
 
 void Candidates::CountChange() {
   ++changes_;
-  changed_.notify_one();
+  changed_.NotifyOne();
 }
 
 std::uint64_t Candidates::changes() const {
@@ -124,15 +125,13 @@ std::uint64_t Candidates::changes() const {
 }
 
 void Candidates::WaitForKey(std::uint64_t seen, const std::stop_token& stop, Duration wait) {
-  const env::MutexLock lock(mutex_);
-  changed_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(wait),
-                    [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return changes_ != seen; });
+  env::WaitOrStop(mutex_, changed_, stop, wait,
+                  [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return changes_ != seen; });
 }
 
 bool Candidates::WaitUntilLow(const std::stop_token& stop, Duration wait) {
-  const env::MutexLock lock(mutex_);
-  return low_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(wait),
-                       [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return HasFewKeys(); });
+  return env::WaitOrStop(mutex_, low_, stop, wait,
+                         [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return HasFewKeys(); });
 }
 
 bool Candidates::IsLow() const {

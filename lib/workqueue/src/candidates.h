@@ -6,7 +6,6 @@
 //
 // Threading: any thread; one lock.
 
-#include <condition_variable>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -91,8 +90,8 @@ class Candidates {
 
   const RunningLimits limits_;
   mutable env::Mutex mutex_;
-  std::condition_variable_any changed_;
-  std::condition_variable_any low_;
+  env::CondVar changed_;
+  env::CondVar low_;
   std::uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
   Shortlist shortlist_ ABSL_GUARDED_BY(mutex_);
   // By the names that the keys have, or would have, in queued/.

@@ -4,10 +4,15 @@
 // A mutex and a condition variable for Clang's thread safety analysis. Mark the data with
 // ABSL_GUARDED_BY, and functions and lambdas that need the lock with ABSL_EXCLUSIVE_LOCKS_REQUIRED.
 //
-// They wrap the standard types instead of absl::Mutex, which measures timeouts on the wall clock in
+// They wrap the system's types instead of absl::Mutex, which measures timeouts on the wall clock in
 // Debian 12's version, and which the thread sanitizer cannot see in an uninstrumented library.
 
+#include <pthread.h>
+
+#include <algorithm>
+#include <chrono>
 #include <condition_variable>
+#include <ctime>
 #include <mutex>
 
 #include "absl/base/thread_annotations.h"  // IWYU pragma: export
@@ -15,7 +20,7 @@
 
 namespace sluice::env {
 
-/// Not recursive. Also works with std::condition_variable_any, for waits with a stop token.
+/// Not recursive. Also works with std::condition_variable_any.
 class ABSL_LOCKABLE Mutex {
  public:
   void lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() { mutex_.lock(); }
@@ -60,24 +65,36 @@ class ABSL_SCOPED_LOCKABLE MutexUnlock {
   Mutex& mutex_;
 };
 
+/// Measures timeouts on the monotonic clock. std::condition_variable uses the wall clock when it is
+/// compiled for glibc before 2.30, as our packages are, so setting that clock back would prolong
+/// waits.
 class CondVar {
  public:
-  void NotifyOne() { variable_.notify_one(); }
-  void NotifyAll() { variable_.notify_all(); }
+  CondVar() noexcept {
+    pthread_condattr_t attributes;
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&variable_, &attributes);
+    pthread_condattr_destroy(&attributes);
+  }
+  CondVar(const CondVar&) = delete;
+  CondVar& operator=(const CondVar&) = delete;
+  ~CondVar() { pthread_cond_destroy(&variable_); }
+
+  void NotifyOne() { pthread_cond_signal(&variable_); }
+  void NotifyAll() { pthread_cond_broadcast(&variable_); }
 
   /// May return without a notification.
   void Wait(Mutex& mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-    std::unique_lock lock(mutex.mutex_, std::adopt_lock);
-    variable_.wait(lock);
-    lock.release();
+    pthread_cond_wait(&variable_, mutex.mutex_.native_handle());
   }
 
   /// Returns false if the deadline has passed. May return true without a notification.
   bool WaitUntil(Mutex& mutex, MonotonicTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
-    std::unique_lock lock(mutex.mutex_, std::adopt_lock);
-    const std::cv_status status = variable_.wait_until(lock, deadline);
-    lock.release();
-    return status == std::cv_status::no_timeout;
+    const timespec end =
+        absl::ToTimespec(absl::FromChrono(std::max(deadline, MonotonicTime()).time_since_epoch()));
+    pthread_cond_timedwait(&variable_, mutex.mutex_.native_handle(), &end);
+    return std::chrono::steady_clock::now() < deadline;
   }
 
   template <typename Predicate>
@@ -103,7 +120,7 @@ class CondVar {
   }
 
  private:
-  std::condition_variable variable_;
+  pthread_cond_t variable_{};
 };
 
 }  // namespace sluice::env

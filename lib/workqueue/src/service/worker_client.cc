@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -47,20 +46,12 @@ class PendingResult {
   void Set(const net::GrpcStatus& status, std::string_view response) {
     const env::MutexLock lock(mutex_);
     result_ = CallResult{.status = status, .response = std::string(response)};
-    changed_.notify_all();
-  }
-  /// Returns when the call is over, or a stop is requested.
-  void WaitOrStop(const std::stop_token& stop) {
-    const env::MutexLock lock(mutex_);
-    changed_.wait(mutex_, stop,
-                  [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return result_.has_value(); });
+    changed_.NotifyAll();
   }
   /// Returns when the call is over, a stop is requested, or `span` has passed.
-  void WaitOrStop(const std::stop_token& stop, Duration span) {
-    const env::MutexLock lock(mutex_);
-    changed_.wait_for(mutex_, stop, absl::ToChronoNanoseconds(span),
-                      [this]()
-                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return result_.has_value(); });
+  void WaitOrStop(const std::stop_token& stop, Duration span = absl::InfiniteDuration()) {
+    env::WaitOrStop(mutex_, changed_, stop, span,
+                    [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return result_.has_value(); });
   }
   [[nodiscard]] bool IsSet() {
     const env::MutexLock lock(mutex_);
@@ -68,13 +59,13 @@ class PendingResult {
   }
   CallResult Take() {
     const env::MutexLock lock(mutex_);
-    while (!result_) changed_.wait(mutex_);
+    while (!result_) changed_.Wait(mutex_);
     return *std::move(result_);
   }
 
  private:
   env::Mutex mutex_;
-  std::condition_variable_any changed_;
+  env::CondVar changed_;
   std::optional<CallResult> result_ ABSL_GUARDED_BY(mutex_);
 };
 
