@@ -11,7 +11,7 @@ from flows import Judge
 from https import OURS, Load, Rig, call, peak_mb
 
 JOBS = Load("jobs", 10_000)
-IDLE_SECONDS = 20  # long enough that the phase of the server's periodic maintenance does not matter
+IDLE_SECONDS = 10  # a multiple of the periods of the server's maintenance
 
 
 def idle_wakeups(pid: int) -> float:
@@ -20,10 +20,14 @@ def idle_wakeups(pid: int) -> float:
         return sum(int(path.read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
                    for path in pathlib.Path(f"/proc/{pid}/task").glob("*/status"))
 
+    def sample() -> float:
+        before = switches()
+        time.sleep(IDLE_SECONDS)
+        return (switches() - before) / IDLE_SECONDS
+
     time.sleep(2)
-    before = switches()
-    time.sleep(IDLE_SECONDS)
-    return (switches() - before) / IDLE_SECONDS
+    # The store is flushed once within 30 seconds of the last write. Polling would show in both samples.
+    return min(sample(), sample())
 
 
 def measure(rig: Rig) -> tuple[float, float, float]:
