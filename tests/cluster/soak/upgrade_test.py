@@ -41,9 +41,12 @@ class UpgradeTest(ClusterCase):
         self.cluster.start()
         self.check_every_node()
 
-    def command(self, *arguments):
-        return subprocess.run([self.binary, "cluster", *arguments, "--server", self.cluster.owner().address],
+    def sluice(self, *arguments):
+        return subprocess.run([self.binary, *arguments, "--server", self.cluster.owner().address],
                               capture_output=True, text=True, timeout=90)
+
+    def command(self, *arguments):
+        return self.sluice("cluster", *arguments)
 
     def hand_over(self, node):
         done = self.command("hand-over", "--to", node.address)
@@ -70,12 +73,10 @@ class UpgradeTest(ClusterCase):
         return {json.loads(line)["key"] for line in self.queues("keys", "--json").stdout.splitlines()}
 
     def queues(self, verb, *flags):
-        return subprocess.run([self.binary, "queues", verb, QUEUE, *flags, "--server", self.cluster.owner().address],
-                              capture_output=True, text=True, timeout=90)
+        return self.sluice("queues", verb, QUEUE, *flags)
 
     def create_job(self):
-        return subprocess.run([self.binary, "jobs", "create", "yearly", "--schedule", "0 0 1 1 *", "--topic", "ticks", "--message", "x",
-                               "--server", self.cluster.owner().address], capture_output=True, text=True, timeout=90)
+        return self.sluice("jobs", "create", "yearly", "--schedule", "0 0 1 1 *", "--topic", "ticks", "--message", "x")
 
     def test_upgrade_with_a_way_back(self):
         new, old = self.binary, os.environ["SLUICE_PREVIOUS_BINARY"]
