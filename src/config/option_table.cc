@@ -137,7 +137,7 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    &O::in_memory));
   add(ChoiceOption("durability", "sync|os",
                    "With sync, acknowledged work survives a power failure. With os, it survives a "
-                   "crash of the server, but a power failure can lose the last second.",
+                   "crash of the process, but a power failure can lose the last second.",
                    &O::durability));
   add(NotInFile(ListOption(
       "accept_log_loss", "POSITION",
