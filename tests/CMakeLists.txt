@@ -132,7 +132,7 @@ foreach(run ";conformance;120" "_soak;soak-only;86400")
       --server "$<TARGET_FILE:sluice>"
     LABELS ${label} TIMEOUT ${seconds})
 endforeach()
-set_tests_properties(burn_in PROPERTIES RUN_SERIAL ON)  # it judges latencies
+set_tests_properties(burn_in burn_in_soak PROPERTIES RUN_SERIAL ON)  # They judge latencies.
 sluice_binary_test(burn_in_demands
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/burn_in/demands_test.py"
     --server "$<TARGET_FILE:sluice>"
