@@ -231,21 +231,24 @@ TEST_F(RealMessages, ABacklogLargerThanTheCacheIsReadBackFromTheLog) {
 
 TEST_F(RealMessages, TheLogKeepsOnlyUnacknowledgedMessages) {
   options_.message_limits.maintenance_interval = absl::Milliseconds(1);
-  Open();
+  core::SubscriptionConfig config;
+  config.ack_deadline_seconds = 600;
+  Open(config);
   Publish({"kept"});
   const core::PulledMessages kept = Pull(1);
   ASSERT_EQ(kept.messages.size(), 1u);
   for (int i = 0; i < 100; ++i) {  // a hundred segments
-    Publish({std::string(60'000, 'x')});
+    Publish({std::string(options_.log.segment_bytes * 9 / 10, 'x')});
     Acknowledge(Pull(10, absl::Seconds(30)));
   }
-  EXPECT_GE(engine_->Metrics().log.segments, 90u);
-  Acknowledge(kept);
+  // Compaction frees the segments although the oldest message is still unacknowledged.
   while (engine_->Metrics().log.segments > 20) {
     Publish({"on"});
     Acknowledge(Pull(10, absl::Seconds(30)));
   }
+  Nack(kept);
   Restart();
+  EXPECT_EQ(Data(Pull(10, absl::Seconds(30))), (Strings{"kept"}));
   Publish({"last"});
   EXPECT_EQ(Data(Pull(10, absl::Seconds(30))), (Strings{"last"}));
 }
