@@ -24,7 +24,7 @@ class FakeEngine final : public Engine {
       pending_.push_back(std::move(done));
       return;
     }
-    done(std::visit([this](const auto& c) { return Handle(c); }, command));
+    done(std::visit([this](const auto& c) { return this->Handle(c); }, command));
   }
   void StartDispatch() override {}
   void ClockMoved() override { ++clock_moves; }
