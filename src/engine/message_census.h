@@ -16,6 +16,7 @@
 #include <set>
 #include <vector>
 
+#include "core/messages/ledger.h"
 #include "engine/frame.h"
 #include "store/store.h"
 
