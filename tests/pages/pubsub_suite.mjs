@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
-import {base64, HOSTILE} from './data.mjs';
-import {data, HOSTILE_SHOWN, open, pageOf, responses, shell, target} from './fixture.mjs';
+import {base64, Data, HOSTILE} from './data.mjs';
+import {data, HOSTILE_SHOWN, open, pageOf, responses, shell, startServer, target} from './fixture.mjs';
 
 const backlogOf = async (id) => (await data.explain(data.subscription(id))).backlog;
 
@@ -122,11 +122,42 @@ test('a failing push names its message, the key that it blocks, and the response
   await tab.heading('Responses');
   await tab.page.locator('details[open]').getByText('"no carrier"').first().waitFor();
   await tab.checkAccessibility();
-  await shell(await tab.copyAsCurl());
-  const [pushed, copied] = [false, true].map((isCurl) => target.to('/push').find(({headers}) => headers['user-agent'].startsWith('curl') === isCurl));
-  assert.deepEqual(JSON.parse(copied.body), JSON.parse(pushed.body));
   responses.delete('push');
 });
+
+const attributes = {
+  'Content-Type': 'text/csv', 'customer': 'acme', 'empty': '', 'Host': 'other.invalid', 'X-Google-Thing': 'x',
+  'two words': 'x', 'lines': 'a\nb', 'X-Goog-Pubsub-Message-Id': '1',
+};
+const full = {data: base64('a,b'), orderingKey: 'customer-7', attributes};
+// The admin API and a push differ in how they write the trailing zeros of a time.
+const pushes = [
+  {id: 'wrapped', seconds: '01.734930', message: full},
+  {id: 'only-data', seconds: '02.500', message: {data: full.data}},
+  {id: 'only-attributes', seconds: '03', message: {attributes}},
+  {id: 'unwrapped', seconds: '04', message: full, noWrapper: {}},
+  {id: 'with-metadata', seconds: '05.123400', message: full, noWrapper: {writeMetadata: true}},
+];
+for (const {id, seconds, message, noWrapper} of pushes) {
+  test(`the curl command of a message repeats its push: ${id}`, async () => {
+    const server = await startServer('--virtual-time');
+    const data = new Data(server);
+    const minute = new Date(Date.now() + 120_000).toISOString().slice(0, 16);
+    responses.set(id, () => ({status: 500}));
+    await data.call('POST', '/admin/v1/time:advance', {to: `${minute}:${seconds}Z`});
+    await data.addTopic(id);
+    await data.addSubscription(id, id, {pushConfig: {pushEndpoint: `${target.url}/${id}`, noWrapper}});
+    const [messageId] = await data.publish(id, [message]);
+    await waitUntil(() => target.to(`/${id}`).length, () => 'there is no push');
+    const tab = await open(pageOf('message', data.subscription(id), `&id=${messageId}`), server.address);
+    await shell(await tab.copyAsCurl());
+    const [pushed, copied] = [false, true].map((isCurl) => {
+      const {headers, body} = target.to(`/${id}`).find((request) => request.headers['user-agent'].startsWith('curl') === isCurl);
+      return {headers: {...headers, 'user-agent': '', 'accept': ''}, body: noWrapper ? body : JSON.parse(body)};
+    });
+    assert.deepEqual(copied, pushed);
+  });
+}
 
 test('dead-lettered messages are redriven to their own subscription only, edited and deleted', async () => {
   for (const id of ['sales', 'sales-failed']) await data.addTopic(id);

@@ -10,9 +10,10 @@ import {address, go, parameter} from './live.js';
 import {deliveriesOf, messageLetters, sourceOf} from './message_letters.js';
 import {explained} from './messages.js';
 import {payload} from './payload.js';
+import {pushRequest} from './push_request.js';
 import {receiverName} from './subscription.js';
 import {topicLink} from './tables.js';
-import {count, counted, date, idOf, Problem, relative, toBase64} from './text.js';
+import {count, counted, date, idOf, Problem, relative} from './text.js';
 import {explainSubscriptions} from './topic.js';
 import {evidence, reasonsOf, waitOf, whyPanel} from './why.js';
 import {action, badge, card, empty, facts, heading, link, messageLink, table} from './widgets.js';
@@ -73,40 +74,6 @@ const contentCard = (message) =>
           payload(message.data),
         ),
   );
-
-/** The request of a push, without its token. @param {Admin.Message} message @param {Json} settings of the subscription
- * @returns {import('./curl.js').Request} */
-function pushRequest({message_id: id, publish_time: time, ordering_key: key, attributes, data, failures}, settings) {
-  const {pushEndpoint: url, noWrapper} = settings.pushConfig;
-  if (noWrapper) {
-    return {
-      method: 'POST',
-      url,
-      body: data,
-      headers: !noWrapper.writeMetadata
-        ? {}
-        : {
-            ...attributes,
-            'x-goog-pubsub-subscription-name': settings.name,
-            'x-goog-pubsub-message-id': id,
-            'x-goog-pubsub-publish-time': time,
-            ...(key && {'x-goog-pubsub-ordering-key': key}),
-          },
-    };
-  }
-  return {
-    method: 'POST',
-    url,
-    headers: {'Content-Type': 'application/json'},
-    body: toBase64(
-      JSON.stringify({
-        deliveryAttempt: settings.deadLetterPolicy && failures + 1,
-        subscription: settings.name,
-        message: {attributes, data, messageId: id, message_id: id, orderingKey: key, publishTime: time, publish_time: time},
-      }),
-    ),
-  };
-}
 
 /** @param {string} name of the subscription @param {string} id @returns {Page} */
 function inSubscription(name, id) {
