@@ -5,6 +5,7 @@
 #include <set>
 #include <string_view>
 
+#include "base/counted.h"
 #include "base/names.h"
 #include "base/text.h"
 #include "cli/common/display.h"

@@ -13,6 +13,7 @@
 #include "cli/common/input_lines.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/public_api.h"
 
 namespace sluice::cli {
 namespace {

@@ -7,6 +7,8 @@
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/admin_client.h"
+#include "cli/remote/public_api.h"
 
 namespace sluice::cli {
 namespace {
