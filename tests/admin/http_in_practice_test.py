@@ -20,9 +20,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import grpc  # noqa: E402
 from certificates import Authority  # noqa: E402
 from commands import QUEUES, CommandTest  # noqa: E402
-from google.pubsub_v1 import StreamingPullRequest, SubscriberClient  # noqa: E402
+from google.pubsub_v1 import SubscriberClient  # noqa: E402
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
+from pubsub import SOON, Stream, main  # noqa: E402
 from server import Target, wait_until  # noqa: E402
 
 TOPIC = "/v1/projects/local/topics/orders"
@@ -149,13 +149,11 @@ class HttpInPracticeTest(CommandTest):
         channel = self.enterContext(grpc.insecure_channel(self.server.address))
         client = SubscriberClient(transport=SubscriberGrpcTransport(channel=channel))
         self.assertGreater(len(client.pull(subscription=pulled, max_messages=1000).received_messages), 500)
-        has_response = threading.Event()
-        self.addCleanup(has_response.set)
-
-        def requests():
-            yield StreamingPullRequest(subscription=streamed, stream_ack_deadline_seconds=10)
-            has_response.wait()
-        self.assertGreater(len(next(client.streaming_pull(requests())).received_messages), 500)
+        stream = Stream(client, {"subscription": streamed, "stream_ack_deadline_seconds": 10})
+        self.addCleanup(stream.cancel)
+        # The server responds as soon as the stream is open, so the first response may have no messages.
+        response = stream.wait_response(lambda each: each.received_messages)
+        self.assertGreater(len(response.received_messages), 500)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@
 """
 
 import pathlib
-import queue
 import socket
 import subprocess
 import sys
@@ -20,7 +19,7 @@ from google import pubsub_v1  # noqa: E402
 from google.api_core import exceptions  # noqa: E402
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport  # noqa: E402
 from ports import free_ports  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
+from pubsub import SOON, Stream, main  # noqa: E402
 from server import wait_until  # noqa: E402
 
 NGINX = pathlib.Path(__file__).resolve().parents[1] / "support/nginx"
@@ -64,11 +63,10 @@ class ReverseProxy(CommandTest):
         channel = self.enterContext(grpc.secure_channel(self.address, grpc.ssl_channel_credentials(self.ca.read_bytes())))
         subscriber = pubsub_v1.SubscriberClient(transport=SubscriberGrpcTransport(channel=channel))
         name = "projects/local/subscriptions/billing"
-        sent = queue.SimpleQueue()
-        self.addCleanup(sent.put, None)
-        sent.put(pubsub_v1.StreamingPullRequest(subscription=name, stream_ack_deadline_seconds=60))
+        stream = Stream(subscriber, {"subscription": name, "stream_ack_deadline_seconds": 60})
+        self.addCleanup(stream.cancel)
         self.sluice("publish", "orders", "hello")
-        [received] = next(subscriber.streaming_pull(iter(sent.get, None), timeout=SOON)).received_messages
+        [received] = stream.wait_messages(1)
         self.assertEqual(received.message.data, b"hello")
         subscriber.delete_subscription(subscription=name, metadata=[("x-forwarded-for", "192.0.2.1")])
         self.assertRaises(exceptions.NotFound, subscriber.get_subscription, subscription=name)
