@@ -12,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
 from pubsub import SOON, main, metric  # noqa: E402
 from server import Server, wait_until  # noqa: E402
-from traffic import FILLER, MIB, SEGMENT, SUBSCRIPTIONS, TOPICS, Traffic, allocated, segments  # noqa: E402
+from traffic import MIB, SEGMENT, SUBSCRIPTIONS, TOPICS, Traffic, allocated, segments  # noqa: E402
 
 
 class Compaction(CommandTest):
@@ -71,8 +71,10 @@ class Compaction(CommandTest):
         traffic.pass_through("busy", 8)
         traffic.pass_through("retained", 4)
         self.paused_queue("mail")
-        for _ in range(6):
-            self.call("POST", f"/v2/{QUEUES}/mail/tasks", {"task": {"httpRequest": {"url": NOWHERE, "body": "eHh4" * len(FILLER)}}})
+        # The estimate can omit one block of each store file, and a block holds at least one whole task.
+        # Small tasks keep that error small, even if a flush divides them between files.
+        for _ in range(70):
+            self.call("POST", f"/v2/{QUEUES}/mail/tasks", {"task": {"httpRequest": {"url": NOWHERE, "body": "eHh4" * 10_000}}})
         self.release_and_restart()
 
         def holders(kind, project=""):
