@@ -84,8 +84,13 @@ export class Tab {
     await this.page.evaluate(async () => (await import('./live.js')).live.refresh());
   }
 
-  row(text) {
-    return this.page.getByRole('row').filter({hasText: text});
+  table(name) {
+    return this.page.getByRole('table', {name, exact: true});
+  }
+
+  // On the overview, pass a table as `within`: a resource can also appear under "Disk space" at any time.
+  row(text, within = this.page) {
+    return within.getByRole('row').filter({hasText: text});
   }
 
   link(name, within = this.page) {

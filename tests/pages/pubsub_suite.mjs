@@ -60,8 +60,9 @@ test('the overview lists messages that no subscription received', async () => {
   await data.addTopic('unheard');
   await data.publish('unheard', [{data: base64('one')}, {data: base64('two')}]);
   const tab = await open('#/?project=shop');
-  await tab.row('unheard').getByText('2 messages').waitFor();
-  await tab.row('unheard').getByText('The topic had no subscription').waitFor();
+  const row = tab.row('unheard', tab.table('Not delivered'));
+  await row.getByText('2 messages').waitFor();
+  await row.getByText('The topic had no subscription').waitFor();
   await tab.checkAccessibility();
 });
 

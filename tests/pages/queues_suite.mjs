@@ -19,7 +19,8 @@ test('any of 100,000 tasks is found by text and state, with why it waits', async
   await data.addTasks(queue, TASKS, (i) => ({name: `${queue}/tasks/order-${i}`, ...(i % 10 === 9 ? {scheduleTime: later} : {}),
     httpRequest: {url: `${target.url}/orders/${i}`}}));
   const tab = await open('');
-  assert.match(await tab.row('orders').innerText(), /^orders\s+shop \/ local\s+Paused\s+The queue is paused\s+100,000/);
+  const row = tab.row('orders', tab.table('Queues'));
+  assert.match(await row.innerText(), /^orders\s+shop \/ local\s+Paused\s+The queue is paused\s+100,000/);
   await tab.follow('orders');
   await tab.click(tab.page.getByLabel('Find tasks'));
   await tab.page.keyboard.type(`order-${TASKS - 2}`);
