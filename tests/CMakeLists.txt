@@ -92,7 +92,7 @@ sluice_binary_test(pubsub_node BOTH_MODES
 sluice_binary_test(pages_browser
   COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/pages_test.mjs"
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
-  LABELS admin TIMEOUT 300 SKIP 77)
+  LABELS admin TIMEOUT 900 SKIP 77)
 
 # Each of these tests runs over gRPC and REST. Exit code 77 means "skipped": a dependency is not installed.
 sluice_binary_test(conformance_go BOTH_MODES
@@ -114,7 +114,7 @@ sluice_binary_test(conformance_java BOTH_MODES
 
 # Idle subscribers and the burn-in test. They are short in ordinary runs; `make soak` sets their duration with
 # SLUICE_SOAK_..._SECONDS.
-foreach(run ";conformance;120" "_soak;soak-only;86400")
+foreach(run ";conformance;300" "_soak;soak-only;86400")
   list(GET run 0 suffix)
   list(GET run 1 label)
   list(GET run 2 seconds)

@@ -95,6 +95,17 @@ class ReportTest(FolderTest):
         self.assertEqual(self.report("conformance_go", ci="true"), 1)
         self.assertEqual(self.report("conformance_google", ci="true"), 0)
 
+    def test_a_test_that_needs_more_than_a_third_of_its_timeout_gets_a_warning(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        self.write("CTestTestfile.cmake", "add_test(tight true)\nset_tests_properties(tight PROPERTIES TIMEOUT 299)\n"
+                                          "add_test(ample true)\nset_tests_properties(ample PROPERTIES TIMEOUT 301)\n"
+                                          "add_test(unlimited true)\n")
+        tool, log = self.folder / "tools/test-report", self.folder / "build/results/some.log"
+        subprocess.run([tool, "ctest", "some", "--test-dir", self.folder], capture_output=True, check=True)
+        log.write_text(re.sub(r"[\d.]+ sec", "100.00 sec", log.read_text()))
+        self.assertEqual(re.findall("Warning.*", subprocess.check_output([tool, "print"], text=True)),
+                         ["Warning: tight (some) took 100 s, and its timeout is only 299 s."])
+
 
 class ResponseTypesTest(unittest.TestCase):
     def test_a_member_must_be_in_the_list_of_fields(self):
