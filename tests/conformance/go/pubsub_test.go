@@ -78,7 +78,12 @@ func (m *messaging) publish(messages ...*pubsub.Message) {
 // receive calls back for one message at a time until `callback` returns true.
 func (m *messaging) receive(subscription string, callback func(*pubsub.Message) bool) {
 	m.t.Helper()
-	ctx, cancel := context.WithTimeout(m.t.Context(), soon)
+	m.receiveWithin(soon, subscription, callback)
+}
+
+func (m *messaging) receiveWithin(timeout time.Duration, subscription string, callback func(*pubsub.Message) bool) {
+	m.t.Helper()
+	ctx, cancel := context.WithTimeout(m.t.Context(), timeout)
 	defer cancel()
 	var mutex sync.Mutex
 	isEnough := false
@@ -265,7 +270,8 @@ func TestPubsubASubscriberOutlivesTheServer(t *testing.T) {
 	m := newMessaging(t, &pubsubpb.Subscription{})
 	m.publish(&pubsub.Message{Data: []byte("before")})
 	isRestarted := false
-	m.receive(m.subscription, func(message *pubsub.Message) bool {
+	// The client's backoff before it reopens a stream reaches a minute after six failures.
+	m.receiveWithin(2*time.Minute, m.subscription, func(message *pubsub.Message) bool {
 		message.Ack()
 		if !isRestarted {
 			isRestarted = true

@@ -45,6 +45,8 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PubsubTest {
   private static final long SOON_SECONDS = 20;
+  // After a restart of the server, the backoff of the client can reach a minute.
+  private static final long RECONNECT_SECONDS = 120;
 
   private SluiceProcess server;
   private ManagedChannel channel;
@@ -106,7 +108,7 @@ class PubsubTest {
         ByteString data = ByteString.copyFromUtf8(Integer.toString(i));
         sent.add(publisher.publish(PubsubMessage.newBuilder().setData(data).setOrderingKey(key).build()));
       }
-      for (ApiFuture<String> each : sent) each.get(SOON_SECONDS, TimeUnit.SECONDS);
+      for (ApiFuture<String> each : sent) each.get(RECONNECT_SECONDS, TimeUnit.SECONDS);
     } finally {
       publisher.shutdown();
     }
@@ -124,7 +126,12 @@ class PubsubTest {
   }
 
   private static void waitUntil(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SOON_SECONDS);
+    waitUntil(condition, SOON_SECONDS);
+  }
+
+  private static void waitUntil(BooleanSupplier condition, long seconds)
+      throws InterruptedException {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (!condition.getAsBoolean()) {
       assertTrue(System.nanoTime() < end, "it did not happen in time");
       Thread.sleep(5);
@@ -250,7 +257,7 @@ class PubsubTest {
     waitUntil(() -> got.size() == 1);
     server.restart();
     publish("outlive", 2, ""); // "0" may come again, "1" is new
-    waitUntil(() -> got.contains("1"));
+    waitUntil(() -> got.contains("1"), RECONNECT_SECONDS);
     subscriber.stopAsync().awaitTerminated(SOON_SECONDS, TimeUnit.SECONDS);
   }
 

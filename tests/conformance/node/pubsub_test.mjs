@@ -41,12 +41,12 @@ const publishAll = (topic, texts, fields = {}) =>
 const numbers = (count) => Array.from({length: count}, (_, i) => `${i}`);
 
 // Calls back for each message until the condition holds.
-async function receive(subscription, onMessage, isEnough, describe) {
+async function receive(subscription, onMessage, isEnough, describe, timeoutMs) {
   const errors = [];
   subscription.on('error', (error) => errors.push(error));
   subscription.on('message', onMessage);
   try {
-    await waitUntil(() => errors.length > 0 || isEnough(), describe);
+    await waitUntil(() => errors.length > 0 || isEnough(), describe, timeoutMs);
     assert.deepEqual(errors, []);
   } finally {
     await subscription.close();
@@ -159,5 +159,5 @@ test('a subscriber outlives the server', async () => {
     seen.add(message.data.toString());
     message.ack();
     if (isFirst) server.stop().then(() => server.start()).then(() => publishAll(topic, ['after']));
-  }, () => seen.has('after'), () => `only ${[...seen]} came`);
+  }, () => seen.has('after'), () => `only ${[...seen]} came`, 120_000);  // The wait includes the client's backoff.
 });

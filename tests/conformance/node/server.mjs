@@ -12,8 +12,8 @@ const SOON_MS = 20_000;
 
 export const pause = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
-export async function waitUntil(condition, describe) {
-  const end = Date.now() + SOON_MS;
+export async function waitUntil(condition, describe, timeoutMs = SOON_MS) {
+  const end = Date.now() + timeoutMs;
   while (!(await condition())) {
     if (Date.now() > end) assert.fail(describe());
     await pause(5);
