@@ -96,6 +96,10 @@ class PubsubTest {
   }
 
   private void publish(String id, int count, String key) throws Exception {
+    publish(id, count, key, SOON_SECONDS);
+  }
+
+  private void publish(String id, int count, String key, long seconds) throws Exception {
     Publisher publisher =
         Publisher.newBuilder(topic(id))
             .setChannelProvider(transport)
@@ -108,7 +112,7 @@ class PubsubTest {
         ByteString data = ByteString.copyFromUtf8(Integer.toString(i));
         sent.add(publisher.publish(PubsubMessage.newBuilder().setData(data).setOrderingKey(key).build()));
       }
-      for (ApiFuture<String> each : sent) each.get(RECONNECT_SECONDS, TimeUnit.SECONDS);
+      for (ApiFuture<String> each : sent) each.get(seconds, TimeUnit.SECONDS);
     } finally {
       publisher.shutdown();
     }
@@ -256,7 +260,7 @@ class PubsubTest {
     publish("outlive", 1, "");
     waitUntil(() -> got.size() == 1);
     server.restart();
-    publish("outlive", 2, ""); // "0" may come again, "1" is new
+    publish("outlive", 2, "", RECONNECT_SECONDS); // "0" may come again, "1" is new
     waitUntil(() -> got.contains("1"), RECONNECT_SECONDS);
     subscriber.stopAsync().awaitTerminated(SOON_SECONDS, TimeUnit.SECONDS);
   }
