@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "refusal.h"
 #include "sink_option_table.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/task_check.h"
@@ -255,15 +256,16 @@ Status CommitRun::HandleFailure(Entry entry, const Failure& failure) {
     return {};
   }
   if (send_errors_ != nullptr) send_errors_->Add();
+  // Other messages of the service are left out, because they may quote the task.
+  const bool is_unknown_secret = IsUnknownSecret(failure);
   Status failed(failure.code().value_or(absl::StatusCode::kUnknown),
                 fmt::format("staged commit to queue {} failed with {}, transientFailures={}, "
-                            "notFoundFailures={}",
+                            "notFoundFailures={}{}",
                             config_.queue.path(), failure.class_name(), entry.transient_failures,
-                            entry.not_found.failures));
-  const bool is_refusal =
-      !failure.transient() && failure.code() == absl::StatusCode::kInvalidArgument;
-  if (!is_refusal) return failed;
-  // Only this task is invalid. The commit fails after the others are created, since they could
+                            entry.not_found.failures,
+                            is_unknown_secret ? ": " + failure.links().back().message : ""));
+  if (!IsInvalidTask(failure) && !is_unknown_secret) return failed;
+  // Only this task is refused. The commit fails after the others are created, since they could
   // expire.
   refused_.Update(failed);
   return {};

@@ -197,6 +197,16 @@ TEST_F(StagedCommitterTest, ARefusedTaskDoesNotBlockOthers) {
   EXPECT_EQ(calls_.size(), 7U);
 }
 
+TEST_F(StagedCommitterTest, AnUnknownSecretIsNamedAndDoesNotBlockOthers) {
+  Open({}, WriterOptions::Builder().set_max_in_flight_tasks(1));
+  for (const char id : {'a', 'b'}) Add(id, 1000, 100'000);
+  calls_.responses = {Fails(StatusCode::kFailedPrecondition,
+                            R"(Sluice-Sign: dispatch.signing_secrets has no secret "old" for q)"),
+                      Ok()};
+  EXPECT_THAT(std::string(Commit().message()), HasSubstr(R"(no secret "old")"));
+  EXPECT_EQ(calls_.size(), 2U);
+}
+
 TEST_F(StagedCommitterTest, AnEnvelopeAtItsDeadlineIsExpired) {
   Open();
   Add('a', 1000, 2000);

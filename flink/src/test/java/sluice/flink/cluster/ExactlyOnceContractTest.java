@@ -193,6 +193,15 @@ class ExactlyOnceContractTest extends DeliveryContract {
   }
 
   @Test
+  void anUnknownSecretIsNamedAndFailsTheCommitAfterTheOthersAreCreated() throws Exception {
+    set("sink.in-flight.max-tasks", 1);
+    var signed = task("a").toBuilder();
+    signed.getHttpRequestBuilder().putHeaders("Sluice-Sign", "removed/acme");
+    assertFails(() -> commit(stage(signed.build(), task("b"), task("c"))), "no secret \"removed\"");
+    assertEquals(List.of("b", "c"), bodies());
+  }
+
+  @Test
   void aDamagedOrForeignEnvelopeIsFoundBeforeTheFirstCreate() throws Exception {
     List<byte[]> envelopes = stage(task("a"), task("b"));
     envelopes.get(1)[envelopes.get(1).length - 5] ^= 1;

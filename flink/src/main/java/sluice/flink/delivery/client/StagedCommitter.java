@@ -177,15 +177,17 @@ final class StagedCommitter implements TaskDelivery.Committer {
         return backoffMillis;
       }
       countForQueue(0, 1);
-      // Without the service's message, which may quote the task. The cause is a local error.
+      // Other messages of the service may quote the task. The cause is a local error.
+      boolean isUnknownSecret = Statuses.isUnknownSecret(status);
       IOException failure = new IOException("staged commit to queue " + settings.queue
               + " failed with " + status.getCode() + ", transientFailures="
-              + budgets.transientFailures() + ", notFoundFailures=" + budgets.notFoundFailures(),
+              + budgets.transientFailures() + ", notFoundFailures=" + budgets.notFoundFailures()
+              + (isUnknownSecret ? ": " + status.getDescription() : ""),
           status.getCause());
-      if (status.getCode() != Status.Code.INVALID_ARGUMENT) {
+      if (status.getCode() != Status.Code.INVALID_ARGUMENT && !isUnknownSecret) {
         throw failure;
       }
-      // Only this task is invalid. The others are created first, since they could expire.
+      // Only this task is refused. The others are created first, since they could expire.
       if (refusal == null) {
         refusal = failure;
       }

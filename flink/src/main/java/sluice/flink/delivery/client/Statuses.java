@@ -39,6 +39,16 @@ final class Statuses {
         || status.getCode() == Status.Code.UNKNOWN;
   }
 
+  /**
+   * Whether a Sluice server lacks a secret that the task's header Sluice-Sign names. The message
+   * contains the name of the secret and nothing else of the task.
+   */
+  static boolean isUnknownSecret(Status status) {
+    return status.getCode() == Status.Code.FAILED_PRECONDITION
+        && String.valueOf(status.getDescription())
+               .contains("dispatch.signing_secrets has no secret");
+  }
+
   static String describe(Status status) {
     return status.getCode() + (status.getDescription() == null ? "" : " " + status.getDescription())
         + (status.getCause() == null ? "" : " (" + status.getCause() + ")");
