@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "close_error.h"
+#include "refusal.h"
 #include "sluice/sink/sink_settings.h"
 
 namespace sluice::sink {
@@ -17,7 +18,7 @@ constexpr std::string_view kHandler = "failed-task handler";
 EagerWriter::EagerWriter(std::unique_ptr<RecordMapper> mapper,
                          std::unique_ptr<FailedTaskHandler> handler,
                          std::unique_ptr<TaskCreator> creator, const WriterOptions& options,
-                         const HostServices& host)
+                         const HostServices& host, ResultHooks hooks)
     : mapper_(std::move(mapper)),
       handler_(std::move(handler)),
       creator_(std::move(creator)),
@@ -25,6 +26,7 @@ EagerWriter::EagerWriter(std::unique_ptr<RecordMapper> mapper,
       transient_(options.transient_schedule()),
       not_found_(options),
       host_(host),
+      hooks_(std::move(hooks)),
       error_classes_(host.metrics->Group("errorClass")),
       records_send_(host.metrics->GetCounter("numRecordsSend")),
       bytes_send_(host.metrics->GetCounter("numBytesSend")),
@@ -200,19 +202,30 @@ void EagerWriter::OnDone(const EntryRef& entry) {
 }
 
 void EagerWriter::OnAccepted(const EntryRef& entry) {
+  if (hooks_.on_result) hooks_.on_result(entry->request.ParsedTask(), std::nullopt);
   Release(entry);
   if (!std::exchange(is_guarding_, false)) return;
   for (const Held& task : std::exchange(held_, {})) OnRefused(task.entry, task.refusal);
 }
 
 void EagerWriter::OnRefused(const EntryRef& entry, const Failure& refusal) {
+  if (hooks_.on_result) return OnGivenUp(entry, refusal);
   if (is_guarding_) {
     held_.push_back({entry, refusal});
     if (held() == kHeldTasksMax) Fail(GuardFailure());
     return;
   }
   Fail(HandleFailedRecord(entry->request.queue(), entry->request.ParsedTask(),
-                          "CreateTask failed with INVALID_ARGUMENT", refusal));
+                          "CreateTask failed with " + refusal.class_name(), refusal));
+  Release(entry);
+}
+
+void EagerWriter::OnGivenUp(const EntryRef& entry, const Failure& failure) {
+  if (hooks_.on_result) {
+    hooks_.on_result(entry->request.ParsedTask(), failure);
+  } else {
+    Fail(failure.ToStatus());
+  }
   Release(entry);
 }
 
@@ -235,7 +248,7 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
     return;
   }
   error_classes_->Group(failure.class_name())->GetCounter("errors").Add();
-  if (!transient && code == absl::StatusCode::kInvalidArgument) {
+  if (IsInvalidTask(failure) || (hooks_.is_refusal && hooks_.is_refusal(failure))) {
     OnRefused(entry, failure);
     return;
   }
@@ -243,17 +256,15 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
     Release(entry);
     return;
   }
+  std::string what;
   if (transient) {
     const int failures = ++entry->transient_failures;
     if (transient_.MayRetryAfter(failures)) {
       Park(entry, transient_.Jittered(failures, *host_.random));
       return;
     }
-    Fail(
-        failure
-            .WrappedIn(fmt::format("creating a task on {} kept failing with {} after {} attempt(s)",
-                                   path, StatusCodeName(*transient), failures))
-            .ToStatus());
+    what = fmt::format("kept failing with {} after {} attempt(s)", StatusCodeName(*transient),
+                       failures);
   } else if (code == absl::StatusCode::kNotFound) {
     const auto wait =
         not_found_.NextBackoff(host_.monotonic_clock->Now(), *host_.random, &entry->not_found);
@@ -261,18 +272,14 @@ void EagerWriter::OnFailure(const EntryRef& entry, const Failure& failure) {
       Park(entry, *wait);
       return;
     }
-    Fail(failure
-             .WrappedIn(fmt::format(
-                 "creating a task on {} kept failing with NOT_FOUND after {} attempt(s); {}", path,
-                 entry->not_found.failures, NotFoundHint()))
-             .ToStatus());
+    what = fmt::format("kept failing with NOT_FOUND after {} attempt(s); {}",
+                       entry->not_found.failures, NotFoundHint());
   } else {
-    const std::string_view hint = code == absl::StatusCode::kAlreadyExists
-                                      ? "; this status is unexpected for an unnamed task"
-                                      : "";
-    Fail(failure.WrappedIn(fmt::format("creating a task on {} failed{}", path, hint)).ToStatus());
+    what = code == absl::StatusCode::kAlreadyExists
+               ? "failed; this status is unexpected for an unnamed task"
+               : "failed";
   }
-  Release(entry);
+  OnGivenUp(entry, failure.WrappedIn(fmt::format("creating a task on {} {}", path, what)));
 }
 
 Status EagerWriter::HandleFailedRecord(const QueueDestination& queue,
@@ -393,7 +400,8 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenEagerWriter(EagerWriterParts parts) {
     return WithCloseError(creator.status(), kHandler, parts.handler->Close());
   }
   return std::make_unique<EagerWriter>(std::move(parts.mapper), std::move(parts.handler),
-                                       *std::move(creator), parts.options, parts.host);
+                                       *std::move(creator), parts.options, parts.host,
+                                       std::move(parts.hooks));
 }
 
 }  // namespace sluice::sink

@@ -34,7 +34,7 @@ class EagerWriter final : public SinkWriter {
  public:
   EagerWriter(std::unique_ptr<RecordMapper> mapper, std::unique_ptr<FailedTaskHandler> handler,
               std::unique_ptr<TaskCreator> creator, const WriterOptions& options,
-              const HostServices& host);
+              const HostServices& host, ResultHooks hooks);
   ~EagerWriter() override;
 
   [[nodiscard]] Status Write(const AnyRecord& record) override;
@@ -98,6 +98,8 @@ class EagerWriter final : public SinkWriter {
   /// The task exists, which also proves the configuration.
   void OnAccepted(const EntryRef& entry);
   void OnRefused(const EntryRef& entry, const Failure& refusal);
+  /// The create is not retried, for a reason that other tasks may share.
+  void OnGivenUp(const EntryRef& entry, const Failure& failure);
   [[nodiscard]] Status GuardFailure() const;
   Status HandleFailedRecord(const QueueDestination& queue,
                             const google::cloud::tasks::v2::Task* task, std::string message,
@@ -116,6 +118,7 @@ class EagerWriter final : public SinkWriter {
   RetrySchedule transient_;
   NotFoundBudget not_found_;
   HostWithDefaults host_;
+  const ResultHooks hooks_;
   TaskIdHasher hasher_;
   std::string name_;  // of the current record; reused buffer
 

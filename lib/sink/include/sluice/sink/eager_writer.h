@@ -7,6 +7,7 @@
 // Threading: see sink_writer.h. Ownership: the writer owns its parts; what `host` points to must
 // outlive it.
 
+#include <functional>
 #include <memory>
 
 #include "sluice/sink/failed_task_handler.h"
@@ -19,6 +20,17 @@
 
 namespace sluice::sink {
 
+/// Optional ways for a host to take part in the handling of results. Called on the task thread.
+struct ResultHooks {
+  /// Selects failures besides INVALID_ARGUMENT that go to the handler instead of failing the job.
+  std::function<bool(const Failure&)> is_refusal = nullptr;
+  /// For a host that confirms each record separately. Receives the final result of each create,
+  /// which is empty if the task exists, with the task at the address where the mapper built it.
+  /// The host then deals with failures: they neither reach the handler nor fail the job.
+  std::function<void(const google::cloud::tasks::v2::Task*, const CreateOutcome&)> on_result =
+      nullptr;
+};
+
 /// The components of an at-least-once writer. CloudTasksSink::OpenWriter assembles them.
 struct EagerWriterParts {
   std::unique_ptr<RecordMapper> mapper;
@@ -26,6 +38,7 @@ struct EagerWriterParts {
   TaskCreatorFactory make_creator;
   WriterOptions options;
   HostServices host;
+  ResultHooks hooks = {};
 };
 
 /// Opens the mapper, the handler and the client, in this order. When a step fails, the opened
