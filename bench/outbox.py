@@ -25,16 +25,16 @@ TRICKLE = """INSERT INTO outbox (payload) VALUES (to_jsonb(extract(epoch FROM cl
 TRICKLE_ROWS = 100
 
 
-def sink_command(b: Any, server: Any, url: str, source: list[str]) -> list[str]:
-    return [str(b.build / "sluice"), "sink", *source, "--server", server.address, "--queue", QUEUE, "--http.url", url,
+def sink_command(b: Any, server: Any, url: str, source: list[str], binary: Any = None) -> list[str]:
+    return [str(binary or b.build / "sluice"), "sink", *source, "--server", server.address, "--queue", QUEUE, "--http.url", url,
             "--body.format", "template", "--body.template", "${payload|json}"]
 
 
-def drain(b: Any, source: list[str], count: int) -> tuple[float, float]:
+def drain(b: Any, source: list[str], count: int, binary: Any = None) -> tuple[float, float]:
     """Returns the rate, and the sink's peak memory."""
     server, memory = b.server(paused([QUEUE])), 0.0
     begin = time.monotonic()
-    with subprocess.Popen(sink_command(b, server, TARGET, source), stderr=subprocess.DEVNULL) as process:
+    with subprocess.Popen(sink_command(b, server, TARGET, source, binary), stderr=subprocess.DEVNULL) as process:
         while process.poll() is None:
             with contextlib.suppress(IndexError):  # it has just exited
                 memory = peak_mb(process.pid)
@@ -44,6 +44,14 @@ def drain(b: Any, source: list[str], count: int) -> tuple[float, float]:
     assert process.returncode == 0
     print(f"    {count:9,} from {source[1].rsplit('/', 1)[-1]:16} {rate:7.0f}/s, peak memory {memory:.0f} MB", flush=True)
     return rate, memory
+
+
+def ratio_to_baseline(b: Any, database: Postgres, source: list[str], count: int) -> float:
+    rates = []
+    for binary in None, b.baseline:
+        database.query(FILL.format(count))
+        rates.append(drain(b, [*source, "--until-empty"], count, binary)[0])
+    return rates[0] / rates[1]
 
 
 def latency_ms(b: Any, database: Postgres, source: list[str]) -> float:
@@ -70,6 +78,9 @@ def bench_outbox(b: Any, judge: Judge) -> None:
             file.write_text(database.query("SELECT row_to_json(outbox) FROM outbox"))
             pairs.append((drain(b, ["--from", str(file), "--task-id", "${id}"], count), drain(b, [*table, "--until-empty"], count)))
         judge("table / file, rate", statistics.median(ours[0] / control[0] for control, ours in pairs), 0.5, at_most=False)
+        if b.baseline:
+            judge("table, rate / that of the baseline", statistics.median(ratio_to_baseline(b, database, table, count) for _ in range(b.pairs)),
+                  0.9, at_most=False)
         database.query(FILL.format(10 * count))
         _, memory = drain(b, [*table, "--until-empty"], 10 * count)
         judge("memory for ten times the rows", memory / statistics.median(ours[1] for _, ours in pairs), 1.1, at_most=True)

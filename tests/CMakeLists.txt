@@ -311,6 +311,10 @@ sluice_binary_test(sink_outbox
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/sink/outbox_test.py" --server "$<TARGET_FILE:sluice>"
   LABELS crash TIMEOUT 1800)
 
+sluice_binary_test(sink_outbox_service
+  COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/sink/outbox_service_test.py" --server "$<TARGET_FILE:sluice>"
+  LABELS crash TIMEOUT 1800)
+
 sluice_binary_test(sink_recovery
   COMMAND "${SLUICE_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/sink/recovery_test.py"
     --server "$<TARGET_FILE:sluice>"

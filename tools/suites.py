@@ -88,7 +88,7 @@ RULES = [
 
     Rule("flink_.*|conformance_google_flink", "flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
     Rule("cluster|shards_failover", "cluster", CLUSTER),
-    Rule("sink_outbox", "cluster", "lib/runner src/postgres"),
+    Rule("sink_outbox.*", "cluster", "lib/runner src/postgres src/cli/sink"),
     Rule("shards_.*", "cluster", f"{SHARDS} src/admin src/responses src/cli/remote"),
     Rule("pages_browser", "browser", "src/pages src/admin src/responses"),
     Rule("reverse_proxy", "browser", f"{TRANSPORT} docs/examples lib/gcp src/admin src/pages"),

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "sink/src/observed_creator.h"
+#include "sink/src/refusal.h"
+#include "sluice/env/system.h"
 
 namespace sluice::runner {
 namespace {
@@ -37,8 +39,12 @@ void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outc
   // service.
   if (code == absl::StatusCode::kAlreadyExists || code == absl::StatusCode::kCancelled) return;
   const bool is_final = !outcome->transient() && code != absl::StatusCode::kNotFound;
+  if (outcome->transient()) {
+    warnings_.Add(fmt::format("a task could not be created: {}; retrying", outcome->ToString()),
+                  env::SteadyClock().Now());
+  }
   const env::MutexLock lock(mutex_);
-  if (is_final && code == absl::StatusCode::kInvalidArgument) ++refused_;
+  if (sink::IsInvalidTask(*outcome) || sink::IsUnknownSecret(*outcome)) ++refused_;
   if (is_last_final_ && !is_final) return;
   is_last_final_ = is_final;
   last_refusal_ = fmt::format("{}{}{}", task, task.empty() ? "" : ": ", outcome->ToString());

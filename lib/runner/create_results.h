@@ -12,7 +12,9 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "env/warnings.h"
 #include "sluice/env/mutex.h"
 #include "sluice/sink/metrics.h"
 #include "sluice/sink/staged/staged_committer.h"
@@ -22,17 +24,24 @@ namespace sluice::runner {
 
 /// The counter of tasks that the service created for this run.
 inline constexpr std::string_view kTasksCreated = "tasksCreated";
+/// Gauges of a run, in addition to those of the library: records whose tasks are being created,
+/// records that are held, and whether the source cannot be read.
+inline constexpr std::string_view kRecordsCreating = "recordsCreating";
+inline constexpr std::string_view kRecordsHeld = "recordsHeld";
+inline constexpr std::string_view kSourceDown = "sourceDown";
 
 /// Shared by the clients of a run.
 class CreateResults {
  public:
-  explicit CreateResults(sink::Counter* created) : created_(created) {}
+  /// `warn` is told of the failures that are retried, at most once a minute for each kind.
+  explicit CreateResults(sink::Counter* created, env::Warnings::Receiver warn = nullptr)
+      : created_(created), warnings_(std::move(warn)) {}
 
   void OnCreateStarted() { started_.fetch_add(1, std::memory_order_relaxed); }
   void Add(const std::string& task, const sink::CreateOutcome& outcome);
   /// Whether a task has been created, or has turned out to exist already.
   [[nodiscard]] bool has_task() const { return has_task_; }
-  /// Whether exactly `creates` were started, and the service refused each with INVALID_ARGUMENT.
+  /// Whether exactly `creates` were started, and the service refused each for its content.
   [[nodiscard]] bool AreAllRefused(std::size_t creates) const;
 
   /// The error of the last failed call, with the name of the task if it has one; empty if no call
@@ -43,6 +52,7 @@ class CreateResults {
 
  private:
   sink::Counter* const created_;
+  env::Warnings warnings_;
   std::atomic<std::size_t> started_{0};
   std::atomic<bool> has_task_{false};
   mutable env::Mutex mutex_;

@@ -25,11 +25,12 @@ void AddRecord(const Record& record, nlohmann::json* line) {
 class DeadLetterFile : public sink::DeadLetterQueue {
  public:
   DeadLetterFile(env::FileSystem& files, std::string path, OriginOf origin,
-                 std::function<const Record&()> record)
+                 std::function<const Record&()> record, bool keeps_records)
       : files_(&files),
         path_(std::move(path)),
         origin_(std::move(origin)),
-        record_(std::move(record)) {}
+        record_(std::move(record)),
+        keeps_records_(keeps_records) {}
 
   Status Open(const sink::HandlerContext& /*context*/) override {
     auto lock = files_->Lock(path_);
@@ -52,9 +53,8 @@ class DeadLetterFile : public sink::DeadLetterQueue {
                            {"place", origin_(failed).place},
                            {"queue", failed.destination_text()}};
     if (failed.cause()) line["cause"] = failed.cause()->ToString();
-    if (failed.task() == nullptr) {
-      AddRecord(record_(), &line);
-    } else {
+    if (failed.task() == nullptr || keeps_records_) AddRecord(record_(), &line);
+    if (failed.task() != nullptr) {
       std::string text;
       const auto status = google::protobuf::util::MessageToJsonString(*failed.task(), &text);
       if (status.ok()) {
@@ -81,6 +81,7 @@ class DeadLetterFile : public sink::DeadLetterQueue {
   std::string path_;
   OriginOf origin_;
   std::function<const Record&()> record_;
+  bool keeps_records_;
   std::unique_ptr<env::FileLock> lock_;  // two runs must not append: each keeps its own end_
   std::unique_ptr<env::File> file_;
   std::uint64_t end_ = 0;
@@ -90,9 +91,10 @@ class DeadLetterFile : public sink::DeadLetterQueue {
 
 std::unique_ptr<sink::DeadLetterQueue> MakeDeadLetterFile(env::FileSystem& files, std::string path,
                                                           OriginOf origin,
-                                                          std::function<const Record&()> record) {
+                                                          std::function<const Record&()> record,
+                                                          bool keeps_records) {
   return std::make_unique<DeadLetterFile>(files, std::move(path), std::move(origin),
-                                          std::move(record));
+                                          std::move(record), keeps_records);
 }
 
 }  // namespace sluice::runner

@@ -21,10 +21,11 @@
 
 namespace sluice::runner {
 
-/// `record` returns the record that is being written. It is called only for failures without a
-/// task, which occur during the write.
+/// `record` returns the record that has failed. It is called only for failures without a task,
+/// unless `keeps_records` is set: each line then has the record in addition to any task.
 std::unique_ptr<sink::DeadLetterQueue> MakeDeadLetterFile(env::FileSystem& files, std::string path,
                                                           OriginOf origin,
-                                                          std::function<const Record&()> record);
+                                                          std::function<const Record&()> record,
+                                                          bool keeps_records = false);
 
 }  // namespace sluice::runner

@@ -5,14 +5,12 @@
 
 #include "runner/file_source.h"
 #include "runner/kafka_source.h"
-#include "runner/postgres_source.h"
 #include "runner/subscription_source.h"
 
 namespace sluice::runner {
 
 StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
                                                    std::function<void(std::string_view)> warn) {
-  if (!options.postgres.table.empty()) return PostgresSource::Make(options, std::move(warn));
   if (!options.kafka.topic.empty()) {
     SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> topic,
                             KafkaSource::Make(options.kafka, warn));

@@ -100,6 +100,11 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
   const auto is_of_csv = [](const auto& option) { return option.first.starts_with("csv."); };
   if (std::ranges::any_of(given, is_of_csv)) options.input.format = InputFormat::kCsv;
   options.input.skips_failures = options.failure_policy != "fail";
+  const auto is_retry_limit = [](const auto& option) {
+    return option.first == sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts);
+  };
+  options.waits_for_service = !options.postgres.table.empty() && !options.stops_when_empty &&
+                              std::ranges::none_of(given, is_retry_limit);
   // Without an endpoint of its own, Pub/Sub is at the address of the queue.
   if (!HasPubsubEndpoint(given)) options.messages_at = options.tasks_at;
   return options;

@@ -84,6 +84,13 @@ struct RunnerOptions {
   sink::SinkDraft sink_options;
   /// Not in `sink_options`: it also guards the first batch of exactly-once delivery (host.h).
   bool has_startup_guard = true;
+  /// Transient failures of the service are retried without a limit.
+  bool waits_for_service = false;
+  std::string listen;  // the address of the metrics and the health check; empty: none
+
+  [[nodiscard]] bool keeps_dead_letters() const {
+    return failure_policy.starts_with("dead-letter");
+  }
 };
 
 /// Unparsed values by key; a key may occur several times (`from`).

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "base/counted.h"
@@ -26,6 +27,31 @@ std::string RateText(double rate) {
 
 }  // namespace
 
+ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics) {
+  ProgressStats shown;
+  shown.records = stats.records;
+  shown.blank_lines = stats.blank_lines;
+  shown.tombstones = stats.tombstones;
+  shown.duplicates = stats.duplicates;
+  const auto sample = [&metrics](std::string_view name) {
+    return metrics.Sample(name).value_or(0);
+  };
+  shown.expired_dropped = sample("committer.expiredEnvelopesDropped");
+  shown.expired_assumed = sample("committer.expiredEnvelopesAssumedCommitted");
+  shown.expired_created = sample("committer.expiredEnvelopeCreatesAuthorized");
+  shown.failed = sample("writer.numRecordsSendErrors");
+  shown.held = sample("writer.heldTasks") + sample(kRecordsHeld);
+  shown.existing = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
+  shown.tasks = sample(kTasksCreated);
+  for (const auto& [name, value] : metrics.SampleAll()) {
+    if (name.find("errorClass.") != std::string::npos) shown.failed_attempts += value;
+  }
+  shown.creating = std::max(sample(kRecordsCreating),
+                            sample("writer.inFlightTasks") + sample("writer.parkedTasks"));
+  shown.is_source_down = sample(kSourceDown) != 0;
+  return shown;
+}
+
 std::string ProgressText(const ProgressStats& stats) {
   std::string rare;
   const auto add = [&rare](auto count, std::string_view what) {
@@ -38,7 +64,7 @@ std::string ProgressText(const ProgressStats& stats) {
   add(stats.expired_assumed, "expired and assumed committed");
   add(stats.expired_created, "expired and created anyway");
   add(stats.failed, "failed permanently");
-  add(stats.held, "held by the startup guard");
+  add(stats.held, "held");
   add(stats.existing, stats.existing == 1 ? "task already existed" : "tasks already existed");
   std::string text =
       fmt::format("{}, {}{} created, {} records/s, {}", Counted(stats.records, "record"), rare,
@@ -75,15 +101,7 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
 
 std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
-  ProgressStats shown;
-  shown.records = stats.records;
-  shown.blank_lines = stats.blank_lines;
-  shown.tombstones = stats.tombstones;
-  shown.duplicates = stats.duplicates;
-  const auto sample = [this](std::string_view name) { return metrics_->Sample(name).value_or(0); };
-  shown.expired_dropped = sample("committer.expiredEnvelopesDropped");
-  shown.expired_assumed = sample("committer.expiredEnvelopesAssumedCommitted");
-  shown.expired_created = sample("committer.expiredEnvelopeCreatesAuthorized");
+  ProgressStats shown = ReadProgress(stats, *metrics_);
   const SteadyTime last_checkpoint = stats.last_checkpoint;
   if (last_checkpoint != SteadyTime())
     shown.checkpoint_age_seconds = Seconds(now - last_checkpoint);
@@ -92,13 +110,6 @@ std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last)
   const double seconds = Seconds(now - since.time);
   if (seconds > 0) {
     shown.records_per_second = static_cast<double>(shown.records - since.records) / seconds;
-  }
-  shown.failed = sample("writer.numRecordsSendErrors");
-  shown.held = sample("writer.heldTasks");
-  shown.existing = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
-  shown.tasks = sample(kTasksCreated);
-  for (const auto& [name, value] : metrics_->SampleAll()) {
-    if (name.find("errorClass.") != std::string::npos) shown.failed_attempts += value;
   }
   last_ = {now, shown.records};
   return ProgressText(shown);

@@ -27,13 +27,17 @@ struct ProgressStats {
   std::int64_t expired_assumed = 0;
   std::int64_t expired_created = 0;
   std::int64_t failed = 0;    // records that `on-failure` applied to
-  std::int64_t held = 0;      // refused records that the startup guard holds
+  std::int64_t held = 0;      // failed records that stay in their source for now
   std::int64_t existing = 0;  // tasks that already existed under their names
   std::int64_t tasks = 0;     // created by the service
   std::int64_t failed_attempts = 0;
+  std::int64_t creating = 0;  // records whose tasks are being created
+  bool is_source_down = false;
   double records_per_second = 0;
   std::optional<double> checkpoint_age_seconds;  // of the newest checkpoint of this run
 };
+/// Everything but the rate and the age of the checkpoint.
+[[nodiscard]] ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics);
 [[nodiscard]] std::string ProgressText(const ProgressStats& stats);
 
 /// One line for each queue, from the counters of `sink.metrics.per-destination`; empty if that is

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/record_mapper.h"
 
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <vector>
 
 #include "base/http_headers.h"
 #include "base/nesting.h"
+#include "base/sluice_headers.h"
 #include "base/target_limits.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
@@ -14,6 +18,7 @@
 #include "runner/form_body.h"
 #include "runner/json_text.h"
 #include "runner/not_json.h"
+#include "sink/src/refusal.h"
 #include "sluice/sink/target_rules.h"
 #include "sluice/time.h"
 
@@ -174,6 +179,14 @@ std::string RemedyFor(const NotJsonReason& why, const Record& record) {
   return fmt::format("; convert it: {} FILE | sluice sink --from -", why.command);
 }
 
+/// Accepts both values of PostgreSQL's setting bytea_output.
+StatusOr<std::string> DecodeBytea(const std::string& text) {
+  if (text.starts_with("\\x")) return absl::HexStringToBytes(text.substr(2));
+  std::string bytes;
+  if (absl::CUnescape(text, &bytes)) return bytes;
+  return InvalidArgument("the value of body.field is not in a format of bytea");
+}
+
 nlohmann::json ToJson(const MessageMetadata& metadata) {
   return {{"id", metadata.id},
           {"publish_time", metadata.publish_time},
@@ -246,9 +259,19 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   if (own.body_format == "form-urlencoded" && mapper.HasBody()) {
     SLUICE_RETURN_IF_ERROR(AddFormType(&own));
   }
-  const auto is_type = [](const auto& header) { return IsSameHeader(header.first, kContentType); };
-  if (own.body_format == "record" && mapper.HasBody() &&
-      std::ranges::none_of(own.headers, is_type)) {
+  if (own.body_format == "template") {
+    SLUICE_ASSIGN_OR_RETURN(mapper.body_,
+                            ParseTemplate("body.template", own.body_template, Encoding::kRaw));
+  } else if (own.body_format == "raw") {
+    SLUICE_ASSIGN_OR_RETURN(
+        mapper.body_,
+        ParseTemplate("body.field", fmt::format("${{{}}}", own.body_field), Encoding::kRaw));
+  }
+  mapper.has_content_type_ = std::ranges::any_of(
+      own.headers, [](const auto& header) { return IsSameHeader(header.first, kContentType); });
+  const bool is_json =
+      own.body_format == "record" || mapper.body_.sole_encoding() == Encoding::kJson;
+  if (is_json && mapper.HasBody() && !std::exchange(mapper.has_content_type_, true)) {
     own.headers.emplace_back(kContentType, "application/json");
   }
   std::size_t header_bytes = 0;
@@ -280,25 +303,68 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   if (!own.task_id.empty()) {
     SLUICE_ASSIGN_OR_RETURN(mapper.task_id_, ParseTemplate("task-id", own.task_id, Encoding::kRaw));
   }
-  if (own.body_format == "template") {
-    SLUICE_ASSIGN_OR_RETURN(mapper.body_,
-                            ParseTemplate("body.template", own.body_template, Encoding::kRaw));
-  } else if (own.body_format == "raw") {
-    SLUICE_ASSIGN_OR_RETURN(
-        mapper.body_,
-        ParseTemplate("body.field", fmt::format("${{{}}}", own.body_field), Encoding::kRaw));
+  return mapper;
+}
+
+StatusOr<RecordMapper> RecordMapper::MakeForTable(const MappingOptions& options,
+                                                  const std::vector<TableColumn>& columns) {
+  SLUICE_ASSIGN_OR_RETURN(RecordMapper mapper, Make(options));
+  if (mapper.has_key() && mapper.key_fields().empty()) {
+    return InvalidArgument(
+        "task-id has no field, so all rows would be deleted after becoming one task. Omit it, or "
+        "name a column as in '${{id}}'");
+  }
+  const auto type_of = [&columns](const TemplateText& text) {
+    const TableColumn* const column = text.sole_encoding() == Encoding::kRaw
+                                          ? FindColumn(columns, text.fields().front())
+                                          : nullptr;
+    return column != nullptr ? column->type : TableColumn::Type::kOther;
+  };
+  mapper.is_body_bytea_ =
+      options.body_format == "raw" && type_of(mapper.body_) == TableColumn::Type::kBytea;
+  if (mapper.schedule_time_) {
+    mapper.is_null_time_now_ = true;
+    const TableColumn::Type type = type_of(*mapper.schedule_time_);
+    if (type == TableColumn::Type::kTimestamp) mapper.time_suffix_ = "Z";
+    if (type == TableColumn::Type::kDate) mapper.time_suffix_ = "T00:00:00Z";
   }
   return mapper;
 }
 
-bool RecordMapper::wants_fields() const {
-  const auto is_fixed = [](const std::optional<TemplateText>& text) {
-    return !text || text->is_fixed();
+std::vector<std::string_view> RecordMapper::key_fields() const {
+  return task_id_ ? task_id_->fields() : std::vector<std::string_view>();
+}
+
+std::vector<std::string_view> RecordMapper::fields() const {
+  std::vector<std::string_view> names = key_fields();
+  const auto add = [&names](const TemplateText& text) {
+    std::ranges::copy(text.fields(), std::back_inserter(names));
   };
-  return !url_.is_fixed() || !body_.is_fixed() || !is_fixed(schedule_time_) ||
-         !is_fixed(task_id_) ||
-         std::any_of(headers_.begin(), headers_.end(),
-                     [](const Header& header) { return !header.value.is_fixed(); });
+  add(url_);
+  if (HasBody()) add(body_);
+  if (schedule_time_) add(*schedule_time_);
+  for (const Header& header : headers_) add(header.value);
+  return names;
+}
+
+bool RecordMapper::HasUntypedJson(const Task& task) const {
+  if (has_content_type_) return false;
+  const std::string& body =
+      options_.is_app_engine ? task.app_engine_http_request().body() : task.http_request().body();
+  const std::size_t begin = body.find_first_not_of(" \t\r\n");
+  return begin != std::string::npos && (body[begin] == '{' || body[begin] == '[') && IsJson(body);
+}
+
+bool RecordMapper::IsUnknownSecretOfRecord(const sink::Failure& failure) const {
+  const auto header = std::ranges::find_if(
+      headers_, [](const Header& each) { return IsSameHeader(each.name, kSignHeader); });
+  if (header == headers_.end() || !sink::IsUnknownSecret(failure)) return false;
+  // The header has words of the form NAME or NAME/LABEL, and the error has a name in quotes.
+  const std::string error = failure.ToString();
+  const std::vector<std::string> words = absl::StrSplit(header->value.Sample("?"), ' ');
+  return std::ranges::none_of(words, [&](std::string_view word) {
+    return error.find(fmt::format("\"{}\"", word.substr(0, word.find('/')))) != std::string::npos;
+  });
 }
 
 bool RecordMapper::HasBody() const {
@@ -308,7 +374,9 @@ bool RecordMapper::HasBody() const {
 StatusOr<std::string> RecordMapper::Body(const ParsedRecord& record) const {
   if (options_.body_format == "record") return record.record.text;
   if (options_.body_format == "form-urlencoded") return FormBody(record.record.text);
-  return body_.Fill(record.fields);
+  StatusOr<std::string> body = body_.Fill(record.fields);
+  if (is_body_bytea_ && body.ok()) return DecodeBytea(*body);
+  return body;
 }
 
 template <typename Headers>
@@ -373,9 +441,9 @@ StatusOr<RecordMapper::Task> RecordMapper::ToTask(const ParsedRecord& record) co
     task.mutable_dispatch_deadline()->set_nanos(
         static_cast<std::int32_t>(absl::ToInt64Nanoseconds(rest)));
   }
-  if (schedule_time_) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string text, schedule_time_->Fill(record.fields));
-    SLUICE_ASSIGN_OR_RETURN(const Time time, ParseScheduleTime(text));
+  if (schedule_time_ && !(is_null_time_now_ && schedule_time_->AreAllNull(record.fields))) {
+    SLUICE_ASSIGN_OR_RETURN(std::string text, schedule_time_->Fill(record.fields));
+    SLUICE_ASSIGN_OR_RETURN(const Time time, ParseScheduleTime(text.append(time_suffix_)));
     const std::int64_t seconds = absl::ToUnixSeconds(time);
     task.mutable_schedule_time()->set_seconds(seconds);
     task.mutable_schedule_time()->set_nanos(

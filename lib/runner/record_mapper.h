@@ -13,10 +13,13 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "runner/options.h"
 #include "runner/record_source.h"
+#include "runner/table_column.h"
 #include "runner/template_text.h"
+#include "sluice/sink/failure.h"
 #include "sluice/status.h"
 
 namespace sluice::runner {
@@ -43,14 +46,29 @@ class RecordMapper {
   /// Errors: INVALID_ARGUMENT with the name of the invalid option.
   static StatusOr<RecordMapper> Make(const MappingOptions& options);
 
+  /// For the rows of a table with these columns. A raw body from `bytea` is its bytes, a schedule
+  /// time without a zone is UTC, and a null one means now. Errors: also for a constant task-id.
+  static StatusOr<RecordMapper> MakeForTable(const MappingOptions& options,
+                                             const std::vector<TableColumn>& columns);
+
   [[nodiscard]] StatusOr<Task> ToTask(const ParsedRecord& record) const;
 
   /// The deduplication key. Requires the option task-id. An empty key is an error.
   [[nodiscard]] StatusOr<std::string> ToKey(const ParsedRecord& record) const;
   [[nodiscard]] bool has_key() const { return task_id_.has_value(); }
 
-  /// Whether any template refers to a field of the record.
-  [[nodiscard]] bool wants_fields() const;
+  /// The fields that task-id refers to.
+  [[nodiscard]] std::vector<std::string_view> key_fields() const;
+
+  /// The fields that any template refers to.
+  [[nodiscard]] std::vector<std::string_view> fields() const;
+  [[nodiscard]] bool wants_fields() const { return !fields().empty(); }
+
+  /// Whether `task` has a JSON body, and no Content-Type that says so.
+  [[nodiscard]] bool HasUntypedJson(const Task& task) const;
+  /// Whether `failure` concerns a secret that the record has named. If the options name an unknown
+  /// secret, all records fail, and none of them is at fault.
+  [[nodiscard]] bool IsUnknownSecretOfRecord(const sink::Failure& failure) const;
 
  private:
   struct Header {
@@ -73,6 +91,11 @@ class RecordMapper {
   std::optional<TemplateText> schedule_time_;
   std::optional<TemplateText> task_id_;
   TemplateText body_;
+  bool has_content_type_ = false;
+  // Only for tables.
+  bool is_body_bytea_ = false;
+  bool is_null_time_now_ = false;
+  std::string_view time_suffix_;  // completes a schedule time from a column without a zone
 };
 
 }  // namespace sluice::runner

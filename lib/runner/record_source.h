@@ -3,8 +3,8 @@
 
 // The interface of record sources. A file or a Kafka topic can be read again from a position. A
 // subscription keeps each message until it is acknowledged, which the host requests with `Settle`;
-// a position then contains the messages that may be redelivered. A table in PostgreSQL likewise
-// keeps each row until `Settle`.
+// a position then contains the messages that may be redelivered. A table in PostgreSQL is not such
+// a source: see outbox/relay.h.
 //
 // Threading: the thread of the host. Failure: errors are permanent.
 
@@ -81,8 +81,6 @@ class RecordSource {
 
   virtual ~RecordSource() = default;
 
-  /// The value of the option `task-id` if that is not set.
-  [[nodiscard]] virtual std::string default_task_id() const { return ""; }
   /// Continues at the position of an earlier run. Called before the first `Next`. Errors:
   /// FAILED_PRECONDITION if the source does not have this position.
   virtual Status Seek(const SourcePosition& position) = 0;

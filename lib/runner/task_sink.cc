@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/task_sink.h"
 
-#include <google/pubsub/v1/pubsub.pb.h>
-
+#include <atomic>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "env/posix/file_system.h"
+#include "runner/advice.h"
 #include "runner/create_results.h"
-#include "runner/dead_letter_file.h"
 #include "runner/failure_policies.h"
+#include "runner/make_handler.h"
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
 #include "sink/src/sink_option_table.h"
@@ -18,7 +18,6 @@
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/failed_task_handler.h"
 #include "sluice/sink/options.h"
-#include "sluice/sink/pubsub_dead_letter_queue.h"
 #include "sluice/sink/queue_destination.h"
 #include "sluice/sink/record_mapper.h"
 #include "sluice/sink/staged/committable_collector.h"
@@ -54,8 +53,8 @@ constexpr std::size_t kPostponedBytesMax = std::size_t{32} << 20;
 
 class Mapping : public sink::RecordMapper {
  public:
-  Mapping(sink::QueueDestination queue, runner::RecordMapper mapper)
-      : queue_(std::move(queue)), mapper_(std::move(mapper)) {}
+  Mapping(sink::QueueDestination queue, runner::RecordMapper mapper, Warn warn)
+      : queue_(std::move(queue)), mapper_(std::move(mapper)), untyped_json_(std::move(warn)) {}
 
   Status Open(const sink::HandlerContext& /*context*/) override { return {}; }
 
@@ -71,6 +70,7 @@ class Mapping : public sink::RecordMapper {
       if (mapped.ok()) task = *std::move(mapped);
     }
     if (!item.failure.ok()) return item.failure;
+    untyped_json_.Check(mapper_, task);
     if (on_task) on_task(&task, item.parsed.record);
     last_task_bytes_ = static_cast<std::int64_t>(task.ByteSizeLong() + queue_.path().size()) +
                        kNameBytes + sink::kEnvelopeOverheadBytes;
@@ -106,32 +106,9 @@ class Mapping : public sink::RecordMapper {
 
   sink::QueueDestination queue_;
   runner::RecordMapper mapper_;
+  UntypedJsonWarning untyped_json_;
   std::int64_t last_task_bytes_ = 0;
 };
-
-/// Makes a dead letter of the unchanged record.
-void FillMessage(const Record& record, google::pubsub::v1::PubsubMessage* message) {
-  message->set_data(record.text);
-  if (record.is_too_long) (*message->mutable_attributes())["dlq-is-cut"] = "true";
-  if (record.kafka != nullptr) {  // its key and headers need not be valid attributes
-    auto& attributes = *message->mutable_attributes();
-    attributes["kafka-topic"] = record.kafka->topic;
-    attributes["kafka-partition"] = std::to_string(record.kafka->partition);
-    attributes["kafka-offset"] = std::to_string(record.kafka->offset);
-  }
-  if (record.message == nullptr) return;
-  message->set_ordering_key(record.message->ordering_key);
-  for (const auto& [name, value] : record.message->attributes) {
-    (*message->mutable_attributes())[name] = value;
-  }
-}
-
-StatusOr<sink::PubSubDeadLetterSettings> TopicSettings(const RunnerOptions& options) {
-  sink::PubSubDeadLetterSettings::Builder builder;
-  builder.topic(options.dead_letter_topic->project, options.dead_letter_topic->id);
-  SLUICE_RETURN_IF_ERROR(options.messages_at.ApplyTo(&builder));
-  return builder.Build();
-}
 
 /// The host services of one writer or committer.
 sink::HostServices HostWith(sink::MetricGroup* metrics) {
@@ -158,7 +135,10 @@ class TaskSink : public SinkPort {
         warn_(std::move(warn)),
         writer_metrics_(metrics->Group("writer")),
         committer_metrics_(metrics->Group("committer")),
-        results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {}
+        results_(std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated))) {
+    metrics->SetGauge(kRecordsCreating, [gauges = gauges_] { return gauges->committing.load(); });
+    metrics->SetGauge(kRecordsHeld, [gauges = gauges_] { return gauges->postponed.load(); });
+  }
 
   Status Write(Record record) override {
     if (!guard_mapper_) return WriteNow(std::move(record));
@@ -166,7 +146,9 @@ class TaskSink : public SinkPort {
     // A dead letter cannot be taken back, so it waits until the templates have proved to be right.
     postponed_bytes_ += sizeof record + record.text.size();
     postponed_.push_back(std::move(record));
-    if (!unmapped_.ok() && !drops_ && postponed_bytes_ < kPostponedBytesMax) return {};
+    const bool postpones = !unmapped_.ok() && !drops_ && postponed_bytes_ < kPostponedBytesMax;
+    gauges_->postponed = postpones ? std::ssize(postponed_) : 0;
+    if (postpones) return {};
     for (Record& each : std::exchange(postponed_, {})) {
       SLUICE_RETURN_IF_ERROR(WriteNow(std::move(each)));
     }
@@ -253,7 +235,9 @@ class TaskSink : public SinkPort {
 
   Status Commit(const Batch& batch) override {
     const auto& envelopes = static_cast<const StagedTasks&>(batch).envelopes();
+    gauges_->committing = std::ssize(envelopes);
     const Status committed = sink::CommitBatch(envelopes, *committer_);
+    gauges_->committing = 0;
     has_refused_batch_ = has_startup_guard_ && results_->AreAllRefused(envelopes.size());
     return results_->Explain(committed);
   }
@@ -279,6 +263,12 @@ class TaskSink : public SinkPort {
     fails_job_ = parts.handler->fails_job();
     drops_ = options.failure_policy == "drop";
     if (has_startup_guard_ && !fails_job_) guard_mapper_ = mapping->mapper();
+    // A task with an unknown secret is valid once the secret exists, so it is never dropped.
+    if (!drops_) {
+      parts.hooks.is_refusal = [mapper = &mapping->mapper()](const sink::Failure& failure) {
+        return mapper->IsUnknownSecretOfRecord(failure);
+      };
+    }
     parts.mapper = std::move(mapping);
     parts.make_creator =
         RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
@@ -312,6 +302,11 @@ class TaskSink : public SinkPort {
   }
 
  private:
+  struct Gauges {
+    std::atomic<std::int64_t> committing{0};
+    std::atomic<std::int64_t> postponed{0};
+  };
+
   /// Until a record fits the templates, one that does not may as well show a mistyped template.
   void GuardMapping(const Record& record) {
     ++unmapped_records_;
@@ -347,19 +342,10 @@ class TaskSink : public SinkPort {
       const Record& record = current_->parsed.record;
       return Origin{.begin = record.begin, .place = record.place};
     };
-    if (options.failure_policy == "drop") return DropRecords(origin, warn);
-    if (options.failure_policy == "dead-letter-file") {
-      return sink::SendToDeadLetterQueue(
-          MakeDeadLetterFile(files_, options.dead_letter_file, origin,
-                             [this]() -> const Record& { return current_->parsed.record; }));
-    }
-    if (options.failure_policy == "dead-letter-topic") {
-      SLUICE_ASSIGN_OR_RETURN(sink::PubSubDeadLetterSettings settings, TopicSettings(options));
-      auto letters = sink::MakePubSubDeadLetterQueue(
-          std::move(settings), [this](google::pubsub::v1::PubsubMessage* message) {
-            FillMessage(current_->parsed.record, message);
-          });
-      return sink::SendToDeadLetterQueue(LogAndForward(std::move(letters), origin, warn));
+    if (options.failure_policy != "fail") {
+      return MakeHandler(
+          options, files_, origin, [this]() -> const Record& { return current_->parsed.record; },
+          warn);
     }
     auto refusals = std::make_unique<DeferredFailure>(
         origin, [this] { return current_ != nullptr && !current_->failure.ok(); });
@@ -373,6 +359,7 @@ class TaskSink : public SinkPort {
   const std::shared_ptr<sink::MetricGroup> writer_metrics_;
   const std::shared_ptr<sink::MetricGroup> committer_metrics_;
   const std::shared_ptr<CreateResults> results_;
+  const std::shared_ptr<Gauges> gauges_ = std::make_shared<Gauges>();
   const Mapping* mapping_ = nullptr;  // owned by the exactly-once writer; for the size of each task
   const Item* current_ = nullptr;     // set during Write
   /// Owned by the at-least-once writer; null unless a failed record ends the run.
@@ -407,7 +394,7 @@ StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
   SLUICE_ASSIGN_OR_RETURN(runner::RecordMapper mapper, RecordMapper::Make(MappingOf(options)));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
   auto sink = std::make_unique<TaskSink>(metrics, options.has_startup_guard, warn);
-  auto mapping = std::make_unique<Mapping>(std::move(queue), std::move(mapper));
+  auto mapping = std::make_unique<Mapping>(std::move(queue), std::move(mapper), warn);
   SLUICE_RETURN_IF_ERROR(
       options.sink_options.is_exactly_once()
           ? sink->OpenStaged(std::move(mapping), settings, std::move(warn))

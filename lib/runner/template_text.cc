@@ -116,14 +116,18 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
   return result;
 }
 
+const nlohmann::json* TemplateText::Part::ValueIn(const nlohmann::json& record) const {
+  const nlohmann::json* const nested = Find(record, path);
+  return nested != nullptr ? nested : Find(record, {name});
+}
+
 StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record,
                                          std::vector<Insertion>* insertions) const {
   std::string out;
   for (const Part& part : parts_) {
     out += part.text;
     if (part.name.empty()) continue;
-    const nlohmann::json* value = Find(record, part.path);
-    if (value == nullptr) value = Find(record, {part.name});
+    const nlohmann::json* const value = part.ValueIn(record);
     if (value == nullptr) {
       return InvalidArgument("the record's field \"{}\" is missing{}", part.name,
                              SuggestField(record, part.name));
@@ -153,6 +157,27 @@ std::string TemplateText::Sample(std::string_view stand_in) const {
 
 std::string_view TemplateText::prefix() const {
   return parts_.empty() ? std::string_view() : parts_.front().text;
+}
+
+std::vector<std::string_view> TemplateText::fields() const {
+  std::vector<std::string_view> names;
+  for (const Part& part : parts_) {
+    if (!part.name.empty()) names.push_back(part.name);
+  }
+  return names;
+}
+
+std::optional<Encoding> TemplateText::sole_encoding() const {
+  if (parts_.size() != 1 || !parts_.front().text.empty()) return std::nullopt;
+  return parts_.front().encoding;
+}
+
+bool TemplateText::AreAllNull(const nlohmann::json& record) const {
+  return !is_fixed() && std::ranges::all_of(parts_, [&](const Part& part) {
+    if (part.name.empty()) return true;
+    const nlohmann::json* const value = part.ValueIn(record);
+    return value != nullptr && value->is_null();
+  });
 }
 
 bool TemplateText::is_fixed() const {

@@ -15,6 +15,7 @@
 // Threading: immutable after Parse; any thread.
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,13 @@ class TemplateText {
   /// The text before the first placeholder.
   [[nodiscard]] std::string_view prefix() const;
 
+  /// The names in the placeholders.
+  [[nodiscard]] std::vector<std::string_view> fields() const;
+  /// The encoding of the placeholder, if the template consists of one and nothing else.
+  [[nodiscard]] std::optional<Encoding> sole_encoding() const;
+  /// Whether the template has placeholders, and all their fields are null in `record`.
+  [[nodiscard]] bool AreAllNull(const nlohmann::json& record) const;
+
   /// Whether the template has no placeholders.
   [[nodiscard]] bool is_fixed() const;
 
@@ -64,6 +72,9 @@ class TemplateText {
     std::string name;  // empty: only text
     std::vector<std::string> path;
     Encoding encoding = Encoding::kRaw;
+
+    /// Null if the field is missing.
+    [[nodiscard]] const nlohmann::json* ValueIn(const nlohmann::json& record) const;
   };
   std::vector<Part> parts_;
 };

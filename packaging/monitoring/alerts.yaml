@@ -119,6 +119,20 @@ groups:
         annotations:
           summary: "The dead letter topic of {{ $labels.subscription }} has no subscription, so its messages are lost"
 
+      # These two need `sluice sink --listen`. Scrape the sinks with the same job name, so that SluiceDown covers them.
+      - alert: SluiceSinkStalled
+        expr: sluice_sink_stalled_seconds > 300
+        labels: {severity: critical}
+        annotations:
+          summary: "The sink {{ $labels.instance }} has work for {{ $labels.queue }}, but has made no progress for five minutes; see its log"
+
+      - alert: SluiceSinkHoldsRecords
+        expr: sluice_sink_records_held > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sink {{ $labels.instance }} holds failed records for {{ $labels.queue }}; its log names them"
+
       # With several clusters, give each its own job name. The Helm chart labels them with namespace and statefulset.
       - alert: SluiceClusterHasNoOwner
         expr: max by (job, namespace, statefulset) (sluice_cluster_has_lease) == 0

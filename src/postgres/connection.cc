@@ -64,6 +64,24 @@ std::string EncodeInt64(std::int64_t value) {
   return bytes;
 }
 
+std::string EncodeTextArray(const std::vector<std::string_view>& elements) {
+  constexpr std::size_t kTextOid = 25;
+  std::string bytes;
+  ByteWriter out(&bytes);
+  const auto write = [&out](std::size_t n) {
+    out.U32(__builtin_bswap32(static_cast<std::uint32_t>(n)));
+  };
+  // Dimensions, flags, type, length, lower bound.
+  for (const std::size_t n : std::array<std::size_t, 5>{1, 0, kTextOid, elements.size(), 1}) {
+    write(n);
+  }
+  for (const std::string_view element : elements) {
+    write(element.size());
+    out.Raw(element);
+  }
+  return bytes;
+}
+
 std::string_view Row::Bytes(int column) const {
   const PGresult* result = result_.get();
   if (PQntuples(result) == 0 || column >= PQnfields(result)) return {};
@@ -123,6 +141,7 @@ StatusOr<Row> Connection::QueryScript(const std::string& statements) {
 
 StatusOr<Row> Connection::Finish() {
   warning_.clear();
+  sqlstate_.clear();
   Status status;
   std::unique_ptr<PGresult, Release> last;
   while (true) {
@@ -131,6 +150,7 @@ StatusOr<Row> Connection::Finish() {
     }
     std::unique_ptr<PGresult, Release> next(PQgetResult(connection_.get()));
     if (next == nullptr) break;
+    if (status.ok()) sqlstate_ = FieldOf(next.get(), PG_DIAG_SQLSTATE);
     status.Update(StatusOf(next.get()));
     last = std::move(next);
   }

@@ -35,6 +35,9 @@ inline constexpr std::string_view kRestoreSearchPathSql =
 /// A parameter of the type bigint, or a timestamptz as Row::Int64 returns it.
 [[nodiscard]] std::string EncodeInt64(std::int64_t value);
 
+/// A parameter of the type text[].
+[[nodiscard]] std::string EncodeTextArray(const std::vector<std::string_view>& elements);
+
 /// The first row of a result. NULL and missing values are empty. Views live as long as the row.
 class Row {
  public:
@@ -67,6 +70,9 @@ class Connection {
   /// The same, with the result of the last statement. All its values are text.
   StatusOr<Row> QueryScript(const std::string& statements);
 
+  /// The SQLSTATE with which the server rejected the last statement, or empty.
+  [[nodiscard]] const std::string& sqlstate() const { return sqlstate_; }
+
   /// Whether a notification has arrived since the last call.
   bool TakeNotifications();
   /// Returns when the server has sent something, `wake_fd` is readable, or `limit` has passed.
@@ -88,6 +94,7 @@ class Connection {
   [[nodiscard]] Status Broken() const;
 
   std::string warning_;  // about the current statement
+  std::string sqlstate_;
   const std::unique_ptr<PGconn, Release> connection_;
   const Duration timeout_;
   const std::atomic<bool>& is_cancelled_;

@@ -5,9 +5,12 @@
     tests/sink/outbox_test.py --server build/sluice
 """
 
+import base64
 import collections
 import concurrent.futures
 import contextlib
+import datetime
+import hashlib
 import itertools
 import json
 import os
@@ -20,46 +23,13 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import sink  # noqa: E402
+from outbox import ROUNDS, OutboxTestCase  # noqa: E402
 from pgbouncer import pgbouncer  # noqa: E402
-from postgres import DATABASE, JOURNAL_USER, PASSWORD_USER, shared_postgres  # noqa: E402
+from postgres import JOURNAL_USER, PASSWORD_USER, Postgres  # noqa: E402
 from server import READY_SECONDS, wait_until  # noqa: E402
 
-ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "5"))
-NUMBERS = itertools.count()
 
-
-class OutboxTest(sink.SinkTestCase):
-    def setUp(self):
-        super().setUp()
-        self.database, self.table = shared_postgres(), f"outbox_{next(NUMBERS)}"
-        self.sql("CREATE TABLE @ (seq bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, id uuid NOT NULL DEFAULT gen_random_uuid(), body text)")
-
-    def sql(self, statement):
-        return self.database.query(statement.replace("@", self.table), JOURNAL_USER)
-
-    def url(self, address=None, user=JOURNAL_USER):
-        return f"postgres://{user}@{address or self.database.address}/{DATABASE}"
-
-    def arguments(self, changes):
-        options = {"from": f"postgres:{self.table}", "postgres.url": self.url(), "postgres.delete-rows": "true", "server": self.server.address,
-                   "queue": self.queue, "http.url": "http://127.0.0.1:9/", "body.format": "template", "body.template": "${body|raw}", **changes}
-        return [f"--{key}={value}" for key, value in options.items()]
-
-    def drain(self, changes=(), code=0):
-        result, output = sink.run_sink(sink.BINARY, "--until-empty", *self.arguments(dict(changes)))
-        self.assertEqual(result, code, output)
-        return output
-
-    def start(self, changes):
-        with open(f"{self.folder}/log", "a") as log:
-            process = subprocess.Popen([sink.BINARY, "sink", *self.arguments(changes)], stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
-
-    def log(self):
-        return pathlib.Path(self.folder, "log").read_text()
-
+class OutboxTest(OutboxTestCase):
     def test_mistakes_are_named_and_delete_nothing(self):
         self.sql("INSERT INTO @ (body) VALUES ('a'), ('b'); CREATE TABLE @_pair (a int, b int, PRIMARY KEY (a, b));"
                  "CREATE TABLE @_orders (id int PRIMARY KEY); CREATE TABLE @_items (id serial PRIMARY KEY, o int REFERENCES @_orders)")
@@ -72,7 +42,8 @@ class OutboxTest(sink.SinkTestCase):
                 ({"from": "postgres:typo"}, 2, "the table typo does not exist"),
                 ({"from": f"postgres:{self.table}_pair"}, 2, "primary key of one column"),
                 ({"from": f"postgres:{self.table}_orders"}, 2, f"a foreign key of {self.table}_items"),
-                ({"from": f"postgres:{self.table}_items"}, 2, "--task-id is required"),
+                ({"task-id": "id"}, 2, "task-id has no field"),
+                ({"listen": "9090x"}, 2, "option listen"),
                 ({"from": self.url()}, 2, "write postgres:TABLE"),
                 ({"postgres.delete-rows": "false"}, 2, "will empty the table"),
                 ({"postgres.url": self.url(user="a:tiger")}, 2, "postgres.password-file"),
@@ -82,7 +53,9 @@ class OutboxTest(sink.SinkTestCase):
                 ({**guarded, "postgres.password-file": f"{self.folder}/right"}, 2, "GRANT UPDATE, DELETE"),
                 ({"queue": self.queue + "-typo", "on-failure": "drop"}, 1, "-typo"),
                 ({"body.template": "${bdoy}", "on-failure": "drop", "postgres.batch-rows": 1}, 1, "bdoy"),
-                ({"http.headers.Sluice-Sign": "unknown", "on-failure": "drop"}, 1, "Sluice-Sign")):
+                ({"http.headers.Sluice-Sign": "unknown", "on-failure": "drop"}, 1, "Sluice-Sign"),
+                ({"http.headers.Sluice-Sign": "unknown/${body}", **self.dead_letters, "sink.startup-guard": "false"}, 1, '"unknown"'),
+                ({"http.headers.Sluice-Sign": "${body}", "on-failure": "drop", "sink.startup-guard": "false"}, 1, f"{self.table}, seq ")):
             with self.subTest(changes):
                 output = self.drain(changes, code)
                 self.assertIn(cause, output)
@@ -98,14 +71,124 @@ class OutboxTest(sink.SinkTestCase):
 
     def test_invalid_and_large_rows(self):
         self.sql("ALTER TABLE @ ADD padding text; INSERT INTO @ (body) VALUES ('first'), (NULL);"
-                 "INSERT INTO @ (body, padding) SELECT n, repeat('x', CASE n WHEN 13 THEN 5000000 ELSE 3000000 END) FROM generate_series(1, 13) n")
+                 "INSERT INTO @ (body, padding) SELECT n, repeat('x', CASE n WHEN 6 THEN 5000000 ELSE 3000000 END) FROM generate_series(1, 13) n")
         self.assertIn(f"{self.table}, seq 2: ", self.drain(code=1))
         self.assertEqual(self.sql("SELECT min(seq), count(*) FROM @"), "2|14")
         letters = pathlib.Path(self.folder, "letters")
-        self.assertIn("seq 15: the row has more than 4 MiB", self.drain({"on-failure": "dead-letter-file", "dead-letter-file": letters, "postgres.batch-rows": 9}, 1))
-        self.assertEqual(self.sql("SELECT seq FROM @"), "15")
+        self.assertIn("seq 8: the row has more than 4 MiB", self.drain({"on-failure": "dead-letter-file", "dead-letter-file": letters, "postgres.batch-rows": 9}, 1))
+        self.assertEqual(self.sql("SELECT seq FROM @"), "8")
         self.assertIn("seq 2", json.loads(letters.read_text())["place"])
-        self.assert_each_once(["first", *map(str, range(1, 13))])
+        self.assert_each_once(["first", *(str(n) for n in range(1, 14) if n != 6)])
+
+    def tasks(self):
+        return list(self.api.list_tasks(request={"parent": self.queue, "response_view": "FULL"}))
+
+    def test_rows_with_one_id_or_a_reused_number_are_separate_tasks(self):
+        for rounds, changes in enumerate([{}, {}, {"task-id": "${seq}"}, {"task-id": "${seq}"}], 1):
+            self.sql("TRUNCATE @ RESTART IDENTITY; INSERT INTO @ (id, body) SELECT md5('')::uuid, 'same' FROM generate_series(1, 3)")
+            self.drain(changes)
+            self.assertEqual(sink.bodies(self.api, self.queue), {"same": 3 * rounds})
+
+    def test_equal_rows_of_two_databases_are_two_tasks(self):
+        versions = set()
+        for _ in range(2):
+            with Postgres({"autovacuum": "off", "fsync": "off"}) as self.database:
+                versions.add(self.sql("CREATE TABLE @ (id serial PRIMARY KEY, body text); INSERT INTO @ (body) VALUES ('same');"
+                                      "SELECT tableoid, xmin, * FROM @"))
+                self.drain()
+        self.assertEqual(len(versions), 1, versions)
+        self.assertEqual(sink.bodies(self.api, self.queue), {"same": 2})
+
+    def test_any_other_task_id_deduplicates_under_the_name_of_its_text(self):
+        self.sql("INSERT INTO @ (id, body) SELECT md5('')::uuid, n FROM generate_series(1, 3) n")
+        key = self.sql("SELECT '@ ' || id FROM @ LIMIT 1")
+        self.assertIn("2 tasks already existed", self.drain({"task-id": self.table + " ${id}"}))
+        self.assertEqual([task.name for task in self.tasks()], [f"{self.queue}/tasks/{hashlib.sha256(key.encode()).hexdigest()}"])
+
+    def test_bad_rows_become_whole_dead_letters_and_do_not_stop_good_ones(self):
+        self.sql("ALTER TABLE @ ADD sign text, ADD unused numeric DEFAULT 1.50;"
+                 "INSERT INTO @ (body, sign) SELECT 'bad', (ARRAY['hooks/a.b', 'removed', NULL])[1 + n % 3] FROM generate_series(1, 1200) n;"
+                 "INSERT INTO @ (body, sign) VALUES ('good', 'hooks'), ('bad', 'removed'); CREATE TABLE @_bad AS SELECT * FROM @ WHERE body = 'bad'")
+        output = self.drain({"http.headers.Sluice-Sign": "${sign}", **self.dead_letters})
+        self.assertIn("1202 records, 1201 failed permanently, 1 task created", output)
+        self.assertRegex(output, r'seq 1202: a record became a dead letter.*no secret "removed"')
+        self.assertEqual(sum("task" in letter for letter in self.letters()), 801)
+        records = ",".join(letter["record"] for letter in self.letters())
+        self.assertEqual(self.sql(f"SELECT count(*) FROM json_populate_recordset(NULL::@, '[{records}]') l JOIN @_bad b ON l::text = b::text"), "1201")
+        self.assertEqual(self.sql("SELECT count(*) FROM @"), "0")
+
+    def test_the_guard_holds_a_limited_number_of_rows(self):
+        self.sql("INSERT INTO @ (body) SELECT NULL FROM generate_series(1, 12000)")
+        self.assertEqual(self.start(self.dead_letters).wait(READY_SECONDS), 1)
+        self.assertIn("10000 rows failed and stay in the table", self.log())
+        self.assertEqual(self.letters(), [])
+
+    def test_bytes_that_are_not_text_concern_only_their_row(self):
+        for encoding, code, rows in ("SQL_ASCII", 0, ""), ("WIN1252", 1, "2"):
+            with self.subTest(encoding):
+                name = f"{self.table}_{encoding.lower()}"
+                self.database.query(f"CREATE DATABASE {name} OWNER {JOURNAL_USER} ENCODING '{encoding}' TEMPLATE template0")
+                self.sql(f"\\connect {name}\n CREATE TABLE @ (seq serial PRIMARY KEY, body text);"
+                         f"INSERT INTO @ (body) VALUES ('{encoding} 1'), (E'caf\\x81'), ('{encoding} 3')")
+                output = self.drain({"postgres.url": self.url(database=name), **self.dead_letters}, code)
+                self.assertIn(f"{self.table}, seq 2: ", output)
+                self.assertEqual(self.sql(f"\\connect {name}\n SELECT seq FROM @"), rows)
+        self.assertEqual([base64.b64decode(letter["record_base64"]) for letter in self.letters()], [b'{"seq":2,"body":"caf\x81"}'])
+        self.assert_each_once(["SQL_ASCII 1", "SQL_ASCII 3", "WIN1252 1", "WIN1252 3"])
+
+    def test_row_security_needs_a_policy_for_each_command(self):
+        self.sql("INSERT INTO @ (body) VALUES ('a'); ALTER TABLE @ ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;"
+                 "CREATE POLICY other ON @ TO postgres USING (true); CREATE POLICY narrow ON @ AS RESTRICTIVE USING (true)")
+        for missing in "SELECT, UPDATE, DELETE", "UPDATE, DELETE", "DELETE":
+            self.assertIn(f"no policy for {missing}.", self.drain(code=2))
+            command = missing.split(",")[0]
+            self.sql(f"CREATE POLICY may_{command} ON @ FOR {command} TO {JOURNAL_USER} USING (true)")
+        self.drain()
+        self.assert_each_once(["a"])
+
+    def test_the_tables_of_django_rails_and_prisma(self):
+        """The statements are those of their migrations for a binary payload and an optional time."""
+        due = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=500000) + datetime.timedelta(days=2)
+        for table, time, columns, settings in (
+                ("shop_outbox", "run_at", '"id" bigint NOT NULL PRIMARY KEY GENERATED BY DEFAULT AS IDENTITY, "payload" bytea NOT NULL, '
+                                          '"run_at" timestamp with time zone NULL', ""),
+                ("outbox_events", "run_at", '"id" bigserial NOT NULL PRIMARY KEY, "payload" bytea, "run_at" timestamp(6)', "%20-cbytea_output%3Descape"),
+                ("OutboxEvent", "runAt", '"id" TEXT NOT NULL DEFAULT gen_random_uuid(), "payload" BYTEA NOT NULL, "runAt" TIMESTAMP(3), '
+                                         'CONSTRAINT "OutboxEvent_pkey" PRIMARY KEY ("id")', "")):
+            with self.subTest(table):
+                self.queue = sink.paused_queue(self.api, table.replace("_", "-"))
+                self.sql(f'''CREATE TABLE "{table}" ({columns}); INSERT INTO "{table}" (payload, "{time}")
+                             VALUES ('\\x00ff5c7831', '{due.isoformat()}'), ('now', NULL)''')
+                self.drain({"from": f"postgres:{table}", "postgres.url": f"{self.url()}?options=-ctimezone%3DAsia/Tokyo{settings}",
+                            "body.format": "raw", "body.template": None, "body.field": "payload", "schedule-time": "${" + time + "}"})
+                times = {task.http_request.body: task.schedule_time for task in self.tasks()}
+                self.assertEqual(times.pop(b"\x00\xff\\x1"), due)
+                self.assertLess(times.pop(b"now"), due - datetime.timedelta(days=1))
+
+    def test_other_sources_also_continue_after_an_unknown_secret(self):
+        pathlib.Path(self.input).write_text('{"sign":"hooks","n":1}\n{"sign":"removed"}\n{"sign":"hooks","n":2}\n')
+        flags = ("--http.headers.Sluice-Sign", "${sign}", "--sink.in-flight.max-tasks", "1")
+        code, output = self.run_sink(*flags, mode="exactly-once")
+        self.assertEqual((code, len(self.tasks())), (1, 2), output)
+        self.assertIn('no secret "removed"', output)
+        self.assertEqual(self.run_sink(*flags, "--on-failure", "drop")[0], 1)
+        self.assertEqual(self.run_sink(*flags, *(f"--{key}={value}" for key, value in self.dead_letters.items()))[0], 0)
+        self.assertEqual([letter["place"] for letter in self.letters()], [f"{self.input}:2"])
+
+    def test_warnings_about_order_types_and_a_constant_task_id(self):
+        self.sql("""INSERT INTO @ (body) VALUES ('{"a": 1}'), ('[2]')""")
+        self.assertEqual(self.drain().count("has no Content-Type"), 1)
+        self.sql("INSERT INTO @ (body) VALUES ('a')")
+        self.assertNotIn("warning:", self.drain({"body.template": "${body|json}"}))
+        self.assertEqual({task.http_request.body: task.http_request.headers.get("Content-Type") for task in self.tasks()},
+                         {b'{"a": 1}': None, b"[2]": None, b'"a"': "application/json"})
+        sink.write_records(self.input, 2)
+        code, output = self.run_sink("--task-id", "id")
+        self.assertEqual(code, 0, output)
+        self.assertIn("all records will become one task", output)
+        subprocess.run([sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered"], check=True)
+        for output in self.drain(), self.run_sink()[1]:
+            self.assertIn("does not preserve the order", output)
 
     def test_rows_that_cannot_be_deleted_end_the_run_and_are_not_duplicated(self):
         self.sql("INSERT INTO @ (body) VALUES ('once')")

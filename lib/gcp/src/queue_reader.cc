@@ -27,6 +27,9 @@ StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duratio
     info.tombstone_ttl = absl::Seconds(response.tombstone_ttl().seconds()) +
                          absl::Nanoseconds(response.tombstone_ttl().nanos());
   }
+  for (const auto& each : response.http_target().header_overrides()) {
+    info.header_overrides.emplace_back(each.header().key(), each.header().value());
+  }
   return info;
 }
 

@@ -8,6 +8,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <optional>
 #include <thread>
 
@@ -16,9 +17,11 @@
 #include "cli/common/signals.h"
 #include "cli/common/status_line.h"
 #include "cli/common/terminal.h"
+#include "cli/sink/status_server.h"
 #include "consumer/src/dead_letter_topic.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "runner/advice.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
 #include "runner/host.h"
@@ -26,6 +29,7 @@
 #include "runner/option_defaults.h"
 #include "runner/option_parser.h"
 #include "runner/option_table.h"
+#include "runner/outbox/relay.h"
 #include "runner/progress.h"
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
@@ -218,28 +222,74 @@ void PrintFirstLine(const runner::RunnerOptions& options) {
              options.sink_options.is_exactly_once() ? "exactly once" : "at least once");
 }
 
+void WarnOfSink(std::string_view line) { PrintError("{}", line); }
+
+/// Runs until its work ends or its argument returns true.
+using SinkLoop = std::function<Status(const std::function<bool()>& is_stopped)>;
+
 /// Reports from other threads, because the run may block for a long time on a commit.
-Status RunWithProgress(runner::Host& host, runner::Progress& progress) {
+Status RunWithProgress(const std::function<Status()>& run, const runner::HostStats& stats,
+                       runner::Progress& progress) {
   const env::SteadyClock clock;
-  progress.Show(host.stats(), clock.Now());  // starts the measurement of the rate
-  const StatusLine line({.text = [&] { return progress.Line(host.stats(), clock.Now()); }});
-  if (line.is_live()) return host.Run();
+  progress.Show(stats, clock.Now());  // starts the measurement of the rate
+  const StatusLine line({.text = [&] { return progress.Line(stats, clock.Now()); }});
+  if (line.is_live()) return run();
   const std::jthread reporter([&](const std::stop_token& stop) {
-    while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(host.stats(), clock.Now());
+    while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(stats, clock.Now());
   });
-  return host.Run();
+  return run();
 }
 
-ExitCode RunWith(runner::RunnerOptions options) {
-  Status token = CheckClientToken(ServiceOptionsOf(options.tasks_at));
-  token.Update(CheckClientToken(ServiceOptionsOf(options.messages_at)));
-  if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
+/// The part of a run that is the same for all sources.
+ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry& metrics,
+                      const runner::HostStats& stats, const SinkLoop& loop) {
+  std::unique_ptr<SinkStatusServer> status_server;
+  if (!options.listen.empty()) {
+    auto started = SinkStatusServer::Start(options, &metrics, &stats);
+    if (!started.ok()) return FailSink(ExitCodeOfOpen(started.status()), started.status());
+    status_server = *std::move(started);
+  }
+  if (const Status kept = PrepareDeadLetterTopic(options, WarnOfSink); !kept.ok()) {
+    return FailSink(ExitCode::kFailure, kept);
+  }
+  runner::WarnOfOptions(options, WarnOfSink);
+
+  // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
+  // the records since the last checkpoint again.
+  const env::SignalHandler signals(
+      {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
+  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
+  PrintFirstLine(options);
+  if (status_server != nullptr) PrintError("listening on {}", status_server->address());
+  const env::SteadyClock clock;
+  const runner::SteadyTime began = clock.Now();
+  runner::Progress progress(stderr, &metrics);
+  Status status = RunWithProgress(
+      [&] { return loop([&signals] { return signals.stop_requested(); }); }, stats, progress);
+  if (status.ok()) {
+    const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
+    status = CheckNotAllFailed(options, stats.records, static_cast<std::uint64_t>(failed));
+  }
+  const std::string_view ending = signals.stop_requested() ? "stopped" : "finished";
+  PrintSummary(status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
+               progress.Line(stats, clock.Now(), /*is_last=*/true));
+  WriteErrorLines(runner::QueuesText(metrics));
+  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
+}
+
+ExitCode RunOnTable(const runner::RunnerOptions& options) {
+  sink::MetricRegistry metrics;
+  const auto relay = runner::OutboxRelay::Open(options, &metrics, WarnOfSink);
+  if (!relay.ok()) return FailSink(ExitCodeOfOpen(relay.status()), relay.status());
+  return RunAndReport(options, metrics, (*relay)->stats(),
+                      [&](const auto& is_stopped) { return (*relay)->Run(is_stopped); });
+}
+
+ExitCode RunOnSource(const runner::RunnerOptions& options) {
   env::PosixFileSystem files;
   const env::SteadyClock clock;
-  const auto warn = [](std::string_view line) { PrintError("{}", line); };
-  auto source = runner::MakeSource(options, warn);
+  auto source = runner::MakeSource(options, WarnOfSink);
   if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
-  if (options.mapping.task_id.empty()) options.mapping.task_id = (*source)->default_task_id();
 
   std::optional<runner::CheckpointStore> checkpoints;
   if (!options.checkpoint_dir.empty()) {
@@ -255,22 +305,13 @@ ExitCode RunWith(runner::RunnerOptions options) {
   }
 
   sink::MetricRegistry metrics;
-  auto sink = runner::MakeTaskSink(options, &metrics, warn);
+  auto sink = runner::MakeTaskSink(options, &metrics, WarnOfSink);
   if (!sink.ok()) return FailSink(ExitCodeOfOpen(sink.status()), sink.status());
-
-  if (const Status kept = PrepareDeadLetterTopic(options, warn); !kept.ok()) {
-    return FailSink(ExitCode::kFailure, kept);
-  }
 
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
 
-  // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
-  // the records since the last checkpoint again.
-  const env::SignalHandler signals(
-      {.duplicate_window = kDuplicateSignalWindow, .restores_actions = false});
-  std::signal(SIGPIPE, SIG_IGN);  // the reader of the progress lines may exit
-  runner::Host* running = nullptr;
+  std::function<void()> check_stop;
   runner::Host host(
       {.source = source->get(),
        .sink = sink->get(),
@@ -278,24 +319,20 @@ ExitCode RunWith(runner::RunnerOptions options) {
        .job = fmt::format("{} from {}", options.queue, fmt::join(options.from, ", ")),
        .interval = absl::ToChronoMilliseconds(checkpoints ? *interval : kAcknowledgeInterval),
        .now = [&clock] { return clock.Now(); },
-       .on_poll =
-           [&] {
-             if (signals.stop_requested()) running->Stop();
-           }});
-  running = &host;
-  PrintFirstLine(options);
-  const runner::SteadyTime began = clock.Now();
-  runner::Progress progress(stderr, &metrics);
-  Status status = RunWithProgress(host, progress);
-  if (status.ok()) {
-    const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
-    status = CheckNotAllFailed(options, host.stats().records, static_cast<std::uint64_t>(failed));
-  }
-  const std::string_view ending = signals.stop_requested() ? "stopped" : "finished";
-  PrintSummary(status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
-               progress.Line(host.stats(), clock.Now(), /*is_last=*/true));
-  WriteErrorLines(runner::QueuesText(metrics));
-  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
+       .on_poll = [&check_stop] { check_stop(); }});
+  return RunAndReport(options, metrics, host.stats(), [&](const auto& is_stopped) {
+    check_stop = [&] {
+      if (is_stopped()) host.Stop();
+    };
+    return host.Run();
+  });
+}
+
+ExitCode RunWith(const runner::RunnerOptions& options) {
+  Status token = CheckClientToken(ServiceOptionsOf(options.tasks_at));
+  token.Update(CheckClientToken(ServiceOptionsOf(options.messages_at)));
+  if (!token.ok()) return FailSink(ExitCodeOfOpen(token), token);
+  return options.postgres.table.empty() ? RunOnSource(options) : RunOnTable(options);
 }
 
 }  // namespace

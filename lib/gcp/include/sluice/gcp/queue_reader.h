@@ -8,7 +8,10 @@
 // Failure: the status of the service or of gRPC.
 
 #include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "sluice/gcp/channel_pool.h"
 #include "sluice/status.h"
@@ -19,6 +22,7 @@ namespace sluice::gcp {
 /// The fields of a queue that the sinks need.
 struct QueueInfo {
   std::optional<Duration> tombstone_ttl;  // unset when the service does not report it
+  std::vector<std::pair<std::string, std::string>> header_overrides = {};
 };
 using QueueFacts = QueueInfo;  // its name in earlier releases
 

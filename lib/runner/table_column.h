@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What the mapping of rows needs to know about the columns of a table in PostgreSQL.
+//
+// Threading: values.
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace sluice::runner {
+
+struct TableColumn {
+  /// kTimestamp is the type without a time zone.
+  enum class Type : unsigned char { kOther, kBytea, kTimestamp, kDate };
+
+  std::string name;
+  Type type = Type::kOther;
+  bool is_serial = false;  // an identity, or a default from a sequence
+};
+
+/// Null if there is no such column.
+[[nodiscard]] inline const TableColumn* FindColumn(const std::vector<TableColumn>& columns,
+                                                   std::string_view name) {
+  const auto found = std::ranges::find(columns, name, &TableColumn::name);
+  return found == columns.end() ? nullptr : &*found;
+}
+
+}  // namespace sluice::runner
