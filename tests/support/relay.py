@@ -12,12 +12,17 @@ class Relay:
     def __init__(self, port):
         self._port = port
         self._ends = []
+        self.lost = None  # after lose_responses(), the bytes that were discarded
         self._listener = socket.create_server(("127.0.0.1", 0))
         threading.Thread(target=self._accept, daemon=True).start()
 
     @property
     def address(self):
         return f"127.0.0.1:{self._listener.getsockname()[1]}"
+
+    def lose_responses(self):
+        """Discards all that the server sends from now on."""
+        self.lost = b""
 
     def cut(self):
         """Resets both ends of all connections, and accepts no new ones."""
@@ -35,13 +40,15 @@ class Relay:
             far = socket.create_connection(("127.0.0.1", self._port))
             self._ends += [near, far]
             for source, sink in ((near, far), (far, near)):
-                threading.Thread(target=self._pass_on, args=(source, sink), daemon=True).start()
+                threading.Thread(target=self._pass_on, args=(source, sink, source is far), daemon=True).start()
 
-    @staticmethod
-    def _pass_on(source, sink):
+    def _pass_on(self, source, sink, is_from_server):
         try:
             while data := source.recv(65536):
-                sink.sendall(data)
+                if is_from_server and self.lost is not None:
+                    self.lost += data
+                else:
+                    sink.sendall(data)
         except OSError:
             pass
         source.close()

@@ -59,16 +59,51 @@ TEST(Order, KeepsAKeyWithOneStreamOfAClientUntilItReconnects) {
   const ReceiverId one =
       harness.OpenStream("sub", {.lease = kLease, .outstanding_max = 1, .client_id = "c"})->stream;
   harness.PublishData("top", {"a1", "a2", "a3"}, "a");
-  EXPECT_THAT(DataOf(harness.Take(one)), ElementsAre("a1"));
+  const auto held = harness.Take(one);
+  EXPECT_THAT(DataOf(held), ElementsAre("a1"));
   const ReceiverId stranger =
       harness.OpenStream("sub", {.lease = kLease, .client_id = "d"})->stream;
   const ReceiverId two = harness.OpenStream("sub", {.lease = kLease, .client_id = "c"})->stream;
   // The client reconnects while a lease of its first stream is open.
   harness.machine().CloseStream(one);
   const ReceiverId back = harness.OpenStream("sub", {.lease = kLease, .client_id = "c"})->stream;
+  EXPECT_THAT(harness.Take(back), IsEmpty()) << "a1 may have been lost";
+  harness.Modify("sub", held, kLease);
   EXPECT_THAT(DataOf(harness.Take(back)), ElementsAre("a2", "a3"));
   EXPECT_THAT(harness.Take(two), IsEmpty());
   EXPECT_THAT(harness.Take(stranger), IsEmpty());
+}
+
+TEST(Order, RedeliversALostMessageFirstWheneverTheServerNoticesTheBreak) {
+  for (const bool is_noticed_first : {true, false}) {
+    SCOPED_TRACE(is_noticed_first);
+    MessageMachineHarness harness;
+    harness.MakeTopic("top");
+    harness.MakeSubscription("sub", "top", {.is_ordered = true});
+    const StreamRequest request{.lease = kLease, .client_id = "c"};
+    const ReceiverId broken = harness.OpenStream("sub", request)->stream;
+    harness.PublishData("top", {"a1"}, "a");
+    ASSERT_THAT(harness.Take(broken), SizeIs(1));
+    if (is_noticed_first) harness.machine().CloseStream(broken);
+    const ReceiverId back = harness.OpenStream("sub", request)->stream;
+    harness.PublishData("top", {"a2"}, "a");
+    if (!is_noticed_first) harness.machine().CloseStream(broken);
+    harness.PublishData("top", {"a3"}, "a");
+    EXPECT_THAT(harness.Take(back), IsEmpty());
+    harness.RunFor(kLease);
+    EXPECT_THAT(DataOf(harness.Take(back)), ElementsAre("a1", "a2", "a3"));
+  }
+}
+
+TEST(Order, RedeliversTheLostResponseOfAPullFirst) {
+  MessageMachineHarness harness;
+  harness.MakeTopic("top");
+  harness.MakeSubscription("sub", "top", {.is_ordered = true});
+  harness.PublishData("top", {"a1", "a2"}, "a");
+  ASSERT_THAT(harness.Pull("sub", 1), SizeIs(1));
+  EXPECT_THAT(harness.Pull("sub"), IsEmpty());
+  harness.RunFor(kLease);
+  EXPECT_THAT(DataOf(harness.Pull("sub")), ElementsAre("a1", "a2"));
 }
 
 TEST(Order, RefusesAnEarlyAcknowledgementWithExactlyOnce) {

@@ -86,9 +86,9 @@ StatusOr<StreamOpened> MessageMachine::OpenStream(const SubscriptionName& name,
   auto receiver = std::make_unique<Receiver>();
   receiver->id = receiver->owner = s.next_receiver++;
   if (!request.client_id.empty()) {
-    // A client that reconnects gets the ordering keys of its ended stream back. Streams that are
-    // open at the same time own different keys: over two connections, the messages of a key could
-    // arrive out of order.
+    // A client that reconnects gets the ordering keys of its ended stream back; each continues when
+    // its outstanding messages are known to have arrived. Streams that are open at the same time
+    // own different keys: over two connections, the messages of a key could arrive out of order.
     MessageState::KeyOwner& owner = s.key_owners[{sub->resource.incarnation, request.client_id}];
     if (owner.id == 0) owner.id = receiver->id;
     if (!sub->IsOpen(owner.id)) receiver->owner = owner.id;

@@ -55,6 +55,7 @@ AckOutcome SubscriptionMachine::AcknowledgeOne(const LeaseToken& token, Time now
     MarkDone(token.sequence);
     return AckOutcome::kDone;
   }
+  held.has_arrived = true;
   if (config_.is_exactly_once) return AckOutcome::kUnordered;
   deadlines_.erase({held.until, token.sequence});
   ReportLeaseEnd(held);
@@ -100,6 +101,7 @@ bool SubscriptionMachine::ModifyDeadline(const LeaseToken& token, Duration exten
   }
   Held& held = entry->second;
   deadlines_.erase({held.until, token.sequence});
+  held.has_arrived = true;
   held.until = now + extension;
   deadlines_.emplace(held.until, token.sequence);
   if (IsRecorded(*entry)) RecordProgress(*entry);

@@ -17,6 +17,10 @@
 // exactly-once delivery it is refused as unordered instead. When a message fails, all later ones of
 // its key are withdrawn and delivered again after it, a few at a time (key_window.h).
 //
+// A stream that replaces an ended one of its client is another receiver with the same owner. What
+// was sent on the ended stream may have been lost, so the new one continues a key only after the
+// client has acknowledged the key's last outstanding message or extended its lease.
+//
 // Without exactly-once delivery an expired lease can still be acknowledged until the message is
 // delivered again.
 //
@@ -209,6 +213,8 @@ class SubscriptionMachine {
     std::int32_t failures = 0;
     std::uint32_t bytes = 0;  // leased
     bool was_delivered = false;
+    /// Outstanding: the client has extended or acknowledged this lease, so it has the message.
+    bool has_arrived = false;
     /// Of the lease; waiting: of the lease that expired, or zero.
     LeaseGeneration generation = 0;
     ReceiverId receiver = 0;  // leased
@@ -233,6 +239,9 @@ class SubscriptionMachine {
 
   // --- Pull ---
   bool CanDeliver(const Entry& entry, const Puller& puller) const;
+  /// Whether a message that is sent to `receiver` now cannot arrive without the key's outstanding
+  /// ones. The receiver belongs to the key's owner.
+  bool FollowsOutstanding(const Key& key, ReceiverId receiver) const;
   /// Whether the message is of a key that the puller does not own, and it may get no more keys.
   bool IsOverKeyLimit(const Entry& entry, const Puller& puller) const;
   /// Whether the pull may read on after a message that its key's narrow window blocks.

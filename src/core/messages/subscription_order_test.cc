@@ -301,5 +301,86 @@ TEST_F(SubscriptionOrder, RestoredFailureWaitsForEarlierMessagesOfItsKey) {
   EXPECT_THAT(Sequences(Pull(1, 1)), ElementsAre(2));
 }
 
+// Stream 1 has ended with messages 1 and 2 of a key outstanding, and message 3 is fresh. Later
+// streams belong to the same client. The parameter enables exactly-once delivery.
+class SubscriptionReconnect : public testing::SubscriptionMachineTest,
+                              public ::testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    Open({.is_ordered = true, .is_exactly_once = GetParam()});
+    for (int i = 0; i < 2; ++i) harness().Publish("key");
+    sent_ = PullOn(1);
+    ASSERT_THAT(Sequences(sent_), ElementsAre(1, 2));
+    harness().Publish("key");
+  }
+  std::vector<Delivery> PullOn(ReceiverId stream) {
+    return machine().Pull(100, kLease, stream, now_, /*owner=*/1);
+  }
+  bool Extend(const Delivery& delivery) {
+    return machine().ModifyDeadline(delivery.token, kLease, now_);
+  }
+
+  std::vector<Delivery> sent_;
+};
+INSTANTIATE_TEST_SUITE_P(ExactlyOnce, SubscriptionReconnect, ::testing::Bool());
+
+TEST_P(SubscriptionReconnect, LostMessageBlocksOnlyItsKeyUntilItIsRedelivered) {
+  EXPECT_TRUE(Extend(sent_[0]));
+  harness().Publish("other");
+  harness().Publish();
+  const auto others = PullOn(2);
+  EXPECT_THAT(Sequences(others), ElementsAre(4, 5));
+  for (const Delivery& each : others) EXPECT_EQ(Ack(each), AckOutcome::kDone);
+  EXPECT_EQ(Ack(sent_[0]), AckOutcome::kDone);
+  EXPECT_THAT(PullOn(2), IsEmpty());
+  RunFor(kLease);
+  EXPECT_THAT(Sequences(PullOn(2)), ElementsAre(2, 3));
+}
+
+TEST_P(SubscriptionReconnect, KeyContinuesWithoutDuplicatesAfterAnExtension) {
+  EXPECT_THAT(PullOn(2), IsEmpty());
+  EXPECT_TRUE(Extend(sent_[1]));
+  EXPECT_THAT(Sequences(PullOn(2)), ElementsAre(3));
+  harness().Publish("key");
+  EXPECT_THAT(Sequences(PullOn(2)), ElementsAre(4)) << "it follows 3 on the same stream";
+  for (const Delivery& each : sent_) EXPECT_EQ(Ack(each), AckOutcome::kDone);
+}
+
+TEST_P(SubscriptionReconnect, KeyContinuesAfterAnEarlyAcknowledgement) {
+  EXPECT_EQ(Ack(sent_[1]), GetParam() ? AckOutcome::kUnordered : AckOutcome::kDone);
+  EXPECT_THAT(Sequences(PullOn(2)), ElementsAre(3));
+}
+
+TEST_P(SubscriptionReconnect, EachNewStreamWaitsForWhatTheLastOneSent) {
+  EXPECT_TRUE(Extend(sent_[1]));
+  ASSERT_THAT(Sequences(PullOn(2)), ElementsAre(3));
+  harness().Publish("key");
+  EXPECT_THAT(PullOn(3), IsEmpty());
+}
+
+TEST_P(SubscriptionReconnect, EarlierLeaseProvesNothingAboutARedelivery) {
+  EXPECT_TRUE(Extend(sent_[1]));
+  EXPECT_TRUE(Nack(sent_[0]));
+  ASSERT_THAT(Sequences(machine().Pull(2, kLease, 2, now_, /*owner=*/1)), ElementsAre(1, 2));
+  EXPECT_FALSE(Extend(sent_[1]));
+  EXPECT_THAT(PullOn(3), IsEmpty());
+}
+
+TEST_P(SubscriptionReconnect, ReturnedMessageWaitsForALostOne) {
+  EXPECT_TRUE(machine().Return(sent_[1].token, now_));
+  EXPECT_THAT(PullOn(2), IsEmpty());
+  RunFor(kLease);
+  EXPECT_THAT(Sequences(PullOn(2)), ElementsAre(1, 2, 3));
+}
+
+TEST_P(SubscriptionReconnect, LostMessagesComeFirstAfterARestart) {
+  harness().Restart();
+  if (GetParam()) {  // the leases survive
+    EXPECT_THAT(PullOn(1), IsEmpty());
+    RunFor(kLease);
+  }
+  EXPECT_THAT(Sequences(PullOn(1)), ElementsAre(1, 2, 3));
+}
+
 }  // namespace
 }  // namespace sluice::core

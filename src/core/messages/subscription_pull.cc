@@ -104,8 +104,18 @@ bool SubscriptionMachine::CanDeliver(const Entry& entry, const Puller& puller) c
   // From the cursor on, an earlier message of the key may still be fresh.
   if (entry.first >= cursor_) return false;
   const Key& key = held.key->second;
-  if (key.owner == puller.owner) return key.window.HasRoom(key.outstanding.size());
+  if (key.owner == puller.owner) {
+    return key.window.HasRoom(key.outstanding.size()) && FollowsOutstanding(key, puller.receiver);
+  }
   return key.outstanding.empty() && (key.busy_until <= puller.now || !records_.IsOpen(key.owner));
+}
+
+// The last outstanding message stands for all. Each earlier one had arrived when it was sent, or
+// preceded it on the same stream, and a stream that loses a response loses all later ones.
+bool SubscriptionMachine::FollowsOutstanding(const Key& key, ReceiverId receiver) const {
+  if (key.outstanding.empty()) return true;
+  const Held& last = held_.find(*key.outstanding.rbegin())->second;
+  return last.receiver == receiver || last.has_arrived;
 }
 
 bool SubscriptionMachine::IsOverKeyLimit(const Entry& entry, const Puller& puller) const {
@@ -137,6 +147,7 @@ Delivery SubscriptionMachine::Lease(Entry& entry, Puller& puller, std::uint32_t 
   held.until = puller.deadline;
   held.receiver = puller.receiver;
   held.bytes = bytes;
+  held.has_arrived = false;
   deadlines_.emplace(puller.deadline, entry.first);
   if (HasKey(held)) {
     Key& key = held.key->second;

@@ -193,6 +193,34 @@ class Leases(PubsubTest):
         self.advance(0.35)
         self.assertEqual(sorted(texts(stream.wait_messages(10))), sent)
 
+    def test_a_reconnected_client_gets_no_message_before_a_lost_one_of_its_key(self):
+        self.new_topic()
+        for is_exactly_once in (False, True):
+            with self.subTest(is_exactly_once=is_exactly_once):
+                self.subscription += "x"
+                self.new_subscription(enable_message_ordering=True, enable_exactly_once_delivery=is_exactly_once)
+                relay = Relay(self.server.port)
+                first = {"subscription": self.subscription, "stream_ack_deadline_seconds": 10, "client_id": "c"}
+                broken = Stream(Clients(relay.address).subscriber, first)
+                self.publish("arrived 1", ordering_key="a")
+                held = broken.wait_messages(1)
+                self.modack(held, 60)  # as Google's libraries do on receipt
+                relay.lose_responses()
+                self.publish("lost 1", ordering_key="b")
+                wait_until(lambda: b"lost 1" in relay.lost, SOON, lambda: "the server did not send it")
+                relay.cut()
+                wait_until(
+                    lambda: metric_of_all_shards(self.server, "sluice_subscription_streams", self.subscription) == 0,
+                    SOON, lambda: "the server keeps the stream")
+
+                stream = self.stream(client_id="c")
+                self.publish("lost 2", ordering_key="b")
+                self.publish("arrived 2", ordering_key="a")
+                self.assertEqual(texts(stream.wait_messages(1)), ["arrived 2"])
+                self.ack(held + stream.messages)  # with exactly-once delivery, an invalid id would raise
+                self.advance(10.35)
+                self.assertEqual(texts(stream.wait_messages(3)), ["arrived 2", "lost 1", "lost 2"])
+
 
 class Credit(PubsubTest):
     def test_messages_outstanding(self):
