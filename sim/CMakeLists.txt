@@ -114,6 +114,12 @@ sluice_simulation_notices(messages
   reply-before-sync store-before-sync drop-unflushed drop-payload ignore-filter ignore-order
   ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses
   drop-before-move-is-flushed)
+if(NOT SLUICE_SANITIZE)
+  add_test(NAME simulation_of_messages_notices_assume-receipt
+    COMMAND sluice_sim --clients messages --seeds 300 --sabotage assume-receipt)
+  set_tests_properties(simulation_of_messages_notices_assume-receipt PROPERTIES
+    TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "lost in transit")
+endif()
 
 add_subdirectory(repair)
 

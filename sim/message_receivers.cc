@@ -35,6 +35,7 @@ struct MessageReceivers::Stream {
   SubscriptionSlot* subscription = nullptr;
   SubscriptionRecord* record = nullptr;
   core::ReceiverId id = 0;  // zero: not opened yet
+  std::string client_id;
   Receiver receiver;
   bool is_closed = false;
 };
@@ -97,12 +98,15 @@ void MessageReceivers::ServerCrashed() {
 void MessageReceivers::RandomCall() {
   std::erase_if(streams_, [](const auto& stream) { return stream->is_closed; });
   const std::uint64_t dice = random_.Below(100);
-  if (dice < 10) return CloseStream();
+  if (dice < 15) {
+    if (streams_.empty()) return;
+    return dice < 10 ? CloseStream(TakeStream()) : BreakConnection(TakeStream());
+  }
   SubscriptionSlot& subscription = context_.Pick(context_.subscriptions);
   if (!subscription.is_usable() || subscription.record->config().push) return;
-  if (dice < 25) return OpenStream(subscription);
-  if (dice < 30) return Peek(subscription);
-  if (dice < 35 && !streams_.empty()) return ChangeStream(*streams_.front());
+  if (dice < 30) return OpenStream(subscription, random_.Pick("", "client"));
+  if (dice < 35) return Peek(subscription);
+  if (dice < 40 && !streams_.empty()) return ChangeStream(*streams_.front());
   Pull(subscription);
 }
 
@@ -112,6 +116,7 @@ void MessageReceivers::Pull(SubscriptionSlot& subscription) {
   SubscriptionRecord* record = subscription.record;
   Receiver receiver;
   receiver.owner = fmt::format("pull {}", ++receiver_count_);
+  receiver.is_cut_off = !context_.is_draining && random_.OneIn(20);
   const std::size_t most = context_.is_draining ? 1000 : random_.Pick<std::size_t>(1, 3, 20);
   const Duration wait = random_.OneIn(2) ? absl::ZeroDuration() : random_.UpTo(absl::Seconds(5));
   world_.Send(
@@ -149,7 +154,7 @@ void MessageReceivers::Peek(SubscriptionSlot& subscription) {
 
 // --- Streams ---
 
-void MessageReceivers::OpenStream(SubscriptionSlot& subscription) {
+void MessageReceivers::OpenStream(SubscriptionSlot& subscription, const std::string& client_id) {
   auto stream = std::make_shared<Stream>();
   stream->subscription = &subscription;
   stream->record = subscription.record;
@@ -158,8 +163,8 @@ void MessageReceivers::OpenStream(SubscriptionSlot& subscription) {
   request.outstanding_max = random_.Pick(0, 1, 4);
   request.outstanding_bytes = random_.Pick(0, 0, 300);
   stream->receiver.owner = fmt::format("stream {}", ++receiver_count_);
-  if (random_.OneIn(3)) {
-    request.client_id = "client";
+  request.client_id = stream->client_id = client_id;
+  if (!client_id.empty()) {
     std::shared_ptr<Stream>& holder = key_holders_[subscription.record];
     if (holder == nullptr || holder->is_closed) {
       holder = stream;
@@ -186,13 +191,31 @@ void MessageReceivers::OpenStream(SubscriptionSlot& subscription) {
               });
 }
 
-void MessageReceivers::CloseStream() {
-  if (streams_.empty()) return;
-  const std::shared_ptr<Stream> stream = streams_[random_.Below(streams_.size())];
+std::shared_ptr<MessageReceivers::Stream> MessageReceivers::TakeStream() {
+  std::shared_ptr<Stream> stream = streams_[random_.Below(streams_.size())];
   std::erase(streams_, stream);
+  return stream;
+}
+
+void MessageReceivers::CloseStream(const std::shared_ptr<Stream>& stream) {
   std::erase_if(key_holders_, [&](const auto& each) { return each.second == stream; });
   world_.Send("close " + stream->receiver.owner, engine::CloseStream{stream->id},
               [stream](const engine::Reply&) { stream->is_closed = true; });
+}
+
+void MessageReceivers::BreakConnection(const std::shared_ptr<Stream>& stream) {
+  world_.Trace("the connection of {} breaks", stream->receiver.owner);
+  stream->receiver.is_cut_off = true;
+  Schedule(absl::Seconds(3), [this, stream] {
+    if (random_.OneIn(4)) {
+      Schedule(absl::Seconds(5), [this, stream] { CloseStream(stream); });
+    } else {
+      CloseStream(stream);
+    }
+    SubscriptionSlot& subscription = *stream->subscription;
+    if (!subscription.is_usable() || subscription.record->config().push) return;
+    OpenStream(subscription, stream->client_id);
+  });
 }
 
 void MessageReceivers::ChangeStream(Stream& stream) {
@@ -215,9 +238,17 @@ void MessageReceivers::Receive(SubscriptionSlot& subscription, SubscriptionRecor
     ids.push_back({messages.subscription, each.token});
     received_ids += fmt::format(" {}", each.token.sequence);
   }
-  world_.Trace("   {} of {} received{}", receiver.owner, record->name(), received_ids);
-  world_.report().counts["deliveries"] += ids.size();
+  world_.Trace("   {} of {} {}{}", receiver.owner, record->name(),
+               receiver.is_cut_off ? "lost" : "received", received_ids);
+  world_.report().counts[receiver.is_cut_off ? "deliveries lost" : "deliveries"] += ids.size();
   context_.checker.Received(*record, ToReceivedMessages(messages.messages), receiver, world_.now());
+  if (receiver.is_cut_off) {
+    if (world_.options().sabotage != Sabotage::kAssumeReceipt) return;
+    // The server takes an extension for proof that the messages have arrived.
+    return Schedule(absl::Milliseconds(1), [this, &subscription, record, ids] {
+      Modify(subscription, record, ids, absl::Seconds(10));
+    });
+  }
   for (const core::AckId& id : ids) subscription.old_ids.push_back(id);
   while (subscription.old_ids.size() > 50) subscription.old_ids.pop_front();
   Handle(subscription, record, ids, receiver.lease_min);

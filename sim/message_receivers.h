@@ -2,7 +2,8 @@
 #pragma once
 
 // Simulated subscribers: pulls, and streams with flow control. They acknowledge, nack, extend or
-// drop messages, close streams, and use expired acknowledgement ids.
+// drop messages, close streams, and use expired acknowledgement ids. Their connections break, which
+// loses the responses in transit.
 
 #include <cstdint>
 #include <map>
@@ -30,8 +31,13 @@ class MessageReceivers {
 
   void Pull(SubscriptionSlot& subscription);
   void Peek(SubscriptionSlot& subscription);
-  void OpenStream(SubscriptionSlot& subscription);
-  void CloseStream();
+  void OpenStream(SubscriptionSlot& subscription, const std::string& client_id);
+  /// Removes a random stream from `streams_`, which must not be empty.
+  std::shared_ptr<Stream> TakeStream();
+  void CloseStream(const std::shared_ptr<Stream>& stream);
+  /// Loses all further responses of the stream. Its client reconnects with the same client id,
+  /// before or after the server notices.
+  void BreakConnection(const std::shared_ptr<Stream>& stream);
   void ChangeStream(Stream& stream);
   void DrainOne(SubscriptionSlot& subscription);
 

@@ -42,6 +42,7 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"hide-losses", Sabotage::kHideLosses},
       {"any-predecessor", Sabotage::kAnyPredecessor},
       {"ignore-lease", Sabotage::kIgnoreLease},
+      {"assume-receipt", Sabotage::kAssumeReceipt},
       {"ignore-filter", Sabotage::kIgnoreFilter},
       {"ignore-order", Sabotage::kIgnoreOrder},
       {"ignore-exactly-once", Sabotage::kIgnoreExactlyOnce},

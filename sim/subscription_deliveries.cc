@@ -39,6 +39,7 @@ void SubscriptionRecord::Delivered(const TopicMessage& message, const ReceivedMe
   copy.lease = received.lease;
   copy.owner = receiver.owner;
   copy.stream = receiver.stream;
+  copy.is_lost = receiver.is_cut_off;
   copy.leased_until = now - answer_delay_ + receiver.lease_min;
   copy.lease_ended_by = now + receiver.lease_max + kPushSlack;
   // A lease from before a suspend is stored with an end that does not include the suspend.
@@ -80,6 +81,9 @@ void SubscriptionRecord::CheckOrder(const Copy& copy, const Receiver& receiver, 
                                   !before.is_nacked && before.lease_ended_by > now - answer_delay_;
     if (!is_with_receiver) {
       fail_(fmt::format("{} was delivered to {} before message {} of its key was acknowledged",
+                        Name(copy), receiver.owner, before.message->id));
+    } else if (before.is_lost && !receiver.is_cut_off) {
+      fail_(fmt::format("{} reached {} before message {} of its key, which was lost in transit",
                         Name(copy), receiver.owner, before.message->id));
     }
   });

@@ -37,6 +37,7 @@ struct Receiver {
   Duration lease_max;
   std::int64_t messages_max = 0;  // outstanding on the stream; zero: unlimited
   std::int64_t bytes_max = 0;
+  bool is_cut_off = false;  // what the server sends is lost in transit
 };
 
 /// The parts of an acknowledgement id.
@@ -122,6 +123,7 @@ class SubscriptionRecord {
     Time lease_ended_by = absl::InfinitePast();  // at the latest
     Time modified_at = absl::InfinitePast();     // time of the last request
     bool is_lease_stored = false;                // the lease survives a crash
+    bool is_lost = false;                        // the client never received it
     bool is_nacked = false;                      // a nack was acknowledged
     bool is_ack_pending = false;                 // an acknowledgement or a nack was sent
     int pending_acks = 0;                        // acknowledgements without a reply
