@@ -55,11 +55,13 @@ struct Lease {
     When return_at;            // kDelayed
     std::uint32_t stream = 0;  // which brought it
     State state = State::kHeld;
-    bool is_held = true;         // counts as held; delayed messages and those behind do not
+    bool is_held = true;         // counts as held; not if it is delayed, parked or behind
     bool is_lost = false;        // the service has refused an extension
     bool is_expired = false;     // lost, past `ends_at`, or behind such a message of its key
     bool is_suspending = false;  // has suspended its ordering key
     bool has_deadline = false;   // kDelayed: the service has accepted the long deadline
+    bool is_parked = false;      // see LeaseTable::Park
+    bool is_overdue = false;     // kDelayed: the delay is over, and was renewed since it is parked
     bool is_in_flight = false;   // kDelayed: a request for that is in flight
   };
 

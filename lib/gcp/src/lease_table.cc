@@ -32,6 +32,11 @@ Duration Between(env::MonotonicTime from, env::MonotonicTime to) {
   return absl::FromChrono(to - from);
 }
 
+/// The steps of all parked messages end together, so that they share their requests.
+env::MonotonicTime EndOfStep(env::MonotonicTime now) {
+  return After(now, kDelayStep - absl::FromChrono(now.time_since_epoch()) % kDelayStep);
+}
+
 }  // namespace
 
 std::optional<LeaseTable::Id> LeaseTable::Add(const MessageIdentity& message, std::string* ack_id,
@@ -123,19 +128,45 @@ Status LeaseTable::Return(Id id, Duration delay, Settled& settled, When now) {
   }
   // Nothing keeps an expired message from being redelivered, so its key has no reason to wait.
   if (lease->progress.is_suspending && lease->progress.is_expired) delay = absl::ZeroDuration();
-  const std::size_t delayed = leases_.size() - static_cast<std::size_t>(held_.messages) - behind_;
-  if (delay > absl::ZeroDuration() && delayed >= options_.delayed_max) {
+  const bool is_parked = lease->progress.is_parked && !lease->progress.is_expired;
+  const std::size_t delayed =
+      leases_.size() - static_cast<std::size_t>(held_.messages) - behind_ - parked_;
+  if (delay > absl::ZeroDuration() && delayed >= options_.delayed_max && !is_parked) {
     ReturnNow(lease);
     return ResourceExhausted("{} messages are delayed: this one is returned without a delay",
                              options_.delayed_max);
   }
   lease->settled = std::move(settled);
-  if (delay <= absl::ZeroDuration()) {
+  if (delay <= absl::ZeroDuration() && !is_parked) {
     ReturnNow(lease);
   } else {
     Delay(lease, After(now, delay));
   }
   return absl::OkStatus();
+}
+
+bool LeaseTable::Park(Id id, When now) {
+  if (!Holds(id, now)) return false;
+  Lease* const lease = leases_.Find(id);
+  Count(*lease, -1);
+  lease->progress.is_held = false;
+  lease->progress.is_parked = true;
+  Count(*lease, 1);
+  return true;
+}
+
+void LeaseTable::Unpark(Id id, When now) {
+  Lease* const lease = leases_.Find(id);
+  if (lease == nullptr || !lease->progress.is_parked) return;
+  Lease::Progress& progress = lease->progress;
+  Count(*lease, -1);
+  progress.is_parked = false;
+  progress.is_held = progress.state == State::kHeld;
+  progress.received_at = now;
+  Count(*lease, 1);
+  if (progress.state != State::kDelayed || !progress.is_overdue) return;
+  delays_.erase({progress.return_at, id});
+  delays_.emplace(progress.return_at = now, id);
 }
 
 void LeaseTable::SetAside(Lease* lease, State state) {
@@ -173,8 +204,13 @@ void LeaseTable::EndDelays(When now) {
   while (!delays_.empty() && delays_.begin()->first <= now) {
     Lease* const lease = leases_.Find(delays_.begin()->second);
     delays_.erase(delays_.begin());
-    // The service might get both requests in the wrong order. OnDelayed returns it.
-    if (!lease->progress.is_in_flight) ReturnNow(lease);
+    if (lease->progress.is_parked) {
+      lease->progress.is_overdue = true;
+      Delay(lease, EndOfStep(now));
+    } else if (!lease->progress.is_in_flight) {
+      // Otherwise the service might get both requests in the wrong order. OnDelayed returns it.
+      ReturnNow(lease);
+    }
   }
 }
 
@@ -338,7 +374,7 @@ std::optional<LeaseTable::Call> LeaseTable::Extend(When now) {
 }
 
 bool LeaseTable::IsHeldTooLong(const Lease& lease, When now) const {
-  return Between(lease.progress.received_at, now) >= options_.held_max;
+  return !lease.progress.is_parked && Between(lease.progress.received_at, now) >= options_.held_max;
 }
 
 void LeaseTable::OnResponse(const Call& call, const Status& status, When now,
@@ -450,7 +486,7 @@ void LeaseTable::OnDelayed(const LeaseResult& result, const Call& call, const Ac
     progress.ends_at = After(call.sent_at, call.deadline);
     if (!progress.has_deadline || (is_ending_ && progress.return_at > now)) return Remove(lease);
   }
-  if (progress.return_at <= now) ReturnNow(lease);
+  if (progress.return_at <= now && !progress.is_parked) ReturnNow(lease);
 }
 
 void LeaseTable::Settle(Lease* lease, const Status& status, PendingCallbacks* callbacks) {
@@ -459,7 +495,11 @@ void LeaseTable::Settle(Lease* lease, const Status& status, PendingCallbacks* ca
 
 void LeaseTable::Count(const Lease& lease, int sign) {
   const Lease::Progress& progress = lease.progress;
-  if (progress.state == State::kBehind) behind_ += static_cast<std::size_t>(sign);
+  if (progress.state == State::kBehind) {
+    behind_ += static_cast<std::size_t>(sign);
+  } else if (progress.is_parked) {
+    parked_ += static_cast<std::size_t>(sign);
+  }
   if (progress.stream == stream_) on_stream_ += sign;
   if (!progress.is_held && progress.stream != stream_) return;
   Load& load = progress.is_held ? held_ : delayed_on_stream_;
@@ -493,6 +533,7 @@ void LeaseTable::FailPending(const Status& why, PendingCallbacks* callbacks) {
   suspended_.clear();
   to_release_.clear();
   behind_ = 0;
+  parked_ = 0;
   releasing_ = 0;
 }
 

@@ -16,6 +16,9 @@
 // A message that is returned with a delay is kept from redelivery by a long deadline, and returned
 // when its delay is over. If the process dies meanwhile, the deadline returns it, up to 15 s late.
 //
+// A parked message waits for an unknown time. If it is delayed, its delay is renewed in short
+// steps, so that it does not outlast a process that dies by more than 20 s.
+//
 // A message that must not be overtaken suspends its ordering key before it is returned. The later
 // messages of the key stay leased. A nack makes the service withdraw and redeliver them, but copies
 // that it had sent before may still be on the stream, and look like redeliveries. So the nack waits
@@ -82,6 +85,9 @@ class LeaseTable {
   /// FAILED_PRECONDITION if it was already acknowledged or returned; RESOURCE_EXHAUSTED if there
   /// are `delayed_max` delayed messages, and it is returned without a delay.
   Status Return(Id id, Duration delay, Settled& settled, When now);
+  /// See Subscriber::Park and Unpark.
+  [[nodiscard]] bool Park(Id id, When now);
+  void Unpark(Id id, When now);
   /// For the end: returns all messages that are neither acknowledged nor returned, and forgets
   /// delayed ones as soon as the service has their deadline. Requires: no stream is open.
   void ReturnAll();
@@ -136,10 +142,10 @@ class LeaseTable {
     std::int64_t messages = 0;
     std::int64_t bytes = 0;
   };
-  /// What is held, without delayed messages.
+  /// What is held, without delayed and parked messages.
   [[nodiscard]] const Load& held() const { return held_; }
-  /// Of the messages that came since the last BeginStream: the delayed ones with those behind them,
-  /// and the number of all.
+  /// Of the messages that came since the last BeginStream: the delayed and parked ones with
+  /// those behind them, and the number of all.
   [[nodiscard]] const Load& delayed_on_stream() const { return delayed_on_stream_; }
   [[nodiscard]] std::int64_t on_stream() const { return on_stream_; }
   /// Messages of suspended keys.
@@ -234,6 +240,7 @@ class LeaseTable {
   Load delayed_on_stream_;
   std::int64_t on_stream_ = 0;
   std::uint32_t stream_ = 0;
+  std::size_t parked_ = 0;  // without those in the state kBehind
 
   When expire_at_ = When::max();  // no lease expires before
   bool has_expiry_ = false;

@@ -93,6 +93,21 @@ class Subscriber::Impl final : private PullStream::Owner,
     WakeAfterChange();
   }
 
+  bool Park(std::uint64_t lease) {
+    const env::MutexLock lock(mutex_);
+    const bool was_full = !state_.HasRoom();
+    const bool is_parked = state_.leases().Park(lease, clock_.Now());
+    // No request follows whose response would let a stream without room be read again.
+    was_full ? WakeBy(Deadline::min()) : WakeAfterChange();
+    return is_parked;
+  }
+
+  void Unpark(std::uint64_t lease) {
+    const env::MutexLock lock(mutex_);
+    state_.leases().Unpark(lease, clock_.Now());
+    WakeAfterChange();
+  }
+
   void SetFlow(const FlowLimit& flow) {
     SLUICE_CHECK(settings_.flow.has_value(), "SetFlow requires SubscriberSettings::flow");
     const env::MutexLock lock(mutex_);
@@ -317,6 +332,8 @@ bool Subscriber::Holds(std::uint64_t lease) { return impl_->Holds(lease); }
 void Subscriber::SuspendKey(std::uint64_t lease, LaterMessages later) {
   impl_->SuspendKey(lease, later);
 }
+bool Subscriber::Park(std::uint64_t lease) { return impl_->Park(lease); }
+void Subscriber::Unpark(std::uint64_t lease) { impl_->Unpark(lease); }
 void Subscriber::SetFlow(const FlowLimit& flow) { impl_->SetFlow(flow); }
 void Subscriber::Drain() { impl_->Drain(); }
 bool Subscriber::is_drained() const { return impl_->is_drained(); }

@@ -396,6 +396,45 @@ TEST_F(LeaseTableTest, ALongDelayIsKeptByDeadlinesThatTheServiceAccepts) {
   EXPECT_EQ(Next().kind, Kind::kReturn);
 }
 
+TEST_F(LeaseTableTest, ParkedDelaysAreRenewedTogetherUntilTheyAreUnparked) {
+  std::vector<LeaseTable::Id> ids;
+  for (const char* name : {"a", "b", "c", "d"}) {  // more than delayed_max
+    ASSERT_TRUE(table.Park(ids.emplace_back(Add(name)), now));
+    Return(ids.back(), absl::Seconds(ids.size()));
+  }
+  Respond(Next(), Status());
+  EXPECT_THAT(outcomes, ElementsAre(Status(), Status(), Status(), Status()));
+  int calls = 0;
+  for (int second = 1; second <= 295; ++second) {
+    now += 1s;
+    while (const auto call = table.NextCall(now)) {
+      ASSERT_EQ(call->kind, Kind::kDelay);
+      ASSERT_LE(call->deadline, absl::Seconds(20));
+      ++calls;
+      Respond(*call, Status());
+    }
+  }
+  EXPECT_EQ(calls, 4 + 29) << "one at the end of each delay, and then one for each step";
+  table.Unpark(ids[1], now);
+  const auto call = Next();
+  EXPECT_EQ(call.kind, Kind::kReturn);
+  EXPECT_THAT(Ids(call), ElementsAre("ack-b"));
+}
+
+TEST_F(LeaseTableTest, AParkedMessageIsNotCountedAndOutlastsHeldMax) {
+  const auto id = Add("a");
+  ASSERT_TRUE(table.Park(id, now));
+  EXPECT_EQ(table.held().messages, 0);
+  now += 2h;
+  const auto call = Next();
+  EXPECT_EQ(call.kind, Kind::kExtend);
+  Respond(call, Status());
+  table.Unpark(id, now);
+  EXPECT_EQ(table.held().messages, 1);
+  now += 45s;
+  EXPECT_EQ(Next().kind, Kind::kExtend);
+}
+
 TEST_F(LeaseTableTest, EqualDelaysShareARequest) {
   Return(Add("a"), absl::Seconds(3));
   Return(Add("b"), absl::Seconds(100));

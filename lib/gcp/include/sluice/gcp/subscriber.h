@@ -82,6 +82,12 @@ class Subscriber {
   /// They stay leased until this one is returned, and do not count towards the limits. Requires
   /// SubscriberSettings::flow.
   void SuspendKey(std::uint64_t lease, LaterMessages later);
+  /// Keeps a message leased until `Unpark`, regardless of `held_max`, and without counting it
+  /// towards any limit: the caller limits the parked messages. If it is returned meanwhile, its
+  /// redelivery waits for both its delay and `Unpark`. False unless `Holds`.
+  [[nodiscard]] bool Park(std::uint64_t lease);
+  /// A message that was not returned counts as held again, and its `held_max` starts over.
+  void Unpark(std::uint64_t lease);
   /// Changes the limit. Requires SubscriberSettings::flow.
   void SetFlow(const FlowLimit& flow);
 
