@@ -12,8 +12,8 @@ set(codec_sources
 # Handlers and their messages.
 set(consumer_sources
   src/consumer.cc src/dead_letter.cc src/handler_pool.cc src/key_queues.cc src/message.cc
-  src/middleware_chain.cc src/prefetch.cc src/retry_backoff.cc src/runner.cc src/runner_calls.cc src/settings.cc
-  src/settler.cc src/stats.cc)
+  src/middleware_chain.cc src/parked_messages.cc src/prefetch.cc src/retry_backoff.cc src/runner.cc src/runner_calls.cc
+  src/runner_pause.cc src/settings.cc src/settler.cc src/stats.cc)
 
 sluice_library(sluice_consumer
   SOURCES ${broker_sources} ${codec_sources} ${consumer_sources}

@@ -6,7 +6,9 @@ sluice_library(sluice_subscriber_sim
 target_include_directories(sluice_subscriber_sim PUBLIC
   "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/consumer/src" "${PROJECT_SOURCE_DIR}/lib/gcp/src")
 
-sluice_executable(sluice_consumer_sim SOURCES checker.cc main.cc process.cc DEPS sluice_subscriber_sim)
+sluice_library(sluice_consumer_process_sim SOURCES checker.cc process.cc DEPS sluice_subscriber_sim)
+sluice_executable(sluice_consumer_sim SOURCES main.cc DEPS sluice_consumer_process_sim)
+sluice_test(consumer_pause_test OPTIMISED SOURCES pause_test.cc DEPS sluice_consumer_process_sim)
 sluice_executable(sluice_source_sim SOURCES source_main.cc DEPS sluice_subscriber_sim sluice_task_sink)
 sluice_test_code(sluice_source_sim)
 

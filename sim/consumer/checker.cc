@@ -39,6 +39,12 @@ int Checker::ExcusedAttempts(std::size_t message) const {
       settings.timeout != absl::InfiniteDuration()) {
     excused += drains_over_;
   }
+  // A retry that waits during a pause is returned at a stop and after lease_max. Without room for
+  // its content, it is returned when the pause ends.
+  if (scenario_.has_circuit_breaker) {
+    excused += stops_ + static_cast<int>((world_.now() - World::kStart) / settings.lease_max);
+    if (scenario_.padding_bytes > 0) ++excused;
+  }
   // The consumer could not move an earlier message of the key to the dead letter topic itself.
   for (std::size_t i = 0; has_lane && i < message; ++i) {
     const bool was_exhausted = records_[i].runs + fault_attempts_ + drains_over_ >= kAttemptsMax;
@@ -75,7 +81,7 @@ int Checker::OnStart(int process, const consumer::Message& message,
   if (scenario_.is_exactly_once && !service_.IsLeasedTo(number, process)) {
     Fail(fmt::format("m{} runs without a lease", number));
   }
-  ++runs_;
+  starts_.push_back({world_.now(), number, message.attempt().value_or(0)});
   return record.runs++;
 }
 

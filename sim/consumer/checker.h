@@ -25,6 +25,13 @@ namespace sluice::sim::consumers {
 
 class Checker {
  public:
+  /// A call of the handler, for one message.
+  struct Start {
+    Time time;
+    std::size_t message = 0;
+    int attempt = 0;  // 0: not counted
+  };
+
   Checker(World* world, Service* service);
 
   /// Returns how often the message has been run before.
@@ -34,13 +41,16 @@ class Checker {
   void OnConfirmed(std::size_t message);
   /// A fault may cost every message this many attempts.
   void OnFault(int attempts) { fault_attempts_ += attempts; }
+  /// A consumer begins to stop.
+  void OnStop() { ++stops_; }
   /// The drain time of a consumer has run out.
   void OnDrainOver();
   void CheckEnd();
   void Fail(std::string failure);
 
   [[nodiscard]] const std::vector<std::string>& failures() const { return failures_; }
-  [[nodiscard]] std::uint64_t runs() const { return runs_; }
+  [[nodiscard]] std::uint64_t runs() const { return starts_.size(); }
+  [[nodiscard]] const std::vector<Start>& starts() const { return starts_; }
   [[nodiscard]] std::uint64_t dead_letters() const { return dead_letters_; }
 
  private:
@@ -62,7 +72,8 @@ class Checker {
   std::vector<bool> is_dead_letter_;  // as far as it has been looked up
   int fault_attempts_ = 0;
   int drains_over_ = 0;
-  std::uint64_t runs_ = 0;
+  int stops_ = 0;
+  std::vector<Start> starts_;
   std::uint64_t dead_letters_ = 0;
   std::vector<std::string> failures_;
 };

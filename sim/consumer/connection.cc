@@ -66,6 +66,12 @@ class Connection::Handle final : public consumer::Receiver {
     Change().leases().SuspendKey(lease, later);
     return true;
   }
+  [[nodiscard]] bool Park(std::uint64_t lease) override {
+    return Change().leases().Park(lease, connection_.host_.Now());
+  }
+  void Unpark(std::uint64_t lease) override {
+    Change().leases().Unpark(lease, connection_.host_.Now());
+  }
   [[nodiscard]] bool Drain() override {
     Change().Drain();
     return true;

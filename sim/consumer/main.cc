@@ -29,12 +29,18 @@ struct RunReport {
   std::uint64_t streams = 0;
 };
 
+Scenario MakeScenarioWithOutage(Random& random) {
+  Scenario scenario = MakeScenario(random);
+  AddOutage(random, &scenario);
+  return scenario;
+}
+
 /// Publishes the messages of a scenario, and restarts and disturbs its consumers until the
 /// subscription is empty.
 class Operator {
  public:
   Operator(std::uint64_t seed, Sabotage sabotage, bool is_verbose)
-      : world_(seed, sabotage, is_verbose) {}
+      : world_(seed, sabotage, is_verbose, seed % 4 == 3 ? MakeScenarioWithOutage : MakeScenario) {}
 
   RunReport Run() {
     world_.Trace("{}", scenario_.ToString());

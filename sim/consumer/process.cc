@@ -104,6 +104,9 @@ class Process::Handler final : public consumer::internal::AnyHandler {
   void Run(consumer::internal::Call& call) const override {
     const auto run = std::make_shared<Running>();
     run->call = &call;
+    const Duration elapsed = world_.now() - World::kStart;
+    run->is_in_outage =
+        elapsed >= world_.scenario.outage_begin && elapsed < world_.scenario.outage_end;
     Duration duration;
     for (const consumer::Message& message : call.messages) {
       const Script& script = world_.scenario.messages[NumberOf(message.raw())];
@@ -127,6 +130,7 @@ class Process::Handler final : public consumer::internal::AnyHandler {
   struct Running {
     consumer::internal::Call* call = nullptr;  // null when it has ended
     std::vector<bool> fails;
+    bool is_in_outage = false;
     std::optional<std::stop_callback<std::function<void()>>> on_stop;
   };
 
@@ -135,7 +139,9 @@ class Process::Handler final : public consumer::internal::AnyHandler {
     if (call == nullptr) return;
     run.on_stop.reset();
     for (std::size_t i = 0; i < call->messages.size(); ++i) {
-      call->results.push_back(ResultOf(call->messages[i], run.fails[i]));
+      call->results.push_back(run.is_in_outage
+                                  ? consumer::internal::OutcomeResult(consumer::Retry("outage"))
+                                  : ResultOf(call->messages[i], run.fails[i]));
     }
     call->Finish();
   }
@@ -186,17 +192,23 @@ Process::Process(World* world, Service* service, Checker* checker, int id)
   context_.fail = [this](const Status& error) { checker_.Fail(error.ToString()); };
 
   consumer::SubscriptionPlan plan{.subscription = kSubscription};
-  if (!scenario.is_restricted) plan = {kSubscription, kTopic, kDeadLetterTopic, kAttemptsMax};
+  if (!scenario.is_restricted && scenario.has_dead_letter_policy)
+    plan = {kSubscription, kTopic, kDeadLetterTopic, kAttemptsMax};
   consumer::DeadLetterPolicy policy =
       PrepareResources(*broker_, {plan}, consumer::ConsumerOptions::Resources::kWrite, context_.log)
           .value()
           .front();
   if (world_.sabotage == Sabotage::kAssumeNoPolicy) policy.is_known = true;
+  consumer::HandlerSettings settings = scenario.settings;
+  if (scenario.has_circuit_breaker) {
+    settings.circuit_breaker =
+        std::make_shared<env::CircuitBreaker>(env::CircuitBreakerOptions{.log = context_.log});
+  }
   runner_ = std::make_shared<consumer::Runner>(
       &context_,
       consumer::Registration{.subscription = kSubscription,
                              .handler = std::make_unique<Handler>(&host_, checker),
-                             .settings = scenario.settings},
+                             .settings = std::move(settings)},
       policy);
   runner_->Open();
 }
@@ -218,6 +230,7 @@ void Process::Stop(std::function<void()> exited) {
   is_stopping_ = true;
   host_.Run(world_.now(), [this, exited = std::move(exited)] {
     world_.Trace("p{}: stops", host_.id());
+    checker_.OnStop();
     RunShutdownStep(0, exited);
   });
 }

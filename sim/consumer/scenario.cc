@@ -78,16 +78,27 @@ Scenario MakeScenario(Random& random) {
   return scenario;
 }
 
+void AddOutage(Random& random, Scenario* scenario) {
+  scenario->has_circuit_breaker = true;
+  scenario->outage_begin = random.UpTo(scenario->period / 2);
+  scenario->outage_end = scenario->outage_begin + absl::Seconds(random.Pick(1, 20, 100));
+  scenario->period = std::max(scenario->period, scenario->outage_end);
+}
+
 std::string Scenario::ToString() const {
   return fmt::format(
       "{} messages of up to {}{}{}{}{}{}; {} consumers with {} workers, batch {}, at most {} "
-      "messages, lease {}, backoff {}, timeout {}, overtime {}; {} restarts, {} faults",
+      "messages, lease {}, backoff {}, timeout {}, overtime {}; {} restarts, {} faults{}",
       messages.size(), absl::FormatDuration(duration_max), is_uneven ? ", uneven" : "",
       is_ordered ? ", ordered" : "", is_exactly_once ? ", exactly once" : "",
       is_restricted ? ", restricted" : "", has_sticky_keys ? ", sticky keys" : "", consumers,
       settings.workers, settings.batch, settings.messages_max, absl::FormatDuration(settings.lease),
       absl::FormatDuration(settings.backoff), absl::FormatDuration(settings.timeout),
-      absl::FormatDuration(overtime), restarts, faults);
+      absl::FormatDuration(overtime), restarts, faults,
+      has_circuit_breaker
+          ? fmt::format("; an outage from {} to {}", absl::FormatDuration(outage_begin),
+                        absl::FormatDuration(outage_end))
+          : "");
 }
 
 }  // namespace sluice::sim::consumers

@@ -64,10 +64,19 @@ struct Scenario {
   int faults = 0;   // crashes, suspensions and network outages
   Duration period;  // in which restarts and faults happen
   std::vector<Script> messages;
+  std::size_t padding_bytes = 0;  // of each message
+
+  bool has_dead_letter_policy = true;
+  bool has_circuit_breaker = false;
+  /// Every run that starts between these times, counted from the start, fails.
+  Duration outage_begin;
+  Duration outage_end;
 
   [[nodiscard]] std::string ToString() const;
 };
 
 [[nodiscard]] Scenario MakeScenario(Random& random);
+/// Gives the consumers a circuit breaker, and their handlers an outage.
+void AddOutage(Random& random, Scenario* scenario);
 
 }  // namespace sluice::sim::consumers

@@ -91,7 +91,7 @@ void Service::Publish(std::size_t number) {
   pubsub::PublishRequest request;
   request.set_topic(kTopic);
   pubsub::PubsubMessage& message = *request.add_messages();
-  message.set_data(std::to_string(number));
+  message.set_data(std::to_string(number) + std::string(world_.scenario.padding_bytes, ' '));
   message.set_ordering_key(world_.scenario.messages[number].key);
   const bool is_published =
       Ask([&](consumer::LocalService& local) { return local.Publish(request).ok(); });

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -23,8 +24,9 @@ using Action = absl::AnyInvocable<void()>;
 
 class World {
  public:
-  World(std::uint64_t seed, Sabotage rule, bool is_verbose)
-      : random(seed), scenario(MakeScenario(random)), sabotage(rule), is_verbose_(is_verbose) {}
+  World(std::uint64_t seed, Sabotage rule, bool is_verbose,
+        const std::function<Scenario(Random&)>& make_scenario = MakeScenario)
+      : random(seed), scenario(make_scenario(random)), sabotage(rule), is_verbose_(is_verbose) {}
 
   [[nodiscard]] Time now() const { return loop.now(); }
   [[nodiscard]] env::MonotonicTime Monotonic() const {

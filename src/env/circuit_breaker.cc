@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
+#include <algorithm>
 
 #include "env/backoff.h"
 
@@ -13,28 +13,65 @@ namespace {
 /// With the head start below and the callers' polling, a probe follows at least every 10 s.
 constexpr BackoffPolicy kProbeBackoff{
     .initial = absl::Milliseconds(250), .max = absl::Seconds(8), .multiplier = 2};
-/// An item that has never failed is the better probe, so the others wait this much longer.
-constexpr auto kHeadStart = std::chrono::milliseconds(500);
-constexpr std::size_t kFailedItemsMax = 10'000;
+/// An untried item is the better probe, so no retry starts for this long after one.
+constexpr Duration kHeadStart = absl::Milliseconds(500);
+constexpr Duration kHoldMargin = absl::Seconds(2);
+/// With fewer attempts, a reserve would leave too few probes to notice the end of an outage.
+constexpr std::int64_t kAttemptsToReserve = 5;
+/// Twice as many as a consumer holds back.
+constexpr std::size_t kFailedItemsMax = 20'000;
 
 }  // namespace
 
-bool CircuitBreaker::MayStart(std::string_view id, MonotonicTime now) {
+bool CircuitBreaker::IsPaused(MonotonicTime now) {
   const MutexLock lock(mutex_);
-  if (!IsPaused(now)) return true;
-  if (now < (failed_.contains(id) ? probe_at_ + kHeadStart : probe_at_)) {
-    holds_until_ = After(now, 8 * kPollInterval);
-    return false;
+  return CheckPause(now);
+}
+
+CircuitBreaker::Admission CircuitBreaker::Classify(const Attempt& attempt,
+                                                   MonotonicTime now) const {
+  const MutexLock lock(mutex_);
+  if (attempt.is_last()) {
+    const bool is_reserved = attempt.number_max >= kAttemptsToReserve && paused_at_.has_value() &&
+                             now < After(*paused_at_, kLastAttemptReserve);
+    return is_reserved ? Admission::kReserved : Admission::kProbe;
   }
-  probe_at_ = After(now, kProbeBackoff.Delay(++probes_));
-  return true;
+  const bool is_retry = attempt.number > 0 ? attempt.number > 1 : failed_.contains(attempt.id);
+  return is_retry ? Admission::kProbe : Admission::kUntried;
+}
+
+Duration CircuitBreaker::Admit(Admission admission, MonotonicTime now) {
+  const MutexLock lock(mutex_);
+  if (!CheckPause(now)) return absl::ZeroDuration();
+  const MonotonicTime due = admission == Admission::kUntried ? untried_at_ : probe_at_;
+  if (admission == Admission::kReserved || now < due) {
+    holds_until_ = After(now, kHoldMargin);
+    if (admission == Admission::kReserved) return kPollInterval;
+    return std::min(absl::FromChrono(due - now), kPollInterval);
+  }
+  if (admission == Admission::kUntried) {
+    untried_at_ = After(now, absl::Seconds(1) / kUntriedPerSecond);
+    probe_at_ = std::max(probe_at_, After(now, kHeadStart));
+  } else {
+    probe_at_ = After(now, kProbeBackoff.Delay(++probes_));
+  }
+  return absl::ZeroDuration();
+}
+
+void CircuitBreaker::Refund(Admission admission, MonotonicTime now) {
+  const MutexLock lock(mutex_);
+  (admission == Admission::kUntried ? untried_at_ : probe_at_) = now;
+}
+
+bool CircuitBreaker::MayStart(std::string_view id, MonotonicTime now) {
+  return Admit(Classify({.id = id}, now), now) == absl::ZeroDuration();
 }
 
 void CircuitBreaker::OnSuccess() {
   const MutexLock lock(mutex_);
   if (paused_at_.has_value()) {
     Log("resuming after a success");
-    failed_.clear();  // these failures were not the fault of the items
+    ++resumptions_;
   }
   paused_at_.reset();
   new_failures_ = 0;
@@ -45,34 +82,44 @@ Duration CircuitBreaker::OnFailure(std::string_view id, std::string_view reason,
                                    MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (failed_.size() >= kFailedItemsMax) failed_.clear();
-  if (failed_.emplace(id).second && ++new_failures_ == kFailuresToPause) {
+  // A failure before the last resumption may not have been the item's fault, so this one counts.
+  const auto [item, is_first] = failed_.emplace(id, resumptions_);
+  const bool is_new = is_first || std::exchange(item->second, resumptions_) != resumptions_;
+  if (is_new && ++new_failures_ == kFailuresToPause) {
     BeginPause(fmt::format("{} different attempts have failed in a row, the last with: {}",
                            kFailuresToPause, reason),
                now);
   }
-  return IsPaused(now) ? absl::FromChrono(now - *paused_at_) : absl::ZeroDuration();
+  return CheckPause(now) ? absl::FromChrono(now - *paused_at_) : absl::ZeroDuration();
 }
 
 bool CircuitBreaker::Pause(std::string_view reason, MonotonicTime now) {
   const MutexLock lock(mutex_);
   BeginPause(reason, now);
-  return IsPaused(now);
+  return CheckPause(now);
 }
 
-bool CircuitBreaker::IsHoldingWork(MonotonicTime now) const {
+void CircuitBreaker::OnHolding(MonotonicTime now) {
   const MutexLock lock(mutex_);
-  return now < holds_until_;
+  holds_until_ = After(now, kHoldMargin);
+}
+
+MonotonicTime CircuitBreaker::holds_until() const {
+  const MutexLock lock(mutex_);
+  return holds_until_;
 }
 
 void CircuitBreaker::BeginPause(std::string_view reason, MonotonicTime now) {
   if (paused_at_.has_value() || has_given_up_) return;
   paused_at_ = now;
   probes_ = 1;
-  probe_at_ = After(now, kProbeBackoff.initial);
-  Log(fmt::format("pausing, and probing at least every 10s: {}", reason));
+  probe_at_ = After(now, kProbeBackoff.initial + kHeadStart);
+  untried_at_ = now;
+  Log(fmt::format("pausing until an attempt succeeds, and probing meanwhile: {}{}{}", reason,
+                  options_.advice.empty() ? "" : "; ", options_.advice));
 }
 
-bool CircuitBreaker::IsPaused(MonotonicTime now) {
+bool CircuitBreaker::CheckPause(MonotonicTime now) {
   if (paused_at_.has_value() && now >= After(*paused_at_, options_.pause_max)) {
     paused_at_.reset();
     has_given_up_ = true;

@@ -3,10 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <string>
 
 namespace sluice::env::circuit_breaker_test {
 namespace {
+
+using Admission = CircuitBreaker::Admission;
 
 class CircuitBreakerTest : public ::testing::Test {
  protected:
@@ -31,11 +34,11 @@ class CircuitBreakerTest : public ::testing::Test {
 TEST_F(CircuitBreakerTest, ItemsThatAlwaysFailCauseNoPause) {
   for (int round = 0; round < 3; ++round) {
     FailNewItems(CircuitBreaker::kFailuresToPause - 1);
-    EXPECT_TRUE(breaker_.MayStart("healthy", now_));
+    EXPECT_FALSE(breaker_.IsPaused(now_));
     breaker_.OnSuccess();
   }
   for (int i = 0; i < items_; ++i) breaker_.OnFailure(std::to_string(i), "again", now_);
-  EXPECT_TRUE(breaker_.MayStart("healthy", now_));
+  EXPECT_FALSE(breaker_.IsPaused(now_));
 }
 
 TEST_F(CircuitBreakerTest, AnOutageAdmitsOneProbeAtATimeUntilOneSucceeds) {
@@ -49,6 +52,43 @@ TEST_F(CircuitBreakerTest, AnOutageAdmitsOneProbeAtATimeUntilOneSucceeds) {
   EXPECT_GT(breaker_.OnFailure("0", "down", now_), absl::Minutes(2));
   breaker_.OnSuccess();
   EXPECT_EQ(WaitToStart("0") + WaitToStart("1"), absl::ZeroDuration());
+}
+
+TEST_F(CircuitBreakerTest, UntriedItemsStartAtALimitedRateAndKeepProbesWaiting) {
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  int started = 0;
+  for (int step = 0; step < 20'000; ++step) {
+    EXPECT_FALSE(breaker_.MayStart("0", now_));
+    if (breaker_.MayStart("new", now_)) ++started;
+    now_ = After(now_, absl::Milliseconds(1));
+  }
+  EXPECT_EQ(started, 20 * 25);
+}
+
+TEST_F(CircuitBreakerTest, OnlyAFirstAttemptThatIsNotTheLastCountsAsUntried) {
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  const auto classify = [this](std::int64_t number, std::int64_t number_max) {
+    return breaker_.Classify({.id = "0", .number = number, .number_max = number_max}, now_);
+  };
+  EXPECT_EQ(classify(1, 0), Admission::kUntried);
+  EXPECT_EQ(classify(1, 2), Admission::kUntried);
+  EXPECT_EQ(classify(0, 0), Admission::kProbe);
+  EXPECT_EQ(classify(1, 1), Admission::kProbe);
+  EXPECT_EQ(classify(4, 4), Admission::kProbe);
+  EXPECT_EQ(classify(4, 5), Admission::kProbe);
+  EXPECT_EQ(classify(5, 5), Admission::kReserved);
+  now_ = After(now_, CircuitBreaker::kLastAttemptReserve);
+  EXPECT_EQ(classify(5, 5), Admission::kProbe);
+}
+
+TEST_F(CircuitBreakerTest, AfterAResumptionOldFailuresAreStillRetriesAndCanCauseANewPause) {
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  breaker_.OnSuccess();
+  for (int i = 0; i < items_; ++i) {
+    EXPECT_EQ(breaker_.Classify({.id = std::to_string(i)}, now_), Admission::kProbe);
+    breaker_.OnFailure(std::to_string(i), "again", now_);
+  }
+  EXPECT_TRUE(breaker_.IsPaused(now_));
 }
 
 TEST_F(CircuitBreakerTest, AfterTheLongestPauseThereIsNoneUntilASuccess) {

@@ -31,10 +31,20 @@ class BothRunners:
     def test_an_outage_pauses_the_run(self):
         process = self.start("sh", "-c", "test -e up || { echo >>failures; exit 1; }")
         self.wait_for("pausing")
-        self.wait_for("\n" * 12, "failures")
+        self.wait_for("--no-pause")
+        self.wait_for("\n" * (COUNT + 1), "failures")  # each item once, and a probe
         self.write("up", "")
         self.assert_all_done(process)
-        self.assertLess(len(self.read("failures")), COUNT)
+        self.assertLess(len(self.read("failures")), 2 * COUNT)
+
+    def test_bad_items_do_not_stop_a_good_one_before_or_after_a_restart(self):
+        for good in ("good-1", "good-2"):
+            process = self.spawn(*self.runner, "--", "sh", "-c", 'echo "$0 $(cat)" | grep good- >>done')
+            self.wait_for("pausing")
+            self.add(good)
+            self.wait_for(good, "done")
+            process.terminate()
+            self.assertEqual(process.wait(SOON), 0, self.read("out"))
 
     def test_a_missing_command_costs_no_attempt(self):
         self.write("handler", '#!/bin/sh\ntest -e back || mv "$0" moved\ntest "$SLUICE_ATTEMPT" = 1\n').chmod(0o755)
@@ -62,6 +72,9 @@ class Consume(BothRunners, CommandTest):
         self.serve()
         self.subscription(range(COUNT))
 
+    def add(self, item):
+        self.sluice("publish", "jobs", item)
+
 
 class WorkRun(BothRunners, CommandTest):
     runner = "work", "run", "--store", "queue", "--backoff", "1s", "--max-attempts", 5
@@ -69,6 +82,15 @@ class WorkRun(BothRunners, CommandTest):
     def setUp(self):
         super().setUp()
         self.sluice("work", "enqueue", "--store", "queue", *range(COUNT))
+
+    def add(self, item):
+        self.sluice("work", "enqueue", "--store", "queue", item)
+
+    def test_a_single_attempt_is_used_only_for_probes(self):
+        self.spawn("work", "run", "--store", "queue", "--max-attempts", 1, "--", "sh", "-c", "echo >>failures; test -e up")
+        self.wait_for("--no-pause")
+        self.wait_for("\n" * 10, "failures")  # eight before the pause, and two probes
+        self.assertLess(len(self.read("failures")), COUNT / 2)
 
     def test_a_folder_with_other_files_is_no_queue_but_an_empty_one_is(self):
         self.assertIn("no work queue", self.sluice("work", "run", "--store", ".", "--until-empty", "--", "true", code=1).stderr)

@@ -42,7 +42,6 @@ struct Job final : internal::Call, std::enable_shared_from_this<Job> {
   std::shared_ptr<Receiver> receiver;
   std::string key;  // the ordering key that it blocks in KeyQueues, if any
   bool stops_on_expiry = true;
-  bool was_deferred = false;
   KeyOrder order = KeyOrder::kNone;
   env::MonotonicTime created;
   std::uint64_t expiries = 0;  // the runner's count when the leases were checked

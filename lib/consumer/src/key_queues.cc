@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "key_queues.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -19,6 +20,14 @@ void KeyQueues::Add(gcp::Delivery delivery) {
   ready_.push_back(std::move(delivery));
 }
 
+void KeyQueues::AddFirst(std::vector<gcp::Delivery> deliveries) {
+  std::deque<gcp::Delivery> others = std::exchange(ready_, {});
+  for (gcp::Delivery& each : deliveries) Add(std::move(each));
+  others.insert(others.begin(), std::make_move_iterator(ready_.begin()),
+                std::make_move_iterator(ready_.end()));
+  ready_ = std::move(others);
+}
+
 void KeyQueues::Unblock(const std::string& key) {
   const auto queue = queues_.find(key);
   if (queue == queues_.end()) return;
@@ -32,6 +41,14 @@ void KeyQueues::Unblock(const std::string& key) {
 }
 
 std::vector<gcp::Delivery> KeyQueues::RemoveKey(const std::string& key) {
+  if (!is_ordered_) {
+    const auto of_key = std::ranges::stable_partition(
+        ready_, [&key](const gcp::Delivery& each) { return each.message.ordering_key() != key; });
+    std::vector<gcp::Delivery> removed(std::make_move_iterator(of_key.begin()),
+                                       std::make_move_iterator(of_key.end()));
+    ready_.erase(of_key.begin(), of_key.end());
+    return removed;
+  }
   const auto queue = queues_.find(key);
   if (queue == queues_.end()) return {};
   std::vector<gcp::Delivery> removed(std::make_move_iterator(queue->second.begin()),

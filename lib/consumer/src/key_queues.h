@@ -22,13 +22,16 @@ class KeyQueues {
   void SetOrdered(bool is_ordered) { is_ordered_ = is_ordered; }
 
   void Add(gcp::Delivery delivery);
+  /// Adds messages of one key in their order, ahead of all others. Requires: no other message of
+  /// that key waits or is being handled.
+  void AddFirst(std::vector<gcp::Delivery> deliveries);
   /// The next message whose key is not blocked, or null. The caller moves from it and calls Pop.
   /// The key is then blocked until `Unblock`.
   gcp::Delivery* Next() { return ready_.empty() ? nullptr : &ready_.front(); }
   void Pop() { ready_.pop_front(); }
   /// Call when the key's message is settled. No effect on a key without a queue.
   void Unblock(const std::string& key);
-  /// Removes the messages that wait for the key.
+  /// Removes the key's waiting messages, in their order. Requires: its first one was popped.
   std::vector<gcp::Delivery> RemoveKey(const std::string& key);
   /// Removes all messages. Returns those that `Next` could have returned.
   std::vector<gcp::Delivery> RemoveAll();

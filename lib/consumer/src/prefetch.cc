@@ -54,6 +54,13 @@ void Prefetch::OnEnd(When now, When begun, std::size_t messages) {
   if (is_complete) Decide(elapsed, now);
 }
 
+void Prefetch::Reset() {
+  ahead_ = 0;
+  is_strict_ = true;
+  has_decided_ = false;
+  window_ = {};
+}
+
 void Prefetch::Decide(Seconds elapsed, When now) {
   const Seconds per_message = elapsed / static_cast<double>(window_.messages);
   window_ = {};

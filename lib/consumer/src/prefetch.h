@@ -33,6 +33,8 @@ class Prefetch {
   void OnBegin(When now);
   /// The worker that was taken at `begun` is free again.
   void OnEnd(When now, When begun, std::size_t messages);
+  /// Forgets the calls that have ended, because the next ones may be much slower.
+  void Reset();
 
   [[nodiscard]] std::int64_t limit() const;
   /// The limit without prefetching.

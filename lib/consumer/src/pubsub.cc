@@ -79,6 +79,8 @@ class PubSubReceiver final : public Receiver {
     subscriber_.SuspendKey(lease, later);
     return true;
   }
+  [[nodiscard]] bool Park(std::uint64_t lease) override { return subscriber_.Park(lease); }
+  void Unpark(std::uint64_t lease) override { subscriber_.Unpark(lease); }
   [[nodiscard]] bool Drain() override {
     subscriber_.Drain();
     return true;

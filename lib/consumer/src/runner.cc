@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <list>
 #include <utility>
 
 #include "shared_receiver.h"
@@ -14,6 +15,9 @@ namespace {
 
 /// For abandoned handlers to stop, and for the service to confirm the return of their messages.
 constexpr Duration kAbandonTimeout = absl::Seconds(1);
+/// The most that is prefetched during a pause: what starts while a stream is being replaced.
+constexpr std::int64_t kPausedPrefetchMax =
+    std::int64_t{2} * env::CircuitBreaker::kUntriedPerSecond;
 
 }  // namespace
 
@@ -80,7 +84,14 @@ Status Runner::Refill() {
     waiting_.SetOrdered(order_ != KeyOrder::kNone && settings_.batch == 0);
     prefetch_.SetWorkers(workers());
   }
-  for (Delivery& each : arrived) waiting_.Add(std::move(each));
+  for (Delivery& each : arrived) {
+    if (parked_.KeepsKey(each.message.ordering_key())) {
+      ParkBehind(std::move(each));
+    } else {
+      waiting_.Add(std::move(each));
+    }
+  }
+  admit_at_ = When::min();
   StartBatchTimer();
   return receiver_->status();
 }
@@ -89,9 +100,18 @@ void Runner::Schedule() {
   stats_.running.store(static_cast<std::int64_t>(jobs_.size()), std::memory_order_relaxed);
   stats_.waiting.store(static_cast<std::int64_t>(waiting_.size()), std::memory_order_relaxed);
   if (receiver_ == nullptr) return;
-  StartLoops();
+  if (settings_.circuit_breaker == nullptr) {
+    StartLoops();
+  } else {
+    // The time is read first, so that the timer is set for any call that StartLoops finds not due.
+    const When now = Now();
+    WatchPause(now);
+    StartLoops();
+    StartPauseTimer(now);
+  }
   if (const FlowLimit flow = WantedFlow(); flow != flow_) receiver_->SetFlow(flow_ = flow);
-  if (drain_until_ && jobs_.empty() && waiting_.size() == 0 && receiver_->is_drained()) {
+  if (drain_until_ && jobs_.empty() && waiting_.size() == 0 && parked_.empty() &&
+      receiver_->is_drained()) {
     receiver_.reset();
   }
 }
@@ -103,10 +123,15 @@ FlowLimit Runner::WantedFlow() const {
   const bool has_idle_workers = jobs_.size() + waiting_.ready() < workers();
   const bool are_queues_short =
       behind <= static_cast<std::int64_t>(waiting_.keys()) * prefetch_.limit();
-  return {.messages = prefetch_.limit(),
-          .messages_min = prefetch_.limit_min(),
-          .blocked = has_idle_workers && are_queues_short ? behind : 0,
-          .is_strict = prefetch_.is_strict()};
+  FlowLimit flow{.messages = prefetch_.limit(),
+                 .messages_min = prefetch_.limit_min(),
+                 .blocked = has_idle_workers && are_queues_short ? behind : 0,
+                 .is_strict = prefetch_.is_strict()};
+  if (is_paused_) {
+    flow.messages = std::max(flow.messages_min, std::min(flow.messages, kPausedPrefetchMax));
+    flow.is_strict = true;
+  }
+  return flow;
 }
 
 // --- Stopping ---
@@ -121,6 +146,7 @@ void Runner::Drain() {
   drain_until_ = env::After(Now(), context_.drain);
   const std::shared_ptr<Receiver> to_stop =
       receiver_ != nullptr && !receiver_->Drain() ? receiver_ : nullptr;
+  review_at_ = When::min();
   const std::vector<Job*> too_late = TakeDeferred(*drain_until_);
   lock.Unlock();
   if (to_stop != nullptr) to_stop->Stop();
@@ -141,6 +167,8 @@ void Runner::Stop() {
   for (const std::shared_ptr<Job>& job : jobs_) job->is_interrupted = drain_until_.has_value();
   if (receiver_ == nullptr) return;
   const std::vector<Job*> deferred = TakeDeferred(When::min());
+  while (parked_.kept_count() > 0) waiting_.AddFirst(Unpark(parked_.kept_begin()));
+  const std::list<ParkedMessages::Delayed> delayed = std::exchange(parked_.delayed(), {});
   // Messages that wait for their key stay leased until the receiver is closed: when the one before
   // them is returned, the service takes them back without counting an attempt.
   Returns returns{.receiver = std::move(receiver_), .deliveries = waiting_.RemoveAll()};
@@ -156,6 +184,7 @@ void Runner::Stop() {
   lock.Unlock();
   returns.receiver->Stop();
   returns.Send();
+  for (const ParkedMessages::Delayed& each : delayed) returns.receiver->Unpark(each.lease);
   for (Job* job : deferred) Cancel(*job);
 }
 

@@ -6,7 +6,8 @@
 // turns them into jobs and runs these one after another. The receiver extends the leases.
 //
 // A job passes through MakeJob, Start (middleware), Call (the handler), Complete (the settler) and
-// FreeWorker; these are in runner_calls.cc.
+// FreeWorker; these are in runner_calls.cc. While the circuit breaker has paused, runner_pause.cc
+// selects the message of each job.
 //
 // Threading: any thread. Ownership: shared with timers, which may fire late. It must outlive its
 // receivers (Context::unfinished) and the pool.
@@ -26,9 +27,11 @@
 #include "job.h"
 #include "key_queues.h"
 #include "middleware_chain.h"
+#include "parked_messages.h"
 #include "prefetch.h"
 #include "settler.h"
 #include "sluice/consumer/settings.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/env/mutex.h"
 #include "stats.h"
 #include "topology.h"
@@ -74,6 +77,7 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   // Settler::Owner.
   void Release(Job& job) override;
   void Fail(Status error) override;
+  bool Park(Job& job, std::size_t index) override;
 
   // Receiving and stopping.
   void OnChange();
@@ -94,13 +98,39 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   void Loop();
   /// Frees the worker of `finished`, unless that is null. Returns null if the loop should end.
   Job* NextJob(Job* finished, bool is_first);
-  /// Returns null if the leases of all ready messages have expired.
+  /// Returns null if the leases of all ready messages have expired, or a pause lets none start.
   Job* MakeJob(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Whether the message is still held. If not, it is returned to the service.
   bool MayStart(const Delivery& delivery) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Removes the next waiting message, which gets no job.
+  void SkipNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Returns the job, to be destroyed after the lock is released.
   std::shared_ptr<Job> FreeWorker(Job& job, When now, Returns* behind)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // Pauses. These require a circuit breaker and a receiver.
+  /// Updates `is_paused_`, and reviews the parked messages when that changes and from time to time.
+  void WatchPause(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Releases the parked messages that must not wait any longer.
+  void ReviewParked(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void StartPauseTimer(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Parks the retries at the front of `waiting_`. Returns whether a message may start, which is
+  /// then at the front.
+  bool AdmitNext(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool Admit(env::CircuitBreaker::Admission admission, When now)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] bool MayProbe(int attempt, When now) const;
+  /// Has a message without content redelivered, so that it can be the next probe.
+  void RecallForProbe(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Parks the next waiting message. False if there is no room.
+  bool ParkNext(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Parks a message behind the kept one of its key.
+  void ParkBehind(Delivery delivery) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::vector<Delivery> Unpark(ParkedMessages::KeptIterator kept)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Moves the oldest kept message to the front of `waiting_`, unless enough messages are ready.
+  void UnparkNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SuspendKeyOf(const Delivery& delivery) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // One job.
   void Start(Job& job);
@@ -139,6 +169,14 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   std::size_t starting_loops_ ABSL_GUARDED_BY(mutex_) = 0;          // posted, but not yet running
   std::optional<When> batch_due_ ABSL_GUARDED_BY(mutex_);           // for an incomplete batch
   std::optional<When> drain_until_ ABSL_GUARDED_BY(mutex_);         // set by Drain
+
+  ParkedMessages parked_ ABSL_GUARDED_BY(mutex_){settings_.bytes_max};
+  bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
+  When admit_at_ ABSL_GUARDED_BY(mutex_) = When::min();  // in a pause, no call starts earlier
+  When review_at_ ABSL_GUARDED_BY(mutex_) = When::min();
+  When recall_at_ ABSL_GUARDED_BY(mutex_) = When::min();
+  When pause_timer_at_ ABSL_GUARDED_BY(mutex_) = When::max();
+  std::uint64_t reviewed_expiries_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 /// A consumer applies a step to all runners, and proceeds to the next one if it has not stopped

@@ -18,7 +18,14 @@ std::size_t Runner::workers() const {
 
 std::size_t Runner::ReadyCalls() const {
   if (receiver_ == nullptr) return 0;
-  if (settings_.batch == 0) return waiting_.ready();
+  if (is_paused_) {
+    const bool has_work = waiting_.ready() > 0 || !parked_.empty();
+    return has_work && Now() >= admit_at_ ? 1 : 0;
+  }
+  if (settings_.batch == 0) return waiting_.ready() + parked_.kept_count();
+  if (parked_.kept_count() > 0) {  // they have waited long enough for a full batch
+    return (waiting_.size() + parked_.kept_count()) / settings_.batch + 1;
+  }
   const bool is_due = drain_until_ || (batch_due_ && Now() >= *batch_due_);
   const bool has_rest = waiting_.size() % settings_.batch > 0;
   return waiting_.size() / settings_.batch + (is_due && has_rest ? 1 : 0);
@@ -60,6 +67,7 @@ Job* Runner::NextJob(Job* finished, bool is_first) {
   if (is_first) --starting_loops_;
   const std::shared_ptr<Job> freed =
       finished == nullptr ? nullptr : FreeWorker(*finished, now, &behind);
+  if (settings_.circuit_breaker != nullptr && receiver_ != nullptr) WatchPause(now);
   Job* const next = jobs_.size() < workers() && ReadyCalls() > 0 ? MakeJob(now) : nullptr;
   Schedule();
   lock.Unlock();
@@ -68,18 +76,21 @@ Job* Runner::NextJob(Job* finished, bool is_first) {
 }
 
 Job* Runner::MakeJob(When now) {
+  if (is_paused_ && !AdmitNext(now)) return nullptr;
+  // In a pause, a batch has one message, so that a bad one does not fail a good one.
+  const std::size_t size = is_paused_ ? 1 : std::max<std::size_t>(settings_.batch, 1);
+  for (std::size_t i = 0; !is_paused_ && i < size; ++i) UnparkNext();
   auto job = std::make_shared<Job>();
   job->order = order_;
   job->stops_on_expiry = settings_.stops_on_expiry || is_exactly_once_ || order_ != KeyOrder::kNone;
   job->expiries = expiries_;
   const bool blocks_key = order_ != KeyOrder::kNone && settings_.batch == 0;
-  while (job->messages.size() < std::max<std::size_t>(settings_.batch, 1)) {
+  while (job->messages.size() < size) {
     Delivery* const delivery = waiting_.Next();
     if (delivery == nullptr) break;
     if (!MayStart(*delivery)) {
-      const std::string key = delivery->message.ordering_key();
-      waiting_.Pop();
-      if (blocks_key) waiting_.Unblock(key);
+      SkipNext();
+      if (is_paused_) break;  // the next one was not admitted
       continue;
     }
     if (blocks_key) job->key = delivery->message.ordering_key();
@@ -112,6 +123,12 @@ bool Runner::MayStart(const Delivery& delivery) {
   return false;
 }
 
+void Runner::SkipNext() {
+  const std::string key = waiting_.Next()->message.ordering_key();
+  waiting_.Pop();
+  if (order_ != KeyOrder::kNone && settings_.batch == 0) waiting_.Unblock(key);
+}
+
 void Runner::Release(Job& job) {
   Returns behind;
   env::MutexLock lock(mutex_);
@@ -128,6 +145,7 @@ std::shared_ptr<Job> Runner::FreeWorker(Job& job, When now, Returns* behind) {
   jobs_.pop_back();
   prefetch_.OnEnd(now, job.created, job.messages.size());
   if (job.key.empty()) return freed;
+  admit_at_ = When::min();  // the key's next message may be untried
   // Stop has removed the messages that came from an earlier receiver.
   if (job.returns_key) *behind = {.receiver = receiver_, .deliveries = waiting_.RemoveKey(job.key)};
   waiting_.Unblock(job.key);
@@ -139,13 +157,8 @@ std::shared_ptr<Job> Runner::FreeWorker(Job& job, When now, Returns* behind) {
 void Runner::Start(Job& job) {
   const Duration delay = middleware_.Before(job);
   if (delay > absl::ZeroDuration()) return Defer(job, delay);
-  if (settings_.circuit_breaker != nullptr &&
-      !settings_.circuit_breaker->MayStart(job.messages.front().id(), Now())) {
-    job.results.resize(job.messages.size());
-    return Defer(job, env::CircuitBreaker::kPollInterval);
-  }
-  if (middleware_.empty() && !job.was_deferred) return Call(job);
-  for (const std::uint64_t lease : job.leases) {  // middleware or a pause may have taken long
+  if (middleware_.empty()) return Call(job);
+  for (const std::uint64_t lease : job.leases) {  // middleware may have taken long
     if (job.receiver->Holds(lease)) continue;
     job.is_expired = true;
     return Cancel(job);
@@ -156,7 +169,6 @@ void Runner::Start(Job& job) {
 
 void Runner::Defer(Job& job, Duration delay) {
   env::MutexLock lock(mutex_);
-  job.was_deferred = true;
   job.resume_at = env::After(Now(), delay);
   if (receiver_ == nullptr || job.resume_at >= drain_until_.value_or(When::max())) {
     lock.Unlock();
@@ -190,7 +202,7 @@ void Runner::Cancel(Job& job) {
 }
 
 void Runner::Call(Job& job) {
-  job.started = middleware_.empty() && !job.was_deferred ? job.created : Now();
+  job.started = middleware_.empty() ? job.created : Now();
   if (settings_.timeout != absl::InfiniteDuration()) {
     context_.broker->timers().At(env::After(job.started, settings_.timeout),
                                  [weak = job.weak_from_this()] {

@@ -86,10 +86,14 @@ bool Settler::IsLastAttempt(const Message& message) const {
 
 // A service that moves a message to the dead letter topic need not redeliver those behind it.
 LaterMessages Settler::LaterMessagesFor(int attempt) const {
-  const DeadLetterPolicy policy = Policy();
-  const bool is_limit_known = policy.is_known && policy.max_attempts > 0;
-  const bool may_be_last = attempt >= (is_limit_known ? policy.max_attempts : kPolicyAttemptsMin);
-  return may_be_last ? LaterMessages::kReturned : LaterMessages::kWithdrawn;
+  return AttemptOf(attempt).is_last() ? LaterMessages::kReturned : LaterMessages::kWithdrawn;
+}
+
+env::CircuitBreaker::Attempt Settler::AttemptOf(int attempt) const {
+  const env::MutexLock lock(mutex_);
+  const bool is_limit_known = policy_.is_known && policy_.max_attempts > 0;
+  return {.number = attempt,
+          .number_max = is_limit_known ? policy_.max_attempts : kPolicyAttemptsMin};
 }
 
 // --- Outcomes ---
@@ -178,15 +182,18 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
     return DeadLetter(job, index, std::move(outcome), failure.is_logged);
   }
   Duration delay = outcome.delay;
+  const bool is_parked = has_handler_failed && settings_.circuit_breaker != nullptr &&
+                         !IsLastAttempt(message) && owner_.Park(job, index);
   if (IsLastAttempt(message)) {
     delay = absl::ZeroDuration();
   } else if (delay == absl::ZeroDuration() && !job.is_interrupted) {
     delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
-    delay = std::max(delay, outage_delay);
+    if (!is_parked) delay = std::max(delay, outage_delay);
   }
   if (failure.is_logged) {
     Log(message, outcome.reason,
         IsLastAttempt(message)          ? "no attempts left, moving it to " + policy.topic
+        : is_parked                     ? "retrying after the pause"
         : delay == absl::ZeroDuration() ? "retrying"
                                         : "retrying in " + absl::FormatDuration(delay));
   }

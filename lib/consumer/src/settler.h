@@ -16,6 +16,7 @@
 #include "retry_backoff.h"
 #include "sluice/consumer/outcome.h"
 #include "sluice/consumer/settings.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 #include "stats.h"
@@ -33,6 +34,9 @@ class Settler {
     virtual void Release(Job& job) = 0;
     /// No further handler may start, and the consumer stops with this error.
     virtual void Fail(Status error) = 0;
+    /// Called before a failed message is returned, if there is a circuit breaker. Returns whether
+    /// its redelivery will wait for the end of a pause.
+    virtual bool Park(Job& job, std::size_t index) = 0;
 
    protected:
     ~Owner() = default;
@@ -57,6 +61,8 @@ class Settler {
 
   /// The argument for Receiver::SuspendKey before a message with this attempt is returned.
   [[nodiscard]] LaterMessages LaterMessagesFor(int attempt) const;
+  /// A delivery attempt with its limit, or with the lowest possible limit if that is unknown.
+  [[nodiscard]] env::CircuitBreaker::Attempt AttemptOf(int attempt) const;
 
  private:
   /// A failed attempt.
@@ -77,7 +83,8 @@ class Settler {
   void Publish(Job& job, const std::string& topic, pubsub::PubsubMessage message, F published);
 
   [[nodiscard]] DeadLetterPolicy Policy() const;
-  /// Reports a failure to the circuit breaker, and returns the least delay of its retry.
+  /// Reports a failure to the circuit breaker, and returns the least delay of its retry unless that
+  /// is parked.
   Duration ReportFailure(const Message& message, std::string_view reason) const;
   /// Whether the subscription is known to have no dead letter policy.
   [[nodiscard]] bool HasNoPolicy(const Message& message) const;

@@ -295,5 +295,28 @@ TEST_F(SchedulingTest, CoroutineKeepsItsWorkerButNoThreadWhileItWaits) {
   ExpectMetric(Messages("acknowledged"), 3);
 }
 
+TEST_F(SchedulingTest, APauseHoldsBackRetriesButNotNewMessages) {
+  MakeOrdered();
+  const auto breaker = std::make_shared<env::CircuitBreaker>();
+  ASSERT_TRUE(breaker->Pause("down", broker_->timers().Now()));
+  consumer_->Handle("worker",
+                    [&](const std::string& data) {
+                      seen_.Add(data);
+                      return data == "new" || !breaker->IsPaused(broker_->timers().Now()) ? Ack()
+                                                                                          : Retry();
+                    },
+                    {.circuit_breaker = breaker});
+  ASSERT_TRUE(consumer_->Start().ok());
+  Publish("first", "key");
+  Publish("second", "key");
+  Publish("new", "other");
+  EXPECT_TRUE(net::testing::WaitUntil([&] {
+    Settle();
+    broker_->Advance(absl::Milliseconds(10));
+    return seen_.all().size() >= 4;
+  }));
+  EXPECT_THAT(seen_.all(), ElementsAre("first", "new", "first", "second"));
+}
+
 }  // namespace
 }  // namespace sluice::consumer

@@ -2,14 +2,19 @@
 #include "candidates.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "env/sleep.h"
 #include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
 
-Candidates::Candidates(std::size_t capacity, RunningLimits limits, Shortlist::TenantOf tenant_of)
-    : limits_(limits), shortlist_(capacity, std::move(tenant_of)) {}
+Candidates::Candidates(std::size_t capacity, RunningLimits limits,
+                       const Shortlist::TenantOf& tenant_of, const OutageGate* gate)
+    : limits_(limits),
+      gate_(*gate),
+      shortlist_(capacity, tenant_of),
+      probes_(capacity, tenant_of) {}
 
 bool Candidates::IsRunning(const std::string& name) const {
   return own_.contains(name) || others_.contains(name);
@@ -33,24 +38,70 @@ void Candidates::OfferAll(std::vector<Object> queued, Time now) {
 
 void Candidates::Add(Object queued, Time now) {
   if (IsRunning(queued.name)) {
-    shortlist_.Remove(queued.name);
+    Remove(queued.name);
     if (twins_.size() < shortlist_.capacity()) twins_[queued.name] = std::move(queued);
     return;
   }
-  shortlist_.Offer(std::move(queued), now);
+  Place(std::move(queued), now);
   CountChange();
+}
+
+void Candidates::Place(Object queued, Time now) {
+  if (!is_paused_) return shortlist_.Offer(std::move(queued), now);
+  Remove(queued.name);
+  switch (gate_.Classify(queued)) {
+    case OutageGate::Admission::kUntried:
+      return shortlist_.Offer(std::move(queued), now);
+    case OutageGate::Admission::kProbe:
+      return probes_.Offer(std::move(queued), now);
+    case OutageGate::Admission::kReserved:
+      return probes_.CountDropped();  // the sweep offers it again
+  }
+}
+
+void Candidates::Remove(const std::string& name) {
+  shortlist_.Remove(name);
+  probes_.Remove(name);
+}
+
+void Candidates::WatchPause(Time now) {
+  const bool was_paused = std::exchange(is_paused_, gate_.IsPaused());
+  if (!was_paused || is_paused_) return;
+  probes_.MoveTo(shortlist_, now);
+  ++changes_;
+  changed_.NotifyAll();
+}
+
+std::optional<Object> Candidates::TakeInPause(Time now, std::size_t skipped) {
+  std::optional<Object> best;
+  // The shortlist may still have retries from before the pause.
+  while ((best = shortlist_.Take(live_, now, skipped)) &&
+         gate_.Classify(*best) != OutageGate::Admission::kUntried) {
+    Place(*std::move(best), now);
+  }
+  if (!best) best = probes_.Take(live_, now, skipped);
+  if (!best) return std::nullopt;
+  const Duration wait = gate_.Admit(gate_.Classify(*best));
+  if (wait == absl::ZeroDuration()) return best;
+  admit_at_ = now + wait;
+  Place(*std::move(best), now);
+  return std::nullopt;
 }
 
 std::optional<Object> Candidates::Take(Time now, double random) {
   const env::MutexLock lock(mutex_);
+  WatchPause(now);
+  admit_at_.reset();
   if (IsFull()) return std::nullopt;
-  const double skipped = others_.empty() ? 0 : random * static_cast<double>(kWindow);
-  std::optional<Object> best = shortlist_.Take(live_, now, static_cast<std::size_t>(skipped));
+  const auto skipped =
+      static_cast<std::size_t>(others_.empty() ? 0 : random * static_cast<double>(kWindow));
+  std::optional<Object> best =
+      is_paused_ ? TakeInPause(now, skipped) : shortlist_.Take(live_, now, skipped);
+  if ((best || is_paused_) && HasFewKeys()) low_.NotifyOne();
   if (!best) return std::nullopt;
   ++begun_;
   own_.insert(best->name);
   ++live_[shortlist_.TenantOfName(best->name)];
-  if (HasFewKeys()) low_.NotifyOne();
   return best;
 }
 
@@ -77,7 +128,7 @@ void Candidates::Forget(const std::string& queued_name, Time now) {
 void Candidates::ReturnTwin(const std::string& name, Time now) {
   const auto twin = twins_.find(name);
   if (twin == twins_.end()) return;
-  shortlist_.Offer(std::move(twin->second), now);
+  Place(std::move(twin->second), now);
   twins_.erase(twin);
   CountChange();
 }
@@ -95,7 +146,7 @@ void Candidates::EndListing(const std::vector<RunningKey>& running, Time now) {
   for (const RunningKey& each : running) {
     std::string name = ObjectName(KeyState::kQueued, each.key);
     if (own_.contains(name) || ended_.contains(name)) continue;
-    shortlist_.Remove(name);
+    Remove(name);
     if (each.is_same_owner) ++others_of_owner_;
     others_.insert(std::move(name));
   }
@@ -151,7 +202,7 @@ Time Candidates::TakeDropped() {
 
 std::optional<Time> Candidates::next_time() const {
   const env::MutexLock lock(mutex_);
-  return shortlist_.next_time();
+  return admit_at_ ? admit_at_ : shortlist_.next_time();
 }
 
 std::vector<std::string> Candidates::BestNames(std::size_t count) const {

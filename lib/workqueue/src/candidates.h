@@ -4,7 +4,10 @@
 // Which key to run next: the shortlist, without the keys that run already, here or elsewhere. A key
 // that was queued again while it runs comes back when the run has ended.
 //
-// Threading: any thread; one lock.
+// During a pause, keys that may run only as probes move to a second shortlist. However many there
+// are, they then neither displace untried keys nor cause the queue to be read ahead of schedule.
+//
+// Threading: any thread; one lock. Ownership: the gate outlives it.
 
 #include <optional>
 #include <stop_token>
@@ -13,6 +16,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "outage_gate.h"
 #include "shortlist.h"
 #include "sluice/env/mutex.h"
 #include "sluice/workqueue/object_store.h"
@@ -34,7 +38,8 @@ struct RunningKey {
 
 class Candidates {
  public:
-  Candidates(std::size_t capacity, RunningLimits limits, Shortlist::TenantOf tenant_of);
+  Candidates(std::size_t capacity, RunningLimits limits, const Shortlist::TenantOf& tenant_of,
+             const OutageGate* gate);
 
   void Offer(Object queued, Time now);
   /// In one step, so that Take returns the best of them and not the first.
@@ -42,7 +47,8 @@ class Candidates {
 
   /// Takes the best key, which counts as running from now on. While other processes run keys, it is
   /// one of the first kWindow of its priority, chosen by `random` in [0, 1): otherwise all
-  /// processes would claim the same key, and all but one would fail.
+  /// processes would claim the same key, and all but one would fail. During a pause, it is the best
+  /// key that the gate admits.
   [[nodiscard]] std::optional<Object> Take(Time now, double random);
   /// The run of a key from Take has ended.
   void End(const std::string& queued_name, Time now);
@@ -67,6 +73,7 @@ class Candidates {
   [[nodiscard]] bool HasReadyKeys() const;
   /// As Shortlist::TakeDropped.
   [[nodiscard]] Time TakeDropped();
+  /// When Take may succeed without any other change.
   [[nodiscard]] std::optional<Time> next_time() const;
   /// The names of the best keys, in order.
   [[nodiscard]] std::vector<std::string> BestNames(std::size_t count) const;
@@ -84,16 +91,27 @@ class Candidates {
     return limits_.total != 0 || limits_.owner != 0 || limits_.batch != 0;
   }
   void Add(Object queued, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Offers a key that is not running to the list that it belongs in.
+  void Place(Object queued, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Remove(const std::string& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Updates `is_paused_`, and merges the lists when a pause has ended.
+  void WatchPause(Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] std::optional<Object> TakeInPause(Time now, std::size_t skipped)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Forget(const std::string& queued_name, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void CountChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReturnTwin(const std::string& name, Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const RunningLimits limits_;
+  const OutageGate& gate_;
   mutable env::Mutex mutex_;
   env::CondVar changed_;
   env::CondVar low_;
   std::uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
   Shortlist shortlist_ ABSL_GUARDED_BY(mutex_);
+  Shortlist probes_ ABSL_GUARDED_BY(mutex_);  // empty outside a pause
+  bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<Time> admit_at_ ABSL_GUARDED_BY(mutex_);  // if the gate has refused the last Take
   // By the names that the keys have, or would have, in queued/.
   absl::flat_hash_set<std::string> own_ ABSL_GUARDED_BY(mutex_);
   absl::flat_hash_set<std::string> others_ ABSL_GUARDED_BY(mutex_);

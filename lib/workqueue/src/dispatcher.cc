@@ -15,6 +15,7 @@
 #include "env/sleep.h"
 #include "hints.h"
 #include "listing.h"
+#include "outage_gate.h"
 #include "outcome.h"
 #include "sluice/workqueue/key_metadata.h"
 #include "sweep.h"
@@ -41,11 +42,12 @@ class Dispatcher::Parts {
         context_(queue->context()),
         handler_(std::move(handler)),
         options_(std::move(options)),
+        gate_(&context_, options_.circuit_breaker.get(), options_.attempts_max),
         candidates_(options_.shortlist_capacity,
                     {.total = options_.total_concurrency,
                      .owner = options_.owner_concurrency,
                      .batch = options_.batch_size},
-                    context_.options.tenant_of),
+                    context_.options.tenant_of, &gate_),
         sweep_(&context_, &candidates_, options_.sweep_round, options_.pass_interval),
         hints_(&context_, &candidates_),
         dead_letters_(&context_),
@@ -86,6 +88,7 @@ class Dispatcher::Parts {
   Context& context_;
   const Handler handler_;
   const DispatcherOptions options_;
+  const OutageGate gate_;
   Candidates candidates_;
   Sweep sweep_;
   HintReader hints_;
@@ -226,6 +229,7 @@ bool Dispatcher::Parts::RunNext(const std::stop_token& stop) {
       Report(claim.status());
       return false;  // the next pass retries
     }
+    gate_.OnLostClaim(*queued);
     if (absl::IsFailedPrecondition(claim.status())) OfferAgain(queued->name);
   }
   return false;
@@ -243,16 +247,18 @@ void Dispatcher::Parts::RunClaimed(Claim claim, const std::string& queued_name,
   const std::stop_callback on_stop(stop, end);
   const std::stop_callback on_loss(claim.ownership(), end);
   const std::string key(claim.key());
+  const workqueue::Run run{.key = key,
+                           .priority = claim.priority(),
+                           .attempt = claim.attempts(),
+                           .attempts_max = options_.attempts_max,
+                           .fencing_token = claim.fencing_token(),
+                           .stop = ending.get_token(),
+                           .lost = claim.ownership()};
   const Outcome outcome =
       claim.ownership().stop_requested()
           ? Outcome::Failed("not started, since the claim took most of the lease")
-          : handler_({.key = key,
-                      .priority = claim.priority(),
-                      .attempt = claim.attempts(),
-                      .attempts_max = options_.attempts_max,
-                      .fencing_token = claim.fencing_token(),
-                      .stop = ending.get_token(),
-                      .lost = claim.ownership()});
+          : handler_(run);
+  gate_.OnOutcome(run, outcome);
   const Status lease = claim.LeaseStatus();
   // Settling takes long with a store that does not respond, so this cannot wait for `on_failure`.
   const bool is_expired = absl::IsDeadlineExceeded(lease);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/workqueue/outage.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "env/sleep.h"
+#include "outage_gate.h"
 #include "sluice/env/system.h"
 
 namespace sluice::workqueue {
@@ -11,16 +13,19 @@ namespace sluice::workqueue {
 Handler PauseDuringOutages(Handler handler, std::shared_ptr<env::CircuitBreaker> breaker) {
   return [handler = std::move(handler), breaker = std::move(breaker)](const Run& run) {
     const env::SteadyClock clock;
-    while (!breaker->MayStart(run.key, clock.Now())) {
-      if (!env::SleepFor(env::CircuitBreaker::kPollInterval, run.stop)) {
-        return Outcome::Failed("stopped during a pause");
-      }
+    const env::CircuitBreaker::Attempt attempt{
+        .id = run.key, .number = run.attempt, .number_max = run.attempts_max};
+    for (;;) {
+      const env::MonotonicTime now = clock.Now();
+      // A reserved attempt could keep the only worker, and with it all probes, waiting.
+      const auto admission =
+          std::min(breaker->Classify(attempt, now), env::CircuitBreaker::Admission::kProbe);
+      const Duration wait = breaker->Admit(admission, now);
+      if (wait == absl::ZeroDuration()) break;
+      if (!env::SleepFor(wait, run.stop)) return Outcome::Failed("stopped during a pause");
     }
     Outcome outcome = handler(run);
-    if (outcome.kind == Outcome::Kind::kDone) breaker->OnSuccess();
-    if (outcome.kind == Outcome::Kind::kFailed && !run.stop.stop_requested()) {
-      breaker->OnFailure(run.key, outcome.reason, clock.Now());
-    }
+    ReportOutcome(*breaker, run, outcome, clock.Now());
     return outcome;
   };
 }

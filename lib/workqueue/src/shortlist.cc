@@ -55,6 +55,16 @@ void Shortlist::Remove(const std::string& name) {
   }
 }
 
+void Shortlist::MoveTo(Shortlist& other, Time now) {
+  while (!classes_.empty()) {
+    const Keys& keys = classes_.begin()->second.tenants.begin()->second;
+    other.Offer(RemoveReady(std::string(keys.begin()->second.name)), now);
+  }
+  for (auto& [age, queued] : std::exchange(waiting_, {})) other.Offer(std::move(queued), now);
+  waiting_times_.clear();
+  other.dropped_ = std::min(other.dropped_, TakeDropped());
+}
+
 std::optional<Object> Shortlist::Take(const Counts& live, Time now, std::size_t skipped) {
   MoveDue(now);
   if (classes_.empty()) return std::nullopt;
@@ -142,7 +152,7 @@ void Shortlist::DropWorstReady() {
   const std::string& largest = std::prev(lowest.by_size.end())->second;
   const Keys& keys = lowest.tenants.at(largest);
   RemoveReady(std::string(std::prev(keys.end())->second.name));
-  dropped_ = absl::InfinitePast();
+  CountDropped();
 }
 
 }  // namespace sluice::workqueue

@@ -37,6 +37,10 @@ class Shortlist {
   /// Adds an object of queued/, or replaces the entry of the same name.
   void Offer(Object queued, Time now);
   void Remove(const std::string& name);
+  /// Moves all keys to another list, which also counts those as dropped that this one has dropped.
+  void MoveTo(Shortlist& other, Time now);
+  /// Counts a key as dropped that may run now and was not offered.
+  void CountDropped() { dropped_ = absl::InfinitePast(); }
 
   /// Removes and returns the best key that may run at `now`. `live` has the number of running keys
   /// of each tenant. Skips `skipped` keys of the same tenant and priority if it has more.

@@ -31,10 +31,11 @@ StatusOr<Duration> ReadServiceBackoff(const EmptyWatch& watch) {
 }
 
 bool LooksEmpty(const EmptyWatch& watch, Duration service_backoff) {
-  const std::optional<PendingMessages::When> since = watch.pending->IdleSince(service_backoff);
-  if (!since) return false;
-  const PendingMessages::When now = watch.broker->timers().Now();
-  if (watch.breaker != nullptr && watch.breaker->IsHoldingWork(now)) return false;
+  using When = PendingMessages::When;
+  const When held_until = watch.breaker != nullptr ? watch.breaker->holds_until() : When::min();
+  const std::optional<When> since = watch.pending->IdleSince(service_backoff, held_until);
+  const When now = watch.broker->timers().Now();
+  if (!since || now < held_until) return false;
   const Duration quiet = absl::FromChrono(now - *since);
   return quiet >= watch.idle &&
          watch.consumer->StreamAge() >= std::min(watch.idle, kStreamAgeEnough);
@@ -69,7 +70,7 @@ void PendingMessages::OnEnd(When now) {
 void PendingMessages::OnDisposition(std::string_view id, const consumer::Disposition& disposition,
                                     When now) {
   const env::MutexLock lock(mutex_);
-  if (unsettled_ > 0) --unsettled_;  // a message that waited during a pause has not begun
+  if (unsettled_ > 0) --unsettled_;  // a message can be settled without a command
   last_activity_ = std::max(last_activity_, now);
   if (disposition.kind != consumer::Disposition::Kind::kReturned) return;
   const When due = env::After(now, disposition.delay);
@@ -80,12 +81,14 @@ void PendingMessages::OnDisposition(std::string_view id, const consumer::Disposi
   }
 }
 
-std::optional<PendingMessages::When> PendingMessages::IdleSince(Duration service_backoff) const {
+std::optional<PendingMessages::When> PendingMessages::IdleSince(Duration service_backoff,
+                                                                When held_until) const {
   const env::MutexLock lock(mutex_);
   if (running_ > 0 || unsettled_ > 0) return std::nullopt;
   std::optional<When> latest = overflow_;
   for (const auto& [id, due] : returned_) latest = std::max(latest.value_or(due), due);
-  return latest ? std::max(last_activity_, env::After(*latest, service_backoff)) : last_activity_;
+  if (!latest) return last_activity_;
+  return std::max(last_activity_, env::After(std::max(*latest, held_until), service_backoff));
 }
 
 bool WaitUntilEmpty(const EmptyWatch& watch, const std::stop_token& stop) {

@@ -42,8 +42,10 @@ class PendingMessages {
 
   /// Since when nothing is pending, which may be in the future. Unset while a message is in
   /// progress. A returned message that does not come back, because another consumer got it, is
-  /// pending until its delay and `service_backoff` have passed.
-  [[nodiscard]] std::optional<When> IdleSince(Duration service_backoff) const;
+  /// pending until its delay and `service_backoff` have passed. A pause may have extended its delay
+  /// to `held_until`.
+  [[nodiscard]] std::optional<When> IdleSince(Duration service_backoff,
+                                              When held_until = When::min()) const;
 
  private:
   mutable env::Mutex mutex_;

@@ -47,6 +47,14 @@ TEST(PendingMessages, ReturnedMessageIsAwaitedUntilItArrivesOrBothBackoffsHavePa
   EXPECT_EQ(pending.IdleSince(absl::Seconds(60)), At(12));
 }
 
+TEST(PendingMessages, BackoffOfTheServiceBeginsWhenAPauseReleasesTheMessage) {
+  PendingMessages pending;
+  Handle(&pending, "a", kReturnedForTen, At(1));
+  EXPECT_EQ(pending.IdleSince(absl::Seconds(60), At(100)), At(160));
+  Handle(&pending, "a", {}, At(101));
+  EXPECT_EQ(pending.IdleSince(absl::Seconds(60), At(100)), At(101));
+}
+
 TEST(PendingMessages, MessageBeyondTheLimitIsAwaitedForItsWholeDelay) {
   PendingMessages pending;
   for (std::size_t i = 0; i < PendingMessages::kReturnedMax; ++i) {

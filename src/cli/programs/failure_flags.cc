@@ -10,7 +10,8 @@ namespace sluice::cli {
 
 void FailureFlags::AddTo(CLI::App* command) {
   command->add_flag("--no-pause", never_pauses_,
-                    "Do not pause when the command cannot be started or fails for everything");
+                    "Do not hold back retries or slow down when the command cannot be started or "
+                    "fails for everything");
   command->add_flag("--fail-on-dead-letters", fails_on_dead_letters_,
                     "Exit with code 1 if the run has produced a dead letter");
 }
@@ -21,7 +22,8 @@ std::shared_ptr<env::CircuitBreaker> FailureFlags::MakeBreaker(bool stops_when_e
   constexpr Duration kBatchPauseMax = absl::Minutes(10);
   return std::make_shared<env::CircuitBreaker>(env::CircuitBreakerOptions{
       .pause_max = stops_when_empty ? kBatchPauseMax : absl::InfiniteDuration(),
-      .log = [](std::string_view line) { PrintError("{}", line); }});
+      .log = [](std::string_view line) { PrintError("{}", line); },
+      .advice = "--no-pause turns this off"});
 }
 
 Status FailureFlags::CheckDeadLetters(std::uint64_t count) const {

@@ -143,8 +143,10 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
 }
 
 CommandResult RunDispatcher(const std::vector<std::string>& stores,
-                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler) {
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler,
+                            std::shared_ptr<env::CircuitBreaker> breaker) {
   SLUICE_ASSIGN_OR_RETURN(DispatchSettings settings, SettingsOf(flags));
+  settings.dispatcher.circuit_breaker = std::move(breaker);
   const env::SignalHandler signals = HandleSignals();
   // A mistyped store would be empty, and the run would seem to have succeeded.
   const auto missing =

@@ -10,12 +10,14 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "cli/common/exit_code.h"
 #include "cli/programs/failure_flags.h"
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 #include "sluice/workqueue/handler.h"
@@ -49,8 +51,9 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags);
 using MakeWorkHandler =
     std::function<StatusOr<workqueue::Handler>(const workqueue::ObjectStore& store)>;
 
-/// Runs keys until --max, --until-empty or a signal.
+/// Runs keys until --max, --until-empty or a signal. Without a breaker, it never pauses.
 CommandResult RunDispatcher(const std::vector<std::string>& stores,
-                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler);
+                            const WorkDispatcherFlags& flags, const MakeWorkHandler& make_handler,
+                            std::shared_ptr<env::CircuitBreaker> breaker = nullptr);
 
 }  // namespace sluice::cli

@@ -7,7 +7,6 @@
 #include "cli/common/flags.h"
 #include "cli/programs/run_report.h"
 #include "cli/work/work_command.h"
-#include "sluice/workqueue/outage.h"
 
 namespace sluice::cli {
 namespace {
@@ -52,10 +51,9 @@ CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags
   };
   const auto make_handler =
       [&](const workqueue::ObjectStore& /*store*/) -> StatusOr<workqueue::Handler> {
-    if (command.program.breaker == nullptr) return workqueue::Handler(run_key);
-    return workqueue::PauseDuringOutages(run_key, command.program.breaker);
+    return workqueue::Handler(run_key);
   };
-  return RunDispatcher(stores, flags.dispatcher, make_handler);
+  return RunDispatcher(stores, flags.dispatcher, make_handler, command.program.breaker);
 }
 
 }  // namespace sluice::cli

@@ -83,7 +83,7 @@ void LocalReceiver::Continue() {
 }
 
 void LocalReceiver::StartPull() {
-  const auto held = static_cast<std::int64_t>(leases_.size());
+  const auto held = static_cast<std::int64_t>(leases_.size() - parked_.size());
   std::int64_t room = options_.messages_max - held;
   if (flow_) room = std::min(room, flow_->messages + flow_->blocked + expired_ - held);
   if (is_stopped_ || pull_ || !status_.ok() || room <= 0 || bytes_ >= options_.bytes_max) return;
@@ -205,6 +205,7 @@ void LocalReceiver::Finish(Leases::iterator lease, const StatusOr<core::AckRepor
 void LocalReceiver::Forget(Leases::iterator lease) {
   const auto& [id, entry] = *lease;
   if (entry.is_expired) --expired_;
+  parked_.erase(id);
   const auto known = by_sequence_.find(entry.id.token.sequence);
   if (known != by_sequence_.end() && known->second == id) by_sequence_.erase(known);
   bytes_ -= static_cast<std::int64_t>(entry.bytes);
@@ -233,6 +234,36 @@ bool LocalReceiver::SuspendKey(std::uint64_t lease, LaterMessages /*later*/) {
     Forget(each);
   }
   return true;
+}
+
+bool LocalReceiver::Park(std::uint64_t lease) {
+  const env::MutexLock lock(context_.mutex);
+  const auto found = FindHeld(lease);
+  if (found == leases_.end() || found->second.ends_at <= context_.service.now()) return false;
+  const std::size_t bytes = std::exchange(found->second.bytes, 0);
+  bytes_ -= static_cast<std::int64_t>(bytes);
+  parked_[lease] += bytes;
+  Continue();
+  return true;
+}
+
+void LocalReceiver::Unpark(std::uint64_t lease) {
+  const env::MutexLock lock(context_.mutex);
+  EndParking(lease);
+  Continue();
+}
+
+void LocalReceiver::EndParking(std::uint64_t lease) {
+  if (const auto held = parked_.extract(lease)) {
+    leases_.at(lease).bytes = held.mapped();
+    bytes_ += static_cast<std::int64_t>(held.mapped());
+  }
+  if (const auto returned = parked_returns_.extract(lease)) {
+    const Time now = context_.service.now();
+    const Duration delay = std::max(returned.mapped().due - now, absl::ZeroDuration());
+    static_cast<void>(
+        context_.service.machine().ModifyDeadlines(name_, returned.mapped().ids, {&delay, 1}, now));
+  }
 }
 
 void LocalReceiver::Acknowledge(std::uint64_t lease, Settled settled) {
@@ -282,13 +313,21 @@ void LocalReceiver::SendReturn(Leases::iterator lease, Duration delay, Settled s
   }
   core::MessageMachine& machine = context_.service.machine();
   const Time now = context_.service.now();
+  const bool is_parked = parked_.contains(lease->first);
+  if (is_parked) {
+    parked_returns_[lease->first] = {.ids = {lease->second.id}, .due = now + delay};
+    delay = std::max(options_.lease, options_.held_max);
+  }
   // A delayed return is a lease that expires after the delay.
   const auto report = machine.ModifyDeadlines(name_, {&lease->second.id, 1}, {&delay, 1}, now);
   if (const std::vector<core::AckId>& behind = lease->second.behind; !behind.empty()) {
     // An ordered subscription keeps them behind the first message itself.
-    static_cast<void>(report.ok() && report->properties.is_ordered
-                          ? machine.Return(name_, behind, now)
-                          : machine.ModifyDeadlines(name_, behind, {&delay, 1}, now));
+    const bool is_ordered = report.ok() && report->properties.is_ordered;
+    static_cast<void>(is_ordered ? machine.Return(name_, behind, now)
+                                 : machine.ModifyDeadlines(name_, behind, {&delay, 1}, now));
+    if (is_parked && !is_ordered) {
+      std::ranges::copy(behind, std::back_inserter(parked_returns_[lease->first].ids));
+    }
   }
   Finish(lease, report, LocalDelivery::State::kReturned, std::move(settled));
 }
@@ -336,6 +375,8 @@ std::size_t LocalReceiver::Close(Duration limit) {
   {
     const env::MutexLock lock(context_.mutex);
     StopReceiving();
+    while (!parked_.empty()) EndParking(parked_.begin()->first);
+    while (!parked_returns_.empty()) EndParking(parked_returns_.begin()->first);
     for (auto at = leases_.begin(); at != leases_.end();) {
       const auto lease = at++;
       if (!unsent_.contains(lease->first)) SendReturn(lease, absl::ZeroDuration(), nullptr);

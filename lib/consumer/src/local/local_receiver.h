@@ -40,6 +40,8 @@ class LocalReceiver final : public Receiver, private Puller {
   void SetFlow(const FlowLimit& flow) override;
   [[nodiscard]] bool Holds(std::uint64_t lease) override;
   [[nodiscard]] bool SuspendKey(std::uint64_t lease, LaterMessages later) override;
+  [[nodiscard]] bool Park(std::uint64_t lease) override;
+  void Unpark(std::uint64_t lease) override;
   [[nodiscard]] bool Drain() override;
   [[nodiscard]] bool is_drained() const override;
 
@@ -60,6 +62,11 @@ class LocalReceiver final : public Receiver, private Puller {
     Settled settled = nullptr;                         // of an acknowledgement in unsent_
   };
   using Leases = std::map<std::uint64_t, Lease>;
+  /// A parked message, once it is returned.
+  struct ParkedReturn {
+    std::vector<core::AckId> ids = {};  // with those that wait for it
+    Time due;
+  };
   struct Listener;
 
   void OnMessages(const core::PulledMessages& pulled) override
@@ -79,6 +86,7 @@ class LocalReceiver final : public Receiver, private Puller {
   void Finish(Leases::iterator lease, const StatusOr<core::AckReport>& report,
               LocalDelivery::State state, Settled settled)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
+  void EndParking(std::uint64_t lease) ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
   void Forget(Leases::iterator lease) ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
   void Post(Settled settled, Status status);
   void CancelPull() ABSL_EXCLUSIVE_LOCKS_REQUIRED(context_.mutex);
@@ -98,6 +106,9 @@ class LocalReceiver final : public Receiver, private Puller {
   std::map<core::MessageSequence, std::uint64_t> by_sequence_ ABSL_GUARDED_BY(context_.mutex);
   /// Acknowledged, but rejected by the service until earlier messages of the ordering key are.
   std::set<std::uint64_t> unsent_ ABSL_GUARDED_BY(context_.mutex);
+  /// Leases that are parked and in leases_, with the bytes that they do not add to bytes_.
+  std::map<std::uint64_t, std::size_t> parked_ ABSL_GUARDED_BY(context_.mutex);
+  std::map<std::uint64_t, ParkedReturn> parked_returns_ ABSL_GUARDED_BY(context_.mutex);
   std::deque<Delivery> arrived_ ABSL_GUARDED_BY(context_.mutex);  // not taken yet
   std::int64_t bytes_ ABSL_GUARDED_BY(context_.mutex) = 0;        // of the messages in leases_
   std::int64_t expired_ ABSL_GUARDED_BY(context_.mutex) = 0;      // of these

@@ -32,6 +32,7 @@ class DispatcherTestBase : public QueueTestBase {
     while (dispatcher.RunNext({})) {
     }
     std::vector<std::string> keys;
+    keys.reserve(runs_.size());
     for (const workqueue::Run& run : runs_) keys.push_back(run.key);
     return keys;
   }

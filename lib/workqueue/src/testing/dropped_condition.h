@@ -15,6 +15,7 @@ namespace sluice::workqueue {
 
 [[nodiscard]] inline bool IsDropped(std::string_view condition) {
   static const char* const dropped =
+      // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the variables
       std::getenv("SLUICE_DROPPED_CONDITION");  // tidy: allow(banned-call) only for tests
   return dropped != nullptr && dropped == condition;
 }

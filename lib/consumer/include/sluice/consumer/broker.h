@@ -108,6 +108,13 @@ class Receiver {
   /// How long the current stream has been open; zero without one. Infinite for a receiver that
   /// needs no connection.
   [[nodiscard]] virtual Duration StreamAge() const { return absl::InfiniteDuration(); }
+  /// Keeps a message leased until Unpark, without counting it towards the limits. If it is returned
+  /// meanwhile, its redelivery waits for both its delay and Unpark. False: the message is not held,
+  /// or this is not supported, and retries that wait during a pause then block other messages. A
+  /// receiver that supports it must support SuspendKey, too.
+  [[nodiscard]] virtual bool Park(std::uint64_t /*lease*/) { return false; }
+  /// No effect on a message that is not parked.
+  virtual void Unpark(std::uint64_t /*lease*/) {}
 };
 
 class Broker {

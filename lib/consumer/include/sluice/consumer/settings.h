@@ -88,8 +88,9 @@ struct HandlerSettings {
   /// Called for each message that got a worker, just before its settlement is sent. Runs on any
   /// thread, and must neither block nor throw.
   std::function<void(const Message&, const Disposition&)> on_disposition = nullptr;
-  /// If set, no handler starts while it has paused, and the waiting messages keep their leases.
-  /// A Retry without a delay and a timeout count as failures.
+  /// While it has paused, untried messages start one by one at a limited rate. Retries wait with
+  /// their leases, outside `messages_max` and `bytes_max`. A Retry without a delay and a timeout
+  /// count as failures.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
   /// Whether a handler is asked to stop when its lease expires. With ordering or exactly-once
   /// delivery it always is, because it could otherwise overlap with the redelivery.

@@ -22,6 +22,7 @@
 #include <memory>
 #include <stop_token>
 
+#include "sluice/env/circuit_breaker.h"
 #include "sluice/workqueue/handler.h"
 #include "sluice/workqueue/queue.h"
 
@@ -49,6 +50,9 @@ struct DispatcherOptions {
   /// With `stops_when_empty`: called from time to time with a key that an idle dispatcher waits
   /// for, from one thread at a time.
   std::function<void(const KeyInfo&)> on_waiting = nullptr;
+  /// Receives the results of the runs. While it has paused, keys that have failed stay in the
+  /// queue, except for probes, and untried keys start at a limited rate, whatever their priority.
+  std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
 };
 
 /// Errors: INVALID_ARGUMENT if `owner_concurrency` is set and the queue has no identity.

@@ -10,8 +10,10 @@
 
 namespace sluice::workqueue {
 
-/// Returns a handler that reports the results of `handler` to `breaker`, and waits while that has
-/// paused. A waiting key keeps its lease, and loses no attempt if the dispatcher stops.
+/// Returns a handler that reports the results of `handler` to `breaker`, and waits until that
+/// admits the run. A waiting key keeps its lease, and loses no attempt if the dispatcher stops. It
+/// also keeps its worker, so that retries can block untried keys. Prefer
+/// DispatcherOptions::circuit_breaker, unless the dispatcher is in another process.
 [[nodiscard]] Handler PauseDuringOutages(Handler handler,
                                          std::shared_ptr<env::CircuitBreaker> breaker);
 
