@@ -75,6 +75,7 @@ RULES = [
     Rule("front(_pubsub)?_test", "unit", "src/api src/core src/shards"),
     Rule("workqueue_cloud_test|work_queue_conditions", "unit", "lib/workqueue"),
     Rule("released_program_.*", "unit", "lib/gcp lib/sink src/sluice"),
+    Rule("consumer_pause_test", "unit", "lib/consumer lib/gcp"),
     Rule(".*_test", "unit"),
     Rule("simulation_of_(tasks|both)", "unit", STORAGE, "sluice_sim"),
 
