@@ -10,8 +10,8 @@ sluice_library(sluice_runner
     checkpoint_store.cc create_results.cc csv_header.cc csv_layout.cc csv_row.cc dead_letter_file.cc
     failure_policies.cc file_source.cc file_source_csv.cc form_body.cc framing.cc host.cc input_decoder.cc
     json_text.cc not_json.cc option_defaults.cc option_parser.cc option_rules.cc option_table.cc
-    option_values.cc progress.cc record_mapper.cc run_metrics.cc sink_settings.cc taken_messages.cc template_text.cc
-    file_source_checksums.cc text_input.cc topic_position.cc
+    option_values.cc progress.cc record_mapper.cc run_metrics.cc sink_settings.cc table_column.cc taken_messages.cc
+    template_text.cc file_source_checksums.cc text_input.cc topic_position.cc
   DEPS sluice_env sluice_kafka_names sluice_postgres_url sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
     simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")
@@ -25,7 +25,8 @@ sluice_test(runner_test
     checkpoint_store_test.cc create_results_test.cc dead_letter_file_test.cc failure_policies_test.cc
     file_source_csv_test.cc file_source_test.cc framing_test.cc host_test.cc input_decoder_test.cc
     json_text_test.cc not_json_test.cc option_defaults_test.cc option_parser_test.cc progress_test.cc
-    record_mapper_test.cc run_metrics_test.cc sink_settings_test.cc taken_messages_test.cc topic_position_test.cc
+    record_mapper_test.cc run_metrics_test.cc sink_settings_test.cc table_column_test.cc
+    taken_messages_test.cc topic_position_test.cc
   DEPS sluice_runner sluice_env_sim
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

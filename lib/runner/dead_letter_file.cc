@@ -4,6 +4,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
@@ -32,23 +33,11 @@ class DeadLetterFile : public sink::DeadLetterQueue {
         record_(std::move(record)),
         keeps_records_(keeps_records) {}
 
-  Status Open(const sink::HandlerContext& /*context*/) override {
-    auto lock = files_->Lock(path_);
-    if (absl::IsFailedPrecondition(lock.status())) {
-      return FailedPrecondition("the dead-letter file {} is in use by another run", path_);
-    }
-    SLUICE_ASSIGN_OR_RETURN(lock_, std::move(lock));
-    SLUICE_ASSIGN_OR_RETURN(file_, files_->Open(path_, env::OpenMode::kCreate));
-    SLUICE_RETURN_IF_ERROR(files_->SyncDirectory(env::ParentPath(path_)));
-    SLUICE_ASSIGN_OR_RETURN(end_, file_->Size());
-    if (end_ == 0) return {};
-    char last = 0;
-    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t read, file_->ReadAt(end_ - 1, 1, &last));
-    if (read == 1 && last == '\n') return {};
-    return Append("\n");  // ends a line that a crash left incomplete
-  }
+  Status Open(const sink::HandlerContext& /*context*/) override { return Reopen(); }
 
   Status Offer(const sink::FailedTask& failed) override {
+    // Since the last flush, the file may have been moved, removed or emptied.
+    if (!std::exchange(has_unflushed_, true)) SLUICE_RETURN_IF_ERROR(Reopen());
     nlohmann::json line = {{"error", failed.message()},
                            {"place", origin_(failed).place},
                            {"queue", failed.destination_text()}};
@@ -68,9 +57,29 @@ class DeadLetterFile : public sink::DeadLetterQueue {
     return Append(text);
   }
 
-  Status Flush() override { return file_->SyncData(); }
+  Status Flush() override {
+    has_unflushed_ = false;
+    return file_->SyncData();
+  }
 
  private:
+  Status Reopen() {
+    lock_.reset();
+    auto lock = files_->Lock(path_);
+    if (absl::IsFailedPrecondition(lock.status())) {
+      return FailedPrecondition("the dead-letter file {} is in use by another run", path_);
+    }
+    SLUICE_ASSIGN_OR_RETURN(lock_, std::move(lock));
+    SLUICE_ASSIGN_OR_RETURN(file_, files_->Open(path_, env::OpenMode::kCreate));
+    SLUICE_RETURN_IF_ERROR(files_->SyncDirectory(env::ParentPath(path_)));
+    SLUICE_ASSIGN_OR_RETURN(end_, file_->Size());
+    if (end_ == 0) return {};
+    char last = 0;
+    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t read, file_->ReadAt(end_ - 1, 1, &last));
+    if (read == 1 && last == '\n') return {};
+    return Append("\n");  // ends a line that a crash left incomplete
+  }
+
   Status Append(std::string_view text) {
     SLUICE_RETURN_IF_ERROR(file_->WriteAt(end_, text));
     end_ += text.size();
@@ -85,6 +94,7 @@ class DeadLetterFile : public sink::DeadLetterQueue {
   std::unique_ptr<env::FileLock> lock_;  // two runs must not append: each keeps its own end_
   std::unique_ptr<env::File> file_;
   std::uint64_t end_ = 0;
+  bool has_unflushed_ = false;
 };
 
 }  // namespace

@@ -42,13 +42,10 @@ StatusOr<std::unique_ptr<sink::FailedTaskHandler>> MakeHandler(
     const RunnerOptions& options, env::FileSystem& files, const OriginOf& origin,
     std::function<const Record&()> record, const Warn& warn) {
   if (options.failure_policy == "drop") return DropRecords(origin, warn);
+  const bool is_table = !options.postgres.table.empty();
   if (options.failure_policy == "dead-letter-file") {
-    // A run on a table is a service, whose log must show that rows have left the table.
-    const bool is_table = !options.postgres.table.empty();
-    auto file = MakeDeadLetterFile(files, options.dead_letter_file, origin, std::move(record),
-                                   /*keeps_records=*/is_table);
-    if (is_table) file = LogAndForward(std::move(file), origin, warn);
-    return sink::SendToDeadLetterQueue(std::move(file));
+    return sink::SendToDeadLetterQueue(MakeDeadLetterFile(
+        files, options.dead_letter_file, origin, std::move(record), /*keeps_records=*/is_table));
   }
   SLUICE_ASSIGN_OR_RETURN(sink::PubSubDeadLetterSettings settings, TopicSettings(options));
   auto letters = sink::MakePubSubDeadLetterQueue(
@@ -56,7 +53,9 @@ StatusOr<std::unique_ptr<sink::FailedTaskHandler>> MakeHandler(
       [current = std::move(record)](google::pubsub::v1::PubsubMessage* message) {
         FillMessage(current(), message);
       });
-  return sink::SendToDeadLetterQueue(LogAndForward(std::move(letters), origin, warn));
+  // The dead letters of a table are retried, so they are logged only once they are stored.
+  if (!is_table) letters = LogAndForward(std::move(letters), origin, warn);
+  return sink::SendToDeadLetterQueue(std::move(letters));
 }
 
 }  // namespace sluice::runner

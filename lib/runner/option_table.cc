@@ -324,6 +324,9 @@ std::vector<Option> LibraryOptions() {
       table, sink::KeyOf(&sink::WriterOptions::Builder::set_startup_guard), &Option::key);
   guard.set = StoreIn(ParseBool, &RunnerOptions::has_startup_guard);
   guard.default_value = "true";
+  std::ranges::find(table, sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts),
+                    &Option::key)
+      ->help = "Attempts for each create; unless set, unlimited for a table without --until-empty";
   return table;
 }
 

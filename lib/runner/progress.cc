@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "base/counted.h"
 #include "base/printable.h"
@@ -17,6 +18,7 @@ namespace {
 
 constexpr std::string_view kDestination = ".destination.";
 constexpr auto kProgressInterval = std::chrono::seconds(10);
+constexpr auto kIdleProgressInterval = std::chrono::minutes(10);
 
 double Seconds(SteadyTime::duration span) { return std::chrono::duration<double>(span).count(); }
 
@@ -119,6 +121,11 @@ void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
   if (!is_last && now - last_.time < kProgressInterval) return;
   std::string text = Line(stats, now, is_last) + "\n";
+  // An idle run may last for months. The age of the checkpoint does not count as a change.
+  const std::string counts = text.substr(0, text.find(", checkpoint "));
+  const bool is_repeated = std::exchange(last_counts_, counts) == counts;
+  if (!is_last && is_repeated && now - printed_at_ < kIdleProgressInterval) return;
+  printed_at_ = now;
   if (is_last) text += QueuesText(*metrics_);
   // Write errors are ignored: the run continues when nobody reads the progress.
   std::fputs(text.c_str(), out_);

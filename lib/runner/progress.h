@@ -48,9 +48,9 @@ class Progress {
  public:
   Progress(std::FILE* out, sink::MetricRegistry* metrics) : out_(out), metrics_(metrics) {}
 
-  /// Prints a line when the interval has passed; the first call starts the first interval. With
-  /// `is_last` always prints a line, with the average rate of the run, and adds the lines of the
-  /// queues.
+  /// Prints a line when the interval has passed, or after a longer one if nothing has changed; the
+  /// first call starts the first interval. With `is_last` always prints a line, with the average
+  /// rate of the run, and adds the lines of the queues.
   void Show(const HostStats& stats, SteadyTime now, bool is_last = false);
 
   /// The text of such a line, for callers that print it themselves. The rate is that since the
@@ -65,7 +65,9 @@ class Progress {
     std::uint64_t records = 0;
   };
   std::optional<Sample> began_;
-  Sample last_;  // the last one shown
+  Sample last_;  // of the last line
+  std::string last_counts_;
+  SteadyTime printed_at_;
 };
 
 }  // namespace sluice::runner

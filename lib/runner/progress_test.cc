@@ -47,6 +47,17 @@ TEST(Progress, WritesALineEveryTenSecondsAndAtTheEnd) {
   EXPECT_EQ(shown(), line + "0.66" + rate + "\n" + line + "0.66" + rate + "\n");
 }
 
+TEST(Progress, AnIdleRunRepeatsItsLineOnlyEveryTenMinutes) {
+  std::FILE* const file = std::tmpfile();
+  sink::MetricRegistry metrics;
+  Progress progress(file, &metrics);
+  const HostStats stats;
+  SteadyTime now{std::chrono::hours(1)};
+  for (int i = 0; i <= 6 * 25; ++i) progress.Show(stats, now += std::chrono::seconds(10));
+  EXPECT_EQ(std::ftell(file), 3 * (std::ssize(ProgressText({})) + 1));
+  std::fclose(file);
+}
+
 TEST(Progress, TheLastLineHasTheRateOfTheWholeRun) {
   const auto shown = [](std::uint64_t records, SteadyTime::duration span) {
     std::FILE* const file = std::tmpfile();

@@ -314,6 +314,15 @@ StatusOr<RecordMapper> RecordMapper::MakeForTable(const MappingOptions& options,
         "task-id has no field, so all rows would be deleted after becoming one task. Omit it, or "
         "name a column as in '${{id}}'");
   }
+  for (const TableColumn& column : columns) {
+    const std::string braced = fmt::format("{{{}}}", column.name);
+    if (mapper.has_key() && mapper.task_id_->Sample(" ").find(braced) != std::string::npos) {
+      return InvalidArgument(
+          "task-id has {0} without a dollar sign, so different rows would become one task; write "
+          "${0}",
+          braced);
+    }
+  }
   const auto type_of = [&columns](const TemplateText& text) {
     const TableColumn* const column = text.sole_encoding() == Encoding::kRaw
                                           ? FindColumn(columns, text.fields().front())

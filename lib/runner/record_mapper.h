@@ -47,7 +47,8 @@ class RecordMapper {
   static StatusOr<RecordMapper> Make(const MappingOptions& options);
 
   /// For the rows of a table with these columns. A raw body from `bytea` is its bytes, a schedule
-  /// time without a zone is UTC, and a null one means now. Errors: also for a constant task-id.
+  /// time without a zone is UTC, and a null one means now. Errors: also for a task-id that is
+  /// constant, or has a column's name in braces without a dollar sign.
   static StatusOr<RecordMapper> MakeForTable(const MappingOptions& options,
                                              const std::vector<TableColumn>& columns);
 

@@ -13,7 +13,7 @@ namespace sluice::runner {
 void RunMetrics::Observe(SteadyTime now) {
   const ProgressStats run = ReadProgress(*stats_, *metrics_);
   const std::int64_t finished = run.tasks + run.existing + run.failed;
-  const bool has_work = run.creating > 0 || run.held > 0 || run.is_source_down;
+  const bool has_work = run.creating > 0 || run.held >= kStalledHeldRecords || run.is_source_down;
   if (std::exchange(finished_, finished) != finished || !has_work) stalled_since_ = now;
   stalled_seconds_ = std::chrono::floor<std::chrono::seconds>(now - stalled_since_).count();
 }

@@ -19,6 +19,8 @@ namespace sluice::runner {
 
 /// The health check fails after a stall of this length.
 inline constexpr std::chrono::seconds kUnhealthyStall{60};
+/// Fewer held records are probably just bad ones in a quiet source, and do not count as work.
+inline constexpr std::int64_t kStalledHeldRecords = 10;
 
 class RunMetrics {
  public:

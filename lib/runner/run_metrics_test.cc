@@ -28,7 +28,8 @@ class RunMetricsTest : public ::testing::Test {
   SteadyTime now_;
 };
 
-TEST_F(RunMetricsTest, AnIdleRunIsNotStalled) {
+TEST_F(RunMetricsTest, AnIdleRunIsNotStalledEvenIfItHoldsAFewRecords) {
+  Set(kRecordsHeld, kStalledHeldRecords - 1);
   Pass(1);
   Pass(3600);
   EXPECT_EQ(metrics_.Problem(), "");
@@ -40,7 +41,7 @@ TEST_F(RunMetricsTest, WorkWithoutProgressIsAStallUntilARecordIsFinished) {
        {kRecordsCreating, kRecordsHeld, kSourceDown, std::string_view("writer.parkedTasks")}) {
     SCOPED_TRACE(work);
     Pass(1);
-    Set(work, 1);
+    Set(work, work == kRecordsHeld ? kStalledHeldRecords : 1);
     Pass(59);
     EXPECT_EQ(metrics_.Problem(), "");
     Pass(1);

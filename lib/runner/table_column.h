@@ -19,7 +19,16 @@ struct TableColumn {
   std::string name;
   Type type = Type::kOther;
   bool is_serial = false;  // an identity, or a default from a sequence
+  /// Differs if another column has taken this name, or if the type has changed.
+  std::string version = {};
+  /// As JSON, the value that the column has in rows that are older than it.
+  std::string initial_value = "null";
 };
+
+/// The values in the text of a row, without their names and without the last ones if they have
+/// their initial values. Adding or renaming a column therefore does not change the result.
+[[nodiscard]] std::string ValuesOfRow(std::string_view text,
+                                      const std::vector<TableColumn>& columns);
 
 /// Null if there is no such column.
 [[nodiscard]] inline const TableColumn* FindColumn(const std::vector<TableColumn>& columns,

@@ -62,7 +62,6 @@ class ServiceTest(OutboxTestCase):
         run = self.start_listening(self.dead_letters)
         self.await_log(f"{self.table}, seq 1: the record's field \"body\" is null")
         self.await_metric("records_held", lambda held: held == 1)
-        self.await_metric("stalled_seconds", lambda seconds: seconds > 0)
         self.sql(IMPATIENT + "ALTER TABLE @ ADD note text; INSERT INTO @ (body) VALUES ('good')")
         self.await_rows(0)
         self.assertEqual([json.loads(letter["record"])["seq"] for letter in self.letters()], [1])
@@ -121,6 +120,28 @@ class ServiceTest(OutboxTestCase):
         self.assertIn("UNAVAILABLE", self.log())
         self.assertIsNone(run.poll())
 
+    def test_a_second_run_repeats_no_row_after_a_column_is_added_or_renamed(self):
+        with self.without_server():
+            self.sql("INSERT INTO @ (body) VALUES ('a'), ('b')")
+            first = self.start_listening({"sink.recovery.max-backoff": "100ms"})
+            self.await_metric("records_in_progress", lambda rows: rows == 2)
+            self.sql(IMPATIENT + "ALTER TABLE @ RENAME id TO event; ALTER TABLE @ ADD note text, ADD at timestamptz DEFAULT now(), "
+                     "ADD tags jsonb DEFAULT '{\"a\": [1]}'")
+            first.send_signal(signal.SIGSTOP)
+        self.drain()
+        first.send_signal(signal.SIGCONT)
+        self.await_metric("records_in_progress", lambda rows: rows == 0)
+        self.assert_each_once(["a", "b"])
+
+    def test_dead_letters_continue_after_an_unrelated_migration_and_a_removed_file(self):
+        self.sql("INSERT INTO @ (body) VALUES ('good'), (NULL)")
+        self.start(self.dead_letters)
+        self.await_rows(0)
+        os.remove(self.dead_letters["dead-letter-file"])
+        self.sql(IMPATIENT + "ALTER TABLE @ ADD note text; INSERT INTO @ (body) VALUES (NULL)")
+        self.await_rows(0)
+        self.assertEqual([json.loads(letter["record"])["seq"] for letter in self.letters()], [3])
+
     def test_a_run_with_limits_does_not_wait_for_the_server(self):
         self.sql("INSERT INTO @ (body) VALUES ('a')")
         quick = {"sink.recovery.initial-backoff": "1ms", "sink.recovery.max-backoff": "2ms"}
@@ -132,7 +153,7 @@ class ServiceTest(OutboxTestCase):
 
     def test_a_dead_letter_topic_is_waited_for_and_gets_the_whole_row(self):
         def call(method, path, body):
-            request = urllib.request.Request(f"http://{self.server.address}/v1/projects/p/{path}", json.dumps(body).encode(),
+            request = urllib.request.Request(f"http://{self.server.address}/v1/projects/p/{path}", body if body is None else json.dumps(body).encode(),
                                              {"Content-Type": "application/json"}, method=method)
             with urllib.request.urlopen(request, timeout=READY_SECONDS) as response:
                 return json.load(response)
@@ -145,6 +166,9 @@ class ServiceTest(OutboxTestCase):
         self.sql(IMPATIENT + "INSERT INTO @ (body) VALUES ('later'); BEGIN; LOCK @; COMMIT")
         self.await_rows(1)
         row = json.loads(self.sql("SELECT row_to_json(@) FROM @"))
+        self.assertNotIn("became a dead letter", self.log())
+        call("DELETE", "subscriptions/failed-sub", None)
+        wait_until(lambda: call("GET", "topics/failed/subscriptions", None), READY_SECONDS, self.log)
         sink.clear_faults(self.server)
         self.await_rows(0)
         message = call("POST", "subscriptions/failed-sub:pull", {"maxMessages": 1})["receivedMessages"][0]["message"]
@@ -177,8 +201,8 @@ class ServiceTest(OutboxTestCase):
                 self.assertEqual(self.sql(f"{undo}; SELECT body FROM @"), "after")
 
     @unittest.skipUnless("SLUICE_SOAK_ROUNDS" in os.environ, "it takes a minute")
-    def test_with_dead_letters_a_held_row_fails_the_health_check_but_not_the_run(self):
-        self.sql("INSERT INTO @ (body) VALUES (NULL)")
+    def test_with_dead_letters_held_rows_fail_the_health_check_but_not_the_run(self):
+        self.sql("INSERT INTO @ (body) SELECT NULL FROM generate_series(1, 10)")
         self.start_listening(self.dead_letters)
         wait_until(lambda: self.get("/healthz")[0] == 503, 2 * READY_SECONDS, self.log)
         self.await_metric("stalled_seconds", lambda seconds: seconds > 65)

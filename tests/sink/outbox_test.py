@@ -43,6 +43,9 @@ class OutboxTest(OutboxTestCase):
                 ({"from": f"postgres:{self.table}_pair"}, 2, "primary key of one column"),
                 ({"from": f"postgres:{self.table}_orders"}, 2, f"a foreign key of {self.table}_items"),
                 ({"task-id": "id"}, 2, "task-id has no field"),
+                ({"task-id": "${body}-{id}"}, 2, "write ${id}"),
+                ({**self.dead_letters, "dead-letter-file": "/dev/full", "sink.startup-guard": "false", "body.template": "${bdoy}"}, 1,
+                 "seq 1: the dead letter was not stored"),
                 ({"listen": "9090x"}, 2, "option listen"),
                 ({"from": self.url()}, 2, "write postgres:TABLE"),
                 ({"postgres.delete-rows": "false"}, 2, "will empty the table"),
@@ -182,6 +185,7 @@ class OutboxTest(OutboxTestCase):
         self.assertNotIn("warning:", self.drain({"body.template": "${body|json}"}))
         self.assertEqual({task.http_request.body: task.http_request.headers.get("Content-Type") for task in self.tasks()},
                          {b'{"a": 1}': None, b"[2]": None, b'"a"': "application/json"})
+        self.assertIn("If the sequence starts again", self.drain({"task-id": "${body} ${seq}"}))
         sink.write_records(self.input, 2)
         code, output = self.run_sink("--task-id", "id")
         self.assertEqual(code, 0, output)

@@ -8,6 +8,7 @@
 // Threading: one thread. Failure: a dead letter that cannot be stored ends the run, and its row
 // stays. A run that waits for the service also waits for the topic.
 
+#include <functional>
 #include <future>
 #include <memory>
 #include <optional>
@@ -32,18 +33,26 @@ struct FailedRow {
 
 class FailedRows {
  public:
+  /// Errors: the dead-letter topic would discard its messages.
+  using TopicCheck = std::function<Status()>;
+  struct Result {
+    std::vector<FailedRow> rows;
+    Status status;  // OK: they may be deleted
+  };
+
   /// Requires: the policy is not `fail`.
   static StatusOr<std::unique_ptr<FailedRows>> Open(const RunnerOptions& options,
                                                     sink::MetricRegistry* metrics,
-                                                    const env::Warnings::Receiver& warn);
+                                                    const env::Warnings::Receiver& warn,
+                                                    TopicCheck check_topic);
   FailedRows(const FailedRows&) = delete;
   FailedRows& operator=(const FailedRows&) = delete;
   /// Abandons the rows that are not stored yet.
   ~FailedRows();
 
   void Add(FailedRow row) { waiting_.push_back(std::move(row)); }
-  /// Does not block. Returns the rows that may now be deleted.
-  StatusOr<std::vector<FailedRow>> Poll();
+  /// Does not block. Returns the rows that were finished since the last call.
+  Result Poll();
 
  private:
   FailedRows(const RunnerOptions& options, sink::QueueDestination queue,
@@ -55,16 +64,21 @@ class FailedRows {
   const sink::QueueDestination queue_;
   const bool is_topic_;
   const bool waits_for_topic_;
+  const env::Warnings::Receiver warn_;
+  const bool drops_;
   env::Warnings warnings_;
   env::PosixFileSystem files_;
   std::shared_ptr<sink::MetricGroup> metrics_;
   std::vector<sink::Counter*> counters_;  // of failed records
   std::vector<FailedRow> waiting_;
+  Status failure_;  // after one, the handler is not used again
   std::stop_source stop_;
   std::future<Status> stored_;
 
   // These belong to the second thread while `stored_` is valid.
   std::unique_ptr<sink::FailedTaskHandler> handler_;
+  TopicCheck check_topic_;
+  env::MonotonicTime check_topic_at_;
   std::vector<FailedRow> storing_;
   const FailedRow* current_ = nullptr;
 };

@@ -35,7 +35,7 @@ class KnownRows {
     Record record;             // only while it is open
     std::size_t identity = 0;  // a hash of OutboxReader::IdentityOf
     std::size_t version = 0;   // OutboxReader::VersionOf
-    int definition = 0;        // counts the changes of the table before the row was read
+    int definition = 0;        // counts the changes of the mapper's inputs before the row was read
 
    private:
     friend class KnownRows;

@@ -140,7 +140,8 @@ Status OutboxReader::Recover(const Status& status) {
 }
 
 std::string OutboxReader::IdentityOf(const OutboxRow& row) const {
-  return absl::StrCat(system_id_, " ", table_.oid(), " ", row.xmin, " ", row.text);
+  return absl::StrCat(system_id_, " ", table_.oid(), " ", row.xmin, " ",
+                      ValuesOfRow(row.text, table_.columns()));
 }
 
 std::size_t OutboxReader::VersionOf(const OutboxRow& row) const {

@@ -42,9 +42,9 @@ class OutboxReader {
   [[nodiscard]] bool is_down() const { return is_down_; }
 
   /// Is the same for a row in every run, also after a failover of the database. It differs for any
-  /// other row, for a later version of the row, and after a change of the columns.
+  /// other row, for a later version of the row, and after a column was dropped.
   [[nodiscard]] std::string IdentityOf(const OutboxRow& row) const;
-  /// Among rows with the same key, identifies one even if a column has been added or renamed. It
+  /// Among rows with the same key, identifies one even if a column has been dropped. It
   /// differs after a new connection, since a database that has lost commits reuses their numbers.
   [[nodiscard]] std::size_t VersionOf(const OutboxRow& row) const;
 

@@ -45,12 +45,14 @@ OutboxRelay::OutboxRelay(const RunnerOptions& options, const env::Warnings::Rece
 
 StatusOr<std::unique_ptr<OutboxRelay>> OutboxRelay::Open(const RunnerOptions& options,
                                                          sink::MetricRegistry* metrics,
-                                                         const env::Warnings::Receiver& warn) {
+                                                         const env::Warnings::Receiver& warn,
+                                                         FailedRows::TopicCheck check_topic) {
   std::unique_ptr<OutboxRelay> relay(new OutboxRelay(options, warn));
   SLUICE_ASSIGN_OR_RETURN(relay->reader_, OutboxReader::Open(options, warn));
   SLUICE_RETURN_IF_ERROR(relay->AdoptTable());
   if (options.failure_policy != "fail") {
-    SLUICE_ASSIGN_OR_RETURN(relay->failed_rows_, FailedRows::Open(options, metrics, warn));
+    SLUICE_ASSIGN_OR_RETURN(relay->failed_rows_,
+                            FailedRows::Open(options, metrics, warn, std::move(check_topic)));
   }
   SLUICE_ASSIGN_OR_RETURN(relay->writer_,
                           RowWriter::Open(options, metrics, warn,
@@ -66,12 +68,20 @@ Status OutboxRelay::AdoptTable() {
   const OutboxTable& table = reader_->table();
   if (table.definition() == definition_) return {};
   if (mapper_) warn_(fmt::format("the definition of {} has changed", table.name()));
-  SLUICE_ASSIGN_OR_RETURN(mapper_, RowMapper::Make(options_.mapping, table.columns()));
+  SLUICE_ASSIGN_OR_RETURN(RowMapper mapper, RowMapper::Make(options_.mapping, table.columns()));
+  const bool has_same_inputs = mapper_ && mapper_->inputs() == mapper.inputs();
+  mapper_ = std::move(mapper);
+  definition_ = table.definition();
+  if (has_same_inputs) return {};
   if (!mapper_->missing_column().empty()) {
     warn_(fmt::format("warning: {} has no column \"{}\", which a template needs", table.name(),
                       mapper_->missing_column()));
   }
-  definition_ = table.definition();
+  if (mapper_->deduplicates_by_serial()) {
+    warn_(
+        "warning: task-id has a serial column and other fields, so it deduplicates rows. If the "
+        "sequence starts again, new rows are deleted as duplicates; omit task-id to prevent that");
+  }
   ++definitions_;
   is_guarding_ = options_.has_startup_guard;
   held_since_.reset();
@@ -91,16 +101,7 @@ Status OutboxRelay::Loop(const std::function<bool()>& is_stopped) {
     now_ = steady_clock::now();
     if (is_stopped()) is_ending_ = true;
     SLUICE_RETURN_IF_ERROR(writer_->Poll());
-    if (failed_rows_ != nullptr) {
-      const StatusOr<std::vector<FailedRow>> stored = failed_rows_->Poll();
-      if (stored.ok()) {
-        for (const FailedRow& row : *stored) known_.Set(known_.at(row.key), State::kDone);
-        if (!stored->empty()) last_result_ = now_;
-      } else {
-        Fail(stored.status());
-        failed_rows_.reset();
-      }
-    }
+    if (failed_rows_ != nullptr) PollFailedRows();
     ReviewHeldRows();
     gauges_->creating = known_.count(State::kOpen);
     gauges_->held = held_since_ ? known_.count(State::kHeld) + known_.count(State::kDue) : 0;
@@ -112,6 +113,15 @@ Status OutboxRelay::Loop(const std::function<bool()>& is_stopped) {
     const env::MonotonicTime tick = now_ + (known_.count(State::kOpen) > 0 ? kBusyTick : kIdleTick);
     writer_->WaitUntil(scan_at_ > now_ ? std::min(scan_at_, tick) : tick);
   }
+}
+
+void OutboxRelay::PollFailedRows() {
+  const FailedRows::Result result = failed_rows_->Poll();
+  for (const FailedRow& row : result.rows) {
+    known_.Set(known_.at(row.key), result.status.ok() ? State::kDone : State::kDue);
+    last_result_ = now_;
+  }
+  if (!result.status.ok()) Fail(result.status);
 }
 
 env::MonotonicTime::duration OutboxRelay::silence() const {

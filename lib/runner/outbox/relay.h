@@ -9,9 +9,9 @@
 //  2. A transaction locks a batch, which keeps other runs away from it. It commits after two
 //     seconds at the latest, and the run remembers the unfinished rows by their keys. Once such a
 //     row is done, a later transaction locks it again, and deletes it if it is still the same.
-//  3. The startup guard holds failed rows until a task exists, and again after each change of the
-//     table. Held rows stay in the table and are skipped. They are read again when the guard ends,
-//     and from time to time, in case someone has corrected the cause.
+//  3. The startup guard holds failed rows until a task exists, and again after each change of a
+//     column that the templates use. Held rows stay in the table and are skipped. They are read
+//     again when the guard ends, and from time to time, in case someone has corrected the cause.
 //
 // The table is the only state, so several runs can share it.
 //
@@ -45,7 +45,8 @@ class OutboxRelay {
   /// relay. `warn` receives warnings, on any thread.
   static StatusOr<std::unique_ptr<OutboxRelay>> Open(const RunnerOptions& options,
                                                      sink::MetricRegistry* metrics,
-                                                     const env::Warnings::Receiver& warn);
+                                                     const env::Warnings::Receiver& warn,
+                                                     FailedRows::TopicCheck check_topic);
 
   /// Runs until `is_stopped` returns true, or with until-empty until the table has no further rows.
   /// Errors: also FAILED_PRECONDITION if rows are held at the end.
@@ -65,6 +66,7 @@ class OutboxRelay {
 
   Status Loop(const std::function<bool()>& is_stopped);
   Status AdoptTable();
+  void PollFailedRows();
   /// These return whether there was anything to do.
   StatusOr<bool> BeginTransaction();
   StatusOr<bool> ContinueTransaction();
@@ -98,7 +100,7 @@ class OutboxRelay {
   env::MonotonicTime now_;  // of the current turn of the loop
   KnownRows known_;
   std::string definition_;  // of the table, as `mapper_` knows it
-  int definitions_ = 0;
+  int definitions_ = 0;     // counts the changes of its inputs
   std::int64_t rows_wanted_;
   env::MonotonicTime scan_at_;  // the next search for new rows
   env::MonotonicTime last_result_;

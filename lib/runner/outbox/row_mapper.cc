@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/outbox/row_mapper.h"
 
-#include <algorithm>
 #include <string_view>
 
 #include "base/text.h"
@@ -12,16 +11,20 @@ StatusOr<RowMapper> RowMapper::Make(const MappingOptions& options,
                                     const std::vector<TableColumn>& columns) {
   SLUICE_ASSIGN_OR_RETURN(RecordMapper records, RecordMapper::MakeForTable(options, columns));
   RowMapper mapper(std::move(records));
-  mapper.deduplicates_ =
-      !std::ranges::all_of(mapper.records_.key_fields(), [&](std::string_view field) {
-        const TableColumn* const column = FindColumn(columns, field);
-        return column != nullptr && column->is_serial;
-      });
-  for (const std::string_view field : mapper.records_.fields()) {
+  for (const std::string_view field : mapper.records_.key_fields()) {
+    const TableColumn* const column = FindColumn(columns, field);
+    (column != nullptr && column->is_serial ? mapper.has_serial_key_ : mapper.deduplicates_) = true;
+  }
+  std::vector<std::string_view> fields = mapper.records_.fields();
+  if (options.body_format == "form-urlencoded") {  // refuses a column that is not text
+    for (const TableColumn& column : columns) fields.push_back(column.name);
+  }
+  for (const std::string_view field : fields) {
     const std::string_view outermost = field.substr(0, field.find('.'));
-    if (FindColumn(columns, field) == nullptr && FindColumn(columns, outermost) == nullptr) {
-      mapper.missing_column_ = outermost;
-    }
+    const TableColumn* column = FindColumn(columns, outermost);
+    if (column == nullptr) column = FindColumn(columns, field);
+    if (column == nullptr) mapper.missing_column_ = outermost;
+    mapper.inputs_.append(column != nullptr ? column->version : "").push_back(',');
   }
   return mapper;
 }

@@ -35,13 +35,20 @@ class RowMapper {
   /// A column that the templates need and the table lacks, so that every row fails; or empty.
   [[nodiscard]] const std::string& missing_column() const { return missing_column_; }
 
+  /// Changes with the columns that the templates use, so that a row could fail for a new reason.
+  [[nodiscard]] const std::string& inputs() const { return inputs_; }
+  /// Whether task-id deduplicates by a serial column and other fields.
+  [[nodiscard]] bool deduplicates_by_serial() const { return deduplicates_ && has_serial_key_; }
+
  private:
   explicit RowMapper(RecordMapper records) : records_(std::move(records)) {}
 
   RecordMapper records_;
   bool wants_fields_ = records_.wants_fields();
   bool deduplicates_ = false;
+  bool has_serial_key_ = false;
   std::string missing_column_;
+  std::string inputs_;
 };
 
 }  // namespace sluice::runner

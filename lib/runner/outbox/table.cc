@@ -26,7 +26,8 @@ SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'
 // the partitions and children of the table. A domain has the output function of its base type.
 constexpr char kInspectTableSql[] = R"sql(
 SELECT format('%s.%I', relnamespace::regnamespace, relname), t.oid::text,
-  quote_ident(k.attname), typnamespace::regnamespace || '.' || quote_ident(typname), c.names, c.outputs, c.serials,
+  quote_ident(k.attname), typnamespace::regnamespace || '.' || quote_ident(typname),
+  c.names, c.numbers, c.outputs, c.serials, c.initial_values,
   (SELECT string_agg(p, ', ') FROM unnest(ARRAY['SELECT', 'UPDATE', 'DELETE']) p WHERE NOT has_table_privilege(t.oid, p)),
   (WITH RECURSIVE family(id) AS (SELECT t.oid UNION SELECT inhrelid FROM pg_inherits JOIN family ON inhparent = id)
    SELECT min(conrelid::regclass::text) FROM pg_depend JOIN pg_constraint ON pg_constraint.oid = objid AND confrelid = refobjid
@@ -42,7 +43,8 @@ FROM pg_class t
   LEFT JOIN pg_attribute k ON k.attrelid = t.oid AND k.attnum = indkey[0]
   LEFT JOIN pg_type ON pg_type.oid = k.atttypid,
   LATERAL (
-    SELECT array_agg(attname::text ORDER BY attnum) AS names,
+    SELECT array_agg(attname::text ORDER BY attnum) AS names, array_agg(attnum::text ORDER BY attnum) AS numbers,
+      array_agg(coalesce((array_to_json(attmissingval) -> 0)::text, 'null') ORDER BY attnum) AS initial_values,
       array_agg((SELECT typoutput::text FROM pg_type WHERE oid = a.atttypid) ORDER BY attnum) AS outputs,
       array_agg((attidentity <> '' OR EXISTS (
         SELECT FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum
@@ -58,8 +60,10 @@ enum Inspected : unsigned char {
   kKeyName,
   kKeyType,
   kNames,
+  kNumbers,
   kOutputs,
   kSerials,
+  kInitialValues,
   kMissingPrivileges,
   kReferencingTable,
   kMissingPolicies,
@@ -167,9 +171,16 @@ StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection,
   }
   const std::vector<std::string_view> outputs = row.Elements(kOutputs);
   const std::vector<std::string_view> serials = row.Elements(kSerials);
+  const std::vector<std::string_view> numbers = row.Elements(kNumbers);
+  const std::vector<std::string_view> initial_values = row.Elements(kInitialValues);
   for (const std::string_view column : row.Elements(kNames)) {
     const std::size_t i = table.columns_.size();
-    table.columns_.push_back({std::string(column), TypeOfOutput(outputs[i]), serials[i] == "true"});
+    table.columns_.push_back(
+        {.name = std::string(column),
+         .type = TypeOfOutput(outputs[i]),
+         .is_serial = serials[i] == "true",
+         .version = fmt::format("{} {} {}", table.oid_, numbers[i], outputs[i]),
+         .initial_value = std::string(initial_values[i])});
   }
   return table;
 }
@@ -238,13 +249,18 @@ Status OutboxTable::DeleteAndCommit(postgres::Connection& connection,
     const std::string statement = fmt::format(
         "WITH deleted AS (DELETE FROM {} t WHERE {} RETURNING 1) SELECT count(*) FROM deleted",
         name_, IsOneOfKeys());
-    SLUICE_ASSIGN_OR_RETURN(const postgres::Row row,
-                            connection.Execute(statement, {postgres::EncodeTextArray(keys)}));
-    if (row.Int64(0) != std::ssize(keys)) {
+    const StatusOr<postgres::Row> row =
+        connection.Execute(statement, {postgres::EncodeTextArray(keys)});
+    if (absl::IsUnavailable(row.status())) return row.status();
+    if (!row.ok()) {
+      return Status(row.status().code(), fmt::format("the DELETE of a batch with {} failed: {}",
+                                                     PlaceOf(keys.front()), Message(row.status())));
+    }
+    if (row->Int64(0) != std::ssize(keys)) {
       return FailedPrecondition(
           "a DELETE from {} affected {} rows instead of {}, and was rolled back; check the table's "
           "triggers and row security policies",
-          name_, row.Int64(0), keys.size());
+          name_, row->Int64(0), keys.size());
     }
   }
   return connection.ExecuteScript("COMMIT");

@@ -21,6 +21,7 @@
 #include "consumer/src/dead_letter_topic.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "env/warnings.h"
 #include "runner/advice.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
@@ -279,7 +280,12 @@ ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry
 
 ExitCode RunOnTable(const runner::RunnerOptions& options) {
   sink::MetricRegistry metrics;
-  const auto relay = runner::OutboxRelay::Open(options, &metrics, WarnOfSink);
+  env::Warnings warnings(WarnOfSink);
+  const auto check_topic = [&] {
+    return PrepareDeadLetterTopic(
+        options, [&](std::string_view line) { warnings.Add(line, env::SteadyClock().Now()); });
+  };
+  const auto relay = runner::OutboxRelay::Open(options, &metrics, WarnOfSink, check_topic);
   if (!relay.ok()) return FailSink(ExitCodeOfOpen(relay.status()), relay.status());
   return RunAndReport(options, metrics, (*relay)->stats(),
                       [&](const auto& is_stopped) { return (*relay)->Run(is_stopped); });
