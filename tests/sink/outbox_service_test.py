@@ -23,7 +23,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import sink  # noqa: E402
-from outbox import ROUNDS, OutboxTestCase  # noqa: E402
+from outbox_case import ROUNDS, OutboxTestCase  # noqa: E402
 from server import READY_SECONDS, wait_until  # noqa: E402
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"

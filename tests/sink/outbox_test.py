@@ -23,7 +23,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import sink  # noqa: E402
-from outbox import ROUNDS, OutboxTestCase  # noqa: E402
+from outbox_case import ROUNDS, OutboxTestCase  # noqa: E402
 from pgbouncer import pgbouncer  # noqa: E402
 from postgres import JOURNAL_USER, PASSWORD_USER, Postgres  # noqa: E402
 from server import READY_SECONDS, wait_until  # noqa: E402
