@@ -49,6 +49,7 @@ sluice_library(sluice_core
     messages/tail.cc
     messages/topic_commands.cc
     messages/topic_messages.cc
+    messages/verify.cc
     tasks/activity.cc
     tasks/batch_commands.cc
     tasks/catalogue.cc
@@ -76,6 +77,7 @@ sluice_library(sluice_core
     tasks/outcome.cc
     tasks/prefetch.cc
     tasks/purge.cc
+    tasks/queue_change.cc
     tasks/queue_commands.cc
     tasks/queue_config.cc
     tasks/queue_options.cc
@@ -92,6 +94,7 @@ sluice_library(sluice_core
     tasks/throttle.cc
     tasks/token_bucket.cc
     tasks/tombstones.cc
+    tasks/verify.cc
     tasks/window.cc
   DEPS sluice_base absl::flat_hash_map absl::btree absl::function_ref absl::hash
     absl::strings)
@@ -119,7 +122,7 @@ sluice_test(core_test
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
     tasks/minute_counter_test.cc tasks/retry_test.cc tasks/target_config_test.cc tasks/task_id_test.cc
-    tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/window_test.cc
+    tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/verify_test.cc tasks/window_test.cc
   DEPS sluice_core sluice_core_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/status.h"
+#include "core/invariants.h"
 #include "core/tasks/outcome.h"
 #include "core/tasks/retry.h"
 
@@ -249,6 +250,35 @@ void JobMachine::EndAttempt(Job& job, JobRun& run, JobOutcome outcome) {
   const bool makes_up_missed = schedule.is_cron && before.failures == 0;
   if (restarts_interval || (progress.next_occurrence < now && !makes_up_missed))
     ScheduleFrom(now, &job);
+}
+
+Status JobMachine::Verify() const {
+  Invariants all;
+  std::size_t bytes = 0;
+  for (const auto& [name, job] : jobs_) {
+    bytes += BytesOfJob(*job.definition);
+    const DueSet& due = job.definition->message() != nullptr ? due_messages_ : due_requests_;
+    all.Require(due.contains({job.DueTime(), name}), "a job is indexed by the time when it is due");
+    const JobProgress& progress = job.progress;
+    all.Require(
+        progress.runs.size() <= kRunsPerJobMax && progress.outcomes.size() <= kJobOutcomesKept,
+        "a job has a limited number of runs and outcomes");
+    all.Require(progress.runs_succeeded + progress.runs_failed + progress.runs.size() <=
+                    progress.runs_begun,
+                "a run ends once");
+    all.Require(!progress.is_paused || !progress.next_occurrence,
+                "a paused job has no next occurrence");
+    for (const JobRun& run : progress.runs) {
+      const auto open = open_.find(run.attempt);
+      all.Require(run.attempt == 0 || (open != open_.end() && open->second == name),
+                  "the attempt that a run waits for is open");
+    }
+    if (!all.ok()) return all.Result(name);
+  }
+  all.Require(due_requests_.size() + due_messages_.size() == jobs_.size(),
+              "each due time belongs to a job");
+  all.Require(bytes == bytes_, "the size of all jobs is counted");
+  return all.Result("the job machine");
 }
 
 }  // namespace sluice::core

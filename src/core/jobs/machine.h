@@ -75,6 +75,10 @@ class JobMachine {
   void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now);
   [[nodiscard]] std::int32_t in_flight() const { return static_cast<std::int32_t>(open_.size()); }
 
+  /// Checks the invariants of all jobs, for tests and the simulator. Errors: INTERNAL, with the
+  /// first one that does not hold.
+  [[nodiscard]] Status Verify() const;
+
  private:
   using DueSet = std::set<std::pair<Time, std::string_view>>;  // views of the jobs' names
 

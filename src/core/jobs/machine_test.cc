@@ -38,10 +38,13 @@ class Jobs : public ::testing::Test, private JobHost {
       now_ += absl::Seconds(latency_seconds);
       machine_.Step(now_, kRoom);
       EXPECT_EQ(machine_.in_flight(), 1);
+      EXPECT_EQ(machine_.Verify(), Status());
       machine_.AttemptFinished(last_attempt_, {.http_status = status}, now_);
     }
     return seconds;
   }
+
+  void TearDown() override { EXPECT_EQ(machine_.Verify(), Status()); }
 
   Time begin_ = absl::FromUnixSeconds(1'800'000'000);  // a full hour
   Time now_;

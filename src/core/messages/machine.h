@@ -205,6 +205,9 @@ class MessageMachine {
   /// Time in which the server did not run does not count towards the expiration of subscriptions.
   void AddDowntime(Duration downtime);
   [[nodiscard]] Time NextDeadline() const;
+  /// Checks the invariants of everything in memory, for tests and the simulator. Requires: Start
+  /// was called. Errors: INTERNAL, with the first one that does not hold.
+  [[nodiscard]] Status Verify() const;
 
   // --- Explanations. Errors: NOT_FOUND. ---
   /// Of at most `count_max` subscriptions behind `after`, in name order.

@@ -41,6 +41,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "core/invariants.h"
 #include "core/messages/delivery_types.h"
 #include "core/messages/key_window.h"
 #include "core/messages/redelivery.h"
@@ -142,6 +143,9 @@ class SubscriptionMachine {
   [[nodiscard]] std::optional<MessageSequence> FirstPendingDeadLetter() const;
   /// When the next lease ends or the next waiting message becomes ready; InfiniteFuture: never.
   [[nodiscard]] Time NextDeadline(Time now) const;
+
+  /// In verify.cc. Takes time in proportion to the held messages.
+  void Verify(Invariants& all) const;
 
   // --- For explanations ---
   struct MessageLocation {

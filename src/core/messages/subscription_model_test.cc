@@ -88,6 +88,9 @@ class History {
         }
     }
     ASSERT_EQ(harness_.dead_letters(), model_.dead_letters);
+    Invariants all;
+    harness_.machine().Verify(all);
+    ASSERT_TRUE(all.ok()) << all.Result("the subscription");
   }
 
   void Publish() {

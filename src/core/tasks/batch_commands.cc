@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "core/tasks/dispatch.h"
 #include "core/tasks/operation_commands.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/task_commands.h"
 #include "core/tasks/task_lookup.h"
 
@@ -80,14 +80,15 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   BatchResult result{call, {}};
   result.operation.request_count = static_cast<std::uint32_t>(tasks.size());
 
-  const StatusOr<QueueRuntime*> queue = FindQueue(state, call.queue);
-  if (!queue.ok()) {
-    AddFailures(Plans(tasks.size(), queue.status()), &result.operation);
+  const StatusOr<const QueueRuntime*> found = FindQueue(state, call.queue);
+  if (!found.ok()) {
+    AddFailures(Plans(tasks.size(), found.status()), &result.operation);
     result.operation = StoreOperation(state, std::move(result.operation), now);
     return result;
   }
+  const QueueChange queue(state, **found);
   Plans plans;
-  SLUICE_RETURN_IF_ERROR(PlanTasks(state, **queue, tasks, now, &plans));
+  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, now, &plans));
   AddFailures(plans, &result.operation);
   // In Google's service, a call that fails because its names are taken still uses up its id.
   if (Status error = ErrorOfBatch(plans);
@@ -99,20 +100,20 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     if (!plans[i].ok()) continue;
     HttpRequest request = tasks[i].task.request;
-    Task created = AddPlanned(state, **queue, *std::move(plans[i]), std::move(request), now);
+    Task created = AddPlanned(state, *queue, *std::move(plans[i]), std::move(request), now);
     result.operation.created.push_back({.task_id = created.body->task_id,
                                         .create_time = created.body->create_time,
                                         .schedule_time = created.body->schedule_time});
     result.tasks.push_back(std::move(created));
   }
-  UpdateTimer(state, **queue);
   result.operation = StoreOperation(state, std::move(result.operation), now);
   return result;
 }
 
 StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
                                        const std::vector<BatchTask>& tasks, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
+  const QueueChange queue(state, *found);
   Plans plans;
   SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, now, &plans));
   std::vector<Status> outcomes;
@@ -120,7 +121,6 @@ StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& nam
     outcomes.push_back(plans[i].status());
     if (plans[i].ok()) AddPlanned(state, *queue, *std::move(plans[i]), tasks[i].task.request, now);
   }
-  UpdateTimer(state, *queue);
   return outcomes;
 }
 

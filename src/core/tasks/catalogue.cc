@@ -12,12 +12,12 @@ std::size_t Catalogue::NameHash::operator()(const QueueName& name) const {
   return absl::HashOf(name.location.project, name.location.location, name.queue_id);
 }
 
-QueueRuntime* Catalogue::Find(const QueueName& name) const {
+const QueueRuntime* Catalogue::Find(const QueueName& name) const {
   const auto it = index_.find(name);
   return it == index_.end() ? nullptr : it->second;
 }
 
-QueueRuntime* Catalogue::Find(Incarnation incarnation) const {
+const QueueRuntime* Catalogue::Find(Incarnation incarnation) const {
   const auto it = queues_.find(incarnation);
   return it == queues_.end() ? nullptr : it->second.get();
 }
@@ -33,8 +33,8 @@ std::vector<Queue> Catalogue::List(const LocationName& parent, std::string_view 
   return queues;
 }
 
-QueueRuntime& Catalogue::Add(std::unique_ptr<QueueRuntime> queue) {
-  QueueRuntime& added = *queue;
+const QueueRuntime& Catalogue::Add(std::unique_ptr<QueueRuntime> queue) {
+  const QueueRuntime& added = *queue;
   const bool is_new_name = index_.emplace(added.queue.name, &added).second;
   SLUICE_CHECK(is_new_name, "two queues of one name");
   const bool is_new = queues_.emplace(added.incarnation(), std::move(queue)).second;
@@ -43,7 +43,7 @@ QueueRuntime& Catalogue::Add(std::unique_ptr<QueueRuntime> queue) {
   return added;
 }
 
-void Catalogue::Remove(QueueRuntime& queue) {
+void Catalogue::Remove(const QueueRuntime& queue) {
   index_.erase(queue.queue.name);
   by_name_.erase(queue.queue.name);
   queues_.erase(queue.incarnation());

@@ -24,19 +24,19 @@ namespace sluice::core {
 class Catalogue {
  public:
   /// Null when there is none.
-  [[nodiscard]] QueueRuntime* Find(const QueueName& name) const;
-  [[nodiscard]] QueueRuntime* Find(Incarnation incarnation) const;
+  [[nodiscard]] const QueueRuntime* Find(const QueueName& name) const;
+  [[nodiscard]] const QueueRuntime* Find(Incarnation incarnation) const;
   [[nodiscard]] std::size_t size() const { return by_name_.size(); }
   /// In name order. Loops over all queues use this, so that results are deterministic.
-  [[nodiscard]] const absl::btree_map<QueueName, QueueRuntime*>& by_name() const {
+  [[nodiscard]] const absl::btree_map<QueueName, const QueueRuntime*>& by_name() const {
     return by_name_;
   }
   [[nodiscard]] std::vector<Queue> List(const LocationName& parent, std::string_view after_id,
                                         std::size_t count_max) const;
 
   /// Requires: name and incarnation are new.
-  QueueRuntime& Add(std::unique_ptr<QueueRuntime> queue);
-  void Remove(QueueRuntime& queue);
+  const QueueRuntime& Add(std::unique_ptr<QueueRuntime> queue);
+  void Remove(const QueueRuntime& queue);
 
   [[nodiscard]] std::optional<Time> ReservedUntil(const QueueName& name) const;
   void Reserve(const QueueName& name, Time until);
@@ -47,14 +47,19 @@ class Catalogue {
   [[nodiscard]] std::optional<QueueName> FirstReleased(Time now) const;
 
  private:
+  friend class QueueChange;
+  static QueueRuntime& Mutable(const QueueRuntime& queue) {
+    return const_cast<QueueRuntime&>(queue);  // `queues_` owns it, and not as a constant
+  }
+
   struct NameHash {
     std::size_t operator()(const QueueName& name) const;
   };
 
   absl::flat_hash_map<Incarnation, std::unique_ptr<QueueRuntime>> queues_;
   // The hash map is for lookups, the tree for the order.
-  absl::flat_hash_map<QueueName, QueueRuntime*, NameHash> index_;
-  absl::btree_map<QueueName, QueueRuntime*> by_name_;
+  absl::flat_hash_map<QueueName, const QueueRuntime*, NameHash> index_;
+  absl::btree_map<QueueName, const QueueRuntime*> by_name_;
 
   absl::btree_map<QueueName, Time> reserved_;
   absl::btree_set<std::pair<Time, QueueName>> reserved_by_end_;

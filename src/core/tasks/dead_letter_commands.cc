@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "core/tasks/dead_letters.h"
-#include "core/tasks/dispatch.h"
 #include "core/tasks/flow_control.h"
 #include "core/tasks/lifecycle.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/task_lookup.h"
 
 namespace sluice::core {
@@ -167,7 +167,8 @@ StatusOr<DeadLetterStep> ListDeadLetters(const MachineState& state, const QueueN
 
 StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName& name,
                                             const DeadLetterSelection& selection, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
+  const QueueChange queue(state, *found);
   DeadLetterStep step;
   const std::vector<Sequence> chosen = Select(state, *queue, selection, &step);
   std::vector<DeadLetter> letters;
@@ -183,7 +184,6 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
                          .new_id = std::move(redrive.task_id)});
   }
   state.dead_letters.stats.redriven += redrives.size();
-  UpdateTimer(state, *queue);
   return step;
 }
 

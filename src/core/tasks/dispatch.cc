@@ -12,6 +12,7 @@
 #include "core/tasks/lifecycle.h"
 #include "core/tasks/operation_commands.h"
 #include "core/tasks/prefetch.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/retry.h"
 
 namespace sluice::core {
@@ -20,33 +21,6 @@ namespace {
 
 // Bounds the work of one call, so that commands and outcomes do not wait long.
 constexpr int kDispatchesPerAdvance = 512;
-
-/// When the queue has a task to send or a turn to take, whatever its limits.
-Time NextWork(const MachineState& state, const QueueRuntime& queue) {
-  if (queue.takes_turns()) return FindNextTurn(state, queue).time;
-  const Window& window = queue.flows.first.window;
-  if (window.empty() || queue.loading_front == window.front().sequence)
-    return absl::InfiniteFuture();
-  return window.front().time;
-}
-
-/// When the queue may send its next task if HasCapacity holds.
-Time NextDispatch(const MachineState& state, const QueueRuntime& queue) {
-  if (queue.queue.state != QueueState::kRunning ||
-      queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
-    return absl::InfiniteFuture();
-  }
-  const Time work = NextWork(state, queue);
-  if (work == absl::InfiniteFuture()) return work;
-  return std::max({work, queue.bucket.NextTokenTime(), queue.throttle.paused_until()});
-}
-
-/// When the queue needs something other than a dispatch.
-Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
-  const bool wants_load =
-      queue.flows.first.window.WantsLoad() || queue.flows.stored_turns.WantsLoad();
-  return wants_load ? absl::InfinitePast() : NextTaskExpiry(state, queue);
-}
 
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   PrefetchSchedule(state, queue, queue.flows.first);
@@ -104,13 +78,13 @@ void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
     PrefetchSchedule(state, queue, *flow);
   }
   UpdateFlow(state, queue, *flow);
-  SaveCounters(state, queue);
 }
 
 void DispatchReadyQueues(MachineState& state, Time now) {
   for (int n = 0; n < kDispatchesPerAdvance; ++n) {
     if (!state.scheduler.has_ready() || !state.attempts.HasCapacity()) return;
-    QueueRuntime& queue = *state.catalogue.Find(state.scheduler.TakeReady());
+    const QueueChange change(state, *state.catalogue.Find(state.scheduler.TakeReady()));
+    QueueRuntime& queue = *change;
     queue.scheduler_entry.is_waiting = false;
     const bool has_capacity = HasCapacity(state, queue);
     if (has_capacity && NextDispatch(state, queue) <= now) DispatchNext(state, queue, now);
@@ -122,7 +96,6 @@ void DispatchReadyQueues(MachineState& state, Time now) {
         state.scheduler.AddBlocked(queue.incarnation(), &queue.scheduler_entry);
       }
     }
-    UpdateTimer(state, queue);
   }
 }
 
@@ -142,24 +115,14 @@ void UnblockQueues(MachineState& state) {
       [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
   if (state.queues_with_held_flows.empty() || state.attempts.is_reserve_reached()) return;
   for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
-    if (QueueRuntime* queue = state.catalogue.Find(id)) UpdateTimer(state, *queue);
+    if (const QueueRuntime* queue = state.catalogue.Find(id)) Reconsider(state, *queue);
   }
 }
 
 void EvictFlows(MachineState& state) {
-  while (QueueRuntime* queue = TrimFlowCache(state)) {
-    SaveCounters(state, *queue);
-    UpdateTimer(state, *queue);
+  while (const std::optional<Incarnation> queue = QueueOfFlowToEvict(state)) {
+    EvictFlow(state, *QueueChange(state, *state.catalogue.Find(*queue)));
   }
-}
-
-void UpdateTimer(MachineState& state, QueueRuntime& queue) {
-  if (!queue.flows.held.empty() && state.attempts.is_reserve_reached()) {
-    state.queues_with_held_flows.insert(queue.incarnation());
-  }
-  Time due = NextMaintenance(state, queue);
-  if (!queue.scheduler_entry.is_waiting) due = std::min(due, NextDispatch(state, queue));
-  state.scheduler.SetTimer(queue.incarnation(), &queue.scheduler_entry, due);
 }
 
 void Advance(MachineState& state, Time now) {
@@ -173,10 +136,10 @@ void Advance(MachineState& state, Time now) {
   ExpireDeadLetters(state, now);
   ExpireOperations(state, state.sure_now());
   while (const auto due = state.scheduler.FirstDueTimer(now)) {
-    QueueRuntime& queue = *state.catalogue.Find(*due);
+    const QueueChange change(state, *state.catalogue.Find(*due));
+    QueueRuntime& queue = *change;
     MaintainQueue(state, queue, now);
     if (NextDispatch(state, queue) <= now) state.scheduler.AddReady(*due, &queue.scheduler_entry);
-    UpdateTimer(state, queue);
   }
   DispatchReadyQueues(state, now);
   EvictFlows(state);
@@ -198,8 +161,6 @@ void WindowLoaded(MachineState& state, QueueRuntime& queue, const LoadWindow& re
     return queue.IsPurged(key.sequence) || queue.in_flight_tasks.contains(key.sequence);
   });
   UpdateFlow(state, queue, flow);
-  SaveCounters(state, queue);
-  UpdateTimer(state, queue);
 }
 
 void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& request) {
@@ -208,7 +169,7 @@ void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& requ
   }
   if (request.sequences.empty()) {
     queue.flows.is_loading_records = false;
-    return UpdateTimer(state, queue);
+    return;
   }
   const Sequence first = request.sequences.front();
   if (queue.loading_front == first) {
@@ -216,7 +177,6 @@ void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& requ
     queue.loaded_front = first;
   }
   if (queue.expiry.loading == first) queue.expiry.loading.reset();
-  UpdateTimer(state, queue);
 }
 
 }  // namespace sluice::core

@@ -14,10 +14,6 @@
 
 namespace sluice::core {
 
-/// Sets the time at which the queue is looked at next. To be called after every change of a queue
-/// that may affect it.
-void UpdateTimer(MachineState& state, QueueRuntime& queue);
-
 /// Whether the server has capacity for another attempt of this queue.
 [[nodiscard]] bool HasCapacity(const MachineState& state, const QueueRuntime& queue);
 /// Makes queues ready again that were blocked by the server's capacity. To be called after the end

@@ -3,7 +3,6 @@
 
 #include "core/tasks/dead_letters.h"
 #include "core/tasks/flow_cache.h"
-#include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
 
@@ -41,7 +40,6 @@ void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<O
   if (!found.has_value()) {
     // All live tasks were created after the request.
     expiry.RaiseBounds(expiry.query_sequence_next, expiry.query_time);
-    SaveCounters(state, queue);
     return;
   }
   // It has ended since it was found, and the bounds are above it.
@@ -70,7 +68,6 @@ void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<O
       MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
     }
   }
-  SaveCounters(state, queue);
 }
 
 }  // namespace sluice::core

@@ -96,6 +96,11 @@ struct QueueFlows {
     visit(first);
     for (const auto& [key, flow] : cached) visit(*flow);
   }
+  template <typename Visit>
+  void ForEach(const Visit& visit) const {
+    visit(first);
+    for (const auto& [key, flow] : cached) visit(std::as_const(*flow));
+  }
 };
 
 }  // namespace sluice::core

@@ -110,6 +110,10 @@ Flow& FlowOf(QueueRuntime& queue, const TaskBody& task) {
   return *flow;
 }
 
+const Flow& FlowOf(const QueueRuntime& queue, const TaskBody& task) {
+  return task.flow_key.empty() ? queue.flows.first : *queue.flows.cached.at(task.flow_key);
+}
+
 bool LoadFlow(MachineState& state, QueueRuntime& queue, std::string_view key) {
   if (queue.counters.flow_count == 0 || FindFlow(queue, key) != nullptr) return true;
   FlowRecord record;
@@ -183,21 +187,22 @@ void SetTurn(QueueRuntime& queue, Flow& flow, std::optional<ScheduleKey> turn) {
   if (turn) (is_held ? queue.flows.held : queue.flows.ready).emplace(*turn, &flow);
 }
 
-QueueRuntime* TrimFlowCache(MachineState& state) {
+std::optional<Incarnation> QueueOfFlowToEvict(const MachineState& state) {
+  if (state.flow_cache.evictable_bytes <= state.limits.flow_cache_bytes) return std::nullopt;
+  return state.flow_cache.evictable.back().queue;
+}
+
+void EvictFlow(MachineState& state, QueueRuntime& queue) {
   FlowCache& cache = state.flow_cache;
-  if (cache.evictable_bytes <= state.limits.flow_cache_bytes) return nullptr;
   Flow& flow = cache.evictable.back();
-  QueueRuntime& queue = *state.catalogue.Find(flow.queue);
   if (flow.is_stored) StoreForEviction(state, queue, flow);
   SetTurn(queue, flow, std::nullopt);
   queue.flows.cached.erase(flow.record.key);
   Uncache(cache, flow.position);
-  return &queue;
 }
 
-void DropFlows(MachineState& state, QueueRuntime& queue) {
-  for (const auto& [key, flow] : std::exchange(queue.flows.cached, {}))
-    Uncache(state.flow_cache, flow);
+void DropFlows(MachineState& state, const QueueRuntime& queue) {
+  for (const auto& [key, flow] : queue.flows.cached) Uncache(state.flow_cache, flow);
 }
 
 }  // namespace sluice::core

@@ -5,7 +5,7 @@
 // turn only has to be early enough for a restart. The exact turn is written when the flow is
 // evicted, so a busy flow causes no writes of turns.
 //
-// Threading: one thread. Ownership: a reference to a flow is valid until TrimFlowCache.
+// Threading: one thread. Ownership: a reference to a flow is valid until EvictFlow.
 
 #include <optional>
 #include <string_view>
@@ -24,6 +24,7 @@ namespace sluice::core {
 
 /// Requires: LoadFlow has succeeded for the task's key, or the task is in flight.
 [[nodiscard]] Flow& FlowOf(QueueRuntime& queue, const TaskBody& task);
+[[nodiscard]] const Flow& FlowOf(const QueueRuntime& queue, const TaskBody& task);
 
 /// Adds an empty flow. Requires: `key` is neither in memory nor stored.
 Flow& AddFlow(MachineState& state, QueueRuntime& queue, std::string_view key);
@@ -32,20 +33,21 @@ Flow& AddFlow(MachineState& state, QueueRuntime& queue, std::string_view key);
 [[nodiscard]] Flow FlowFromRecord(const MachineState& state, const QueueRuntime& queue,
                                   FlowRecord record);
 
-/// Writes the record of a flow if it has changed. SaveCounters must follow.
+/// Writes the record of a flow if it has changed.
 void SaveFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
-/// Erases the record of an empty flow. SaveCounters must follow.
+/// Erases the record of an empty flow.
 void EraseFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 /// Replaces the turn that a flow has in memory.
 void SetTurn(QueueRuntime& queue, Flow& flow, std::optional<ScheduleKey> turn);
 
-/// Evicts the least recently used flow if the cache is over its limit, and returns its queue, for
-/// which SaveCounters and UpdateTimer must follow. Returns null otherwise.
-QueueRuntime* TrimFlowCache(MachineState& state);
+/// The queue of the least recently used flow, if the cache is over its limit.
+[[nodiscard]] std::optional<Incarnation> QueueOfFlowToEvict(const MachineState& state);
+/// Evicts that flow. Requires: `queue` is its queue.
+void EvictFlow(MachineState& state, QueueRuntime& queue);
 
-/// Removes the flows of a deleted queue from the cache.
-void DropFlows(MachineState& state, QueueRuntime& queue);
+/// Removes the flows of a queue from the cache, just before the queue itself is removed.
+void DropFlows(MachineState& state, const QueueRuntime& queue);
 
 }  // namespace sluice::core

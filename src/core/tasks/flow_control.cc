@@ -149,7 +149,7 @@ QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
   return options.flow_mode == FlowMode::kOff ? kFlowControlOff : QueueOptions{};
 }
 
-void ChangeQueue(MachineState& state, QueueRuntime& queue, Queue changed) {
+void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   const bool took_turns = queue.takes_turns();
   const bool throttled_keys = queue.throttles_keys();
   const QueueTargets& targets = queue.queue.config.targets;
@@ -209,7 +209,7 @@ Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, Tas
   if (!queue.takes_turns() && (!is_first || key.limits != KeyLimits{})) {
     Queue changed = queue.queue;
     changed.takes_turns = true;
-    ChangeQueue(state, queue, std::move(changed));
+    ReplaceSettings(state, queue, std::move(changed));
   }
   if (!is_first) {
     flow = FindFlow(queue, key.key);

@@ -3,8 +3,7 @@
 
 // Decides whether a queue uses flow control, and which flow a new task joins.
 //
-// Threading: one thread. SaveCounters and UpdateTimer must follow each function that changes a
-// queue.
+// Threading: one thread.
 
 #include "core/tasks/state.h"
 #include "core/tasks/task_key.h"
@@ -20,7 +19,7 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
 [[nodiscard]] QueueOptions ActiveOptions(const MachineState& state, const Queue& queue);
 
 /// Replaces the settings of a queue, and updates its flows.
-void ChangeQueue(MachineState& state, QueueRuntime& queue, Queue changed);
+void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed);
 
 /// Finds the key of a new task and loads its flow. Writes nothing.
 /// Errors: INVALID_ARGUMENT for the task's headers; ColdRead().

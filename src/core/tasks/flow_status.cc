@@ -149,8 +149,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     }
     if (lacks_slot || NextPermittedTime(queue, flow, now) > now) limited.push_back(&flow);
   };
-  add(queue.flows.first);
-  for (const auto& [key, flow] : queue.flows.cached) add(*flow);
+  queue.flows.ForEach(add);
 
   if (next_task != absl::InfiniteFuture()) stats->next_schedule_time = next_task;
   keys.are_all_throttled = keys.throttled > 0 && !has_unthrottled_key;

@@ -5,8 +5,7 @@
 // task, its next token and the end of its backoff, and it gets a new turn after each attempt.
 // Always taking the earliest turn therefore serves the flows that can send one after the other.
 //
-// Threading: one thread. SaveCounters and UpdateTimer must follow each function that changes a
-// queue.
+// Threading: one thread.
 
 #include <span>
 

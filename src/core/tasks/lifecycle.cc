@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle.h"
 
-#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -12,21 +11,6 @@
 namespace sluice::core {
 
 namespace {
-
-/// The lower bound of the schedule entries of live tasks in the first flow.
-Time ScheduleFloor(const QueueRuntime& queue) {
-  const Flow& flow = queue.flows.first;
-  Time floor = absl::InfiniteFuture();
-  if (!flow.window.empty()) {
-    floor = flow.window.front().time;
-  } else if (flow.window.bound().has_value()) {
-    floor = flow.window.bound()->time;
-  }
-  if (!flow.in_flight_entries.empty())
-    floor = std::min(floor, flow.in_flight_entries.begin()->time);
-  // An empty queue keeps its bound until the next task.
-  return floor == absl::InfiniteFuture() ? queue.counters.schedule_floor : floor;
-}
 
 void RemoveInFlight(QueueRuntime& queue, Flow& flow, ScheduleKey key) {
   const auto in_flight = queue.in_flight_tasks.find(key.sequence);
@@ -53,7 +37,6 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
   state.ledger.PutTask(queue.incarnation(), std::move(body));
   flow.window.Insert(entry);
   UpdateFlow(state, queue, flow);
-  SaveCounters(state, queue);
 }
 
 Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
@@ -105,7 +88,6 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
       .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict()});
   Task started = in_flight.task;
   UpdateFlow(state, queue, flow);
-  SaveCounters(state, queue);
   return started;
 }
 
@@ -120,7 +102,6 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
   if (key != key_before) flow.window.Erase(key_before);
   flow.window.Insert(key);
   UpdateFlow(state, queue, flow);
-  SaveCounters(state, queue);
 }
 
 void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time) {
@@ -163,19 +144,6 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   }
   state.effects.ended.push_back(TaskEnded{.queue = incarnation, .sequence = sequence, .end = end});
   UpdateFlow(state, queue, flow);
-  SaveCounters(state, queue);
-}
-
-void SaveCounters(MachineState& state, QueueRuntime& queue) {
-  QueueCounters counters = queue.counters;
-  counters.schedule_floor = ScheduleFloor(queue);
-  const Sequence body_floor =
-      queue.cleanup.is_running ? queue.cleanup.next : queue.expiry.sequence_min;
-  counters.body_floor = std::max(counters.body_floor, body_floor);
-  queue.counters = counters;
-  if (queue.counters_saved == counters) return;
-  queue.counters_saved = counters;
-  state.ledger.PutCounters(queue.incarnation(), counters);
 }
 
 }  // namespace sluice::core

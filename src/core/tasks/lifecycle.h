@@ -34,9 +34,6 @@ void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time
 /// `now`. Outcomes of open attempts will be ignored.
 void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd end, Time now);
 
-/// Updates the lower bounds in the counters, and writes the counters to the ledger if they changed.
-void SaveCounters(MachineState& state, QueueRuntime& queue);
-
 /// The key of a task in the schedule of its flow.
 [[nodiscard]] inline ScheduleKey KeyOf(const Task& task) {
   return ScheduleEntry(*task.body, task.progress.schedule_time);

@@ -10,14 +10,15 @@
 #include "core/tasks/explain.h"
 #include "core/tasks/flow_status.h"
 #include "core/tasks/flow_turns.h"
-#include "core/tasks/lifecycle.h"
 #include "core/tasks/operation_commands.h"
 #include "core/tasks/outcome.h"
 #include "core/tasks/purge.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/queue_commands.h"
 #include "core/tasks/state.h"
 #include "core/tasks/task_commands.h"
 #include "core/tasks/task_lookup.h"
+#include "core/tasks/verify.h"
 
 // Passes each call to the file that implements it. Here the time is made monotonic, and answers for
 // deleted queues are dropped.
@@ -33,6 +34,13 @@ class TaskMachine::Impl {
   Time Tick(Time now) {
     state.now = std::max(state.now, FloorToMicros(now));
     return state.now;
+  }
+
+  /// Applies the answer to a request of a queue, unless that queue has been deleted since.
+  template <typename Apply>
+  void Answer(Incarnation queue, Time now, const Apply& apply) {
+    Tick(now);
+    if (const QueueRuntime* found = state.catalogue.Find(queue)) apply(*QueueChange(state, *found));
   }
 
   MachineState state;
@@ -80,12 +88,9 @@ void TaskMachine::Start(Time now) {
   state.doubt_at_start = state.doubt.span;
   state.tombstones.Start(state.sure_now());
   for (const auto& [name, queue] : state.catalogue.by_name()) {
-    ResumeCleanup(state, *queue);
-    if (queue->takes_turns()) {
-      ResetBackoffs(state, *queue);
-      SaveCounters(state, *queue);
-    }
-    UpdateTimer(state, *queue);
+    const QueueChange change(state, *queue);
+    ResumeCleanup(state, *change);
+    ResetBackoffs(state, *change);
   }
   core::Advance(state, state.now);
 }
@@ -235,44 +240,35 @@ void TaskMachine::AttemptFinished(AttemptId id, const AttemptOutcome& outcome, T
 
 void TaskMachine::WindowLoaded(const LoadWindow& request, std::span<const ScheduleKey> entries,
                                bool is_complete, Time now) {
-  impl_->Tick(now);
-  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
-  if (queue != nullptr) {
-    core::WindowLoaded(impl_->state, *queue, request, entries, is_complete);
-  }
+  impl_->Answer(request.queue, now, [&](QueueRuntime& queue) {
+    core::WindowLoaded(impl_->state, queue, request, entries, is_complete);
+  });
 }
 
 void TaskMachine::TurnsLoaded(const LoadTurns& request, std::span<const Turn> turns,
                               bool is_complete, Time now) {
-  impl_->Tick(now);
-  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
-  if (queue == nullptr) return;
-  core::TurnsLoaded(impl_->state, *queue, request, turns, is_complete);
-  SaveCounters(impl_->state, *queue);
-  UpdateTimer(impl_->state, *queue);
+  impl_->Answer(request.queue, now, [&](QueueRuntime& queue) {
+    core::TurnsLoaded(impl_->state, queue, request, turns, is_complete);
+  });
 }
 
 void TaskMachine::TasksLoaded(const LoadTasks& request, Time now) {
-  impl_->Tick(now);
-  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
-  if (queue != nullptr) core::TasksLoaded(impl_->state, *queue, request);
+  impl_->Answer(request.queue, now,
+                [&](QueueRuntime& queue) { core::TasksLoaded(impl_->state, queue, request); });
 }
 
 void TaskMachine::OldestFound(const FindOldest& request, const std::optional<Oldest>& oldest,
                               Time now) {
-  impl_->Tick(now);
-  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
-  if (queue == nullptr) return;
-  core::OldestFound(impl_->state, *queue, oldest, impl_->state.now);
-  UpdateTimer(impl_->state, *queue);
+  impl_->Answer(request.queue, now, [&](QueueRuntime& queue) {
+    core::OldestFound(impl_->state, queue, oldest, impl_->state.now);
+  });
 }
 
 void TaskMachine::PurgedFound(const FindPurged& request, std::span<const Sequence> sequences,
                               bool is_complete, Time now) {
-  impl_->Tick(now);
-  QueueRuntime* queue = impl_->state.catalogue.Find(request.queue);
-  if (queue == nullptr) return;
-  core::PurgedFound(impl_->state, *queue, request, sequences, is_complete, impl_->state.now);
+  impl_->Answer(request.queue, now, [&](QueueRuntime& queue) {
+    core::PurgedFound(impl_->state, queue, request, sequences, is_complete, impl_->state.now);
+  });
 }
 
 void TaskMachine::TombstonesFound(const FindTombstones& request,
@@ -292,9 +288,11 @@ void TaskMachine::SetClockDoubt(const ClockDoubt& doubt) {
   MachineState& state = impl_->state;
   state.doubt = doubt;
   state.doubt_at_start = std::min(state.doubt_at_start, doubt.span);
-  for (const auto& [name, queue] : state.catalogue.by_name()) UpdateTimer(state, *queue);
+  for (const auto& [name, queue] : state.catalogue.by_name()) Reconsider(state, *queue);
 }
 Time TaskMachine::NextDeadline() const { return core::NextDeadline(impl_->state); }
+
+Status TaskMachine::Verify() const { return core::Verify(impl_->state); }
 
 // --- Statistics ---
 

@@ -172,6 +172,10 @@ class TaskMachine {
   /// When Advance must be called next if there is no other call.
   [[nodiscard]] Time NextDeadline() const;
 
+  /// Checks the invariants of everything in memory, for tests and the simulator. Requires: Start
+  /// was called. Errors: INTERNAL, with the first one that does not hold.
+  [[nodiscard]] Status Verify() const;
+
   [[nodiscard]] StatusOr<QueueStats> Stats(const QueueName& name, Time now) const;
   /// The tasks that last succeeded in this process, the latest first. Errors: NOT_FOUND.
   [[nodiscard]] StatusOr<std::vector<CompletedTask>> CompletedTasks(const QueueName& name) const;

@@ -11,6 +11,7 @@
 #include "core/tasks/flow_turns.h"
 #include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/retry.h"
 #include "core/tasks/throttle.h"
 
@@ -235,15 +236,14 @@ AttemptStatus StatusOf(const AttemptOutcome& outcome) {
 void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now) {
   const std::optional<OpenAttempt> finished = state.attempts.Close(id);
   if (!finished.has_value()) return;
-  QueueRuntime* queue = state.catalogue.Find(finished->queue);
+  const QueueRuntime* found = state.catalogue.Find(finished->queue);
+  if (found == nullptr) return UnblockQueues(state);
+  const QueueChange queue(state, *found);
   const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
-  if (queue != nullptr) {
-    queue->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
-    finished->flow->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
-    queue->open_bytes -= finished->bytes;
-  }
+  queue->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
+  finished->flow->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
+  queue->open_bytes -= finished->bytes;
   UnblockQueues(state);
-  if (queue == nullptr) return;
   if (has_response) queue->executed.Add(now);
 
   // Otherwise the task ended while the attempt was open.
@@ -264,11 +264,7 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
       AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);
     }
   }
-  if (queue->takes_turns()) {
-    UpdateFlow(state, *queue, *finished->flow);
-    SaveCounters(state, *queue);
-  }
-  UpdateTimer(state, *queue);
+  if (queue->takes_turns()) UpdateFlow(state, *queue, *finished->flow);
 }
 
 }  // namespace sluice::core

@@ -5,7 +5,6 @@
 
 #include "core/tasks/flow_turns.h"
 #include "core/tasks/history.h"
-#include "core/tasks/lifecycle.h"
 
 namespace sluice::core {
 
@@ -63,17 +62,19 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
   PurgeFlows(state, queue);
   queue.loading_front.reset();
   queue.expiry.RaiseBounds(state.next_sequence, now);
-  SaveCounters(state, queue);
-  if (queue.cleanup.is_running && !queue.cleanup.is_query_open) RequestPurged(state, queue);
+  ResumeCleanup(state, queue);
 }
 
-void ResumeCleanup(MachineState& state, QueueRuntime& queue) {
+void RestoreCleanup(const MachineState& state, QueueRuntime& queue) {
   if (queue.queue.purged_through == 0) return;
   if (queue.counters.body_floor > queue.queue.purged_through) return;
   queue.cleanup.is_running = true;
   queue.cleanup.next = queue.counters.body_floor;
   queue.cleanup.rows_max = RowsMax(state.limits);
-  RequestPurged(state, queue);
+}
+
+void ResumeCleanup(MachineState& state, QueueRuntime& queue) {
+  if (queue.cleanup.is_running && !queue.cleanup.is_query_open) RequestPurged(state, queue);
 }
 
 void PurgedFound(MachineState& state, QueueRuntime& queue, const FindPurged& request,
@@ -101,8 +102,7 @@ void PurgedFound(MachineState& state, QueueRuntime& queue, const FindPurged& req
   // A purge since the request may have added tasks behind it.
   if (is_complete && !is_cold) cleanup.next = request.through + 1;
   cleanup.is_running = cleanup.next <= queue.queue.purged_through;
-  SaveCounters(state, queue);
-  if (cleanup.is_running) RequestPurged(state, queue);
+  ResumeCleanup(state, queue);
 }
 
 }  // namespace sluice::core

@@ -18,7 +18,8 @@ namespace sluice::core {
 /// Purges all tasks that exist.
 void Purge(MachineState& state, QueueRuntime& queue, Time now);
 
-/// Continues the erasure after a restart.
+/// After a restart, finds out whether the erasure is unfinished. ResumeCleanup then continues it.
+void RestoreCleanup(const MachineState& state, QueueRuntime& queue);
 void ResumeCleanup(MachineState& state, QueueRuntime& queue);
 
 void PurgedFound(MachineState& state, QueueRuntime& queue, const FindPurged& request,

@@ -4,12 +4,11 @@
 #include <algorithm>
 #include <memory>
 
-#include "core/tasks/dispatch.h"
 #include "core/tasks/flow_cache.h"
 #include "core/tasks/flow_control.h"
 #include "core/tasks/flow_turns.h"
-#include "core/tasks/lifecycle.h"
 #include "core/tasks/purge.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/queue_config.h"
 #include "core/tasks/signing.h"
 #include "core/tasks/task_lookup.h"
@@ -20,26 +19,27 @@ namespace {
 
 constexpr std::size_t kDeletedQueuesMax = 100;
 
-QueueRuntime& AddRuntime(MachineState& state, const Queue& queue, TokenBucket bucket) {
+std::unique_ptr<QueueRuntime> MakeRuntime(const MachineState& state, const Queue& queue,
+                                          TokenBucket bucket) {
   const std::size_t rows_max = std::max<std::size_t>(1, state.limits.window_rows_max);
   const std::size_t rows_low = state.limits.window_rows_low;
   QueueFlows flows(Flow(queue.incarnation, Window(rows_max, rows_low)),
                    TurnWindow(rows_max, rows_low));
-  return state.catalogue.Add(
-      std::make_unique<QueueRuntime>(queue, ActiveOptions(state, queue), bucket, std::move(flows)));
+  return std::make_unique<QueueRuntime>(queue, ActiveOptions(state, queue), bucket,
+                                        std::move(flows));
 }
 
 void AddEmptyQueue(MachineState& state, const Queue& queue, Time now) {
   const RateLimits& rate = queue.config.rate;
-  QueueRuntime& added = AddRuntime(
-      state, queue, TokenBucket::Full(rate.max_dispatches_per_second, rate.max_burst_size, now));
+  const TokenBucket bucket =
+      TokenBucket::Full(rate.max_dispatches_per_second, rate.max_burst_size, now);
+  const QueueChange added(state, state.catalogue.Add(MakeRuntime(state, queue, bucket)));
   state.ledger.PutQueue(queue);
-  added.counters.schedule_floor = now;
-  added.expiry.RaiseBounds(state.next_sequence, now);
-  SaveCounters(state, added);
+  added->counters.schedule_floor = now;
+  added->expiry.RaiseBounds(state.next_sequence, now);
 }
 
-void RemoveQueue(MachineState& state, QueueRuntime& queue, RemovalCause of_tasks,
+void RemoveQueue(MachineState& state, const QueueRuntime& queue, RemovalCause of_tasks,
                  RemovalCause of_dead_letters) {
   const std::string name = queue.queue.name.ToString();
   state.effects.removals.Add(of_tasks, name, queue.counters.task_count);
@@ -55,7 +55,7 @@ void RemoveQueue(MachineState& state, QueueRuntime& queue, RemovalCause of_tasks
                                             .count = queue.counters.task_count});
   }
   state.dead_letters.EraseQueue(queue.incarnation());
-  state.scheduler.Remove(queue.incarnation(), &queue.scheduler_entry);
+  state.scheduler.Remove(queue.incarnation(), queue.scheduler_entry);
   DropFlows(state, queue);
   state.catalogue.Remove(queue);
 }
@@ -110,16 +110,14 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
 
 StatusOr<Queue> UpdateQueue(MachineState& state, const QueueName& name, const QueuePatch& patch,
                             Time now) {
-  QueueRuntime* queue = state.catalogue.Find(name);
+  const QueueRuntime* queue = state.catalogue.Find(name);
   if (queue == nullptr) return CreateQueue(state, name, patch, now);
   Queue changed = queue->queue;
   SLUICE_ASSIGN_OR_RETURN(changed.config, MergeQueueConfig(name, queue->queue.config, patch,
                                                            state.limits, /*is_new=*/false));
   SLUICE_RETURN_IF_ERROR(ActivateOptions(state, queue->queue.config.targets, &changed));
   SLUICE_RETURN_IF_ERROR(CheckQueueSigning(state, changed, queue->queue.config.targets));
-  ChangeQueue(state, *queue, std::move(changed));
-  SaveCounters(state, *queue);
-  UpdateTimer(state, *queue);
+  ReplaceSettings(state, *QueueChange(state, *queue), std::move(changed));
   return queue->queue;
 }
 
@@ -129,7 +127,7 @@ StatusOr<Queue> GetQueue(const MachineState& state, const QueueName& name) {
 }
 
 Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   if (state.limits.queue_name_reservation > absl::ZeroDuration()) {
     const Time until = FloorToMicros(now + state.limits.queue_name_reservation);
     state.ledger.PutQueueReservation(name, until);
@@ -144,23 +142,22 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
 }
 
 StatusOr<Queue> SetQueueState(MachineState& state, const QueueName& name, QueueState queue_state) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
+  const QueueChange queue(state, *found);
   // Resuming also ends the pause that a Retry-After of the target asked for.
   if (queue_state == QueueState::kRunning) {
     queue->throttle.Release(state.now);
     ResetBackoffs(state, *queue);
-    SaveCounters(state, *queue);
   }
   if (queue->queue.state != queue_state) {
     queue->queue.state = queue_state;
     state.ledger.PutQueue(queue->queue);
   }
-  UpdateTimer(state, *queue);
   return queue->queue;
 }
 
 StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   if (state.limits.is_purge_complete) {
     Queue empty = queue->queue;
     empty.incarnation = state.next_incarnation++;
@@ -169,14 +166,14 @@ StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now)
     AddEmptyQueue(state, empty, now);
     return empty;
   }
-  Purge(state, *queue, now);
-  UpdateTimer(state, *queue);
+  Purge(state, *QueueChange(state, *queue), now);
   return queue->queue;
 }
 
 StatusOr<Queue> SetAccessPolicy(MachineState& state, const QueueName& name, std::string_view policy,
                                 std::string_view etag) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
+  const QueueChange queue(state, *found);
   if (etag != PolicyEtag(queue->queue)) {
     return Aborted("queue {}: its policy was changed since the etag was read; read it again",
                    name.ToString());
@@ -189,8 +186,9 @@ StatusOr<Queue> SetAccessPolicy(MachineState& state, const QueueName& name, std:
 void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& counters,
                   const FlowRecord& first_flow, Time now) {
   const RateLimits& rate = queue.config.rate;
-  QueueRuntime& added = AddRuntime(
+  std::unique_ptr<QueueRuntime> runtime = MakeRuntime(
       state, queue, TokenBucket::Empty(rate.max_dispatches_per_second, rate.max_burst_size, now));
+  QueueRuntime& added = *runtime;
   added.counters = counters;
   added.counters_saved = counters;
   Flow& first = added.flows.first;
@@ -200,6 +198,8 @@ void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& 
   if (counters.flow_count > 0) added.flows.stored_turns.StartAt(Turn{{absl::InfinitePast(), 0}});
   added.expiry.RaiseBounds(std::max(counters.body_floor, queue.purged_through + 1),
                            absl::InfinitePast());
+  RestoreCleanup(state, added);
+  state.catalogue.Add(std::move(runtime));
   state.next_incarnation = std::max(state.next_incarnation, queue.incarnation + 1);
   state.next_sequence = std::max(state.next_sequence, queue.purged_through + 1);
 }

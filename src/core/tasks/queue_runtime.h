@@ -2,7 +2,7 @@
 #pragma once
 
 // A queue in memory: its stored settings and counters, and its runtime state. A plain record;
-// lifecycle.h and the files named at the members keep it consistent.
+// it changes only within a QueueChange (queue_change.h), and verify.cc has its invariants.
 
 #include <algorithm>
 #include <cstdint>
@@ -120,7 +120,7 @@ struct QueueRuntime {
   ScheduleKey NewTurn(Time time) { return {time, NewTicket()}; }
 
   /// Sets the rate of the token bucket from the settings and the throttle. To be called after a
-  /// change of either, and followed by UpdateTimer.
+  /// change of either.
   void ApplyRate(Time now) {
     const RateLimits& rate = queue.config.rate;
     // A throttled queue has no burst: it would send the saved tokens to an overloaded target.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/queue_scheduler.h"
 
+#include <algorithm>
+
 namespace sluice::core {
 
 void QueueScheduler::SetTimer(Incarnation queue, SchedulerEntry* entry, Time at) {
@@ -36,13 +38,17 @@ void QueueScheduler::AddBlocked(Incarnation queue, SchedulerEntry* entry) {
   blocked_.push_back(queue);
 }
 
-void QueueScheduler::Remove(Incarnation queue, SchedulerEntry* entry) {
-  SetTimer(queue, entry, absl::InfiniteFuture());
-  if (entry->is_waiting) {
-    std::erase(ready_, queue);
-    std::erase(blocked_, queue);
-    entry->is_waiting = false;
-  }
+void QueueScheduler::Remove(Incarnation queue, const SchedulerEntry& entry) {
+  timers_.erase({entry.timer, queue});
+  if (!entry.is_waiting) return;
+  std::erase(ready_, queue);
+  std::erase(blocked_, queue);
+}
+
+bool QueueScheduler::Matches(Incarnation queue, const SchedulerEntry& entry) const {
+  const auto places = std::ranges::count(ready_, queue) + std::ranges::count(blocked_, queue);
+  return places == (entry.is_waiting ? 1 : 0) &&
+         timers_.contains({entry.timer, queue}) == (entry.timer != absl::InfiniteFuture());
 }
 
 }  // namespace sluice::core

@@ -49,7 +49,11 @@ class QueueScheduler {
     });
   }
 
-  void Remove(Incarnation queue, SchedulerEntry* entry);
+  /// For a queue that is being deleted.
+  void Remove(Incarnation queue, const SchedulerEntry& entry);
+
+  /// Whether the queue has the timer and the place that `entry` states. Slow.
+  [[nodiscard]] bool Matches(Incarnation queue, const SchedulerEntry& entry) const;
 
  private:
   absl::btree_set<std::pair<Time, Incarnation>> timers_;

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "base/url_host.h"
-#include "core/tasks/dispatch.h"
 #include "core/tasks/flow_control.h"
 #include "core/tasks/history.h"
 #include "core/tasks/lifecycle.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/queue_config.h"
 #include "core/tasks/signing.h"
 
@@ -100,12 +100,11 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpReq
 
 StatusOr<Task> CreateTask(MachineState& state, const QueueName& queue_name, NewTask& task,
                           Time now) {
-  SLUICE_ASSIGN_OR_RETURN(QueueRuntime * queue, FindQueue(state, queue_name));
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, queue_name));
+  const QueueChange queue(state, *found);
   SLUICE_ASSIGN_OR_RETURN(TaskPlan plan, PlanTask(state, *queue, task, now));
   // Nothing has changed so far, and nothing can fail from here on.
-  Task created = AddPlanned(state, *queue, std::move(plan), std::move(task.request), now);
-  UpdateTimer(state, *queue);
-  return created;
+  return AddPlanned(state, *queue, std::move(plan), std::move(task.request), now);
 }
 
 StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now) {
@@ -117,9 +116,8 @@ StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now
 Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
   RecordRemoval(state, *found.queue, found.task, TaskEnd::kDeleted);
-  EndTask(state, *found.queue, found.task, TaskEnd::kDeleted, now);
+  EndTask(state, *QueueChange(state, *found.queue), found.task, TaskEnd::kDeleted, now);
   state.effects.removals.Add(RemovalCause::kTaskDeleted, name.queue.ToString());
-  UpdateTimer(state, *found.queue);
   return absl::OkStatus();
 }
 
@@ -131,17 +129,16 @@ StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
         "task {} cannot be run: {} attempts are in flight, which is the limit for RunTask",
         name.ToString(), attempts_max);
   }
-  Task started = BeginAttempt(state, *found.queue, found.task, /*is_forced=*/true, now);
+  Task started =
+      BeginAttempt(state, *QueueChange(state, *found.queue), found.task, /*is_forced=*/true, now);
   started.queue_targets = found.queue->queue.config.targets;
-  UpdateTimer(state, *found.queue);
   return started;
 }
 
 Status ExpediteTask(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
   if (found.task.progress.schedule_time <= now) return {};  // it is due or in flight
-  Reschedule(state, *found.queue, found.task, now);
-  UpdateTimer(state, *found.queue);
+  Reschedule(state, *QueueChange(state, *found.queue), found.task, now);
   return {};
 }
 

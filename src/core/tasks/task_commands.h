@@ -25,7 +25,7 @@ struct TaskPlan {
 /// Errors: as CreateTask.
 StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewTask& task,
                             Time now);
-/// Adds a planned task. Cannot fail. UpdateTimer must follow.
+/// Adds a planned task. Cannot fail.
 Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpRequest request,
                 Time now);
 

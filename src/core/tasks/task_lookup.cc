@@ -2,6 +2,7 @@
 #include "core/tasks/task_lookup.h"
 
 #include "core/tasks/flow_cache.h"
+#include "core/tasks/queue_change.h"
 #include "core/tasks/task_id.h"
 
 namespace sluice::core {
@@ -88,8 +89,8 @@ StatusOr<FreeName> FindFreeUserName(const MachineState& state, const QueueRuntim
 
 }  // namespace
 
-StatusOr<QueueRuntime*> FindQueue(const MachineState& state, const QueueName& name) {
-  QueueRuntime* queue = state.catalogue.Find(name);
+StatusOr<const QueueRuntime*> FindQueue(const MachineState& state, const QueueName& name) {
+  const QueueRuntime* queue = state.catalogue.Find(name);
   if (queue == nullptr) return NotFound("queue {} does not exist", name.ToString());
   return queue;
 }
@@ -128,7 +129,8 @@ StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Ti
 
 StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTask(state, name, now));
-  if (!LoadFlow(state, *found.queue, found.task.body->flow_key)) return ColdRead();
+  if (!LoadFlow(state, *QueueChange(state, *found.queue), found.task.body->flow_key))
+    return ColdRead();
   return found;
 }
 

@@ -19,10 +19,10 @@
 namespace sluice::core {
 
 /// Errors: NOT_FOUND.
-StatusOr<QueueRuntime*> FindQueue(const MachineState& state, const QueueName& name);
+StatusOr<const QueueRuntime*> FindQueue(const MachineState& state, const QueueName& name);
 
 struct FoundTask {
-  QueueRuntime* queue = nullptr;
+  const QueueRuntime* queue = nullptr;
   Task task;
 };
 /// A task that is live at `now`. Errors: NOT_FOUND, with a message that tells whether it ever

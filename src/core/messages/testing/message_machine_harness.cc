@@ -57,6 +57,8 @@ void MessageMachineHarness::Restart() {
 }
 
 bool MessageMachineHarness::Drain() {
+  const Status verified = machine_->Verify();
+  SLUICE_CHECK(verified.ok(), Message(verified));
   const auto loads = std::exchange(effects_.loads, {});
   const auto queries = std::exchange(effects_.time_queries, {});
   for (DeliverMessages& hand : std::exchange(effects_.deliveries, {})) {

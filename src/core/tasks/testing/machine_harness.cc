@@ -94,6 +94,8 @@ void MachineHarness::Collect() {
   tombstone_floor_ = machine_->tombstone_floor();
   if (!checks_ledger_) return;
   ledger_.Check();
+  const Status verified = machine_->Verify();
+  SLUICE_CHECK(verified.ok(), Message(verified));
   const auto below = ledger_.ReadTombstones(
       {.from = absl::InfinitePast(), .until = tombstone_floor_, .rows_max = 1});
   SLUICE_CHECK(

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+// The invariants of the state in memory, which hold between any two calls of the machine.
+#include <algorithm>
+#include <cstdint>
+
+#include "core/invariants.h"
+#include "core/messages/machine.h"
+#include "core/messages/state.h"
+
+namespace sluice::core {
+namespace {
+
+Status VerifySubscription(const MessageState& s, const SubscriptionState& sub) {
+  Invariants all;
+  const Incarnation id = sub.resource.incarnation;
+  const auto indexed = s.subscriptions_by_incarnation.find(id);
+  all.Require(indexed != s.subscriptions_by_incarnation.end() && indexed->second == &sub,
+              "a subscription is indexed by its incarnation");
+  all.Require((sub.resource.is_detached ? sub.topic.detached : sub.topic.readers).contains(id),
+              "the topic of a subscription knows it");
+  all.Require(sub.resource.is_detached || sub.machine->topic_end() == sub.topic.extent.end,
+              "a subscription sees the end of its topic");
+  all.Require(std::ranges::count(s.due, &sub) == (sub.is_due ? 1 : 0),
+              "a due subscription is listed once");
+  all.Require(s.timers.contains({sub.next_timer, id}) == (sub.next_timer != absl::InfiniteFuture()),
+              "the timer of a subscription is set");
+  all.Require(sub.is_due || sub.next_timer <= std::max(sub.machine->NextDeadline(s.now), s.now),
+              "the timer of a subscription is never late");
+  for (const Receiver* receiver : sub.receivers) {
+    all.Require(receiver->subscription == &sub && s.receivers.contains(receiver->id),
+                "a receiver is open and belongs to its subscription");
+    all.Require(receiver->outstanding >= 0 && receiver->outstanding_bytes >= 0,
+                "a receiver returns no more credit than it has used");
+  }
+  sub.machine->Verify(all);
+  return all.Result(sub.full_name);
+}
+
+}  // namespace
+
+void SubscriptionMachine::Verify(Invariants& all) const {
+  std::size_t leased = 0;
+  std::size_t ready = 0;
+  std::size_t keyed = 0;
+  for (const auto& [sequence, held] : held_) {
+    all.Require(!done_.Contains(sequence), "a held message is not done");
+    all.Require(sequence < cursor_ || sequence <= restored_through_,
+                "a held message is behind the cursor, unless it was restored");
+    all.Require(held.generation < next_generation_, "a lease generation is used once");
+    if (held.place == Place::kLeased) {
+      ++leased;
+      all.Require(deadlines_.contains({held.until, sequence}), "each lease has its deadline");
+    }
+    bool is_first_waiting = held.place == Place::kWaiting;
+    if (HasKey(held)) {
+      ++keyed;
+      const Key& key = held.key->second;
+      const auto& place = held.place == Place::kWaiting ? key.waiting : key.outstanding;
+      all.Require(place.contains(sequence), "the key of a message lists it");
+      is_first_waiting = is_first_waiting && !place.empty() && *place.begin() == sequence;
+    }
+    if (is_first_waiting) {
+      ++ready;
+      all.Require(ready_.contains({held.until, sequence}),
+                  "the first waiting message of a key is scheduled");
+    }
+  }
+  all.Require(leased == deadlines_.size() && ready == ready_.size(),
+              "each deadline and scheduled retry belongs to a message");
+  std::size_t listed = 0;
+  for (const auto& [name, key] : keys_) {
+    listed += key.outstanding.size() + key.waiting.size();
+    all.Require(!key.outstanding.empty() || !key.waiting.empty(), "a key has messages");
+    all.Require(key.outstanding.empty() || key.waiting.empty() ||
+                    *key.outstanding.rbegin() < *key.waiting.begin(),
+                "no message is outstanding while an earlier one of its key waits");
+  }
+  all.Require(listed == keyed, "a key lists only held messages");
+}
+
+Status MessageMachine::Verify() const {
+  const MessageState& s = *state_;
+  std::size_t receivers = 0;
+  std::size_t timers = 0;
+  for (const auto& [name, sub] : s.subscriptions) {
+    SLUICE_RETURN_IF_ERROR(VerifySubscription(s, *sub));
+    receivers += sub->receivers.size();
+    if (sub->next_timer != absl::InfiniteFuture()) ++timers;
+  }
+  Invariants all;
+  all.Require(s.subscriptions_by_incarnation.size() == s.subscriptions.size() &&
+                  s.receivers.size() == receivers && s.timers.size() == timers,
+              "each index entry, receiver and timer belongs to a subscription");
+  return all.Result("the message machine");
+}
+
+}  // namespace sluice::core
