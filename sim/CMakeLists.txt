@@ -73,53 +73,57 @@ foreach(run "tasks;80" "flows;5" "jobs;5" "messages;10" "both;5")
   add_test(NAME ${name}_soak COMMAND sluice_sim --cluster --clients ${clients} --from 2000 --seeds ${seeds})
   set_tests_properties(${name}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
-if(NOT SLUICE_SANITIZE)
-  foreach(run "any-predecessor;messages;has the id of" "ignore-lease;tasks;has answered a read after another node took over")
-    list(POP_FRONT run rule clients failure)
-    # A checker must report it. Each seed has its own process, because some fail an assertion of the engine first.
-    add_test(NAME simulation_of_cluster_notices_${rule}
-      COMMAND sh -c "for seed in $(seq 300); do \"$@\" --seed $seed 2>&1 | grep '${failure}' && break; done" sh
-        "$<TARGET_FILE:sluice_sim>" --cluster --clients ${clients} --sabotage ${rule})
-    set_tests_properties(simulation_of_cluster_notices_${rule} PROPERTIES
-      TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
-  endforeach()
-endif()
 
-# The checkers must detect a broken rule within a few seeds. With sanitizers, they would only repeat what the
-# tests above run.
-function(sluice_simulation_notices clients)
+# Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
+# an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
+function(sluice_simulation_notices name arguments)
   if(SLUICE_SANITIZE)
     return()
   endif()
-  foreach(rule ${ARGN})
-    # "!" instead of WILL_FAIL, since a failed assertion of the engine counts as well.
-    add_test(NAME simulation_of_${clients}_notices_${rule}
-      COMMAND sh -c "! $<TARGET_FILE:sluice_sim> --clients ${clients} --seeds 300 --sabotage ${rule}")
-    set_tests_properties(simulation_of_${clients}_notices_${rule} PROPERTIES
-      TIMEOUT 300 LABELS "simulation")
-  endforeach()
-endfunction()
-sluice_simulation_notices(tasks reply-before-sync store-before-sync drop-unflushed ignore-redrive hide-losses)
-sluice_simulation_notices(jobs reply-before-sync drop-unflushed)
-if(NOT SLUICE_SANITIZE)
-  foreach(run "ignore-keys;has overtaken" "ignore-key-rate;exceeds its rate" "ignore-key-concurrency;exceeds its concurrency"
-      "ignore-key-order;out of order" "forget-history;history lacks")
-    list(POP_FRONT run rule failure)
-    add_test(NAME simulation_of_flows_notices_${rule} COMMAND sluice_sim --clients flows --seeds 50 --sabotage ${rule})
-    set_tests_properties(simulation_of_flows_notices_${rule} PROPERTIES
+  while(ARGN)
+    list(POP_FRONT ARGN rule failure)
+    add_test(NAME simulation_of_${name}_notices_${rule}
+      COMMAND sh -c "for seed in $(seq 500); do \"$@\" --seed $seed 2>&1 | grep -E '${failure}' && break; done" sh
+        "$<TARGET_FILE:sluice_sim>" ${arguments} --sabotage ${rule})
+    set_tests_properties(simulation_of_${name}_notices_${rule} PROPERTIES
       TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
-  endforeach()
-endif()
-sluice_simulation_notices(messages
-  reply-before-sync store-before-sync drop-unflushed drop-payload ignore-filter ignore-order
-  ignore-exactly-once ignore-credit ignore-seek ignore-retention ignore-attempts hide-losses
-  drop-before-move-is-flushed)
-if(NOT SLUICE_SANITIZE)
-  add_test(NAME simulation_of_messages_notices_assume-receipt
-    COMMAND sluice_sim --clients messages --seeds 300 --sabotage assume-receipt)
-  set_tests_properties(simulation_of_messages_notices_assume-receipt PROPERTIES
-    TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "lost in transit")
-endif()
+  endwhile()
+endfunction()
+set(store_is_ahead "the readable log ends here, but the store has applied")
+set(log_is_missing "oldest frame of the log, but the store has applied only")
+set(messages_are_missing "messages that are still needed cannot be read")
+sluice_simulation_notices(tasks "--clients;tasks"
+  reply-before-sync "was acknowledged at .* and is not found"
+  store-before-sync "${store_is_ahead}"
+  drop-unflushed "${log_is_missing}"
+  ignore-redrive "were to be redriven, but were deleted"
+  hide-losses "work is not accounted for")
+sluice_simulation_notices(jobs "--clients;jobs"
+  reply-before-sync "was lost, and its number reused"
+  drop-unflushed "${log_is_missing}")
+sluice_simulation_notices(flows "--clients;flows"
+  ignore-keys "has overtaken"
+  ignore-key-rate "exceeds its rate"
+  ignore-key-concurrency "exceeds its concurrency"
+  ignore-key-order "out of order"
+  forget-history "history lacks")
+sluice_simulation_notices(messages "--clients;messages"
+  reply-before-sync "has the id of"
+  store-before-sync "${store_is_ahead}"
+  drop-unflushed "${log_is_missing}"
+  drop-payload "${messages_are_missing}"
+  drop-before-move-is-flushed "${messages_are_missing}"
+  ignore-filter "does not match the filter"
+  ignore-order "before message .* of its key was acknowledged"
+  ignore-exactly-once "was acknowledged before message"
+  ignore-credit "outstanding messages, its limit is"
+  ignore-seek "a seek marked it as acknowledged"
+  ignore-retention "is lost: it was never delivered"
+  ignore-attempts "was delivered as attempt .* of at most"
+  assume-receipt "lost in transit"
+  hide-losses "work is not accounted for")
+sluice_simulation_notices(cluster "--cluster;--clients;messages" any-predecessor "has the id of")
+sluice_simulation_notices(cluster "--cluster;--clients;tasks" ignore-lease "has answered a read after another node took over")
 
 add_subdirectory(repair)
 

@@ -200,7 +200,16 @@ void SimServer::Round() {
   if (is_exiting_) return;
   lane_->FinishRound(ReadClock());
   if (lane_->is_idle()) accounts_.Check(*lane_);
+  if (rounds_++ % kRoundsPerVerification == 0) {
+    const Status verified = lane_->Verify();
+    SLUICE_CHECK(verified.ok(), Message(verified));
+  }
   ArmTimer();
+}
+
+// The simulated disk never damages what was synced, so the engine must have deleted them.
+void SimServer::OnUnreadableMessages(const engine::UnreadableMessages& /*messages*/) {
+  CheckFailed(__FILE__, __LINE__, "log", "messages that are still needed cannot be read");
 }
 
 void SimServer::ArmTimer() {

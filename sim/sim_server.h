@@ -133,6 +133,7 @@ class SimServer : private engine::LaneHost {
   void StartAttempt(core::StartAttempt attempt) override;
   void StartPush(core::StartPush push) override;
   void OnWorkRemoved(const core::Removal& removal) override;
+  void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
@@ -162,6 +163,8 @@ class SimServer : private engine::LaneHost {
   std::uint64_t crashes_in_compaction_ = 0;
   Duration clock_ahead_;
   Time timer_at_ = absl::InfiniteFuture();
+  static constexpr std::uint64_t kRoundsPerVerification = 4;  // every round costs a third more
+  std::uint64_t rounds_ = 0;
   bool is_round_posted_ = false;
   bool is_sync_pending_ = false;
   bool is_exiting_ = false;

@@ -125,6 +125,13 @@ class Lane {
   void EndWaitingPulls() { messages_.EndWaitingPulls(); }
   void set_end_observer(EndObserver observer) { tasks_.set_end_observer(std::move(observer)); }
 
+  /// Checks the invariants of the three machines. Slow; for tests and the simulator.
+  [[nodiscard]] Status Verify() const {
+    SLUICE_RETURN_IF_ERROR(tasks_.machine().Verify());
+    SLUICE_RETURN_IF_ERROR(messages_.machine().Verify());
+    return jobs_.machine().Verify();
+  }
+
   /// True when everything computed is durable and applied and nothing waits.
   [[nodiscard]] bool is_idle() const;
   /// Commands handled since the start of the process.
