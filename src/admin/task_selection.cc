@@ -7,7 +7,7 @@
 #include "admin/json_response.h"
 #include "base/text.h"
 #include "base/value_text.h"
-#include "core/tasks/task_key.h"
+#include "core/tasks/flows/task_key.h"
 
 namespace sluice::admin {
 

@@ -8,7 +8,7 @@
 #include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/printable.h"
-#include "core/tasks/google_rules.h"
+#include "core/tasks/commands/google_rules.h"
 
 namespace sluice::api {
 namespace {

@@ -19,7 +19,7 @@
 #include "config/queue_settings.h"
 #include "config/shard_list_reader.h"
 #include "config/yaml_reader.h"
-#include "core/tasks/queue_config.h"
+#include "core/tasks/commands/queue_config.h"
 #include "google/cloud/scheduler/v1/job.pb.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 #include "google/pubsub/v1/schema.pb.h"

@@ -10,7 +10,7 @@
 #include "config/engine_call.h"
 #include "config/queue_settings.h"
 #include "config/target_changes.h"
-#include "core/tasks/target_config.h"
+#include "core/tasks/commands/target_config.h"
 
 namespace sluice::config {
 namespace {

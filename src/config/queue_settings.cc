@@ -11,7 +11,7 @@
 #include "base/value_text.h"
 #include "config/full_name.h"
 #include "config/key_text.h"
-#include "core/tasks/target_config.h"
+#include "core/tasks/commands/target_config.h"
 #include "front/rest/json_text.h"
 #include "front/tasks/target_codec.h"
 

@@ -50,52 +50,52 @@ sluice_library(sluice_core
     messages/topic_commands.cc
     messages/topic_messages.cc
     messages/verify.cc
-    tasks/activity.cc
-    tasks/batch_commands.cc
-    tasks/catalogue.cc
-    tasks/dead_letter_commands.cc
-    tasks/dead_letter_index.cc
-    tasks/dead_letters.cc
-    tasks/dispatch.cc
-    tasks/error_field.cc
-    tasks/expiry.cc
-    tasks/explain.cc
-    tasks/flow_cache.cc
-    tasks/flow_control.cc
-    tasks/flow_limits.cc
-    tasks/flow_status.cc
-    tasks/flow_turns.cc
-    tasks/google_rules.cc
-    tasks/history.cc
-    tasks/lifecycle.cc
     tasks/machine.cc
-    tasks/minute_counter.cc
     tasks/model.cc
-    tasks/open_attempts.cc
-    tasks/operation_commands.cc
-    tasks/operation_index.cc
-    tasks/outcome.cc
-    tasks/prefetch.cc
-    tasks/purge.cc
-    tasks/queue_change.cc
-    tasks/queue_commands.cc
-    tasks/queue_config.cc
-    tasks/queue_options.cc
-    tasks/queue_scheduler.cc
-    tasks/retry.cc
-    tasks/sign_header.cc
-    tasks/signing.cc
     tasks/target.cc
-    tasks/target_config.cc
-    tasks/task_commands.cc
-    tasks/task_id.cc
-    tasks/task_key.cc
-    tasks/task_lookup.cc
-    tasks/throttle.cc
-    tasks/token_bucket.cc
-    tasks/tombstones.cc
-    tasks/verify.cc
-    tasks/window.cc
+    tasks/attempts/dispatch.cc
+    tasks/attempts/open_attempts.cc
+    tasks/attempts/outcome.cc
+    tasks/attempts/prefetch.cc
+    tasks/attempts/retry.cc
+    tasks/attempts/throttle.cc
+    tasks/attempts/token_bucket.cc
+    tasks/commands/batch_commands.cc
+    tasks/commands/dead_letter_commands.cc
+    tasks/commands/explain.cc
+    tasks/commands/google_rules.cc
+    tasks/commands/operation_commands.cc
+    tasks/commands/queue_commands.cc
+    tasks/commands/queue_config.cc
+    tasks/commands/sign_header.cc
+    tasks/commands/signing.cc
+    tasks/commands/target_config.cc
+    tasks/commands/task_commands.cc
+    tasks/flows/flow_cache.cc
+    tasks/flows/flow_control.cc
+    tasks/flows/flow_limits.cc
+    tasks/flows/flow_status.cc
+    tasks/flows/flow_turns.cc
+    tasks/flows/queue_options.cc
+    tasks/flows/task_key.cc
+    tasks/lifecycle/dead_letters.cc
+    tasks/lifecycle/expiry.cc
+    tasks/lifecycle/history.cc
+    tasks/lifecycle/lifecycle.cc
+    tasks/lifecycle/purge.cc
+    tasks/lifecycle/tombstones.cc
+    tasks/names/error_field.cc
+    tasks/names/task_id.cc
+    tasks/names/task_lookup.cc
+    tasks/state/activity.cc
+    tasks/state/catalogue.cc
+    tasks/state/dead_letter_index.cc
+    tasks/state/minute_counter.cc
+    tasks/state/operation_index.cc
+    tasks/state/queue_change.cc
+    tasks/state/queue_scheduler.cc
+    tasks/state/verify.cc
+    tasks/state/window.cc
   DEPS sluice_base absl::flat_hash_map absl::btree absl::function_ref absl::hash
     absl::strings)
 
@@ -116,19 +116,19 @@ sluice_test(core_test
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/redrive_test.cc messages/schema_test.cc
     messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
-    tasks/machine_activity_test.cc
-    tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
+    tasks/machine_activity_test.cc tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
     tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
-    tasks/minute_counter_test.cc tasks/retry_test.cc tasks/target_config_test.cc tasks/task_id_test.cc
-    tasks/throttle_test.cc tasks/token_bucket_test.cc tasks/verify_test.cc tasks/window_test.cc
+    tasks/attempts/retry_test.cc tasks/attempts/throttle_test.cc tasks/attempts/token_bucket_test.cc
+    tasks/commands/target_config_test.cc tasks/names/task_id_test.cc tasks/state/minute_counter_test.cc
+    tasks/state/verify_test.cc tasks/state/window_test.cc
   DEPS sluice_core sluice_core_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # With sanitizers, these three run a tenth of their seeds.
 sluice_test(core_machine_model_test OPTIMISED
-  SOURCES tasks/flow_model_test.cc tasks/machine_model_test.cc
+  SOURCES tasks/flows/flow_model_test.cc tasks/machine_model_test.cc
   DEPS sluice_core_testing
   TIMEOUT 600)
 

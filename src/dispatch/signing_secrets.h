@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "access/resource_pattern.h"
-#include "core/tasks/sign_header.h"
+#include "core/tasks/commands/sign_header.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::dispatch {

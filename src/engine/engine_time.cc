@@ -9,8 +9,8 @@ namespace {
 
 // Speed of the engine's time while it is ahead of a clock that was set back.
 constexpr double kPaceAhead = 0.9;
-// Expired names are deleted at least every hour (core/tasks/tombstones.h). If that was further
-// behind, the engine's time was in doubt before this start.
+// Expired names are deleted at least every hour (core/tasks/lifecycle/tombstones.h). If that was
+// further behind, the engine's time was in doubt before this start.
 constexpr Duration kSweptWithin = absl::Hours(2);
 
 }  // namespace

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "core/tasks/history_entry.h"
+#include "core/tasks/lifecycle/history_entry.h"
 
 namespace sluice::engine {
 

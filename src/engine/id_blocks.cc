@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "core/tasks/task_id.h"
+#include "core/tasks/names/task_id.h"
 #include "engine/record_codec.h"
 #include "engine/scan_family.h"
 #include "store/keys.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/tasks/signing.h"
+#include "core/tasks/commands/signing.h"
 #include "engine/cluster_format.h"
 #include "engine/job_records.h"
 #include "engine/scan_family.h"

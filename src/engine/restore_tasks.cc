@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/tasks/task_key.h"
+#include "core/tasks/flows/task_key.h"
 #include "engine/id_blocks.h"
 #include "engine/scan_family.h"
 #include "engine/task_records.h"

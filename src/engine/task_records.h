@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/tasks/flow_record.h"
+#include "core/tasks/flows/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "sluice/status.h"

@@ -7,8 +7,8 @@
 
 #include "admin/explain/response.h"
 #include "base/names.h"
-#include "core/tasks/activity.h"
 #include "core/tasks/model.h"
+#include "core/tasks/state/activity.h"
 #include "engine/history_query.h"
 #include "responses/tasks.h"
 #include "sluice/time.h"

@@ -14,8 +14,8 @@
 
 #include "admin/explain/response.h"
 #include "core/kept_response.h"
-#include "core/tasks/activity.h"
 #include "core/tasks/model.h"
+#include "core/tasks/state/activity.h"
 
 namespace sluice::admin {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/queue_status.h"
 
-#include "core/tasks/activity.h"
+#include "core/tasks/state/activity.h"
 
 namespace sluice::admin {
 namespace {

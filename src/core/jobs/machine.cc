@@ -5,8 +5,8 @@
 
 #include "base/status.h"
 #include "core/invariants.h"
-#include "core/tasks/outcome.h"
-#include "core/tasks/retry.h"
+#include "core/tasks/attempts/outcome.h"
+#include "core/tasks/attempts/retry.h"
 
 namespace sluice::core {
 namespace {

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "core/removal.h"
-#include "core/tasks/flow_record.h"
-#include "core/tasks/history_entry.h"
+#include "core/tasks/flows/flow_record.h"
+#include "core/tasks/lifecycle/history_entry.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {

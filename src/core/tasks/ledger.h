@@ -17,7 +17,7 @@
 #include <string_view>
 
 #include "core/cold_read.h"
-#include "core/tasks/flow_record.h"
+#include "core/tasks/flows/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 

@@ -3,22 +3,22 @@
 
 #include <algorithm>
 
-#include "core/tasks/batch_commands.h"
-#include "core/tasks/dead_letter_commands.h"
-#include "core/tasks/dispatch.h"
-#include "core/tasks/expiry.h"
-#include "core/tasks/explain.h"
-#include "core/tasks/flow_status.h"
-#include "core/tasks/flow_turns.h"
-#include "core/tasks/operation_commands.h"
-#include "core/tasks/outcome.h"
-#include "core/tasks/purge.h"
-#include "core/tasks/queue_change.h"
-#include "core/tasks/queue_commands.h"
-#include "core/tasks/state.h"
-#include "core/tasks/task_commands.h"
-#include "core/tasks/task_lookup.h"
-#include "core/tasks/verify.h"
+#include "core/tasks/attempts/dispatch.h"
+#include "core/tasks/attempts/outcome.h"
+#include "core/tasks/commands/batch_commands.h"
+#include "core/tasks/commands/dead_letter_commands.h"
+#include "core/tasks/commands/explain.h"
+#include "core/tasks/commands/operation_commands.h"
+#include "core/tasks/commands/queue_commands.h"
+#include "core/tasks/commands/task_commands.h"
+#include "core/tasks/flows/flow_status.h"
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/expiry.h"
+#include "core/tasks/lifecycle/purge.h"
+#include "core/tasks/names/task_lookup.h"
+#include "core/tasks/state/queue_change.h"
+#include "core/tasks/state/state.h"
+#include "core/tasks/state/verify.h"
 
 // Passes each call to the file that implements it. Here the time is made monotonic, and answers for
 // deleted queues are dropped.

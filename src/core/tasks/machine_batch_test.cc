@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/tasks/task_id.h"
+#include "core/tasks/names/task_id.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // Batches of tasks and their operations.

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/testing/rounds.h"
-#include "core/tasks/task_id.h"
+#include "core/tasks/names/task_id.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // Creating and finding tasks: what is stored, names, reservations, generated ids.

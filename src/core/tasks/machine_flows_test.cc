@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/tasks/queue_options.h"
-#include "core/tasks/task_key.h"
+#include "core/tasks/flows/queue_options.h"
+#include "core/tasks/flows/task_key.h"
 #include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
 

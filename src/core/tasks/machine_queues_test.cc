@@ -5,7 +5,7 @@
 #include <limits>
 #include <string>
 
-#include "core/tasks/queue_config.h"
+#include "core/tasks/commands/queue_config.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // Queues: creation, settings and their bounds, listing, deletion.

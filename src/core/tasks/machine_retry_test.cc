@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "core/tasks/error_field.h"
+#include "core/tasks/names/error_field.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // How the outcome of an attempt changes its task.

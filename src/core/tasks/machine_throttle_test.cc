@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "core/tasks/attempts/throttle.h"
 #include "core/tasks/testing/machine_harness.h"
-#include "core/tasks/throttle.h"
 
 // Queues with overloaded targets, and the previous response that App Engine tasks report.
 

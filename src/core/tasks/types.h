@@ -15,10 +15,10 @@
 
 #include "base/compatibility.h"
 #include "core/kept_response.h"
-#include "core/tasks/activity.h"
-#include "core/tasks/flow_record.h"
+#include "core/tasks/flows/flow_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
+#include "core/tasks/state/activity.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 

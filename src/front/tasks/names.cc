@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "core/tasks/error_field.h"
+#include "core/tasks/names/error_field.h"
 
 namespace sluice::front {
 namespace {

@@ -8,7 +8,7 @@
 #include "api/errors.h"
 #include "base/server_address.h"
 #include "base/url.h"
-#include "core/tasks/target_config.h"
+#include "core/tasks/commands/target_config.h"
 
 namespace sluice::front {
 namespace {

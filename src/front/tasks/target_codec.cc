@@ -6,8 +6,8 @@
 
 #include "api/errors.h"
 #include "api/http_rules.h"
-#include "core/tasks/google_rules.h"
-#include "core/tasks/target_config.h"
+#include "core/tasks/commands/google_rules.h"
+#include "core/tasks/commands/target_config.h"
 
 namespace sluice::front {
 namespace {

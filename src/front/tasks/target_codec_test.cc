@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "core/tasks/target_config.h"
+#include "core/tasks/commands/target_config.h"
 #include "google/protobuf/text_format.h"
 #include "google/protobuf/util/message_differencer.h"
 

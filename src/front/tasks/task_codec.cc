@@ -6,8 +6,8 @@
 
 #include "api/errors.h"
 #include "api/time_codec.h"
-#include "core/tasks/queue_config.h"
-#include "core/tasks/task_id.h"
+#include "core/tasks/commands/queue_config.h"
+#include "core/tasks/names/task_id.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
 

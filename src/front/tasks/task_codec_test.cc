@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "core/tasks/queue_config.h"
+#include "core/tasks/commands/queue_config.h"
 #include "google/protobuf/text_format.h"
 
 namespace sluice::front::task_codec_test {

@@ -14,10 +14,10 @@
 #include <string>
 #include <utility>
 
+#include "core/tasks/attempts/throttle.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/machine.h"
 #include "core/tasks/model.h"
-#include "core/tasks/throttle.h"
 
 namespace sluice::core::testing {
 

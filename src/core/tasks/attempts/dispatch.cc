@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/attempts/dispatch.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/tasks/attempts/prefetch.h"
+#include "core/tasks/attempts/retry.h"
+#include "core/tasks/commands/operation_commands.h"
+#include "core/tasks/flows/flow_cache.h"
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/dead_letters.h"
+#include "core/tasks/lifecycle/expiry.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/state/queue_change.h"
+
+namespace sluice::core {
+
+namespace {
+
+// Bounds the work of one call, so that commands and outcomes do not wait long.
+constexpr int kDispatchesPerAdvance = 512;
+
+void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
+  PrefetchSchedule(state, queue, queue.flows.first);
+  PrefetchTurns(state, queue);
+  if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
+}
+
+/// Sends or ends the first task of a flow, or requests its body. Requires: the limits of the queue
+/// and of the flow allow an attempt.
+void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
+  const ScheduleKey front = flow.window.front();
+  Task task;
+  switch (state.ledger.FindTask(queue.incarnation(), front.sequence, &task)) {
+    case Lookup::kCold:
+      PrefetchTasks(state, queue, flow, now);
+      return;
+    case Lookup::kAbsent:
+      CheckFailed(__FILE__, __LINE__, "window", "a scheduled task is not in the ledger");
+    case Lookup::kFound:
+      break;
+  }
+  SLUICE_CHECK(KeyOf(task) == front, "schedule and progress disagree");
+  if (task.progress.schedule_time > now) {
+    flow.oldest_due = {task.progress.schedule_time, front.sequence};
+    return;
+  }
+
+  if (queue.IsExpired(*task.body, state.sure_now())) {
+    MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
+    return;
+  }
+  // Possible when a crash lost the outcome of the last attempt, and after the limits were lowered.
+  // The time since that attempt does not count: only a failure after max_retry_duration is final.
+  if (const std::optional<Attempt>& last = task.progress.last_attempt;
+      last && IsExhausted(RetryConfigOf(*task.body, queue.queue.config), task.progress,
+                          std::min(state.sure_now(task.progress),
+                                   last->response_time.value_or(last->dispatch_time)))) {
+    MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExhausted, now);
+    return;
+  }
+  const bool has_token = queue.bucket.TryTake(now);
+  SLUICE_CHECK(has_token, "dispatch before the token is due");
+  if (queue.takes_turns()) UseTurn(queue, flow, now);
+  BeginAttempt(state, queue, task, /*is_forced=*/false, now);
+}
+
+/// Requires: NextDispatch is not after `now`.
+void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
+  if (!queue.takes_turns()) return DispatchFront(state, queue, queue.flows.first, now);
+  Flow* const flow = FindNextTurn(state, queue).flow;
+  if (flow == nullptr) return PrefetchFlows(state, queue, now);
+  // A turn that is too early is only rescheduled.
+  if (NextSendTime(queue, *flow, now) <= now) {
+    if (!flow->window.empty()) DispatchFront(state, queue, *flow, now);
+    PrefetchSchedule(state, queue, *flow);
+  }
+  UpdateFlow(state, queue, *flow);
+}
+
+void DispatchReadyQueues(MachineState& state, Time now) {
+  for (int n = 0; n < kDispatchesPerAdvance; ++n) {
+    if (!state.scheduler.has_ready() || !state.attempts.HasCapacity()) return;
+    const QueueChange change(state, *state.catalogue.Find(state.scheduler.TakeReady()));
+    QueueRuntime& queue = *change;
+    queue.scheduler_entry.is_waiting = false;
+    const bool has_capacity = HasCapacity(state, queue);
+    if (has_capacity && NextDispatch(state, queue) <= now) DispatchNext(state, queue, now);
+    MaintainQueue(state, queue, now);
+    if (NextDispatch(state, queue) <= now) {
+      if (has_capacity) {
+        state.scheduler.AddReady(queue.incarnation(), &queue.scheduler_entry);
+      } else {
+        state.scheduler.AddBlocked(queue.incarnation(), &queue.scheduler_entry);
+      }
+    }
+  }
+}
+
+}  // namespace
+
+bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
+  const OpenAttempts& all = state.attempts;
+  if (!all.HasCapacityFor(queue.attempts.open(), queue.open_bytes)) return false;
+  if (!all.is_reserve_reached() || queue.attempts.may_use_reserve()) return true;
+  // Keys that respond are not held back by the hanging keys of their queue. They get only half of
+  // the reserve, because each key may take one slot, and many of them would use it up.
+  return queue.takes_turns() && !all.is_reserve_half_used();
+}
+
+void UnblockQueues(MachineState& state) {
+  state.scheduler.Unblock(
+      [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
+  if (state.queues_with_held_flows.empty() || state.attempts.is_reserve_reached()) return;
+  for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
+    if (const QueueRuntime* queue = state.catalogue.Find(id)) Reconsider(state, *queue);
+  }
+}
+
+void EvictFlows(MachineState& state) {
+  while (const std::optional<Incarnation> queue = QueueOfFlowToEvict(state)) {
+    EvictFlow(state, *QueueChange(state, *state.catalogue.Find(*queue)));
+  }
+}
+
+void Advance(MachineState& state, Time now) {
+  while (const auto name = state.catalogue.FirstReleased(state.sure_now())) {
+    state.ledger.EraseQueueReservation(*name);
+    state.catalogue.Release(*name);
+  }
+  if (state.tombstones.due() <= state.sure_now()) {
+    state.effects.tombstone_queries.push_back(state.tombstones.BeginQuery(state.sure_now()));
+  }
+  ExpireDeadLetters(state, now);
+  ExpireOperations(state, state.sure_now());
+  while (const auto due = state.scheduler.FirstDueTimer(now)) {
+    const QueueChange change(state, *state.catalogue.Find(*due));
+    QueueRuntime& queue = *change;
+    MaintainQueue(state, queue, now);
+    if (NextDispatch(state, queue) <= now) state.scheduler.AddReady(*due, &queue.scheduler_entry);
+  }
+  DispatchReadyQueues(state, now);
+  EvictFlows(state);
+}
+
+Time NextDeadline(const MachineState& state) {
+  if (state.scheduler.has_ready() && state.attempts.HasCapacity()) return state.now;
+  const Time next_end =
+      std::min({state.tombstones.due(), state.catalogue.NextRelease(), NextOperationExpiry(state)});
+  const Time next = std::min(
+      {state.scheduler.next_timer(), next_end + state.doubt.span, NextDeadLetterExpiry(state)});
+  return std::max(next, state.now);
+}
+
+void WindowLoaded(MachineState& state, QueueRuntime& queue, const LoadWindow& request,
+                  std::span<const ScheduleKey> entries, bool is_complete) {
+  Flow& flow = *FindFlow(queue, request.flow_key);  // the load has pinned it
+  flow.window.Loaded(request.after, entries, is_complete, [&queue](ScheduleKey key) {
+    return queue.IsPurged(key.sequence) || queue.in_flight_tasks.contains(key.sequence);
+  });
+  UpdateFlow(state, queue, flow);
+}
+
+void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& request) {
+  for (const std::string& key : request.flow_keys) {
+    if (!LoadFlow(state, queue, key)) break;  // it is requested again when it is needed
+  }
+  if (request.sequences.empty()) {
+    queue.flows.is_loading_records = false;
+    return;
+  }
+  const Sequence first = request.sequences.front();
+  if (queue.loading_front == first) {
+    queue.loading_front.reset();
+    queue.loaded_front = first;
+  }
+  if (queue.expiry.loading == first) queue.expiry.loading.reset();
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/attempts/outcome.h"
+
+#include <algorithm>
+#include <limits>
+#include <string_view>
+
+#include "core/tasks/attempts/dispatch.h"
+#include "core/tasks/attempts/retry.h"
+#include "core/tasks/attempts/throttle.h"
+#include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/dead_letters.h"
+#include "core/tasks/lifecycle/history.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/state/queue_change.h"
+
+namespace sluice::core {
+
+namespace {
+
+constexpr std::int32_t kGatewayTimeout = 504;
+constexpr std::int32_t kConnectionFailedStatus = 503;
+
+struct RpcCode {
+  std::int32_t number;
+  std::string_view name;
+};
+constexpr RpcCode kCancelled{1, "CANCELLED"};
+constexpr RpcCode kUnknown{2, "UNKNOWN"};
+constexpr RpcCode kInvalidArgument{3, "INVALID_ARGUMENT"};
+constexpr RpcCode kDeadlineExceeded{4, "DEADLINE_EXCEEDED"};
+constexpr RpcCode kNotFound{5, "NOT_FOUND"};
+constexpr RpcCode kPermissionDenied{7, "PERMISSION_DENIED"};
+constexpr RpcCode kResourceExhausted{8, "RESOURCE_EXHAUSTED"};
+constexpr RpcCode kFailedPrecondition{9, "FAILED_PRECONDITION"};
+constexpr RpcCode kAborted{10, "ABORTED"};
+constexpr RpcCode kOutOfRange{11, "OUT_OF_RANGE"};
+constexpr RpcCode kUnimplemented{12, "UNIMPLEMENTED"};
+constexpr RpcCode kInternal{13, "INTERNAL"};
+constexpr RpcCode kUnavailable{14, "UNAVAILABLE"};
+constexpr RpcCode kUnauthenticated{16, "UNAUTHENTICATED"};
+
+/// The mapping of google/rpc/code.proto; other errors have the code of their class.
+RpcCode CodeOfHttpStatus(std::int32_t http_status) {
+  switch (http_status) {
+    case 400:
+      return kInvalidArgument;
+    case 401:
+      return kUnauthenticated;
+    case 403:
+      return kPermissionDenied;
+    case 404:
+      return kNotFound;
+    case 409:
+      return kAborted;
+    case 416:
+      return kOutOfRange;
+    case 429:
+      return kResourceExhausted;
+    case 499:
+      return kCancelled;
+    case 501:
+      return kUnimplemented;
+    case 503:
+      return kUnavailable;
+    case 504:
+      return kDeadlineExceeded;
+    default:
+      if (http_status >= 400 && http_status <= 499) return kFailedPrecondition;
+      if (http_status >= 500 && http_status <= 599) return kInternal;
+      return kUnknown;
+  }
+}
+
+void Count(std::int32_t* counter) {
+  if (*counter < std::numeric_limits<std::int32_t>::max()) ++*counter;
+}
+
+/// Drops the oldest response after the first if there are more than kKeptResponsesMax.
+void LimitResponses(std::vector<PastAttempt>* past) {
+  std::size_t count = 0;
+  SharedResponse previous;
+  SharedResponse second;
+  for (PastAttempt& attempt : *past) {
+    if (attempt.response == nullptr) continue;
+    if (AreEqual(attempt.response, previous)) {
+      attempt.response = previous;
+    } else if (++count == 2) {
+      second = attempt.response;
+    }
+    previous = attempt.response;
+  }
+  if (count <= kKeptResponsesMax) return;
+  bool is_after_first = false;
+  for (PastAttempt& attempt : *past) {
+    if (attempt.response == second) {
+      attempt.response = nullptr;
+      is_after_first = true;
+    } else if (is_after_first && attempt.response != nullptr) {
+      break;
+    }
+  }
+}
+
+void AddPastAttempt(const PastAttempt& attempt, std::vector<PastAttempt>* past) {
+  if (past->size() >= kPastAttemptsMax) past->erase(past->begin());
+  past->push_back(attempt);
+  if (attempt.response != nullptr) LimitResponses(past);
+}
+
+void CountFailure(const AttemptOutcome& outcome, bool is_app_engine, TaskProgress* progress) {
+  switch (outcome.kind) {
+    case AttemptOutcome::Kind::kResponse:
+      if (outcome.http_status < 500 || outcome.http_status > 599) {
+        Count(&progress->response_count);
+        Count(&progress->execution_count);
+      } else if (is_app_engine) {
+        Count(&progress->response_count);
+      }
+      progress->previous_response = outcome.http_status;
+      break;
+    case AttemptOutcome::Kind::kTimedOut:
+      progress->previous_response = is_app_engine ? 0 : kGatewayTimeout;
+      break;
+    case AttemptOutcome::Kind::kConnectionFailed:
+      progress->previous_response = is_app_engine ? 0 : kConnectionFailedStatus;
+      break;
+  }
+}
+
+/// The schedule time after the failure of the only open attempt.
+Time NextScheduleTime(const RetryConfig& retry, const TaskProgress& progress,
+                      const OpenAttempt& failed, Duration retry_after, Time now) {
+  const Duration backoff = RetryBackoff(retry, std::max(1, progress.dispatch_count));
+  // After RunTask, the backoff begins with the call.
+  const Time from = failed.is_forced ? failed.attempt.dispatch_time : now;
+  return std::max({now, RetryTime(from, backoff), RetryTime(now, retry_after)});
+}
+
+void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_flight, AttemptId id,
+                   const OpenAttempt& failed, const AttemptOutcome& outcome, Time now) {
+  const TaskBody& body = *in_flight.task.body;
+  AttemptStatus status = StatusOf(outcome);
+  const PastAttempt attempt{
+      .dispatch_time = failed.attempt.dispatch_time,
+      .end_time = now,
+      .http_status = outcome.kind == AttemptOutcome::Kind::kResponse ? outcome.http_status : 0,
+      .code = status.code,
+      .response = outcome.response};
+  queue.activity.Failed({body.task_id, attempt, status.message});
+  TaskProgress progress = in_flight.task.progress;
+  const bool is_app_engine = body.request.app_engine.has_value();
+  CountFailure(outcome, is_app_engine, &progress);
+  if (id == in_flight.latest) {
+    progress.last_attempt->response_time = now;
+    progress.last_attempt->status = std::move(status);
+  }
+  if (state.limits.dead_letters_max > 0 || attempt.response != nullptr) {
+    AddPastAttempt(attempt, &progress.past);
+  }
+  if (queue.IsExpired(body, state.sure_now())) {
+    MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExpired, now);
+    return;
+  }
+  if (in_flight.open_attempts > 0) {
+    // The outcome of the other open attempt decides about the task.
+    state.ledger.PutProgress(queue.incarnation(), in_flight.task, progress);
+    in_flight.task.progress = std::move(progress);
+    return;
+  }
+  const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
+  if (IsExhausted(retry, progress, state.sure_now(progress))) {
+    MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
+    return;
+  }
+  const Duration retry_after =
+      state.limits.throttles ? RetryAfterOf(outcome, is_app_engine) : absl::ZeroDuration();
+  progress.schedule_time = NextScheduleTime(retry, progress, failed, retry_after, now);
+  ScheduleRetry(state, queue, in_flight.task, progress);
+}
+
+/// Adapts the throttle of the flow or of the queue to the outcome.
+void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
+                    const AttemptOutcome& outcome, bool is_app_engine, Time now) {
+  if (!state.limits.throttles) return;
+  const bool is_by_key = queue.throttles_keys();
+  Throttle& throttle = is_by_key ? attempt.flow->throttle : queue.throttle;
+  const bool is_success = IsSuccess(outcome);
+  const bool is_overloaded = IsOverloaded(outcome, is_app_engine);
+  const Duration retry_after = RetryAfterOf(outcome, is_app_engine);
+  if (is_by_key && is_success && attempt.is_forced) {
+    throttle = {};
+  } else if (throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
+             (!is_app_engine && throttle.CompletesBadSample(is_success, now))) {
+    throttle.Overloaded(is_by_key ? LimitsOf(queue, *attempt.flow).rate
+                                  : queue.queue.config.rate.max_dispatches_per_second,
+                        retry_after, now);
+  } else if (is_success && throttle.is_slow()) {
+    throttle.Succeeded(now);
+  } else {
+    return;
+  }
+  if (!is_by_key) queue.ApplyRate(now);
+}
+
+}  // namespace
+
+bool IsSuccess(const AttemptOutcome& outcome) {
+  return outcome.kind == AttemptOutcome::Kind::kResponse && outcome.http_status >= 200 &&
+         outcome.http_status <= 299;
+}
+
+AttemptStatus StatusOf(const AttemptOutcome& outcome) {
+  RpcCode code = kUnknown;
+  std::string detail;
+  switch (outcome.kind) {
+    case AttemptOutcome::Kind::kResponse:
+      code = CodeOfHttpStatus(outcome.http_status);
+      detail = fmt::format("HTTP status code {}", outcome.http_status);
+      break;
+    case AttemptOutcome::Kind::kTimedOut:
+      code = kDeadlineExceeded;
+      detail = "no response by the dispatch deadline";
+      break;
+    case AttemptOutcome::Kind::kConnectionFailed:
+      code = kUnavailable;
+      detail = "connection failed";
+      break;
+  }
+  if (!outcome.message.empty()) detail += ": " + outcome.message;
+  return AttemptStatus{.code = code.number,
+                       .message = fmt::format("{}({}): {}", code.name, code.number, detail)};
+}
+
+void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now) {
+  const std::optional<OpenAttempt> finished = state.attempts.Close(id);
+  if (!finished.has_value()) return;
+  const QueueRuntime* found = state.catalogue.Find(finished->queue);
+  if (found == nullptr) return UnblockQueues(state);
+  const QueueChange queue(state, *found);
+  const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
+  queue->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
+  finished->flow->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
+  queue->open_bytes -= finished->bytes;
+  UnblockQueues(state);
+  if (has_response) queue->executed.Add(now);
+
+  // Otherwise the task ended while the attempt was open.
+  if (const auto it = queue->in_flight_tasks.find(finished->sequence);
+      it != queue->in_flight_tasks.end()) {
+    InFlightTask& in_flight = it->second;
+    --in_flight.open_attempts;
+    --queue->attempts_of_live_tasks;
+    UpdateThrottle(state, *queue, *finished, outcome,
+                   in_flight.task.body->request.app_engine.has_value(), now);
+    if (IsSuccess(outcome)) {
+      queue->activity.Succeeded(in_flight.task, outcome.http_status,
+                                finished->attempt.dispatch_time, now);
+      RecordSuccess(state, *queue, in_flight.task, outcome.http_status,
+                    now - finished->attempt.dispatch_time);
+      EndTask(state, *queue, in_flight.task, TaskEnd::kDone, now);
+    } else {
+      AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);
+    }
+  }
+  if (queue->takes_turns()) UpdateFlow(state, *queue, *finished->flow);
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Handles the outcome of an attempt: the task is done, is retried later, or becomes a dead letter.
+//
+// Threading: one thread.
+
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+
+[[nodiscard]] bool IsSuccess(const AttemptOutcome& outcome);
+
+/// The response_status of a failed attempt.
+[[nodiscard]] AttemptStatus StatusOf(const AttemptOutcome& outcome);
+
+void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now);
+
+}  // namespace sluice::core

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Creates the tasks of a batch call in one step: after a crash, all of them and their operation
+// exist, or none. Contract: machine.h.
+//
+// Threading: one thread.
+
+#include <vector>
+
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+
+StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
+                                  const std::vector<BatchTask>& tasks, Time now);
+
+StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
+                                       const std::vector<BatchTask>& tasks, Time now);
+
+}  // namespace sluice::core

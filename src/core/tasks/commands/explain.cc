@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/commands/explain.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/tasks/attempts/dispatch.h"
+#include "core/tasks/flows/flow_cache.h"
+#include "core/tasks/flows/flow_status.h"
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/names/task_lookup.h"
+
+namespace sluice::core {
+
+namespace {
+
+using Reason = Wait::Reason;
+
+/// What a due task of a running queue is waiting for.
+void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
+                ScheduleKey key, Time now, std::vector<Wait>* waits) {
+  AddFlowWaits(state, queue, flow, now, waits);
+  const Throttle& throttle = queue.throttle;
+  const Time next_dispatch = std::max(queue.bucket.NextTokenTime(), throttle.paused_until());
+  if (next_dispatch > now) {
+    const bool is_throttled = throttle.is_slow() || throttle.paused_until() > now;
+    waits->push_back({is_throttled ? Reason::kThrottled : Reason::kRate, next_dispatch});
+  }
+  if (queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
+    waits->push_back({Reason::kConcurrency, std::nullopt});
+  }
+  if (!HasCapacity(state, queue)) waits->push_back({Reason::kServerCapacity, std::nullopt});
+
+  const Window& window = flow.window;
+  const bool is_in_window = !window.bound().has_value() || key <= *window.bound();
+  if (window.empty() ? !is_in_window : window.front() < key) {
+    if (!flow.record.is_ordered) {
+      waits->push_back({Reason::kBehind, std::nullopt});
+    } else if (flow.attempts.open() == 0) {
+      waits->push_back({Reason::kKeyOrder, flow.NextTaskTime() > now
+                                               ? std::optional(flow.NextTaskTime())
+                                               : std::nullopt});
+    }
+  } else if (flow.turn && flow.turn->time <= now && queue.counters.flow_count > 0) {
+    waits->push_back({Reason::kTurn, std::nullopt});
+  }
+  // A queue whose keys take turns sends nothing while it reads whose turn is next.
+  const bool awaits_turns =
+      waits->empty() && queue.takes_turns() && FindNextTurn(state, queue).flow == nullptr;
+  if (!is_in_window || queue.loading_front == key.sequence || awaits_turns) {
+    waits->push_back({Reason::kLoading, std::nullopt});
+  }
+}
+
+}  // namespace
+
+StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTaskAndFlow(state, name, now));
+  const QueueRuntime& queue = *found.queue;
+  const ScheduleKey key = KeyOf(found.task);
+  const Flow& flow = FlowOf(*found.queue, *found.task.body);
+  std::optional<KeyStatus> status;
+  if (queue.uses_flow_control() || !queue.IsFirst(flow))
+    status = StatusOfFlow(state, queue, flow, now);
+  std::vector<Wait> waits;
+
+  if (queue.in_flight_tasks.contains(key.sequence)) {
+    waits.push_back({Reason::kInFlight, std::nullopt});
+    return Explanation{std::move(found.task), std::move(waits), std::move(status)};
+  }
+  const Time due = found.task.progress.schedule_time;
+  const bool is_due = due <= now;
+  if (!is_due) {
+    waits.push_back(
+        {found.task.progress.dispatch_count > 0 ? Reason::kBackoff : Reason::kScheduled, due});
+  }
+  if (queue.queue.state == QueueState::kPaused) {
+    waits.push_back({Reason::kQueuePaused, std::nullopt});
+  }
+  if (queue.queue.state == QueueState::kDisabled) {
+    waits.push_back({Reason::kQueueDisabled, std::nullopt});
+  }
+  if (is_due) ExplainDue(state, queue, flow, key, now, &waits);
+  return Explanation{std::move(found.task), std::move(waits), std::move(status)};
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/commands/signing.h"
+
+#include "base/sluice_headers.h"
+#include "core/tasks/commands/sign_header.h"
+#include "core/tasks/flows/queue_options.h"
+
+namespace sluice::core {
+namespace {
+
+Status CheckSecrets(const TaskLimits& limits, std::string_view resource,
+                    const std::vector<SecretReference>& references) {
+  const SecretDirectory* const secrets = limits.signing_secrets;
+  for (const SecretReference& each : references) {
+    if (secrets == nullptr || !secrets->Has(each.name, resource))
+      return UnknownSecret(each.name, resource);
+  }
+  // The result does not matter, because strict mode signs too.
+  static_cast<void>(limits.compatibility.Follow(
+      "signature", "Google does not sign requests, and sends Sluice-Sign to the target"));
+  return {};
+}
+
+Status CheckSignHeader(const MachineState& state, const QueueName& queue, const Header& header) {
+  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header.value));
+  if (!state.can_store_flows) {
+    return FailedPrecondition(
+        "{} needs cluster format 5; upgrade all nodes, and then run `sluice cluster raise-format`",
+        kSignHeader);
+  }
+  return CheckSecrets(state.limits, queue.ToString(), references);
+}
+
+Status CheckWebhookIdIn(const std::vector<Header>& headers) {
+  const Header* const id = FindHeader(headers, kWebhookIdHeader);
+  return id == nullptr ? Status() : CheckWebhookId(id->value);
+}
+
+}  // namespace
+
+Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request) {
+  if (const Header* header = FindHeader(request.headers, kSignHeader)) {
+    SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+  } else if (FindHeader(queue.config.targets.http().headers, kSignHeader) == nullptr) {
+    return {};
+  }
+  return CheckWebhookIdIn(request.headers);
+}
+
+Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request) {
+  const Header* const header = FindHeader(request.headers, kSignHeader);
+  if (header == nullptr) return {};
+  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header->value));
+  SLUICE_RETURN_IF_ERROR(CheckSecrets(limits, job, references));
+  return CheckWebhookIdIn(request.headers);
+}
+
+Status CheckQueueSigning(const MachineState& state, const Queue& queue,
+                         const QueueTargets& before) {
+  const std::vector<Header>& overrides = queue.config.targets.http().headers;
+  const Header* const header = FindHeader(overrides, kSignHeader);
+  if (header == nullptr || overrides == before.http().headers) return {};
+  SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+  return CheckWebhookIdIn(overrides);
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Refuses tasks, queues and jobs that ask for a signature which the server could not compute.
+//
+// Threading: one thread. Failure: INVALID_ARGUMENT for a malformed header; FAILED_PRECONDITION for
+// an unknown secret, and while a cluster may have nodes that would send the task unsigned.
+
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+
+Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request);
+
+Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request);
+
+/// `before` has the queue's header overrides before the update.
+Status CheckQueueSigning(const MachineState& state, const Queue& queue, const QueueTargets& before);
+
+}  // namespace sluice::core

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/commands/task_commands.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/url_host.h"
+#include "core/tasks/commands/queue_config.h"
+#include "core/tasks/commands/signing.h"
+#include "core/tasks/flows/flow_control.h"
+#include "core/tasks/lifecycle/history.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/state/queue_change.h"
+
+namespace sluice::core {
+
+namespace {
+
+std::string Describe(const QueueName& queue, const NewTask& task) {
+  return task.task_id.empty() ? fmt::format("a task for queue {}", queue.ToString())
+                              : fmt::format("task {}/tasks/{}", queue.ToString(), task.task_id);
+}
+
+/// Errors: INVALID_ARGUMENT.
+StatusOr<Time> FirstScheduleTime(const MachineState& state, const QueueName& queue,
+                                 const NewTask& task, Time now) {
+  if (!task.schedule_time.has_value()) return now;
+  const Time wanted = FloorToMicros(*task.schedule_time);
+  if (wanted > now + state.limits.schedule_ahead_max + kScheduleAheadSlack) {
+    return InvalidArgument("{}: schedule_time {} must be at most {} ahead of now, {}",
+                           Describe(queue, task), absl::FormatTime(wanted, absl::UTCTimeZone()),
+                           absl::FormatDuration(state.limits.schedule_ahead_max),
+                           absl::FormatTime(now, absl::UTCTimeZone()));
+  }
+  return std::max(wanted, now);
+}
+
+/// Like Google, Sluice accepts such a task, and a URI override can still repair it.
+void WarnOfUnusableUrl(MachineState& state, QueueRuntime& queue, const TaskBody& task) {
+  if (task.request.app_engine || queue.queue.config.targets.http().uri.host) return;
+  const std::string_view reason = WhyUrlIsUnusable(SplitUrlLeniently(task.request.url));
+  if (reason.empty() || state.now < queue.next_url_warning) return;
+  queue.next_url_warning = state.now + absl::Minutes(1);
+  state.effects.warnings.push_back(
+      {"task_url_unusable", queue.queue.name,
+       fmt::format("every attempt of task {} will fail, because {}", task.task_id, reason)});
+}
+
+}  // namespace
+
+StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewTask& task,
+                            Time now) {
+  const QueueName& queue_name = queue.queue.name;
+  TaskPlan plan;
+  if (task.retry.has_value()) {
+    SLUICE_ASSIGN_OR_RETURN(plan.retry, CompleteRetryConfig(Describe(queue_name, task), *task.retry,
+                                                            queue.queue.config.retry));
+  }
+  SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue_name, task, now));
+  SLUICE_ASSIGN_OR_RETURN(plan.name, FindFreeName(state, queue, task.task_id));
+  SLUICE_RETURN_IF_ERROR(CheckTaskSigning(state, queue.queue, task.request));
+  SLUICE_ASSIGN_OR_RETURN(plan.key, PlanKey(state, queue, task.request));
+  plan.dispatch_deadline = task.has_default_deadline
+                               ? queue.options.deadline.value_or(task.dispatch_deadline)
+                               : task.dispatch_deadline;
+  return plan;
+}
+
+Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpRequest request,
+                Time now) {
+  FreeName& name = plan.name;
+  auto body = std::make_shared<TaskBody>();
+  body->sequence = name.sequence;
+  body->task_id = std::move(name.task_id);
+  body->create_time = now;
+  body->schedule_time = plan.schedule_time;
+  body->dispatch_deadline = plan.dispatch_deadline;
+  body->request = std::move(request);
+  body->retry = plan.retry;
+  body->is_generated_id = name.is_generated;
+
+  state.next_sequence = std::max(state.next_sequence, name.sequence + 1);
+  if (!name.is_generated) {
+    if (name.expired_tombstone.has_value()) {
+      state.ledger.EraseName(queue.incarnation(), body->task_id, *name.expired_tombstone);
+      state.tombstones.Reused(queue.incarnation(), body->task_id);
+    }
+    state.ledger.PutName(queue.incarnation(), body->task_id, NameEntry{.sequence = body->sequence});
+    Sequence& floor = queue.counters.lookalike_floor;
+    if (name.lookalike != 0 && (floor == 0 || name.lookalike < floor)) floor = name.lookalike;
+  }
+  WarnOfUnusableUrl(state, queue, *body);
+  Task created{.body = body,
+               .progress = TaskProgress{.schedule_time = plan.schedule_time},
+               .queue_targets = queue.queue.config.targets};
+  AddTask(state, queue, plan.key, std::move(body));
+  return created;
+}
+
+StatusOr<Task> CreateTask(MachineState& state, const QueueName& queue_name, NewTask& task,
+                          Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, queue_name));
+  const QueueChange queue(state, *found);
+  SLUICE_ASSIGN_OR_RETURN(TaskPlan plan, PlanTask(state, *queue, task, now));
+  // Nothing has changed so far, and nothing can fail from here on.
+  return AddPlanned(state, *queue, std::move(plan), std::move(task.request), now);
+}
+
+StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTask(state, name, now));
+  found.task.queue_targets = found.queue->queue.config.targets;
+  return std::move(found.task);
+}
+
+Status DeleteTask(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
+  RecordRemoval(state, *found.queue, found.task, TaskEnd::kDeleted);
+  EndTask(state, *QueueChange(state, *found.queue), found.task, TaskEnd::kDeleted, now);
+  state.effects.removals.Add(RemovalCause::kTaskDeleted, name.queue.ToString());
+  return absl::OkStatus();
+}
+
+StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
+  const std::int32_t attempts_max = state.limits.in_flight_max + kForcedAttemptsMax;
+  if (state.attempts.count() >= attempts_max) {
+    return ResourceExhausted(
+        "task {} cannot be run: {} attempts are in flight, which is the limit for RunTask",
+        name.ToString(), attempts_max);
+  }
+  Task started =
+      BeginAttempt(state, *QueueChange(state, *found.queue), found.task, /*is_forced=*/true, now);
+  started.queue_targets = found.queue->queue.config.targets;
+  return started;
+}
+
+Status ExpediteTask(MachineState& state, const TaskName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const FoundTask found, FindTaskAndFlow(state, name, now));
+  if (found.task.progress.schedule_time <= now) return {};  // it is due or in flight
+  Reschedule(state, *QueueChange(state, *found.queue), found.task, now);
+  return {};
+}
+
+StatusOr<TaskListing> BeginListing(const MachineState& state, const QueueName& name, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
+  return TaskListing{
+      .queue = queue->incarnation(),
+      .first = std::max(queue->counters.body_floor, queue->queue.purged_through + 1),
+      .purged_through = queue->queue.purged_through,
+      .created_after = now - queue->queue.config.task_ttl,
+      .targets = queue->queue.config.targets,
+  };
+}
+
+}  // namespace sluice::core

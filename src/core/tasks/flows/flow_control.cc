@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/flows/flow_control.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/cold_read.h"
+#include "core/tasks/flows/flow_cache.h"
+#include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/flows/flow_turns.h"
+
+namespace sluice::core {
+namespace {
+
+constexpr QueueOptions kFlowControlOff{.flow_mode = FlowMode::kOff};
+
+bool HasOptionHeader(const std::vector<Header>& headers) {
+  return FindHeader(headers, kFlowControlHeader) != nullptr ||
+         FindHeader(headers, kQueueOptionsHeader) != nullptr;
+}
+
+bool HasKeyHeader(const std::vector<Header>& headers) {
+  return FindHeader(headers, kKeyHeader) != nullptr ||
+         FindHeader(headers, kKeyLimitsHeader) != nullptr;
+}
+
+void ReportExtension(const MachineState& state) {
+  // Strict mode has turned the extension off, so the result is known.
+  static_cast<void>(state.limits.compatibility.Follow(
+      "sluice-headers",
+      "Google does not act on Sluice-Key, Sluice-Key-Limits, Sluice-Flow-Control and Sluice-Queue, "
+      "and sends these headers to the target"));
+}
+
+/// Empty if the queue uses the keys of its tasks.
+std::string_view WhyKeysAreIgnored(const MachineState& state, const QueueRuntime& queue) {
+  if (state.limits.compatibility.is_strict()) return "the server runs with --strict";
+  if (!state.CanStoreFlows(queue))
+    return "the cluster's format is too old; run `sluice cluster raise-format`";
+  if (queue.options.flow_mode == FlowMode::kOff) return "the queue has Sluice-Flow-Control: off";
+  if (!queue.allows_flow_control())
+    return "the queue's concurrency limit is 1; set Sluice-Flow-Control: on";
+  return {};
+}
+
+void WarnOfIgnoredHeaders(MachineState& state, QueueRuntime& queue, const HttpRequest& request,
+                          bool has_key) {
+  if (queue.has_warned_of_headers) return;
+  std::string message;
+  if (HasOptionHeader(request.headers)) {
+    message =
+        "Sluice-Flow-Control and Sluice-Queue have no effect on a task; set them as header "
+        "overrides of the queue";
+  } else if (!has_key && HasKeyHeader(request.headers)) {
+    message = fmt::format("Sluice-Key and Sluice-Key-Limits have no effect, because {}",
+                          WhyKeysAreIgnored(state, queue));
+  } else {
+    return;
+  }
+  queue.has_warned_of_headers = true;
+  state.effects.warnings.push_back({"task_header_ignored", queue.queue.name, std::move(message)});
+}
+
+void WarnOfRemovedOptions(MachineState& state, const Queue& before, const Queue& after) {
+  for (const std::string_view name : {kFlowControlHeader, kQueueOptionsHeader}) {
+    const Header* const removed = FindHeader(before.config.targets.http().headers, name);
+    if (removed == nullptr || FindHeader(after.config.targets.http().headers, name) != nullptr)
+      continue;
+    state.effects.warnings.push_back(
+        {"queue_settings_removed", after.name,
+         fmt::format("an update of the queue has removed the header override \"{}: {}\"", name,
+                     removed->value)});
+  }
+}
+
+/// Whether the first flow can take another key without any effect on its present one.
+bool IsFirstFlowFree(const QueueRuntime& queue, Time now) {
+  if (queue.counters.task_count > 0 || queue.counters.flow_count > 0) return false;
+  const Flow& first = queue.flows.first;
+  return first.record.key.empty() ||
+         (first.attempts.open() == 0 && IdleTime(queue, first, now) <= now &&
+          queue.throttle.paused_until() <= now);
+}
+
+void ReuseFirstFlow(QueueRuntime& queue, std::string key, Time now) {
+  Flow& first = queue.flows.first;
+  if (key == first.record.key) return;
+  first.record = {.key = std::move(key)};
+  first.is_changed = true;
+  first.throttle = {};
+  if (queue.allows_flow_control() && !queue.takes_turns()) {
+    queue.throttle = {};  // it has served as the throttle of the previous key
+    queue.ApplyRate(now);
+  }
+}
+
+StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskKey key) {
+  if (key.key == queue.flows.first.record.key || LoadFlow(state, queue, key.key)) return key;
+  return ColdRead();
+}
+
+/// Without flow control, tasks join the first flow. If that is still ordered, they get a flow of
+/// their own until it has drained, because one task could otherwise block the whole queue.
+StatusOr<TaskKey> PlanWithoutKey(MachineState& state, QueueRuntime& queue) {
+  const Flow& first = queue.flows.first;
+  if (!first.record.is_ordered || queue.TaskCount(first) == 0) return TaskKey{};
+  return WithFlowLoaded(state, queue, {.key = "(no key)"});
+}
+
+}  // namespace
+
+Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue) {
+  const std::vector<Header>& overrides = queue->config.targets.http().headers;
+  // Overrides that an earlier release has stored must not prevent changes of other settings.
+  const bool is_changed = overrides != before.http().headers;
+  if (is_changed) queue->has_options = false;
+  if (state.limits.compatibility.is_strict()) return {};
+  const std::string name = queue->name.ToString();
+  if (is_changed && HasKeyHeader(overrides) && !HasKeyHeader(before.http().headers)) {
+    return InvalidArgument(
+        "queue {}: {} and {} are headers of a task; a queue sets the limits of its keys with {}",
+        name, kKeyHeader, kKeyLimitsHeader, kFlowControlHeader);
+  }
+  if (!HasOptionHeader(overrides)) return {};
+  const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
+  if (!options.ok()) {
+    return is_changed ? InvalidArgument("queue {}: {}", name, Message(options.status())) : Status();
+  }
+  if (!state.can_store_flows) {
+    if (!is_changed || *options == kFlowControlOff) return {};
+    return FailedPrecondition(
+        "queue {}: {} and {} need cluster format 5; upgrade all nodes, and then run "
+        "`sluice cluster raise-format`",
+        name, kFlowControlHeader, kQueueOptionsHeader);
+  }
+  ReportExtension(state);
+  queue->has_options = true;
+  if (options->flow_mode == FlowMode::kOn) queue->takes_turns = true;
+  return {};
+}
+
+QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
+  if (state.limits.compatibility.is_strict()) return kFlowControlOff;
+  const QueueOptions options =
+      ParseQueueOptions(queue.config.targets.http().headers).value_or(QueueOptions{});
+  if (queue.has_options) return options;
+  // `off` can be set before an upgrade, to keep the behaviour of the earlier release.
+  return options.flow_mode == FlowMode::kOff ? kFlowControlOff : QueueOptions{};
+}
+
+void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
+  const bool took_turns = queue.takes_turns();
+  const bool throttled_keys = queue.throttles_keys();
+  const QueueTargets& targets = queue.queue.config.targets;
+  const bool is_redirected = changed.config.targets.http().uri != targets.http().uri ||
+                             changed.config.targets.app_engine() != targets.app_engine();
+  WarnOfRemovedOptions(state, queue.queue, changed);
+  queue.queue = std::move(changed);
+  queue.options = ActiveOptions(state, queue.queue);
+  state.ledger.PutQueue(queue.queue);
+
+  if (is_redirected) queue.throttle = {};
+  if (queue.throttles_keys()) {
+    // Until a queue takes turns, its throttle is that of its only key.
+    if (!took_turns) queue.flows.first.throttle = queue.throttle;
+    queue.throttle = {};
+  }
+  queue.ApplyRate(state.now);
+  if (is_redirected || (throttled_keys && !queue.throttles_keys())) {
+    ResetBackoffs(state, queue);
+  } else {
+    UpdateAllFlows(state, queue);
+  }
+}
+
+StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request) {
+  if (!WhyKeysAreIgnored(state, queue).empty()) return PlanWithoutKey(state, queue);
+  SLUICE_ASSIGN_OR_RETURN(TaskKey key, KeyOfRequest(request, queue.queue.config.targets));
+  if (queue.options.is_ordered && key.limits.concurrency > 1) {
+    return InvalidArgument(
+        "{}: the concurrency cannot be above 1, because the queue's keys are ordered",
+        kKeyLimitsHeader);
+  }
+  return WithFlowLoaded(state, queue, std::move(key));
+}
+
+StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
+                                 const HttpRequest& request) {
+  if (!WhyKeysAreIgnored(state, queue).empty()) return PlanWithoutKey(state, queue);
+  const QueueTargets& targets = queue.queue.config.targets;
+  return WithFlowLoaded(
+      state, queue,
+      KeyOfRequest(request, targets).value_or(TaskKey{DestinationKey(request, targets), {}}));
+}
+
+Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, TaskBody* task) {
+  const bool has_key = !key.key.empty();
+  WarnOfIgnoredHeaders(state, queue, task->request, has_key);
+  if (has_key && HasKeyHeader(task->request.headers)) ReportExtension(state);
+
+  Flow* flow = &queue.flows.first;
+  if ((!has_key || key.key != flow->record.key) && IsFirstFlowFree(queue, state.now)) {
+    ReuseFirstFlow(queue,
+                   has_key ? key.key : DestinationKey(task->request, queue.queue.config.targets),
+                   state.now);
+  }
+  const bool is_first = !has_key || key.key == flow->record.key;
+  if (!queue.takes_turns() && (!is_first || key.limits != KeyLimits{})) {
+    Queue changed = queue.queue;
+    changed.takes_turns = true;
+    ReplaceSettings(state, queue, std::move(changed));
+  }
+  if (!is_first) {
+    flow = FindFlow(queue, key.key);
+    if (flow == nullptr) flow = &AddFlow(state, queue, key.key);
+  }
+
+  FlowRecord& record = flow->record;
+  const bool is_ordered =
+      queue.TaskCount(*flow) == 0 ? queue.options.is_ordered : record.is_ordered;
+  if (record.limits != key.limits || record.is_ordered != is_ordered) flow->is_changed = true;
+  record.limits = key.limits;
+  record.is_ordered = is_ordered;
+  task->flow_key = is_first ? std::string() : key.key;
+  task->is_ordered = is_ordered;
+  return *flow;
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/flows/flow_status.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "core/tasks/flows/flow_cache.h"
+#include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/flows/flow_turns.h"
+
+namespace sluice::core {
+namespace {
+
+double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
+  const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
+  if (throttle.paused_until() > now) return 0;
+  const double limit = LimitsOf(queue, flow).rate;
+  if (queue.throttles_keys()) return throttle.RateFor(limit);
+  return std::min(limit, throttle.RateFor(queue.queue.config.rate.max_dispatches_per_second));
+}
+
+bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow) {
+  return flow.attempts.open() >= LimitsOf(queue, flow).concurrency;
+}
+
+bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
+  return !flow.attempts.may_use_reserve() && HoldsUnresponsiveFlows(state, queue);
+}
+
+bool IsFirstFlowListed(const QueueRuntime& queue, Time now) {
+  const Flow& first = queue.flows.first;
+  return !first.record.key.empty() && (queue.TaskCount(first) > 0 || first.attempts.open() > 0 ||
+                                       IdleTime(queue, first, now) > now);
+}
+
+/// A lower bound of the schedule times in the flows that are not in memory.
+Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
+  const TurnWindow& turns = queue.flows.stored_turns;
+  const Time next = !turns.empty()  ? turns.front().time
+                    : turns.bound() ? now
+                                    : absl::InfiniteFuture();
+  return queue.counters.delayed_flow_count > 0 ? std::min(next, now) : next;
+}
+
+}  // namespace
+
+void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Flow& flow, Time now,
+                  std::vector<Wait>* waits) {
+  if (!queue.takes_turns()) return;
+  if (const Time permitted = NextPermittedTime(queue, flow, now); permitted > now) {
+    waits->push_back(
+        {flow.throttle.IsActive(now) ? Wait::Reason::kKeyThrottled : Wait::Reason::kKeyRate,
+         permitted});
+  }
+  if (IsAtConcurrencyLimit(queue, flow)) {
+    waits->push_back(
+        {flow.record.is_ordered ? Wait::Reason::kKeyOrder : Wait::Reason::kKeyConcurrency,
+         std::nullopt});
+  } else if (IsHeld(state, queue, flow)) {
+    waits->push_back({Wait::Reason::kKeyUnresponsive, std::nullopt});
+  }
+}
+
+KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
+                       Time now) {
+  KeyStatus status{.key = flow.record.key,
+                   .task_count = queue.TaskCount(flow),
+                   .in_flight = flow.attempts.open(),
+                   .in_flight_age = flow.attempts.MeanAge(now),
+                   .limits = LimitsOf(queue, flow),
+                   .effective_rate = CurrentRate(queue, flow, now),
+                   .is_ordered = flow.record.is_ordered};
+  const bool has_waiting_task = queue.WaitingTasks(flow) > 0;
+  const Time task_time = flow.NextTaskTime();
+  const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
+  std::vector<Wait> waits;
+  if (has_waiting_task && queue.queue.state != QueueState::kRunning) {
+    const bool is_paused = queue.queue.state == QueueState::kPaused;
+    waits.push_back(
+        {is_paused ? Wait::Reason::kQueuePaused : Wait::Reason::kQueueDisabled, std::nullopt});
+  } else if (throttle.paused_until() > now) {
+    waits.push_back({Wait::Reason::kKeyThrottled, throttle.paused_until()});
+  } else if (has_waiting_task && task_time > now) {
+    waits.push_back({Wait::Reason::kScheduled, task_time});
+  } else if (has_waiting_task) {
+    AddFlowWaits(state, queue, flow, now, &waits);
+    const bool is_queue_full =
+        queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches;
+    waits.push_back(
+        {is_queue_full ? Wait::Reason::kConcurrency : Wait::Reason::kTurn, std::nullopt});
+  }
+  if (!waits.empty()) status.wait = waits.front();
+  return status;
+}
+
+KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
+                     const KeySelection& selection, std::vector<FlowRecord> records,
+                     bool is_complete, Time now) {
+  KeyPage page{.uses_flow_control = queue.uses_flow_control()};
+  if (!is_complete) page.next_after = records.back().key;
+  for (FlowRecord& record : records) {
+    if (const auto cached = queue.flows.cached.find(record.key);
+        cached == queue.flows.cached.end()) {
+      page.keys.push_back(
+          StatusOfFlow(state, queue, FlowFromRecord(state, queue, std::move(record)), now));
+    } else if (cached->second->is_stored) {
+      page.keys.push_back(StatusOfFlow(state, queue, *cached->second, now));
+    }
+  }
+  const std::string& first = queue.flows.first.record.key;
+  const bool is_selected = selection.key.empty()
+                               ? first > selection.after && (is_complete || first < page.next_after)
+                               : first == selection.key;
+  if (is_selected && IsFirstFlowListed(queue, now)) {
+    page.keys.insert(std::ranges::lower_bound(page.keys, first, std::less<>(), &KeyStatus::key),
+                     StatusOfFlow(state, queue, queue.flows.first, now));
+  }
+  if (page.keys.size() > selection.count_max) {
+    page.keys.pop_back();
+    page.next_after = page.keys.back().key;
+  }
+  return page;
+}
+
+void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
+                  QueueStats* stats) {
+  KeyStats& keys = stats->keys;
+  keys.count = queue.counters.flow_count + (IsFirstFlowListed(queue, now) ? 1 : 0);
+  Time next_task = NextStoredTaskTime(queue, now);
+  bool has_unthrottled_key = next_task <= now;
+  double throttled_rate = 0;
+  std::vector<const Flow*> limited;
+  const auto add = [&](const Flow& flow) {
+    if (queue.WaitingTasks(flow) == 0) return;
+    const Time task_time = flow.NextTaskTime();
+    // An ordered flow and a window that is being loaded know only a lower bound.
+    const bool is_exact = !flow.record.is_ordered && !flow.window.empty();
+    next_task = std::min(next_task, is_exact ? task_time : std::max(task_time, now));
+    // A Retry-After also postpones the task that received it.
+    if (task_time > now && flow.throttle.paused_until() <= now) return;
+    const bool lacks_slot = IsAtConcurrencyLimit(queue, flow) || IsHeld(state, queue, flow);
+    if (lacks_slot && flow.attempts.IsStalled(now)) ++keys.stalled;
+    if (flow.throttle.IsActive(now)) {
+      ++keys.throttled;
+      throttled_rate += CurrentRate(queue, flow, now);
+    } else {
+      has_unthrottled_key = true;
+    }
+    if (lacks_slot || NextPermittedTime(queue, flow, now) > now) limited.push_back(&flow);
+  };
+  queue.flows.ForEach(add);
+
+  if (next_task != absl::InfiniteFuture()) stats->next_schedule_time = next_task;
+  keys.are_all_throttled = keys.throttled > 0 && !has_unthrottled_key;
+  if (keys.are_all_throttled)
+    stats->effective_rate = std::min(stats->effective_rate, throttled_rate);
+  keys.limited = limited.size();
+  const auto end =
+      limited.begin() + static_cast<std::ptrdiff_t>(std::min(limited.size(), kLimitedKeysShown));
+  std::ranges::partial_sort(limited, end, std::greater<>(), [&](const Flow* flow) {
+    return std::pair(flow->throttle.IsActive(now) || flow->attempts.IsStalled(now),
+                     queue.TaskCount(*flow));
+  });
+  for (auto flow = limited.begin(); flow != end; ++flow) {
+    keys.most_limited.push_back(StatusOfFlow(state, queue, **flow, now));
+  }
+}
+
+}  // namespace sluice::core

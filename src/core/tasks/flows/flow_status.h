@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Describes the flows of a queue for operators. No rule depends on it.
+//
+// Threading: one thread. Failure: none.
+
+#include <vector>
+
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+
+/// Appends the limits of the flow itself that keep it from sending a due task.
+void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Flow& flow, Time now,
+                  std::vector<Wait>* waits);
+
+[[nodiscard]] KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue,
+                                     const Flow& flow, Time now);
+
+/// See TaskMachine::DescribeKeys.
+[[nodiscard]] KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
+                                   const KeySelection& selection, std::vector<FlowRecord> records,
+                                   bool is_complete, Time now);
+
+/// Completes the statistics of a queue that takes turns, from the flows in memory.
+void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
+                  QueueStats* stats);
+
+}  // namespace sluice::core

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The round robin of a queue's flows. A flow's turn is the latest of now, the time of its next
+// task, its next token and the end of its backoff, and it gets a new turn after each attempt.
+// Always taking the earliest turn therefore serves the flows that can send one after the other.
+//
+// Threading: one thread.
+
+#include <span>
+
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+
+/// The time at which the flow can send next, perhaps in the past, whatever the limits of its queue.
+/// InfiniteFuture if it waits for a task or for the end of an attempt.
+[[nodiscard]] Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now);
+
+/// Updates the turn and the record of a flow. Call it after every change of the flow.
+void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
+
+/// Takes the flow's token and gives up its turn, before an attempt starts.
+void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
+
+/// Whether flows that do not respond must wait, because only the reserve of slots is free.
+[[nodiscard]] bool HoldsUnresponsiveFlows(const MachineState& state, const QueueRuntime& queue);
+
+struct NextTurn {
+  Time time = absl::InfiniteFuture();  // infinite also while the queue waits for a load
+  Flow* flow = nullptr;                // null: the turn is the first of QueueFlows::stored_turns
+};
+/// Requires: the queue takes turns.
+[[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
+
+/// Updates all flows after a change of the queue: those in memory at once, and in the background
+/// those whose stored turn is delayed by their rate or backoff.
+void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
+
+/// Ends the backoff of every flow.
+void ResetBackoffs(MachineState& state, QueueRuntime& queue);
+
+/// Empties every flow after a purge, and erases their records in the background.
+void PurgeFlows(MachineState& state, QueueRuntime& queue);
+
+void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
+                 std::span<const Turn> turns, bool is_complete);
+
+}  // namespace sluice::core

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/flows/queue_options.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/numbers.h"
+#include "base/duration_text.h"
+#include "base/http_headers.h"
+#include "base/nearest.h"
+#include "base/printable.h"
+#include "base/text.h"
+
+namespace sluice::core {
+namespace {
+
+constexpr std::int32_t kKeyLimitMax = 1'000'000;
+constexpr double kKeyRateMin = 1.0 / 3600;
+// The range of the dispatch deadline of an HTTP task.
+constexpr Duration kQueueDeadlineMin = absl::Seconds(15);
+constexpr Duration kQueueDeadlineMax = absl::Minutes(30);
+
+/// One word of a header value: `name` or `name=value`.
+struct HeaderSetting {
+  std::string_view header;
+  std::string_view word;
+
+  [[nodiscard]] std::string_view name() const { return word.substr(0, word.find('=')); }
+  [[nodiscard]] std::string_view value() const {
+    return word.substr(std::min(name().size() + 1, word.size()));
+  }
+  [[nodiscard]] Status Invalid(std::string_view reason) const {
+    return InvalidArgument("{}: invalid setting \"{}\": {}", header, Printable(word.substr(0, 100)),
+                           reason);
+  }
+};
+
+Status ForEachSetting(std::string_view header, std::string_view text,
+                      const std::vector<std::string_view>& known,
+                      absl::FunctionRef<Status(const HeaderSetting&)> apply) {
+  constexpr std::string_view kSpaces = " \t\r\n";
+  std::vector<std::string_view> seen;
+  for (std::size_t begin = text.find_first_not_of(kSpaces); begin != std::string_view::npos;) {
+    const std::size_t end = text.find_first_of(kSpaces, begin);
+    const HeaderSetting setting{header, text.substr(begin, end - begin)};
+    begin = text.find_first_not_of(kSpaces, end);
+    if (setting.word.find_first_of(",;") != std::string_view::npos) {
+      return setting.Invalid("separate settings with spaces only");
+    }
+    if (std::ranges::count(known, setting.name()) == 0) {
+      return setting.Invalid(fmt::format("the settings are {}{}", fmt::join(known, ", "),
+                                         DidYouMean(setting.name().substr(0, 100), known)));
+    }
+    if (std::ranges::count(seen, setting.name()) > 0) return setting.Invalid("it is given twice");
+    seen.push_back(setting.name());
+    SLUICE_RETURN_IF_ERROR(apply(setting));
+  }
+  return {};
+}
+
+StatusOr<double> ParseKeyRate(const HeaderSetting& setting) {
+  const std::string_view text = setting.value();
+  const double seconds = text.ends_with("/s")   ? 1
+                         : text.ends_with("/m") ? 60
+                         : text.ends_with("/h") ? 3600
+                                                : 0;
+  double count = 0;
+  if (seconds == 0 || !absl::SimpleAtod(std::string(text.substr(0, text.size() - 2)), &count)) {
+    return setting.Invalid("write a rate as 5/s, 100/m or 20/h");
+  }
+  const double rate = count / seconds;
+  if (rate >= kKeyRateMin && rate <= kKeyLimitMax) return rate;
+  return setting.Invalid(fmt::format("the rate must be from 1/h to {}/s", kKeyLimitMax));
+}
+
+Status ApplyKeyLimit(const HeaderSetting& setting, KeyLimits* limits) {
+  if (setting.name() == "rate") {
+    SLUICE_ASSIGN_OR_RETURN(limits->rate, ParseKeyRate(setting));
+    return {};
+  }
+  const std::int32_t count = ParseNumber<std::int32_t>(setting.value()).value_or(0);
+  if (count < 1 || count > kKeyLimitMax) {
+    return setting.Invalid(fmt::format("the value must be an integer from 1 to {}", kKeyLimitMax));
+  }
+  (setting.name() == "burst" ? limits->burst : limits->concurrency) = count;
+  return {};
+}
+
+Status ApplyFlowSetting(const HeaderSetting& setting, QueueOptions* options) {
+  const std::string_view name = setting.name();
+  if (options->flow_mode == FlowMode::kOff ||
+      (name == "off" && options->flow_mode == FlowMode::kOn)) {
+    return setting.Invalid("off cannot be combined with other settings");
+  }
+  options->flow_mode = name == "off" ? FlowMode::kOff : FlowMode::kOn;
+  if (name == "on" || name == "off" || name == "ordered") {
+    if (name == "ordered") options->is_ordered = true;
+    return setting.word == name ? Status() : setting.Invalid("it takes no value");
+  }
+  if (name != "throttle") return ApplyKeyLimit(setting, &options->key_limits);
+  options->throttles_queue = setting.value() == "queue";
+  if (options->throttles_queue || setting.value() == "key") return {};
+  return setting.Invalid("the value must be key or queue");
+}
+
+Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
+  if (setting.name() == "history") {
+    options->keeps_requests = setting.value() == "full";
+    if (options->keeps_requests || setting.value() == "basic") return {};
+    return setting.Invalid("the value must be basic or full");
+  }
+  const Duration deadline = ParseDurationText(setting.value()).value_or(absl::ZeroDuration());
+  if (deadline < kQueueDeadlineMin || deadline > kQueueDeadlineMax) {
+    return setting.Invalid(fmt::format("the value must be a duration from {} to {}",
+                                       absl::FormatDuration(kQueueDeadlineMin),
+                                       absl::FormatDuration(kQueueDeadlineMax)));
+  }
+  options->deadline = FloorToMicros(deadline);
+  return {};
+}
+
+}  // namespace
+
+const Header* FindHeader(const std::vector<Header>& headers, std::string_view name) {
+  const Header* found = nullptr;
+  for (const Header& header : headers) {
+    if (header.name.size() == name.size() && IsSameHeader(header.name, name)) found = &header;
+  }
+  return found;
+}
+
+StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
+  QueueOptions options;
+  if (const Header* header = FindHeader(overrides, kFlowControlHeader)) {
+    SLUICE_RETURN_IF_ERROR(ForEachSetting(
+        kFlowControlHeader, header->value,
+        {"on", "off", "rate", "burst", "concurrency", "ordered", "throttle"},
+        [&](const HeaderSetting& setting) { return ApplyFlowSetting(setting, &options); }));
+  }
+  if (options.is_ordered && options.key_limits.concurrency > 1) {
+    return InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
+                           kFlowControlHeader);
+  }
+  if (const Header* header = FindHeader(overrides, kQueueOptionsHeader)) {
+    SLUICE_RETURN_IF_ERROR(ForEachSetting(
+        kQueueOptionsHeader, header->value, {"deadline", "history"},
+        [&](const HeaderSetting& setting) { return ApplyQueueSetting(setting, &options); }));
+  }
+  return options;
+}
+
+StatusOr<KeyLimits> ParseKeyLimits(std::string_view text) {
+  KeyLimits limits;
+  SLUICE_RETURN_IF_ERROR(ForEachSetting(
+      kKeyLimitsHeader, text, {"rate", "burst", "concurrency"},
+      [&](const HeaderSetting& setting) { return ApplyKeyLimit(setting, &limits); }));
+  return limits;
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Sluice's own settings of a queue or a key. They are written as header values, such as
+// `Sluice-Flow-Control: rate=5/s concurrency=2`, so that Google's clients can set them.
+//
+// Pure functions; any thread. Failure: INVALID_ARGUMENT that names the header and the setting.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/sluice_headers.h"
+#include "core/tasks/flows/flow_record.h"
+#include "core/tasks/target.h"
+#include "sluice/status.h"
+#include "sluice/time.h"
+
+namespace sluice::core {
+
+enum class FlowMode : std::uint8_t { kAutomatic, kOn, kOff };
+
+struct QueueOptions {
+  // From Sluice-Flow-Control.
+  FlowMode flow_mode = FlowMode::kAutomatic;
+  KeyLimits key_limits;
+  bool is_ordered = false;
+  bool throttles_queue = false;
+  // From Sluice-Queue.
+  std::optional<Duration> deadline;
+  bool keeps_requests = false;  // in the history
+
+  friend bool operator==(const QueueOptions&, const QueueOptions&) = default;
+};
+
+/// The last header with this name, or null.
+[[nodiscard]] const Header* FindHeader(const std::vector<Header>& headers, std::string_view name);
+
+/// Reads the options from a queue's header overrides.
+[[nodiscard]] StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides);
+
+/// Reads the value of a task's Sluice-Key-Limits.
+[[nodiscard]] StatusOr<KeyLimits> ParseKeyLimits(std::string_view text);
+
+}  // namespace sluice::core

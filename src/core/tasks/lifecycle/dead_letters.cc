@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/lifecycle/dead_letters.h"
+
+#include "core/tasks/lifecycle/history.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+
+namespace sluice::core {
+
+namespace {
+
+constexpr int kLettersExpiredPerAdvance = 256;
+// What an attempt counts towards dead_letter_bytes_max, besides its response.
+constexpr std::size_t kPastAttemptBytes = 32;
+
+DeadLetterHead HeadOf(const DeadLetter& letter) {
+  const TaskProgress& progress = letter.task.progress;
+  return {.end_time = letter.end_time,
+          .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
+                   progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
+          .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
+}
+
+bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead& head) {
+  const DeadLetterIndex::Letters* letters = state.dead_letters.Find(queue);
+  return (letters == nullptr ? 0 : letters->heads.size()) < state.limits.dead_letters_max &&
+         (letters == nullptr ? 0 : letters->bytes) + head.bytes <=
+             state.limits.dead_letter_bytes_max;
+}
+
+void CountRemoval(MachineState& state, Incarnation queue, RemovalCause cause) {
+  state.effects.removals.Add(cause, state.catalogue.Find(queue)->queue.name.ToString());
+}
+
+/// Returns whether the letter is stored.
+bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, TaskEnd end) {
+  const TaskLimits& limits = state.limits;
+  if (limits.dead_letters_max == 0) return false;
+  const DeadLetterHead head = HeadOf(letter);
+  // A whole backlog can expire at once, which must not displace the tasks that have failed.
+  if (end == TaskEnd::kExpired && !HasRoom(state, queue, head)) return false;
+  DeadLetterIndex& index = state.dead_letters;
+  ++index.stats.kept;
+  if (head.bytes > limits.dead_letter_bytes_max) {
+    ++index.stats.evicted;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
+    return false;
+  }
+  while (!HasRoom(state, queue, head)) {
+    EraseDeadLetter(state, queue, index.Find(queue)->by_end.begin()->second);
+    ++index.stats.evicted;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
+  }
+  state.ledger.PutDeadLetter(queue, letter, head);
+  index.Insert(queue, letter.task.body->sequence, head);
+  return true;
+}
+
+}  // namespace
+
+void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence) {
+  state.ledger.EraseDeadLetter(queue, sequence);
+  state.dead_letters.Erase(queue, sequence);
+}
+
+void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& task,
+                       const TaskProgress& progress, TaskEnd end, Time now) {
+  const DeadLetter letter{.end_time = now, .task = {task.body, progress}};
+  const bool is_kept = Store(state, queue.incarnation(), letter, end);
+  RecordRemoval(state, queue, letter.task, end);
+  const UriOverride& uri = queue.queue.config.targets.http().uri;
+  state.effects.gave_up.push_back(
+      {.queue = queue.queue.name,
+       .body = task.body,
+       .dispatch_count = progress.dispatch_count,
+       .last = progress.last_attempt ? progress.last_attempt->status : AttemptStatus{},
+       .response = progress.past.empty() ? nullptr : progress.past.back().response,
+       .end = end,
+       .is_kept = is_kept,
+       .path_override = fmt::format("/{}?{}", uri.path.value_or(""), uri.query.value_or(""))});
+  if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
+  CountRemoval(
+      state, queue.incarnation(),
+      end == TaskEnd::kExpired ? RemovalCause::kTaskExpired : RemovalCause::kTaskExhausted);
+  EndTask(state, queue, task, end, now);
+}
+
+Time NextDeadLetterExpiry(const MachineState& state) {
+  const auto oldest = state.dead_letters.Oldest();
+  if (!oldest) return absl::InfiniteFuture();
+  return oldest->first + state.limits.dead_letter_ttl + state.doubt.span;
+}
+
+void ExpireDeadLetters(MachineState& state, Time now) {
+  for (int n = 0; n < kLettersExpiredPerAdvance && NextDeadLetterExpiry(state) <= now; ++n) {
+    const Incarnation queue = state.dead_letters.Oldest()->second;
+    EraseDeadLetter(state, queue, state.dead_letters.Find(queue)->by_end.begin()->second);
+    ++state.dead_letters.stats.expired;
+    CountRemoval(state, queue, RemovalCause::kDeadLetterExpired);
+  }
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/lifecycle/lifecycle.h"
+
+#include <limits>
+#include <utility>
+
+#include "core/tasks/flows/flow_cache.h"
+#include "core/tasks/flows/flow_control.h"
+#include "core/tasks/flows/flow_turns.h"
+
+namespace sluice::core {
+
+namespace {
+
+void RemoveInFlight(QueueRuntime& queue, Flow& flow, ScheduleKey key) {
+  const auto in_flight = queue.in_flight_tasks.find(key.sequence);
+  if (in_flight == queue.in_flight_tasks.end()) return;
+  queue.attempts_of_live_tasks -= in_flight->second.open_attempts;
+  queue.in_flight_tasks.erase(in_flight);
+  flow.in_flight_entries.erase(key);
+}
+
+}  // namespace
+
+void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
+             std::shared_ptr<TaskBody> body) {
+  Flow& flow = JoinFlow(state, queue, key, body.get());
+  const ScheduleKey entry = ScheduleEntry(*body, body->schedule_time);
+  if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
+  ++queue.counters.task_count;
+  if (!queue.IsFirst(flow)) {
+    ++queue.counters.flow_task_count;
+    ++flow.record.task_count;
+    flow.is_changed = true;
+  }
+  queue.activity.Created();
+  state.ledger.PutTask(queue.incarnation(), std::move(body));
+  flow.window.Insert(entry);
+  UpdateFlow(state, queue, flow);
+}
+
+Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
+                  Time now) {
+  Flow& flow = FlowOf(queue, *task.body);
+  flow.oldest_due.reset();
+  const ScheduleKey key_before = KeyOf(task);
+  TaskProgress progress = task.progress;
+  const Time scheduled = is_forced ? VisibleScheduleTime(progress) : progress.schedule_time;
+  if (is_forced) progress.schedule_time = now;
+  // An attempt that has no outcome and is not in flight was lost in a crash. The stored response is
+  // then that of an earlier attempt, not of the previous one.
+  const bool was_lost = progress.last_attempt && !progress.last_attempt->response_time &&
+                        !queue.in_flight_tasks.contains(task.body->sequence);
+  if (was_lost) progress.previous_response = 0;
+  if (progress.dispatch_count < std::numeric_limits<std::int32_t>::max()) ++progress.dispatch_count;
+  if (!progress.first_dispatch_time.has_value()) progress.first_dispatch_time = now;
+  progress.last_attempt = Attempt{.schedule_time = scheduled, .dispatch_time = now};
+  state.ledger.PutProgress(queue.incarnation(), task, progress);
+
+  const auto [it, is_first] = queue.in_flight_tasks.try_emplace(task.body->sequence);
+  // Also if the task is in flight already and not in the window: an open load may return the old
+  // entry after the task was rescheduled or ended.
+  flow.window.Erase(key_before);
+  if (!is_first) flow.in_flight_entries.erase(key_before);
+  flow.in_flight_entries.insert(ScheduleEntry(*task.body, progress.schedule_time));
+
+  InFlightTask& in_flight = it->second;
+  in_flight.task = Task{task.body, std::move(progress)};
+  ++in_flight.open_attempts;
+  in_flight.latest =
+      state.attempts.Open(OpenAttempt{.queue = queue.incarnation(),
+                                      .sequence = task.body->sequence,
+                                      .attempt = *in_flight.task.progress.last_attempt,
+                                      .is_forced = is_forced,
+                                      .bytes = BytesOf(task.body->request),
+                                      .flow = &flow});
+  queue.attempts.Started(now);
+  flow.attempts.Started(now);
+  ++queue.attempts_of_live_tasks;
+  queue.open_bytes += BytesOf(task.body->request);
+  state.effects.attempts.push_back(StartAttempt{
+      .id = in_flight.latest,
+      .queue = queue.queue.name,
+      .task = in_flight.task,
+      .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
+      .targets = queue.queue.config.targets,
+      .omits_key_headers = state.CanStoreFlows(queue) && queue.options.flow_mode != FlowMode::kOff,
+      .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict()});
+  Task started = in_flight.task;
+  UpdateFlow(state, queue, flow);
+  return started;
+}
+
+void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
+                   const TaskProgress& progress) {
+  state.ledger.PutProgress(queue.incarnation(), before, progress);
+  const ScheduleKey key_before = KeyOf(before);
+  const ScheduleKey key = ScheduleEntry(*before.body, progress.schedule_time);
+  Flow& flow = FlowOf(queue, *before.body);
+  RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
+  // The window does not have the old entry, but an open load may return it.
+  if (key != key_before) flow.window.Erase(key_before);
+  flow.window.Insert(key);
+  UpdateFlow(state, queue, flow);
+}
+
+void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time) {
+  Flow& flow = FlowOf(queue, *task.body);
+  flow.oldest_due.reset();
+  flow.window.Erase(KeyOf(task));
+  TaskProgress progress = task.progress;
+  progress.schedule_time = schedule_time;
+  ScheduleRetry(state, queue, task, progress);
+}
+
+void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd end, Time now) {
+  // A copy, since `task` may be part of the InFlightTask that is removed below.
+  const Task ended = task;  // NOLINT(performance-unnecessary-copy-initialization)
+  const Incarnation incarnation = queue.incarnation();
+  const Sequence sequence = ended.body->sequence;
+  SLUICE_CHECK(!queue.IsPurged(sequence), "a purged task ends only by purge");
+  SLUICE_CHECK(queue.counters.task_count > 0, "more tasks end than were created");
+
+  state.ledger.EraseTask(incarnation, ended);
+  if (!ended.body->is_generated_id) {
+    const Time until = now + queue.queue.config.tombstone_ttl;
+    state.ledger.PutName(incarnation, ended.body->task_id,
+                         NameEntry{.sequence = 0, .reserved_until = until});
+    state.tombstones.Added(until);
+  }
+  Flow& flow = FlowOf(queue, *ended.body);
+  RemoveInFlight(queue, flow, KeyOf(ended));
+  flow.window.Erase(KeyOf(ended));
+  --queue.counters.task_count;
+  if (!queue.IsFirst(flow)) {
+    --queue.counters.flow_task_count;
+    if (--flow.record.task_count == 0) flow.window.Reset();
+    flow.is_changed = true;
+  }
+  ++queue.expiry.ends_since_query;
+  if (queue.counters.task_count == 0) {
+    queue.expiry.RaiseBounds(state.next_sequence, now);
+    queue.expiry.ends_since_query = 0;
+  }
+  state.effects.ended.push_back(TaskEnded{.queue = incarnation, .sequence = sequence, .end = end});
+  UpdateFlow(state, queue, flow);
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/state/queue_change.h"
+
+#include <algorithm>
+
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/expiry.h"
+
+namespace sluice::core {
+namespace {
+
+/// The lower bound of the schedule entries of live tasks in the first flow.
+Time ScheduleFloor(const QueueRuntime& queue) {
+  const Flow& flow = queue.flows.first;
+  Time floor = absl::InfiniteFuture();
+  if (!flow.window.empty()) {
+    floor = flow.window.front().time;
+  } else if (flow.window.bound().has_value()) {
+    floor = flow.window.bound()->time;
+  }
+  if (!flow.in_flight_entries.empty())
+    floor = std::min(floor, flow.in_flight_entries.begin()->time);
+  // An empty queue keeps its bound until the next task.
+  return floor == absl::InfiniteFuture() ? queue.counters.schedule_floor : floor;
+}
+
+/// When the queue has a task to send or a turn to take, whatever its limits.
+Time NextWork(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.takes_turns()) return FindNextTurn(state, queue).time;
+  const Window& window = queue.flows.first.window;
+  if (window.empty() || queue.loading_front == window.front().sequence)
+    return absl::InfiniteFuture();
+  return window.front().time;
+}
+
+/// When the queue needs something other than a dispatch.
+Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
+  const bool wants_load =
+      queue.flows.first.window.WantsLoad() || queue.flows.stored_turns.WantsLoad();
+  return wants_load ? absl::InfinitePast() : NextTaskExpiry(state, queue);
+}
+
+}  // namespace
+
+QueueCounters CurrentCounters(const QueueRuntime& queue) {
+  QueueCounters counters = queue.counters;
+  counters.schedule_floor = ScheduleFloor(queue);
+  const Sequence body_floor =
+      queue.cleanup.is_running ? queue.cleanup.next : queue.expiry.sequence_min;
+  counters.body_floor = std::max(counters.body_floor, body_floor);
+  return counters;
+}
+
+Time NextDispatch(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.queue.state != QueueState::kRunning ||
+      queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
+    return absl::InfiniteFuture();
+  }
+  const Time work = NextWork(state, queue);
+  if (work == absl::InfiniteFuture()) return work;
+  return std::max({work, queue.bucket.NextTokenTime(), queue.throttle.paused_until()});
+}
+
+Time NextTimer(const MachineState& state, const QueueRuntime& queue) {
+  const Time maintenance = NextMaintenance(state, queue);
+  if (queue.scheduler_entry.is_waiting) return maintenance;
+  return std::min(maintenance, NextDispatch(state, queue));
+}
+
+QueueChange::~QueueChange() {
+  queue_.counters = CurrentCounters(queue_);
+  if (queue_.counters_saved != queue_.counters) {
+    queue_.counters_saved = queue_.counters;
+    state_.ledger.PutCounters(queue_.incarnation(), queue_.counters);
+  }
+  if (!queue_.flows.held.empty() && state_.attempts.is_reserve_reached()) {
+    state_.queues_with_held_flows.insert(queue_.incarnation());
+  }
+  state_.scheduler.SetTimer(queue_.incarnation(), &queue_.scheduler_entry,
+                            NextTimer(state_, queue_));
+}
+
+}  // namespace sluice::core

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/state/verify.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/invariants.h"
+#include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/state/queue_change.h"
+
+namespace sluice::core {
+namespace {
+
+void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
+                Invariants& all) {
+  const std::uint64_t tasks = queue.TaskCount(flow);
+  const std::uint64_t in_memory = flow.window.size() + flow.in_flight_entries.size();
+  all.Require(flow.window.bound() ? in_memory <= tasks : in_memory == tasks,
+              "the window and the tasks in flight match the task count of their flow");
+  for (const ScheduleKey& entry : flow.window.entries()) {
+    all.Require(!queue.IsPurged(entry.sequence) && !queue.in_flight_tasks.contains(entry.sequence),
+                "a task in a window is neither purged nor in flight");
+  }
+  for (const ScheduleKey& entry : flow.in_flight_entries) {
+    const auto task = queue.in_flight_tasks.find(entry.sequence);
+    all.Require(task != queue.in_flight_tasks.end() && KeyOf(task->second.task) == entry,
+                "an entry in flight belongs to a task in flight");
+  }
+  if (!queue.IsFirst(flow)) {
+    all.Require(flow.is_stored ? !flow.is_changed : tasks == 0, "a flow with tasks is stored");
+    all.Require((flow.attempts.open() == 0 && !flow.window.is_loading()) == (flow.cached_bytes > 0),
+                "a flow is pinned while it has an open attempt or load");
+  }
+  if (flow.turn) {
+    const auto& turns = flow.is_held ? queue.flows.held : queue.flows.ready;
+    const auto turn = turns.find(*flow.turn);
+    all.Require(turn != turns.end() && turn->second == &flow, "a flow's turn is in its queue");
+  }
+  // A flow that was loaded again may know less about its next task than its stored turn does. A
+  // review replaces the stored turns that a change of the queue has made late.
+  const bool knows_next_task = !flow.window.empty() && (!flow.record.is_ordered || flow.oldest_due);
+  if (queue.takes_turns() && (!flow.turn || (knows_next_task && !queue.flows.review))) {
+    const Time turn = flow.turn ? flow.turn->time : absl::InfiniteFuture();
+    all.Require(turn <= std::max(NextSendTime(queue, flow, state.now), state.now),
+                "the turn of a flow is never late");
+  }
+}
+
+void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariants& all) {
+  all.Require(queue.counters_saved == CurrentCounters(queue), "the counters of a queue are stored");
+  // A queue waits for the window of the flow whose turn is next. If other queues reach the reserve
+  // meanwhile, that flow is skipped, but this queue notices only when the window has arrived.
+  const auto& held = queue.flows.held;
+  const bool awaits_held_flow = !held.empty() && held.begin()->second->window.is_loading();
+  all.Require(awaits_held_flow ||
+                  queue.scheduler_entry.timer <= std::max(NextTimer(state, queue), state.now),
+              "the timer of a queue is never late");
+  all.Require(state.scheduler.Matches(queue.incarnation(), queue.scheduler_entry),
+              "the scheduler agrees with the entry of a queue");
+  all.Require(queue.takes_turns() || queue.flows.cached.empty(),
+              "a queue with several flows takes turns");
+
+  std::uint64_t tasks = 0;
+  std::uint64_t stored_flows = 0;
+  std::size_t in_flight = 0;
+  std::size_t turns = 0;
+  std::int32_t attempts = 0;
+  queue.flows.ForEach([&](const Flow& flow) {
+    VerifyFlow(state, queue, flow, all);
+    tasks += queue.TaskCount(flow);
+    if (flow.is_stored) ++stored_flows;
+    in_flight += flow.in_flight_entries.size();
+    if (flow.turn) ++turns;
+    attempts += flow.attempts.open();
+  });
+  const QueueCounters& counters = queue.counters;
+  all.Require(stored_flows == counters.flow_count
+                  ? tasks == counters.task_count
+                  : stored_flows < counters.flow_count && tasks <= counters.task_count,
+              "the counters of a queue match its flows");
+  all.Require(turns == queue.flows.ready.size() + queue.flows.held.size(),
+              "each turn belongs to a flow");
+  all.Require(in_flight == queue.in_flight_tasks.size() && attempts == queue.attempts.open(),
+              "what a queue has in flight is the sum of its flows");
+  std::int32_t attempts_of_live_tasks = 0;
+  for (const auto& [sequence, task] : queue.in_flight_tasks) {
+    all.Require(task.open_attempts > 0, "a task in flight has an open attempt");
+    attempts_of_live_tasks += task.open_attempts;
+  }
+  all.Require(attempts_of_live_tasks == queue.attempts_of_live_tasks,
+              "the attempts of live tasks are counted");
+  all.Require(!queue.cleanup.is_running || queue.cleanup.is_query_open,
+              "the erasure of purged tasks continues");
+}
+
+}  // namespace
+
+Status Verify(const MachineState& state) {
+  Invariants all;
+  std::int32_t attempts = 0;
+  std::size_t flows = 0;
+  for (const auto& [name, queue] : state.catalogue.by_name()) {
+    VerifyQueue(state, *queue, all);
+    if (!all.ok()) return all.Result(name.ToString());
+    attempts += queue->attempts.open();
+    flows += queue->flows.cached.size();
+  }
+  all.Require(attempts <= state.attempts.count(), "the server counts the attempts of all queues");
+  const FlowCache& cache = state.flow_cache;
+  all.Require(flows == cache.pinned.size() + cache.evictable.size(),
+              "each cached flow belongs to a queue");
+  std::size_t bytes = 0;
+  for (const Flow& flow : cache.evictable) bytes += flow.cached_bytes;
+  all.Require(bytes == cache.evictable_bytes, "the size of the flow cache is counted");
+  return all.Result("the task machine");
+}
+
+}  // namespace sluice::core
