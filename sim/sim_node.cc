@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "engine/cluster_records.h"
+#include "engine/records/cluster_records.h"
 
 namespace sluice::sim {
 namespace {

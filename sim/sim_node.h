@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/replica.h"
+#include "engine/cluster/replica.h"
 #include "journal/member.h"
 #include "sim/sim_journal.h"
 #include "sim/sim_server.h"

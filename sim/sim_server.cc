@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/inbox.h"
+#include "engine/threads/inbox.h"
 #include "log/format.h"
 #include "store/keys.h"
 

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/compactor.h"
-#include "engine/lane.h"
-#include "engine/recovery.h"
+#include "engine/lane/lane.h"
+#include "engine/recovery/recovery.h"
+#include "engine/space/compactor.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
 #include "sim/event_loop.h"

@@ -20,7 +20,8 @@ constexpr Duration kChaosTime = absl::Seconds(90);
 constexpr Duration kChaosTimeOfJobs = absl::Minutes(10);
 constexpr Duration kDrainTimeMax = absl::Hours(6);
 constexpr Duration kDrainStep = absl::Seconds(20);
-// Less than the time after which the engine follows a clock that jumped (engine/engine_time.h).
+// Less than the time after which the engine follows a clock that jumped
+// (engine/lane/engine_time.h).
 constexpr Duration kClockAheadMax = absl::Seconds(55);
 
 class Simulation {

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "core/removal.h"
-#include "engine/lane.h"
+#include "engine/lane/lane.h"
 
 namespace sluice::sim {
 

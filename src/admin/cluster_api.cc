@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/cluster_recovery.h"
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "front/cluster/router.h"
 
 namespace sluice::admin {

@@ -3,21 +3,31 @@ sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_in
 
 sluice_library(sluice_engine
   SOURCES
-    backup.cc checkpoint.cc committer.cc engine_time.cc flow_repair.cc frame.cc frame_pacer.cc inbox.cc lane.cc lane_thread.cc
-    id_blocks.cc message_cache.cc message_lane.cc message_ledger.cc message_reads.cc message_records.cc
-    message_repair.cc outbox.cc overlay.cc pending_reads.cc publish_times.cc reads.cc
-    recovery.cc repair.cc restore_messages.cc restore_tasks.cc store_ledger.cc task_cache.cc task_lane.cc
-    history_reads.cc history_records.cc merged_reads.cc task_history.cc task_records.cc task_repair.cc threaded_engine.cc
-    compactor.cc job_lane.cc job_records.cc message_census.cc space_holders.cc
-    cluster_node.cc cluster_records.cc member_thread.cc replica.cc standby.cc verification.cc
+    cluster/cluster_node.cc cluster/member_thread.cc cluster/replica.cc cluster/standby.cc cluster/verification.cc
+    lane/engine_time.cc lane/job_lane.cc lane/lane.cc lane/message_lane.cc lane/outbox.cc lane/pending_reads.cc
+    lane/publish_times.cc lane/task_lane.cc
+    ledger/history_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
+    ledger/message_reads.cc ledger/overlay.cc ledger/reads.cc ledger/store_ledger.cc ledger/task_cache.cc
+    ledger/task_history.cc
+    records/checkpoint.cc records/cluster_records.cc records/frame.cc records/history_records.cc records/id_blocks.cc
+    records/job_records.cc records/message_records.cc records/task_records.cc
+    recovery/backup.cc recovery/flow_repair.cc recovery/message_repair.cc recovery/recovery.cc recovery/repair.cc
+    recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc
+    space/compactor.cc space/message_census.cc space/space_holders.cc
+    threads/committer.cc threads/frame_pacer.cc threads/inbox.cc threads/lane_thread.cc threads/threaded_engine.cc
   DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
        Threads::Threads)
 
 sluice_test(engine_test
   SOURCES
-    backup_test.cc cluster_node_test.cc crash_rules_test.cc engine_time_test.cc frame_pacer_test.cc inbox_test.cc
-    lane_test.cc message_cache_test.cc message_lane_test.cc message_records_test.cc outbox_test.cc overlay_test.cc store_ledger_test.cc
-    compactor_test.cc id_blocks_test.cc job_records_test.cc repair_test.cc task_history_test.cc task_records_test.cc
+    crash_rules_test.cc
+    cluster/cluster_node_test.cc
+    lane/engine_time_test.cc lane/lane_test.cc lane/message_lane_test.cc lane/outbox_test.cc
+    ledger/message_cache_test.cc ledger/overlay_test.cc ledger/store_ledger_test.cc ledger/task_history_test.cc
+    records/id_blocks_test.cc records/job_records_test.cc records/message_records_test.cc records/task_records_test.cc
+    recovery/backup_test.cc recovery/repair_test.cc
+    space/compactor_test.cc
+    threads/frame_pacer_test.cc threads/inbox_test.cc
   DEPS sluice_engine sluice_env_sim)
 
 # The whole engine on real files and the real store.

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "engine/committer.h"
-#include "engine/recovery.h"
+#include "engine/recovery/recovery.h"
+#include "engine/threads/committer.h"
 #include "env/sim/file_system.h"
 #include "store/all_rows.h"
 #include "store/keys.h"

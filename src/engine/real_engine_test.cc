@@ -10,7 +10,7 @@
 #include <latch>
 #include <thread>
 
-#include "engine/real_engine_testing.h"
+#include "engine/testing/real_engine_testing.h"
 
 namespace sluice::engine {
 namespace {

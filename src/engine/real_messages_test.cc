@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "engine/real_engine_testing.h"
+#include "engine/testing/real_engine_testing.h"
 
 namespace sluice::engine {
 namespace {

@@ -14,7 +14,7 @@
 #include <string>
 
 #include "config/server_options.h"
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "env/backoff.h"
 #include "env/monotonic_clock.h"
 #include "env/thread_pool.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/backup.h"
+#include "engine/recovery/backup.h"
 #include "env/posix/owner_rights.h"
 #include "server/data_replacement.h"
 

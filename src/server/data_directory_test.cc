@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "engine/backup.h"
+#include "engine/recovery/backup.h"
 #include "env/sim/file_system.h"
 
 namespace sluice::server {

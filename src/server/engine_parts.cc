@@ -18,7 +18,7 @@
 
 #include "core/jobs/machine.h"
 #include "dispatch/app_engine.h"
-#include "engine/verification.h"
+#include "engine/cluster/verification.h"
 #include "front/jobs/service.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/locations.h"

@@ -14,7 +14,7 @@
 
 #include "admin/cluster_api.h"
 #include "config/server_options.h"
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "env/executor.h"
 #include "front/cluster/copy_donor.h"
 #include "front/cluster/router.h"

@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "engine/checkpoint.h"
-#include "engine/threaded_engine.h"
+#include "engine/records/checkpoint.h"
+#include "engine/threads/threaded_engine.h"
 #include "env/memory/file_system.h"
 #include "store/keys.h"
 #include "store/model_store.h"

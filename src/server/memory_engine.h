@@ -19,7 +19,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "engine/engine.h"
-#include "engine/inbox.h"
+#include "engine/threads/inbox.h"
 #include "sluice/env/mutex.h"
 #include "sluice/status.h"
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "engine/engine.h"
 
 namespace sluice::server {

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "env/file_system.h"
 #include "shards/shard_state.h"
 #include "sluice/status.h"

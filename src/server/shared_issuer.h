@@ -10,7 +10,7 @@
 #include <string>
 
 #include "config/server_options.h"
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "env/file_system.h"
 #include "sluice/status.h"
 

@@ -11,7 +11,7 @@
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
 #include "config/queue_apply.h"
-#include "engine/backup.h"
+#include "engine/recovery/backup.h"
 #include "env/executor.h"
 #include "listener/bound_sockets.h"
 #include "listener/tls.h"

@@ -43,7 +43,7 @@ enum class Family : char {
   kSchema = 'V',        // schema name
   kTurn = 'W',          // incarnation, time, ticket: the key of a flow
   kExpiry = 'X',        // time, incarnation, task id: when a tombstone ends
-  kHistory = 'Y',       // finished tasks; engine/history_records.h has the fields
+  kHistory = 'Y',       // finished tasks; engine/records/history_records.h has the fields
   kSnapshot = 'Z',      // snapshot name
   kJob = 'j',           // job name: its settings
   kJobProgress = 'p',   // job name: its state, runs and outcomes

@@ -10,7 +10,7 @@
 #include "base/crc32c.h"
 #include "base/hmac.h"
 #include "base/status.h"
-#include "engine/backup.h"
+#include "engine/recovery/backup.h"
 #include "env/sleep.h"
 #include "front/cluster/protocol.h"
 #include "net/client/grpc_channel.h"

@@ -18,7 +18,7 @@
 #include <thread>
 
 #include "absl/functional/any_invocable.h"
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "front/cluster/roster.h"
 #include "front/cluster/route.h"
 #include "sluice/env/mutex.h"

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/cluster_node.h"
+#include "engine/cluster/cluster_node.h"
 #include "front/cluster/http_tunnel.h"
 #include "front/cluster/owner_link.h"
 #include "front/cluster/roster.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 // What the history keeps of a finished task. The core produces entries, and the engine stores them
-// (engine/task_history.h).
+// (engine/ledger/task_history.h).
 //
 // Plain values; any thread.
 

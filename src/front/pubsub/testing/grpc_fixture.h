@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/real_engine_testing.h"
+#include "engine/testing/real_engine_testing.h"
 #include "env/executor.h"
 #include "front/pubsub/grpc.h"
 #include "front/pubsub/methods.h"

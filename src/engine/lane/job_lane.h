@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The part of a lane that runs the job machine: its records go into the open frame, its requests
+// into the outbox, and its messages to the message machine.
+//
+// Threading: the lane's thread. Ownership: the arguments outlive it.
+
+#include "core/jobs/machine.h"
+#include "engine/commands.h"
+#include "engine/lane/lane_context.h"
+#include "engine/lane/message_lane.h"
+
+namespace sluice::engine {
+
+class JobLane final : private core::JobHost {
+ public:
+  JobLane(const JobOptions& options, const core::TaskLimits& limits, MessageLane& messages,
+          const LaneContext& context)
+      : options_(options),
+        limits_(limits),
+        messages_(messages),
+        context_(context),
+        machine_(options.jobs_max, *this) {}
+
+  /// Also loads the time zones. Errors: those of the records.
+  Status Recover(const store::Store& store);
+  Reply Run(const JobCommand& command);
+
+  [[nodiscard]] core::JobMachine& machine() { return machine_; }
+  [[nodiscard]] const core::JobMachine& machine() const { return machine_; }
+
+ private:
+  class CommandRunner;
+
+  void PutSettings(const core::Job& job) override;
+  void PutProgress(const core::Job& job) override;
+  void Delete(const std::string& name) override;
+  void Send(core::StartAttempt attempt) override { context_.outbox.AddAttempt(std::move(attempt)); }
+  Status Publish(const core::JobMessage& message) override;
+  void OnRunFailed(const core::Job& job) override;
+
+  const JobOptions& options_;
+  const core::TaskLimits& limits_;
+  MessageLane& messages_;
+  const LaneContext context_;
+  core::JobMachine machine_;
+};
+
+}  // namespace sluice::engine

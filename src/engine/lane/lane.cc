@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/lane/lane.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "engine/cluster/cluster_format.h"
+#include "engine/is_one_of.h"
+#include "engine/records/id_blocks.h"
+#include "store/keys.h"
+
+namespace sluice::engine {
+namespace {
+
+// New work, which a full disk refuses (rule 5). Snapshots belong to it because they keep messages
+// from being deleted.
+bool NeedsSpace(const Command& command) {
+  if (const auto* message = std::get_if<MessageCommand>(&command)) {
+    return IsOneOf<Publish, CreateTopic, UpdateTopic, CreateSubscription, UpdateSubscription,
+                   CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
+                   SetMessagePolicy, RedriveMessages>(*message);
+  }
+  if (const auto* job = std::get_if<JobCommand>(&command))
+    return IsOneOf<CreateJob, UpdateJob>(*job);
+  return IsOneOf<CreateTask, CreateTasks, AddTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
+                 RedriveDeadLetters>(command);
+}
+
+}  // namespace
+
+Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host)
+    : options_(options),
+      store_(store),
+      host_(host),
+      ledger_(store, options.task_cache_bytes),
+      overlay_(ledger_.overlay()),
+      time_(options.is_time_virtual),
+      reads_(overlay_, host),
+      outbox_(overlay_, host),
+      tasks_(options.limits, ledger_, {overlay_, time_, reads_, outbox_, host}),
+      messages_(options.message_limits, options.message_cache_bytes,
+                {overlay_, time_, reads_, outbox_, host}),
+      jobs_(options_.jobs, options_.limits, messages_, {overlay_, time_, reads_, outbox_, host}) {}
+
+Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& clock) {
+  time_.Start({.last = checkpoint.time, .ended_by = checkpoint.tombstone_floor}, clock);
+  tasks_.SetClockDoubt(time_.doubt());
+  messages_.SetClockDoubt(time_.doubt());
+  generated_id_key_ = checkpoint.generated_id_key;
+  epoch_ = checkpoint.epoch;
+  tasks_.AllowFlowRecords(checkpoint.next_id != 0 || host_.format() >= kFormatWithFlows);
+  SLUICE_RETURN_IF_ERROR(tasks_.Recover(store_, checkpoint));
+  // Until a frame with the epoch of this start is on disk, the next start could use the same
+  // epoch, and the leases of both would look alike. The first reply waits for this one.
+  RequestFrame();
+  SLUICE_RETURN_IF_ERROR(messages_.Recover(store_, checkpoint));
+  messages_.AddDowntime(time_.TakeDowntime());
+  SLUICE_RETURN_IF_ERROR(jobs_.Recover(store_));
+  closed_sequence_ = tasks_.machine().next_sequence();
+  if (checkpoint.next_id != 0) BeginIds(checkpoint.next_id, clock);
+  BeginIdsIfAllowed(clock);
+  return absl::OkStatus();
+}
+
+void Lane::BeginIdsIfAllowed(const env::ClockReading& clock) {
+  if (!has_id_blocks() && host_.format() >= kFormatWithIdBlocks) BeginIds(0, clock);
+}
+
+void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock) {
+  const std::uint64_t first = FirstIdOfProcess({.stored_next_id = stored_next_id,
+                                                .data_key = generated_id_key_,
+                                                .clock = clock.wall,
+                                                .is_clock_virtual = options_.is_time_virtual,
+                                                .random = options_.random_seed});
+  static_assert(kFormatWithFlows == kFormatWithIdBlocks);
+  tasks_.AllowFlowRecords(true);
+  tasks_.BeginIds(first);
+  messages_.BeginIds(first);
+}
+
+void Lane::Observe(const env::ClockReading& clock) {
+  if (!time_.Observe(clock)) return;
+  tasks_.SetClockDoubt(time_.doubt());
+  messages_.SetClockDoubt(time_.doubt());
+  messages_.AddDowntime(time_.TakeDowntime());
+}
+
+// --- Commands ---
+
+bool Lane::WantsCommands() const {
+  return frame_bytes_left() > 0 && reads_.size() < options_.reads_max;
+}
+
+std::size_t Lane::frame_bytes_left() const {
+  return options_.frame_bytes_soft_max -
+         std::min(open_frame_bytes(), options_.frame_bytes_soft_max);
+}
+
+void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock) {
+  Observe(clock);
+  BeginIdsIfAllowed(clock);
+  ++command_count_;
+  if (Status status; IsRefusedForSpace(command, &status)) {
+    outbox_.AddReply(std::move(done), std::move(status));
+  } else if (auto* message = std::get_if<MessageCommand>(&command)) {
+    messages_.Handle(std::move(*message), std::move(done));
+  } else if (const auto* job = std::get_if<JobCommand>(&command)) {
+    outbox_.AddReply(std::move(done), jobs_.Run(*job));
+  } else {
+    tasks_.Handle(std::move(command), std::move(done));
+  }
+}
+
+bool Lane::IsRefusedForSpace(const Command& command, Status* status) const {
+  if (!NeedsSpace(command)) return false;
+  if (is_space_low_) {
+    const bool has_names = options_.names_space_holders && !space_holders_.empty();
+    *status = ResourceExhausted(
+        "the disk of the data directory is full: new work is refused until space is free; deletes, "
+        "acknowledgements and running tasks go on{}",
+        has_names ? ". The largest holders of space are " + space_holders_ : "");
+    return true;
+  }
+  if (overlay_.bytes() > options_.overlay_bytes_max) {
+    *status = ResourceExhausted(
+        "the store is {} bytes behind the log; the limit is {}: retry with backoff",
+        overlay_.bytes(), options_.overlay_bytes_max);
+    return true;
+  }
+  return false;
+}
+
+// --- Results of what the host did ---
+
+void Lane::OnRead(ReadResult result, const env::ClockReading& clock) {
+  Observe(clock);
+  PendingRead pending = reads_.Take(result.id);
+  if (auto* read = std::get_if<MessageRead>(&pending)) {
+    messages_.OnRead(*read, result.messages);
+  } else {
+    tasks_.OnRead(std::get<PendingTaskRead>(pending), result);
+  }
+}
+
+void Lane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome,
+                             const env::ClockReading& clock) {
+  Observe(clock);
+  BeginIdsIfAllowed(clock);
+  if (id >= core::kFirstJobAttempt) return jobs_.machine().AttemptFinished(id, outcome, now());
+  tasks_.OnAttemptFinished(id, outcome);
+}
+
+void Lane::OnPushFinished(core::PushId id, const core::PushOutcome& outcome,
+                          const env::ClockReading& clock) {
+  Observe(clock);
+  messages_.OnPushFinished(id, outcome);
+}
+
+// --- Frames ---
+
+void Lane::RequestFrame() { overlay_.Put(std::string(store::kMetaKey), ""); }
+
+void Lane::PutRecord(std::string key, std::string value, Outbox::Action done) {
+  overlay_.Put(std::move(key), std::move(value));
+  outbox_.AddAction(std::move(done));
+}
+
+void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
+  Observe(clock);
+  // Jobs come first, so that a backlog of tasks leaves them slots.
+  jobs_.machine().Step(now(), RoomForJobs());
+  tasks_.FinishRound();
+  messages_.FinishRound();
+  if (host_.HasLease(clock.passed)) outbox_.SendThrough(committed_);
+  if (may_close && has_frame_to_close()) CloseFrame();
+}
+
+void Lane::CloseFrame() {
+  const core::TaskMachine& tasks = tasks_.machine();
+  if (has_id_blocks() && tasks.next_sequence() != closed_sequence_) {
+    WriteIdBlock(kTaskIdOwner, tasks.id_numbers().blocks().back(), &overlay_);
+  }
+  closed_sequence_ = tasks.next_sequence();
+  closed_ = overlay_.open_frame();
+  host_.Commit(Frame{closed_, CheckpointNow(), overlay_.CloseFrame(), messages_.CloseFrame()});
+}
+
+Checkpoint Lane::CheckpointNow() const {
+  const std::uint64_t next_id =
+      std::max(messages_.machine().next_id(),
+               tasks_.machine().id_numbers().IdOf(tasks_.machine().next_sequence()));
+  return {.time = time_.now(),
+          .next_incarnation = tasks_.machine().next_incarnation(),
+          .next_sequence = tasks_.machine().next_sequence(),
+          .tombstone_floor = tasks_.machine().tombstone_floor(),
+          .generated_id_key = generated_id_key_,
+          .epoch = epoch_,
+          .next_message_incarnation = messages_.next_incarnation(),
+          .next_id = has_id_blocks() ? next_id : 0};
+}
+
+void Lane::OnCommitted(FrameNumber frame) {
+  SLUICE_CHECK(frame == closed_ && committed_ + 1 == frame, "frames commit one at a time");
+  committed_ = frame;
+}
+
+void Lane::OnApplied(FrameNumber frame) {
+  SLUICE_CHECK(frame <= committed_, "the store never runs ahead of the log");
+  applied_ = frame;
+  overlay_.Applied(frame);
+  messages_.OnApplied(frame);
+}
+
+// --- Dispatch ---
+
+core::JobMachine::Room Lane::RoomForJobs() const {
+  if (are_jobs_held_ || is_stopping_) return {};
+  const std::int32_t slots = options_.limits.in_flight_max;
+  return {.requests = std::min(slots - in_flight(),
+                               core::JobAttemptsMax(slots) - jobs_.machine().in_flight()),
+          .message_bytes = is_space_low_ ? 0 : frame_bytes_left()};
+}
+
+Time Lane::NextDeadline() const {
+  return time_.ClockAt(std::min({tasks_.NextDeadline(), messages_.NextDeadline(),
+                                 jobs_.machine().NextDeadline(RoomForJobs())}));
+}
+
+void Lane::HoldDispatch() {
+  are_jobs_held_ = true;
+  tasks_.HoldDispatch();
+  messages_.HoldPushes();
+}
+
+void Lane::StartDispatch(const env::ClockReading& clock) {
+  Observe(clock);
+  are_jobs_held_ = false;
+  tasks_.StartDispatch();
+  messages_.StartPushes();
+}
+
+void Lane::StopDispatch() {
+  is_stopping_ = true;
+  tasks_.StopDispatch();
+  messages_.HoldPushes();
+  RequestFrame();  // its checkpoint says when the server stopped
+}
+
+core::WorkBalance Lane::Balance(core::WorkKind kind) const {
+  if (kind == core::WorkKind::kMessage) return messages_.machine().Balance();
+  const core::DeadLetterStats& dead_letters = dead_letter_stats();
+  if (kind == core::WorkKind::kDeadLetter) {
+    return {.accepted = dead_letters.kept,
+            .waiting = tasks_.machine().CountDeadLetters(),
+            .completed = dead_letters.redriven};
+  }
+  return {.accepted = task_stats().tasks_created + dead_letters.redriven,
+          .waiting = tasks_.machine().CountTasks(),
+          .completed = task_stats().tasks_ended[static_cast<std::size_t>(core::TaskEnd::kDone)]};
+}
+
+bool Lane::is_idle() const {
+  return outbox_.is_empty() && reads_.size() == 0 && applied_ == closed_ &&
+         overlay_.is_open_frame_empty();
+}
+
+}  // namespace sluice::engine

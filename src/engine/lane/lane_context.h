@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What the task half and the message half of a lane share. The lane owns all of it.
+
+#include "engine/lane/engine_time.h"
+#include "engine/lane/lane_host.h"
+#include "engine/lane/outbox.h"
+#include "engine/lane/pending_reads.h"
+#include "engine/ledger/overlay.h"
+
+namespace sluice::engine {
+
+struct LaneContext {
+  Overlay& overlay;        // changes go here and into the open frame
+  const EngineTime& time;  // `now()` is the time of the call that is being handled
+  PendingReads& reads;
+  Outbox& outbox;
+  LaneHost& host;
+
+  /// Takes the removals, and reports them to the host once they are durable.
+  void Report(core::Removals* removals) const {
+    for (core::Removal& removal : removals->Take()) {
+      outbox.AddAction([&to = host, removal = std::move(removal)] { to.OnWorkRemoved(removal); });
+    }
+  }
+};
+
+}  // namespace sluice::engine

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Holds everything that leaves a lane until it is durable (ARCHITECTURE.md, rule 2): replies,
+// attempts, deliveries. Each entry waits for the last frame that had a change when the entry was
+// added, because the entry may depend on that change. The entries of a frame leave together.
+//
+// Threading: the lane's thread. Ownership: overlay and host outlive it.
+
+#include <deque>
+#include <variant>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "core/tasks/effects.h"
+#include "engine/commands.h"
+#include "engine/lane/lane_host.h"
+#include "engine/ledger/overlay.h"
+
+namespace sluice::engine {
+
+class Outbox {
+ public:
+  using Action = absl::AnyInvocable<void()>;
+
+  Outbox(const Overlay& overlay, LaneHost& host) : overlay_(overlay), host_(host) {}
+
+  /// Entries leave in the order in which they were added.
+  void AddReply(Done&& done, Reply&& reply, bool is_awaited = true);
+  void AddAttempt(core::StartAttempt attempt);
+  void AddAction(Action action);
+
+  /// Sends every entry that waits for `committed`, the last durable frame, or an earlier one.
+  /// Sending an entry may add others.
+  void SendThrough(FrameNumber committed);
+
+  [[nodiscard]] bool is_empty() const { return groups_.empty(); }
+  /// Whether an entry waits for the open frame, other than replies that are not awaited.
+  [[nodiscard]] bool is_open_frame_awaited() const {
+    return awaited_frame_ == overlay_.open_frame();
+  }
+
+ private:
+  struct HeldReply {
+    Done done;
+    Reply reply;
+  };
+  using Entry = std::variant<HeldReply, core::StartAttempt, Action>;
+  struct Group {
+    FrameNumber frame;
+    std::vector<Entry> entries;
+  };
+
+  /// The entries that wait for the same frame as one that is added now.
+  std::vector<Entry>& OpenGroup(bool is_awaited = true);
+  void Send(Entry& entry);
+
+  const Overlay& overlay_;
+  LaneHost& host_;
+  std::deque<Group> groups_;       // in order of `frame`
+  FrameNumber awaited_frame_ = 0;  // the last one
+  std::vector<Entry> spare_;       // empty; its memory is used for the next group
+};
+
+}  // namespace sluice::engine

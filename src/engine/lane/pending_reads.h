@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The reads that a lane has requested and what continues when each completes.
+//
+// Threading: the lane's thread. Ownership: overlay and host outlive it.
+
+#include <cstdint>
+#include <utility>
+#include <variant>
+
+#include "absl/container/flat_hash_map.h"
+#include "engine/commands.h"
+#include "engine/lane/lane_host.h"
+#include "engine/ledger/overlay.h"
+#include "engine/ledger/reads.h"
+
+namespace sluice::engine {
+
+/// A command that needed a record which is not in memory. It runs again after the read.
+struct ColdCommand {
+  Command command;
+  Done done;
+  int tries = 0;
+};
+struct PendingList {
+  ListRead read;
+  Done done;
+};
+struct PendingKeyList {
+  FlowRead read;
+  Done done;
+};
+struct PendingHistory {
+  Done done;
+};
+
+using PendingTaskRead = std::variant<ColdCommand, PendingList, PendingKeyList, PendingHistory,
+                                     core::LoadWindow, core::LoadTurns, core::LoadTasks,
+                                     core::FindOldest, core::FindPurged, core::FindTombstones>;
+using PendingRead = std::variant<PendingTaskRead, MessageRead>;
+
+class PendingReads {
+ public:
+  PendingReads(const Overlay& overlay, LaneHost& host) : overlay_(overlay), host_(host) {}
+
+  void Request(decltype(ReadRequest::what) what, PendingRead pending);
+  /// For a read that is itself all that its continuation needs.
+  template <typename Read>
+  void Request(const Read& read) {
+    Request(read, read);
+  }
+  /// What waited for the result with this id. Each read completes once.
+  PendingRead Take(std::uint64_t id);
+
+  [[nodiscard]] std::size_t size() const { return pending_.size(); }
+
+ private:
+  const Overlay& overlay_;
+  LaneHost& host_;
+  std::uint64_t next_id_ = 1;
+  absl::flat_hash_map<std::uint64_t, PendingRead> pending_;
+};
+
+}  // namespace sluice::engine

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Searches the history. The lane plans a read, and a thread of the reader pool runs it (reads.h).
+//
+// Failure: a store that cannot be read ends the process.
+
+#include <map>
+#include <span>
+#include <vector>
+
+#include "engine/ledger/overlay.h"
+#include "engine/records/history_records.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+struct HistoryRead {
+  HistoryQuery query;
+  std::map<core::Incarnation, QueueName> queues;
+  std::vector<store::KeyRange> ranges;  // of entries or an index, in the order of the result
+};
+
+/// Sets the ranges for the query. Requires: `read` has a queue.
+void PlanHistoryRead(std::span<const HistoryBucket> buckets, HistoryRead* read);
+
+void CaptureHistory(const Overlay& overlay, const HistoryRead& read, Capture* out);
+
+HistoryPage RunHistoryRead(const store::Store& store, const Capture& overlay,
+                           const HistoryRead& read);
+
+}  // namespace sluice::engine

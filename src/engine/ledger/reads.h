@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads from disk: the requests of a lane to the reader pool and their results.
+//
+// A scan sees the store as it is when it runs, with the changes that the overlay had when the scan
+// was requested. The core merges later changes (core/tasks/effects.h).
+//
+// Threading: RunRead runs on a thread of the reader pool and uses only store and log.
+// Failure: a store that cannot be read ends the process.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/tasks/effects.h"
+#include "core/tasks/machine.h"
+#include "engine/ledger/history_reads.h"
+#include "engine/ledger/message_reads.h"
+#include "engine/ledger/overlay.h"
+#include "log/log.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+/// Reads a page of tasks.
+struct ListRead {
+  core::TaskMachine::Listing listing;
+  core::Sequence after = 0;
+  std::size_t count_max = 0;
+};
+/// Reads the records of a page of flows.
+struct FlowRead {
+  core::Incarnation queue = 0;
+  core::KeySelection selection;
+};
+
+/// Reads records that a command found cold, which brings them into the cache of the store.
+struct WarmRead {
+  std::vector<std::string> keys;
+};
+
+struct ReadRequest {
+  std::uint64_t id = 0;  // chosen by the lane
+  std::variant<WarmRead, ListRead, FlowRead, HistoryRead, core::LoadWindow, core::LoadTurns,
+               core::LoadTasks, core::FindOldest, core::FindPurged, core::FindTombstones,
+               MessageRead>
+      what;
+  Capture overlay;
+};
+
+struct ReadResult {
+  std::uint64_t id = 0;
+  bool is_complete = true;                  // the range was read to its end
+  std::vector<core::ScheduleKey> schedule;  // LoadWindow
+  std::vector<core::Turn> turns;            // LoadTurns
+  std::vector<core::FlowRecord> flows;      // FlowRead
+  std::vector<core::Task> tasks;            // ListRead; for LoadTasks, some or all of its tasks
+  std::optional<core::TaskMachine::Oldest> oldest;
+  std::vector<core::Sequence> sequences;  // FindPurged
+  std::vector<core::TaskMachine::Tombstone> tombstones;
+  HistoryPage history;     // HistoryRead
+  MessagesFound messages;  // MessageRead
+};
+
+/// A page ends after this many bytes, so that pages of large tasks stay bounded.
+inline constexpr std::size_t kListBytesMax = 8u << 20;
+
+/// Copies the changes in the ranges that the request will read from the overlay to the request.
+void CaptureFor(const Overlay& overlay, ReadRequest* request);
+
+ReadResult RunRead(const store::Store& store, const log::Log& log, const ReadRequest& request);
+
+}  // namespace sluice::engine

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The ledger of the task service: reads and writes its records in the store, in the overlay of
+// changes that the store does not have yet, and in a cache of decoded tasks. By default it never
+// waits for the disk: a read that would returns kCold, and its key goes to TakeColdKeys.
+//
+// Threading: the lane's thread.
+// Failure: a record that cannot be decoded or a failing store ends the process, since the lane
+// cannot decide without its state.
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "core/tasks/effects.h"
+#include "core/tasks/ledger.h"
+#include "engine/ledger/overlay.h"
+#include "engine/ledger/task_cache.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+class StoreLedger final : public core::Ledger {
+ public:
+  StoreLedger(const store::Store& store, std::size_t task_cache_bytes)
+      : store_(store), cache_(task_cache_bytes) {}
+
+  core::Lookup FindTask(core::Incarnation queue, core::Sequence sequence,
+                        core::Task* task) override;
+  core::Lookup FindName(core::Incarnation queue, std::string_view task_id,
+                        core::NameEntry* entry) override;
+
+  void PutQueue(const core::Queue& queue) override;
+  void EraseQueue(const core::Queue& queue) override;
+  void PutQueueReservation(const QueueName& name, Time until) override;
+  void EraseQueueReservation(const QueueName& name) override;
+  void PutTask(core::Incarnation queue, std::shared_ptr<const core::TaskBody> body) override;
+  void PutProgress(core::Incarnation queue, const core::Task& before,
+                   const core::TaskProgress& after) override;
+  void EraseTask(core::Incarnation queue, const core::Task& task) override;
+  void PutName(core::Incarnation queue, std::string_view task_id,
+               const core::NameEntry& entry) override;
+  void EraseName(core::Incarnation queue, std::string_view task_id,
+                 const core::NameEntry& entry) override;
+  core::Lookup FindFlow(core::Incarnation queue, std::string_view key,
+                        core::FlowRecord* flow) override;
+  void PutFlow(core::Incarnation queue, const core::FlowRecord& flow) override;
+  void EraseFlow(core::Incarnation queue, std::string_view key) override;
+  void PutFirstFlow(core::Incarnation queue, const core::FlowRecord& flow) override;
+  void PutTurn(core::Incarnation queue, core::ScheduleKey turn, std::string_view key) override;
+  void EraseTurn(core::Incarnation queue, core::ScheduleKey turn) override;
+
+  core::Lookup FindDeadLetter(core::Incarnation queue, core::Sequence sequence,
+                              core::DeadLetter* letter) override;
+  void PutDeadLetter(core::Incarnation queue, const core::DeadLetter& letter,
+                     const core::DeadLetterHead& head) override;
+  void EraseDeadLetter(core::Incarnation queue, core::Sequence sequence) override;
+  core::Lookup FindOperation(const OperationName& name, core::Operation* operation) override;
+  void PutOperation(const core::Operation& operation) override;
+  void EraseOperation(const OperationName& name) override;
+  void PutCounters(core::Incarnation queue, const core::QueueCounters& counters) override;
+
+  [[nodiscard]] Overlay& overlay() { return overlay_; }
+  [[nodiscard]] const Overlay& overlay() const { return overlay_; }
+
+  /// Call these before and after a reader loads tasks from the store. The loaded tasks go into the
+  /// cache, except those of which the reader may have seen an outdated version.
+  void BeginLoad(const core::LoadTasks& load);
+  void FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks);
+
+  /// The keys of cold reads since the last call.
+  std::vector<std::string> TakeColdKeys();
+  /// kBlocking is for a command whose keys are cold again each time they have been read.
+  void set_read_mode(store::ReadMode mode) { mode_ = mode; }
+
+ private:
+  struct Loading {
+    int readers = 0;
+    bool has_changed = false;
+  };
+
+  void NoteChange(core::Incarnation queue, core::Sequence sequence);
+  core::Lookup Read(std::string_view key, std::string* value);
+
+  const store::Store& store_;
+  Overlay overlay_;
+  TaskCache cache_;
+  absl::flat_hash_map<std::pair<core::Incarnation, core::Sequence>, Loading> loading_;
+  store::ReadMode mode_ = store::ReadMode::kMemoryOnly;
+  std::vector<std::string> cold_keys_;
+  std::string scratch_;
+};
+
+}  // namespace sluice::engine

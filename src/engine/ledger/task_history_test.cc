@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/ledger/task_history.h"
+
+#include "absl/strings/escaping.h"
+#include "engine/ledger/history_reads.h"
+#include "engine/ledger/scan_family.h"
+#include "gtest/gtest.h"
+#include "store/model_store.h"
+
+namespace sluice::engine::task_history_test {
+namespace {
+
+constexpr Time kEnd = absl::FromUnixSeconds(1'800'000'000);
+
+class TaskHistoryTest : public ::testing::Test {
+ protected:
+  void Add(const std::string& id, const std::string& key, Time time = kEnd) {
+    history_.Append(std::array{
+        core::HistoryEntry{.queue = 1, .end_time = time, .task_id = id, .destination = key}});
+    history_.Trim(time);
+  }
+
+  void Commit() {
+    ASSERT_TRUE(store_.Apply(overlay_.CloseFrame()).ok());
+    overlay_.Applied(overlay_.last_changed_frame());
+  }
+
+  /// The ids of all pages.
+  std::vector<std::string> Ids(HistoryQuery query) {
+    std::vector<std::string> ids;
+    while (query.first != 0) {
+      HistoryRead read{query, {{1, {}}}};
+      PlanHistoryRead(history_.buckets(), &read);
+      Capture capture;
+      CaptureHistory(overlay_, read, &capture);
+      const HistoryPage page = RunHistoryRead(store_, capture, read);
+      for (const HistoryRow& row : page.rows) ids.push_back(row.entry.task_id);
+      query.first = page.next;
+    }
+    return ids;
+  }
+
+  std::uint64_t StoredBytes() {
+    std::uint64_t bytes = 0;
+    EXPECT_TRUE(ScanAll(store_, store::PrefixRange("Yc"),
+                        [&bytes](std::string_view key, std::string_view value) {
+                          bytes += key.size() + value.size();
+                          return Status();
+                        })
+                    .ok());
+    return bytes;
+  }
+
+  const core::TaskLimits limits_{.history_bytes_max = 2u << 20};
+  store::ModelStore store_;
+  Overlay overlay_;
+  TaskHistory history_{limits_, overlay_};
+};
+
+TEST_F(TaskHistoryTest, PagesSpanBucketsTheStoreAndTheOverlay) {
+  std::vector<std::string> expected;
+  for (int i = 0; i < 3000; ++i) {  // more than the numbers of one microsecond
+    Add(std::to_string(i), i % 3 == 0 ? "a" : "b");
+    if (i % 3 == 0) expected.insert(expected.begin(), std::to_string(i));
+    if (i == 2800) Commit();
+  }
+  const Time later = kEnd + absl::Microseconds(1);
+  Add("later", "a", later);
+  ASSERT_GT(history_.buckets().size(), 2u);
+  EXPECT_EQ(Ids({.key = "a", .from = kEnd, .before = later, .count_max = 70}), expected);
+  EXPECT_EQ(Ids({.task_ids = {"5", "2999", "none"}}), (std::vector<std::string>{"2999", "5"}));
+}
+
+TEST_F(TaskHistoryTest, RemovedBucketsLeaveNothingBehind) {
+  for (int i = 0; i < 300; ++i) Add(std::to_string(i), std::string(10'000, 'k'));
+  Commit();
+  EXPECT_EQ(StoredBytes(), history_.bytes());
+  EXPECT_LE(history_.bytes(), limits_.history_bytes_max);
+  EXPECT_GE(history_.FreeSpace(500'000), 500'000u);
+  Commit();
+  TaskHistory restarted(limits_, overlay_);
+  ASSERT_TRUE(restarted.Recover(store_).ok());
+  EXPECT_EQ(StoredBytes(), restarted.bytes());
+  restarted.Trim(kEnd + limits_.history_retention);
+  Commit();
+  EXPECT_EQ(StoredBytes(), 0u);
+}
+
+TEST(HistoryRecords, HaveTheDocumentedBytes) {
+  EXPECT_EQ(absl::BytesToHexString(HistoryKey(NameIndexPrefix(2, "123456789"), {7, 3})),
+            "5963"
+            "0000000000000002"
+            "6e"
+            "839206e3"
+            "0000000000000007"
+            "fffffffffffffffc");
+  const std::string bytes(
+      "\x01\x04\x14\x05\x01\x74\x03\x68\x3a\x31\x01\x6b\x07\x04\xe8\x07\x1a\x06\x00", 19);
+  const StatusOr<core::HistoryEntry> entry = DecodeHistoryEntry(7, bytes);
+  ASSERT_TRUE(entry.ok()) << entry.status();
+  EXPECT_EQ(entry->end, core::TaskEnd::kExhausted);
+  EXPECT_EQ(entry->key(), "k");
+  EXPECT_EQ(entry->create_time, FromMicros(6));
+  EXPECT_EQ(entry->http_status, 500);
+  EXPECT_EQ(EncodeHistoryEntry(*entry), bytes);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_TRUE(absl::IsDataLoss(DecodeHistoryEntry(7, bytes.substr(0, size)).status()));
+  }
+}
+
+}  // namespace
+}  // namespace sluice::engine::task_history_test

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/records/history_records.h"
+
+#include <algorithm>
+
+#include "base/crc32c.h"
+#include "engine/records/record_codec.h"
+#include "engine/records/task_records.h"
+
+namespace sluice::engine {
+namespace {
+
+enum class HistoryTag : std::uint8_t {
+  kBucket = 'b',
+  kContent = 'c',
+  kEntry = 'e',
+  kKeyIndex = 'k',
+  kNameIndex = 'n',
+};
+
+constexpr std::size_t kHistoryKeyBytesMax = 31;
+constexpr std::size_t kHistoryAddressBytes = 16;
+constexpr std::size_t kUsualEntryBytes = 128;
+constexpr int kNumberBitsPerMicrosecond = 10;
+
+std::string BucketPrefix(HistoryTag tag, HistoryNumber bucket) {
+  std::string key;
+  key.reserve(kHistoryKeyBytesMax);
+  key += static_cast<char>(store::Family::kHistory);
+  key += static_cast<char>(tag);
+  ByteWriter(&key).OrderedU64(bucket);
+  return key;
+}
+
+std::string IndexPrefix(HistoryTag tag, HistoryNumber bucket, std::string_view text) {
+  std::string key = BucketPrefix(HistoryTag::kContent, bucket) + static_cast<char>(tag);
+  ByteWriter(&key).U32(Crc32c(text));
+  return key;
+}
+
+}  // namespace
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, HistoryBucket> bucket) {
+  c.U64(bucket.first);
+  c.U64(bucket.last);
+  c.Time(bucket.first_time);
+  c.Time(bucket.last_time);
+  c.Varint(bucket.bytes);
+}
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::HistoryEntry> entry) {
+  c.Enum(entry.end, core::TaskEnd::kDone, core::TaskEnd::kExhausted, "outcome");
+  c.Time(entry.end_time);
+  if (entry.end == core::TaskEnd::kPurged) return c.Varint(entry.purged_count);
+  c.Varint(entry.sequence);
+  c.Bytes(entry.task_id);
+  c.Bytes(entry.destination);
+  c.Bytes(entry.custom_key);
+  c.TimeSince(entry.end_time, entry.create_time);
+  c.Int(entry.dispatch_count);
+  c.Int(entry.http_status);
+  c.Int(entry.code);
+  c.Duration(entry.latency);
+}
+
+HistoryNumber HistoryNumberAt(Time time) {
+  constexpr std::int64_t kMicrosMax = std::int64_t{1} << (63 - kNumberBitsPerMicrosecond);
+  return static_cast<HistoryNumber>(std::clamp<std::int64_t>(ToMicros(time), 0, kMicrosMax))
+         << kNumberBitsPerMicrosecond;
+}
+
+std::string BucketKey(HistoryNumber bucket) { return BucketPrefix(HistoryTag::kBucket, bucket); }
+
+store::KeyRange AllBucketKeys() { return {BucketKey(0), BucketKey(kHistoryNumberMax)}; }
+
+store::KeyRange BucketContent(HistoryNumber bucket) {
+  return store::PrefixRange(BucketPrefix(HistoryTag::kContent, bucket));
+}
+
+std::string EntryPrefix(HistoryNumber bucket) {
+  return BucketPrefix(HistoryTag::kContent, bucket) + static_cast<char>(HistoryTag::kEntry);
+}
+
+std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key) {
+  return IndexPrefix(HistoryTag::kKeyIndex, bucket, key);
+}
+
+std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id) {
+  return IndexPrefix(HistoryTag::kNameIndex, bucket, task_id);
+}
+
+std::string HistoryKey(std::string prefix, HistoryAddress address) {
+  ByteWriter writer(&prefix);
+  writer.OrderedU64(address.queue);
+  writer.OrderedU64(~address.number);
+  return prefix;
+}
+
+store::KeyRange HistoryRange(const std::string& prefix, core::Incarnation queue,
+                             HistoryNumber newest, HistoryNumber oldest) {
+  return {HistoryKey(prefix, {queue, newest}),
+          store::KeyAfter(HistoryKey(prefix, {queue, oldest}))};
+}
+
+HistoryAddress AddressInHistoryKey(std::string_view key) {
+  SLUICE_CHECK(key.size() > kHistoryAddressBytes, "a key of the history ends with an address");
+  ByteReader reader(key.substr(key.size() - kHistoryAddressBytes));
+  return {.queue = reader.OrderedU64(), .number = ~reader.OrderedU64()};
+}
+
+std::string EntryKeyFor(std::string_view key) {
+  const HistoryNumber bucket = ByteReader(key.substr(2)).OrderedU64();
+  return HistoryKey(EntryPrefix(bucket), AddressInHistoryKey(key));
+}
+
+std::string EncodeBucket(const HistoryBucket& bucket) { return EncodeRecord(bucket); }
+
+StatusOr<HistoryBucket> DecodeBucket(std::string_view value) {
+  return DecodeRecord<HistoryBucket>("history bucket", value);
+}
+
+std::string EncodeHistoryEntry(const core::HistoryEntry& entry) {
+  std::string record = EncodeRecord(entry, kUsualEntryBytes);
+  ByteWriter(&record).Bytes(entry.body == nullptr ? std::string() : EncodeBody(*entry.body));
+  return record;
+}
+
+StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue, std::string_view value) {
+  constexpr std::string_view kKind = "history entry";
+  ByteReader reader(value);
+  SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version, ReadRecordVersion(reader, kKind));
+  core::HistoryEntry entry{.queue = queue};
+  RecordDecoder decoder(reader, version);
+  Fields(decoder, entry);
+  const std::string_view encoded_body = reader.Bytes();
+  SLUICE_RETURN_IF_ERROR(decoder.Finish(kKind));
+  if (encoded_body.empty()) return entry;
+  SLUICE_ASSIGN_OR_RETURN(core::TaskBody body, DecodeBody(entry.sequence, encoded_body));
+  entry.body = std::make_shared<const core::TaskBody>(std::move(body));
+  return entry;
+}
+
+}  // namespace sluice::engine

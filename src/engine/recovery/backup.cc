@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/recovery/backup.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "env/file_system.h"
+
+namespace sluice::engine {
+namespace {
+
+constexpr std::uint64_t kCopyChunkBytes = 1u << 20;
+constexpr std::uint64_t kOtherFileBytesMax = 16u << 20;
+// Present from the first step to the last of a backup.
+constexpr char kBackupStartedName[] = "BACKUP-STARTED";
+
+/// Whether another chunk may be written to `dir`.
+Status CheckNextChunk(const BackupSource& source, const std::string& dir) {
+  if (source.is_stopping) return Unavailable("the server is stopping");
+  SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free, source.files.FreeBytes(dir));
+  if (free >= source.free_bytes_reserve + kCopyChunkBytes) return absl::OkStatus();
+  return ResourceExhausted("the disk of {} has {} bytes free, and a backup leaves {} to the server",
+                           dir, free, source.free_bytes_reserve);
+}
+
+Status CopyPrefix(const BackupSource& source, const std::string& from, const std::string& to,
+                  std::uint64_t bytes) {
+  SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> in,
+                          source.files.Open(from, env::OpenMode::kRead));
+  SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> out,
+                          source.files.Open(to, env::OpenMode::kCreateNew));
+  std::string chunk(kCopyChunkBytes, '\0');
+  for (std::uint64_t offset = 0; offset < bytes;) {
+    SLUICE_RETURN_IF_ERROR(CheckNextChunk(source, env::ParentPath(to)));
+    SLUICE_ASSIGN_OR_RETURN(
+        const std::uint64_t got,
+        in->ReadAt(offset, std::min<std::uint64_t>(kCopyChunkBytes, bytes - offset), chunk.data()));
+    if (got == 0) return DataLoss("{} ends at byte {}, before byte {}", from, offset, bytes);
+    SLUICE_RETURN_IF_ERROR(out->WriteAt(offset, std::string_view(chunk).substr(0, got)));
+    offset += got;
+  }
+  return out->SyncData();
+}
+
+Status WriteMarker(env::FileSystem& files, const std::string& path, std::string_view content) {
+  return env::WriteFileAtomically(files, path, content);
+}
+
+/// Requires: `dir` exists and is empty.
+Status WriteCopy(const BackupSource& source, const std::string& dir) {
+  env::FileSystem& files = source.files;
+  // Pinned first, so that the segments with everything that the checkpoint lacks are kept.
+  const std::unique_ptr<log::Log::Pin> before = source.log.PinSegments();
+  const std::string log_copy = env::JoinPath(dir, kLogDirName);
+  SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupStartedName), "1\n"));
+  SLUICE_RETURN_IF_ERROR(files.CreateDirectory(log_copy));
+  SLUICE_RETURN_IF_ERROR(source.store.Checkpoint(env::JoinPath(dir, kStoreDirName)));
+  // Only the synced part of the log is copied, and the checkpoint may be ahead of it.
+  source.sync_log();
+  // Pinned again, because the checkpoint may have frames of segments that were begun since.
+  const std::unique_ptr<log::Log::Pin> after = source.log.PinSegments();
+  for (const log::Log::PinnedFile& file : after->files()) {
+    const std::string from = env::JoinPath(source.log_dir, file.name);
+    const std::string to = env::JoinPath(log_copy, file.name);
+    // Only complete files may be hard links: the server still writes to the others.
+    if (file.is_complete && files.Link(from, to).ok()) continue;
+    SLUICE_RETURN_IF_ERROR(CopyPrefix(source, from, to, file.synced_bytes));
+  }
+  for (const std::string& from : source.others) {
+    const StatusOr<std::string> content = env::ReadFile(files, from, kOtherFileBytesMax);
+    if (absl::IsNotFound(content.status())) continue;
+    SLUICE_RETURN_IF_ERROR(content.status());
+    const std::string to = env::JoinPath(dir, from.substr(from.rfind('/') + 1));
+    SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(files, to, *content));
+  }
+  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(log_copy));
+  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(dir));
+  SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupManifestName), "1\n"));
+  SLUICE_RETURN_IF_ERROR(files.Remove(env::JoinPath(dir, kBackupStartedName)));
+  return files.SyncDirectory(dir);
+}
+
+/// The marker of an incomplete backup is removed last, in case the process ends on the way.
+void RemoveCopy(env::FileSystem& files, const std::string& dir) {
+  for (const char* const name : {kBackupManifestName, kLogDirName, kStoreDirName}) {
+    IgnoreError(env::RemoveTree(files, env::JoinPath(dir, name)), "it may not have come so far");
+  }
+  IgnoreError(env::RemoveTree(files, dir), "why there is no backup matters more");
+}
+
+}  // namespace
+
+Status WriteBackup(const BackupSource& source, const std::string& dir) {
+  if (source.files.Stat(dir).ok()) {
+    return AlreadyExists("backup folder {} exists; name a new one", dir);
+  }
+  SLUICE_RETURN_IF_ERROR(source.files.CreateDirectory(dir));
+  Status written = WriteCopy(source, dir);
+  if (!written.ok()) RemoveCopy(source.files, dir);
+  return written;
+}
+
+Status CheckBackupComplete(env::FileSystem& files, const std::string& dir) {
+  const bool is_started = files.Stat(env::JoinPath(dir, kBackupStartedName)).ok();
+  const bool is_complete = files.Stat(env::JoinPath(dir, kBackupManifestName)).ok();
+  if (!is_started || is_complete) return absl::OkStatus();
+  return FailedPrecondition(
+      "{} is a backup that was cut short ({} is missing); take another backup or use an older one",
+      dir, kBackupManifestName);
+}
+
+}  // namespace sluice::engine

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests which part of the log a backup has, and what remains of one that fails (ARCHITECTURE.md,
+// rule 8). real_engine_test.cc starts a server on a complete one.
+#include "engine/recovery/backup.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "env/sim/file_system.h"
+#include "log/log_testing.h"
+
+namespace sluice::engine {
+namespace {
+
+using Operation = env::SimOperation;
+
+constexpr char kCopy[] = "copy";
+constexpr std::uint64_t kChunkBytes = 1u << 20;  // written between two checks of free space
+constexpr std::uint64_t kReserveBytes = 5 * kChunkBytes;
+
+log::Options LogOptions() { return {.new_log_id = log::kLogId}; }
+
+/// A store with one file, which can only be copied.
+class OneFileStore final : public store::Store {
+ public:
+  explicit OneFileStore(env::FileSystem& files) : files_(files) {}
+
+  Status Checkpoint(const std::string& dir) override {
+    SLUICE_RETURN_IF_ERROR(files_.CreateDirectory(dir));
+    return env::WriteFileAtomically(files_, env::JoinPath(dir, "rows"), "rows");
+  }
+  Status Apply(const store::Batch&) override { return Unimplemented("only copied"); }
+  StatusOr<store::Lookup> Get(std::string_view, store::ReadMode, std::string*) const override {
+    return store::Lookup::kAbsent;
+  }
+  StatusOr<bool> Scan(const store::ScanRange&, const store::RowVisitor&) const override {
+    return true;
+  }
+  std::uint64_t ApproximateBytes(const store::KeyRange&) const override { return 0; }
+  Status Flush() override { return absl::OkStatus(); }
+  StatusOr<std::optional<std::string>> GetFlushed(std::string_view) const override {
+    return std::optional<std::string>();
+  }
+  [[nodiscard]] store::StoreStats Stats() const override { return {}; }
+
+ private:
+  env::FileSystem& files_;
+};
+
+class BackupTest : public testing::Test {
+ protected:
+  BackupTest() {
+    // More than a chunk, in an incomplete segment, which cannot be linked.
+    log::MustAppend(*log_, std::string(3 * kChunkBytes, 'x'));
+  }
+
+  Status Backup() {
+    return WriteBackup({.files = *disk_,
+                        .log_dir = log::kDir,
+                        .log = *log_,
+                        .store = store_,
+                        .others = {},
+                        .sync_log = sync_log_,
+                        .free_bytes_reserve = kReserveBytes,
+                        .is_stopping = is_stopping_},
+                       kCopy);
+  }
+  bool IsGone() { return absl::IsNotFound(disk_->Stat(kCopy).status()); }
+
+  const std::unique_ptr<env::SimFileSystem> disk_ = log::MakeDisk(/*seed=*/1);
+  const std::unique_ptr<log::Log> log_ = log::OpenLog(*disk_, log::kBeginning, LogOptions()).log;
+  OneFileStore store_{*disk_};
+  std::function<void()> sync_log_ = [] {};
+  std::atomic<bool> is_stopping_ = false;
+};
+
+// With log::Durability::kOs the store may have frames that the log has not synced yet.
+TEST_F(BackupTest, TheLogIsSyncedBetweenTheCheckpointAndItsOwnCopy) {
+  sync_log_ = [this] {
+    EXPECT_TRUE(disk_->Stat("copy/store/rows").ok());
+    log::MustAppend(*log_, "late");
+  };
+  ASSERT_TRUE(Backup().ok());
+  const log::Opened copy = log::OpenLog(*disk_, log::kBeginning, LogOptions(), "copy/log");
+  ASSERT_EQ(copy.replayed.size(), 2u) << copy.status;
+  EXPECT_EQ(copy.replayed[1].payload, "late");
+}
+
+TEST_F(BackupTest, ABackupLeavesTheReservedSpaceFree) {
+  const std::uint64_t used = disk_->used_bytes();
+  disk_->SetCapacity(used + kReserveBytes + 2 * kChunkBytes);
+  std::uint64_t free_least = *disk_->FreeBytes(".");
+  disk_->SetHook([&](Operation, const std::string&) {
+    free_least = std::min(free_least, *disk_->FreeBytes("."));
+  });
+  EXPECT_TRUE(absl::IsResourceExhausted(Backup()));
+  disk_->SetHook({});
+  EXPECT_GE(free_least, kReserveBytes);
+  EXPECT_LT(free_least, kReserveBytes + kChunkBytes) << "stopped too early";
+  EXPECT_TRUE(IsGone());
+  EXPECT_EQ(disk_->used_bytes(), used);
+}
+
+TEST_F(BackupTest, AStopEndsTheBackupAtTheNextChunk) {
+  int chunks = 0;
+  disk_->SetHook([&](Operation operation, const std::string& path) {
+    if (operation != Operation::kWrite || !path.starts_with("copy/log/")) return;
+    ++chunks;
+    is_stopping_ = true;
+  });
+  EXPECT_TRUE(absl::IsUnavailable(Backup()));
+  disk_->SetHook({});
+  EXPECT_EQ(chunks, 1);
+  EXPECT_TRUE(IsGone());
+}
+
+TEST_F(BackupTest, AFailureAtAnyStepLeavesNoFiles) {
+  for (const Operation failing :
+       {Operation::kCreate, Operation::kWrite, Operation::kSyncData, Operation::kRename,
+        Operation::kSyncDirectory, Operation::kRemove}) {
+    disk_->FailAfter(failing, 1);
+    EXPECT_FALSE(Backup().ok()) << static_cast<int>(failing);
+    EXPECT_TRUE(IsGone()) << static_cast<int>(failing);
+  }
+  EXPECT_TRUE(Backup().ok());
+}
+
+}  // namespace
+}  // namespace sluice::engine

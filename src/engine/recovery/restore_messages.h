@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Loads what the messaging service keeps in memory from the store, which must hold everything
+// that the log holds: topics, schemas, snapshots, subscriptions and the state of deliveries.
+
+#include <map>
+
+#include "core/messages/machine.h"
+#include "engine/ledger/message_ledger.h"
+#include "engine/records/frame.h"
+#include "sluice/status.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+/// Requires: `machine` is not started. Errors: those of the records.
+Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
+                       StoreMessageLedger* ledger, core::MessageMachine* machine);
+
+/// Returns the extents of all topics, including deleted ones whose messages are still needed.
+StatusOr<std::map<core::Incarnation, core::TopicExtent>> ReadExtents(const store::Store& store);
+
+/// Adds the messages that a delivery is done with, or that a topic has released, to `done`.
+Status ReadDoneRanges(const store::Store& store, core::Incarnation owner, core::SequenceSet* done);
+
+}  // namespace sluice::engine

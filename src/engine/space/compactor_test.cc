@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "engine/space/compactor.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/escaping.h"
+#include "engine/ledger/message_reads.h"
+#include "engine/records/message_records.h"
+#include "engine/recovery/recovery.h"
+#include "env/sim/file_system.h"
+#include "log/format.h"
+#include "store/model_store.h"
+
+namespace sluice::engine {
+namespace {
+
+class Compaction : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kSegmentBytes = 64u << 10;
+  static constexpr core::MessageSequence kCount = 1000;  // 20 segments
+  static constexpr core::Incarnation kBusy = 7;
+
+  void SetUp() override {
+    disk_.emplace(++seed_);
+    store_.emplace();
+    ASSERT_TRUE(disk_->CreateDirectory("log").ok() && disk_->SyncDirectory(".").ok());
+    ASSERT_TRUE(Restart().ok());
+    for (core::MessageSequence first = 1; first <= kCount; first += 10) {
+      core::MessageWriter writer;
+      for (core::MessageSequence each = first; each < first + 10; ++each) {
+        writer.Begin("");
+        writer.End(DataOf(each));
+      }
+      Frame frame{.messages = {{kBusy, {{first, absl::UnixEpoch(), writer.Take()}}}}};
+      frame.batch.Put(store::IncarnationKey(store::Family::kExtent, kBusy),
+                      EncodeExtent({.end = first + 9}));
+      Write(std::move(frame));
+    }
+  }
+
+  static std::string DataOf(core::MessageSequence sequence) {
+    return fmt::format("{:1200}", sequence);
+  }
+
+  void Close() {
+    compactor_.reset();
+    log_.reset();
+  }
+
+  Status Restart() {
+    Close();
+    disk_->Crash();
+    store_->Crash();
+    SLUICE_ASSIGN_OR_RETURN(
+        const Recovered recovered,
+        Recover(*disk_, "log",
+                {.segment_bytes_first = kSegmentBytes, .segment_bytes = kSegmentBytes}, *store_,
+                1));
+    log_ = recovered.log;
+    compactor_.emplace(options_, *store_, *log_);
+    return absl::OkStatus();
+  }
+
+  void Write(Frame frame) {
+    frame.checkpoint.next_id = next_id_;
+    std::vector<LogLocation> locations;
+    const log::Position position = log_->Append(EncodeFrame(frame, &locations)).value();
+    ASSERT_TRUE(log_->Sync().ok());
+    ASSERT_TRUE(store_->Apply(BatchForStore(std::move(frame), locations, position)).ok());
+  }
+
+  /// Of every `period` messages, the first `kept` stay live.
+  void Keep(std::uint64_t kept, std::uint64_t period) {
+    Frame frame;
+    live_.clear();
+    for (core::MessageSequence first = 1; first <= kCount; first += period) {
+      for (std::uint64_t i = 0; i < kept; ++i) live_.push_back(first + i);
+      frame.batch.Put(store::SequenceKey(store::Family::kDone, kBusy, first + kept),
+                      EncodeDoneThrough(first + period - 1));
+    }
+    Write(std::move(frame));
+  }
+
+  Status Settle() {
+    do {
+      SLUICE_RETURN_IF_ERROR(compactor_->Run(/*must_flush=*/true));
+    } while (compactor_->has_work());
+    return absl::OkStatus();
+  }
+
+  [[nodiscard]] std::vector<core::MessageSequence> Unreadable() const {
+    std::vector<core::MessageSequence> unreadable = live_;
+    std::erase_if(unreadable, [this](core::MessageSequence sequence) {
+      const auto found = RunMessageRead(*store_, *log_, core::LoadMessages{kBusy, sequence});
+      return !found.batches.empty() && found.batches[0].Contains(sequence) &&
+             found.batches[0].At(sequence).data() == DataOf(sequence);
+    });
+    return unreadable;
+  }
+
+  void ExpectSettledWith(std::size_t segments) {
+    ASSERT_EQ(Settle(), absl::OkStatus());
+    ASSERT_EQ(Restart(), absl::OkStatus());
+    EXPECT_EQ(log_->SegmentSizes().size(), segments);
+    EXPECT_THAT(Unreadable(), ::testing::IsEmpty());
+  }
+
+  CompactorOptions options_{.work_bytes = 100'000};
+  std::uint64_t seed_ = 0;
+  std::uint64_t next_id_ = 1;
+  std::optional<env::SimFileSystem> disk_;
+  std::optional<store::ModelStore> store_;
+  std::shared_ptr<log::Log> log_;
+  std::optional<Compactor> compactor_;
+  std::vector<core::MessageSequence> live_;
+};
+
+TEST_F(Compaction, SparseSegmentsMoveIntoTheStoreAndShrinkThere) {
+  Keep(12, 100);
+  ExpectSettledWith(1);
+  EXPECT_GT(store_->Stats().memory_bytes, 120 * 1200U);
+  Keep(1, 100);
+  ExpectSettledWith(1);
+  EXPECT_LT(store_->Stats().memory_bytes, 12 * 1200U);
+}
+
+TEST_F(Compaction, ABacklogThatIsMostlyLiveIsNotCopied) {
+  Keep(7, 10);
+  ExpectSettledWith(log_->SegmentSizes().size());
+  EXPECT_LT(store_->Stats().memory_bytes, 10'000U);
+}
+
+TEST_F(Compaction, APowerCutAtAnyOperationLosesNothing) {
+  bool is_complete = false;
+  for (std::uint64_t operations = 1; !is_complete && !HasFailure(); ++operations) {
+    Keep(1, 100);
+    disk_->StopAfter(operations);
+    is_complete = Settle().ok() && !disk_->is_stopped();
+    ASSERT_EQ(Restart(), absl::OkStatus());
+    ExpectSettledWith(1);
+    Close();
+    SetUp();
+  }
+  EXPECT_GT(seed_, 20U);
+}
+
+TEST_F(Compaction, NothingIsDeletedBeforeTheFlushOrDuringABackup) {
+  Keep(1, 100);
+  while (compactor_->has_work()) ASSERT_TRUE(compactor_->Compact().ok());
+  ASSERT_TRUE(compactor_->DeleteSegments().ok());
+  auto pin = log_->PinSegments();
+  ASSERT_TRUE(Settle().ok());
+  EXPECT_EQ(compactor_->ReclaimableBytes(), 19 * kSegmentBytes);
+  pin.reset();
+  ExpectSettledWith(1);
+}
+
+TEST_F(Compaction, AMissingSegmentBetweenReclaimedOnesIsReported) {
+  Keep(50, 250);  // all of the segments 1, 6, 11 and 16
+  ExpectSettledWith(5);
+  ASSERT_TRUE(disk_->Remove("log/" + log::SegmentFileName(6)).ok() &&
+              disk_->SyncDirectory("log").ok());
+  EXPECT_THAT(Restart().ToString(), ::testing::HasSubstr("between 1 and 11 are missing"));
+}
+
+TEST_F(Compaction, ADamagedSegmentIsKeptAndDoesNotStopTheOthers) {
+  Keep(1, 100);
+  auto file = disk_->Open("log/" + log::SegmentFileName(3), env::OpenMode::kReadWrite).value();
+  ASSERT_TRUE(file->WriteAt(log::kSegmentHeaderBytes + 500, "damage").ok());
+  ASSERT_TRUE(Settle().ok());
+  EXPECT_THAT(log_->SegmentSizes(), ::testing::ElementsAre(::testing::Key(3), ::testing::Key(20)));
+  EXPECT_THAT(Unreadable(), ::testing::ElementsAre(101));
+}
+
+TEST_F(Compaction, WithoutRoomForCopiesOnlyEmptySegmentsAreDeleted) {
+  options_.free_bytes_min = 2 * log_->FreeBytes().value();
+  ASSERT_TRUE(Restart().ok());
+  Keep(1, 100);
+  ExpectSettledWith(11);
+}
+
+TEST_F(Compaction, AnEarlierClusterFormatGetsNoGaps) {
+  next_id_ = 0;
+  Keep(1, 100);
+  Frame frame;
+  frame.batch.Put(store::SequenceKey(store::Family::kDone, kBusy, 1), EncodeDoneThrough(1));
+  Write(std::move(frame));
+  std::erase(live_, 1);
+  ExpectSettledWith(18);
+  EXPECT_EQ(ReadNeededSegments(*store_).value(), log::NeededSegments());
+  next_id_ = 1;
+  Write({});
+  ExpectSettledWith(1);
+}
+
+TEST_F(Compaction, CopiesThatOutlivedTheirTopicAreFoundAfterARestart) {
+  Keep(12, 100);
+  ExpectSettledWith(1);
+  Frame frame;
+  frame.batch.Delete(store::IncarnationKey(store::Family::kExtent, kBusy));
+  Write(std::move(frame));
+  ASSERT_TRUE(Restart().ok());
+  ASSERT_TRUE(Settle().ok());
+  EXPECT_LT(store_->Stats().memory_bytes, 1200U);
+}
+
+// These bytes are stored data: they must never change.
+TEST_F(Compaction, TheRecordsHaveTheDocumentedBytes) {
+  Keep(50, 250);
+  ASSERT_TRUE(Settle().ok());
+  EXPECT_EQ(absl::BytesToHexString(store_->GetFlushed("Ms")->value_or("")), "01140401060b10");
+  core::MessageWriter writer;
+  writer.Begin("k");
+  writer.End("hi");
+  const LogLocation moved = MovedLocation({kBusy, {{5, FromMicros(3), writer.Take()}}});
+  EXPECT_EQ(absl::BytesToHexString(EncodeLogLocation(moved)),
+            "0205060600001a8583d9631a050000000000000003000000000000000600000005016b006869");
+  EXPECT_EQ(DecodeLogLocation(EncodeLogLocation(moved)).value(), moved);
+}
+
+}  // namespace
+}  // namespace sluice::engine

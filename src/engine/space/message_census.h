@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Knows how many bytes of live messages each segment of the log has, and moves those of chosen
+// segments into the store (docs/adr/0032). A message is live until its topic releases it.
+//
+// The census is derived from the store alone, so it works on a standby, and after a restart it is
+// taken again. It may overestimate, but it never misses a live message.
+//
+// Threading: one thread, while another one applies frames to the store.
+// Ownership: store and log outlive it.
+// Failure: errors of the store are returned. Messages that cannot be read stay where they are.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "core/messages/ledger.h"
+#include "engine/records/frame.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+class MessageCensus {
+ public:
+  MessageCensus(store::Store& store, const log::Log& log) : store_(store), log_(log) {}
+
+  enum class Progress : std::uint8_t {
+    kIncomplete,  // some messages are not counted yet
+    kUpperBound,  // some released messages still count as live
+    kCurrent,
+  };
+  /// Counts new messages, and deletes the records of released ones. Returns after about
+  /// `work_bytes` of reading for each of the two; the next call continues.
+  StatusOr<Progress> Update(std::int64_t work_bytes);
+
+  /// Copies the live messages of the segments into the store.
+  Status Evacuate(const std::set<std::uint32_t>& segments);
+
+  struct LiveBytes {
+    std::map<std::uint32_t, std::uint64_t> by_segment;
+    std::map<core::Incarnation, std::uint64_t> by_topic;  // in the log and in the store
+  };
+  [[nodiscard]] LiveBytes Totals() const;
+
+ private:
+  /// Consecutive records of one topic whose messages are in the same place.
+  struct Run {
+    core::SequenceRange range;
+    std::uint32_t segment = 0;  // zero if the messages are in the store
+    std::uint32_t records = 1;
+    // As of the last time that the records were read:
+    std::uint64_t live_count = 0;
+    std::uint64_t live_bytes = 0;
+    std::uint64_t message_bytes_max = 0;  // an upper bound
+  };
+  struct Topic {
+    core::Incarnation incarnation = 0;
+    core::TopicExtent extent;
+    core::SequenceSet released;  // including all before extent.first_kept
+    core::MessageSequence counted_through = 0;
+    std::vector<Run> runs;
+  };
+
+  static Run RunOf(const LogLocation& location, core::MessageSequence last);
+  static void Append(const Run& run, std::vector<Run>* runs);
+  static bool IsOutdated(const Topic& topic, const Run& run);
+
+  Status FindTopicsWithMessages();
+  Status ReadTopics();
+  StatusOr<bool> CountNewMessages(Topic& topic);
+  /// Reads the records of `run` again, and appends what remains of it to `runs`.
+  Status Recount(const Topic& topic, const Run& run, bool evacuates, std::vector<Run>* runs);
+  void RecountRecord(const Topic& topic, const LogLocation& location, core::MessageSequence last,
+                     bool evacuates, std::vector<Run>* runs);
+  Status ApplyChanges();
+
+  store::Store& store_;
+  const log::Log& log_;
+  std::map<core::Incarnation, Topic> topics_;
+  bool has_started_ = false;
+  std::int64_t work_left_ = 0;
+  store::Batch changes_;
+};
+
+}  // namespace sluice::engine

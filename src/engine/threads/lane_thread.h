@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The thread that runs the lane. It takes commands and events from the inbox, closes frames when
+// the pacer says so, sleeps in between, and publishes what the lane counts.
+//
+// Threading: Start and Stop from one thread, the rest from any. Ownership: inbox, lane, clock and
+// listener outlive it. Once started, only this thread uses the lane.
+
+#include <atomic>
+#include <thread>
+
+#include "engine/engine.h"
+#include "engine/lane/lane.h"
+#include "engine/threads/frame_pacer.h"
+#include "engine/threads/inbox.h"
+#include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
+
+namespace sluice::engine {
+
+class LaneThread {
+ public:
+  /// An idle lane reads the clock this often, to notice when somebody sets it forward.
+  static constexpr Duration kSleepMax = absl::Seconds(1);
+
+  /// `listener` may be null.
+  LaneThread(Inbox& inbox, Lane& lane, env::Clock& clock, EngineListener* listener,
+             FramePacer pacer);
+
+  void Start();
+  /// Call after Inbox::Close. Lets started attempts finish for at most `grace`, and returns when
+  /// everything accepted is durable and in the store. No effect before Start or a second time.
+  void Stop(Duration grace);
+  [[nodiscard]] bool is_running() const { return thread_.joinable(); }
+
+  /// The engine's time, at least as late as in any reply so far.
+  [[nodiscard]] Time now() const { return FromMicros(now_us_); }
+  /// As of the end of the last round, without what only the engine knows.
+  [[nodiscard]] EngineMetrics Metrics() const;
+
+ private:
+  void Run();
+  void OnEvent(LaneEvent& event, const env::ClockReading& now);
+  void FinishRound(std::size_t commands, const env::ClockReading& now);
+  void ReportClock();
+  void PublishMetrics();
+
+  [[nodiscard]] std::size_t BytesToWaitFor() const;
+  [[nodiscard]] std::size_t CommandsToWaitFor(bool is_nothing_waiting) const;
+  [[nodiscard]] Duration SleepFor(bool is_nothing_waiting, Time stop_at) const;
+  [[nodiscard]] bool IsStopped(bool is_nothing_waiting, Time stop_at) const;
+
+  Inbox& inbox_;
+  Lane& lane_;
+  env::Clock& clock_;
+  EngineListener* const listener_;
+
+  // Of the thread alone.
+  FramePacer pacer_;
+  bool is_space_low_ = false;
+  bool is_clock_skewed_ = false;
+
+  std::atomic<std::int64_t> now_us_ = 0;
+  std::atomic<bool> is_stopping_ = false;
+  env::Mutex stop_mutex_;
+  Duration stop_grace_ ABSL_GUARDED_BY(stop_mutex_);
+  mutable env::Mutex metrics_mutex_;
+  EngineMetrics metrics_ ABSL_GUARDED_BY(metrics_mutex_);
+
+  std::thread thread_;
+};
+
+}  // namespace sluice::engine

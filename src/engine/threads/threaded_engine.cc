@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The engine of the server: opens and recovers the data, connects the lane to the log, the store,
+// the readers and the dispatchers, and stops them in order. lane_thread.cc runs the lane.
+
+#include "engine/threads/threaded_engine.h"
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "engine/cluster/cluster_format.h"
+#include "engine/engine.h"
+#include "engine/is_one_of.h"
+#include "engine/lane/lane.h"
+#include "engine/lane/lane_host.h"
+#include "engine/ledger/reads.h"
+#include "engine/records/cluster_records.h"
+#include "engine/recovery/backup.h"
+#include "engine/recovery/recovery.h"
+#include "engine/threads/committer.h"
+#include "engine/threads/inbox.h"
+#include "engine/threads/lane_thread.h"
+#include "env/thread_pool.h"
+#include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
+
+namespace sluice::engine {
+namespace {
+
+constexpr std::size_t kReaderThreads = 2;
+
+/// Google's clients repeat these only when the service is unavailable. After any other error a
+/// client would forget the acknowledgement, or its subscriber would end.
+bool IsOfSubscriber(const Command& command) {
+  const auto* message = std::get_if<MessageCommand>(&command);
+  return message != nullptr && IsOneOf<Pull, OpenStream, Acknowledge, ModifyAckDeadlines>(*message);
+}
+
+LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
+  LaneOptions lane;
+  lane.jobs = options.jobs;
+  lane.random_seed = random_seed;
+  lane.limits = options.limits;
+  lane.message_limits = options.message_limits;
+  lane.task_cache_bytes = options.task_cache_bytes;
+  lane.message_cache_bytes = options.message_cache_bytes;
+  lane.frame_bytes_soft_max = options.frame_bytes_soft_max;
+  lane.names_space_holders = options.names_space_holders;
+  lane.is_time_virtual = options.is_time_virtual;
+  if (!options.is_time_virtual) lane.message_limits.pause_min = 2 * LaneThread::kSleepMax;
+  return lane;
+}
+
+FramePacer PacerOf(const Options& options, const Replication* replication) {
+  const Duration linger = replication != nullptr ? replication->linger() : absl::ZeroDuration();
+  return FramePacer({.busy_interval = absl::ToChronoNanoseconds(options.busy_frame_interval),
+                     .linger = absl::ToChronoNanoseconds(linger),
+                     .unawaited = absl::ToChronoNanoseconds(options.unawaited_frame_delay),
+                     .is_replicated = replication != nullptr});
+}
+
+class ThreadedEngine final : public Engine, private LaneHost {
+ public:
+  ThreadedEngine(const Options& options, const Dependencies& dependencies,
+                 std::shared_ptr<store::Store> store, Replication* replication)
+      : options_(options),
+        clock_(*dependencies.clock),
+        files_(*dependencies.files),
+        log_dir_(dependencies.log_dir),
+        backup_files_(dependencies.backup_files),
+        store_(std::move(store)),
+        replication_(replication),
+        dispatcher_(*dependencies.dispatcher),
+        push_dispatcher_(dependencies.push_dispatcher),
+        listener_(dependencies.listener),
+        inbox_(options.inbox_commands_max, options.inbox_bytes_max),
+        lane_(LaneOptionsOf(options, dependencies.random_seed), *store_, *this),
+        lane_thread_(inbox_, lane_, clock_, listener_, PacerOf(options, replication)) {}
+
+  ~ThreadedEngine() override { Stop(absl::ZeroDuration()); }
+
+  Status Start(const Recovered& recovered) {
+    identity_key_ = recovered.checkpoint.generated_id_key;
+    log_ = recovered.log;
+    SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, clock_.Read()));
+    if (!options_.is_dispatching) lane_.HoldDispatch();
+    committer_.emplace(CommitterOptions{options_.flush_log_bytes, options_.flush_interval,
+                                        options_.seal_after_idle, options_.free_bytes_reserve,
+                                        CompactorOptionsOf(options_)},
+                       *log_, *store_, inbox_, &files_, log_dir_, replication_);
+    if (replication_ != nullptr) replication_->OnStarted(inbox_);
+    lane_thread_.Start();
+    return absl::OkStatus();
+  }
+
+  void Submit(Command command, Done done) override {
+    if (replication_ != nullptr) FitToFormat(replication_->format(), &command);
+    switch (inbox_.PutCommand(command, done)) {
+      case Inbox::Refusal::kNone:
+        return;
+      case Inbox::Refusal::kFull:
+        ++refused_;
+        done(Status(
+            IsOfSubscriber(command) ? absl::StatusCode::kUnavailable
+                                    : absl::StatusCode::kResourceExhausted,
+            fmt::format("the server's inbox is full ({} commands or {} bytes): retry with backoff",
+                        options_.inbox_commands_max, options_.inbox_bytes_max)));
+        return;
+      case Inbox::Refusal::kClosed:
+        done(Unavailable("the server is stopping"));
+        return;
+    }
+  }
+
+  void StartDispatch() override { inbox_.PutEvent(DispatchStarted{}); }
+
+  void ClockMoved() override { inbox_.Wake(); }
+
+  void Stop(Duration grace) override {
+    if (!lane_thread_.is_running()) return;
+    inbox_.Close();
+    is_stopping_ = true;
+    committer_->BeginStop();
+    if (replication_ != nullptr) replication_->OnStopping();
+    lane_thread_.Stop(grace);
+    if (replication_ != nullptr) replication_->Leave();
+    readers_.Stop();
+    // A running backup ends at its next chunk. Until then it needs the committer.
+    const env::MutexLock lock(backup_mutex_);
+    committer_->Stop();
+  }
+
+  Status Backup(const std::string& dir) override {
+    const env::MutexLock lock(backup_mutex_);
+    if (is_stopping_) return Unavailable("the server is stopping");
+    return WriteBackup({.files = files_,
+                        .log_dir = log_dir_,
+                        .log = *log_,
+                        .store = *store_,
+                        .others = backup_files_,
+                        .sync_log = [this] { committer_->SyncLog(); },
+                        .free_bytes_reserve = options_.free_bytes_reserve,
+                        .is_stopping = is_stopping_},
+                       dir);
+  }
+
+  std::uint64_t identity_key() const override { return identity_key_; }
+
+  Time now() const override { return lane_thread_.now(); }
+
+  EngineMetrics Metrics() const override {
+    EngineMetrics m = lane_thread_.Metrics();
+    const CommitterStats committed = committer_->stats();
+    m.frames = committed.frames;
+    m.frame_bytes = committed.frame_bytes;
+    m.commands_refused = refused_;
+    m.inbox_commands = inbox_.command_count();
+    m.space = committer_->space_use();
+    m.log = log_->stats();
+    m.store = store_->Stats();
+    return m;
+  }
+
+ private:
+  // --- LaneHost, called on the lane's thread ---
+  void Commit(Frame frame) override { committer_->Commit(std::move(frame)); }
+  void Read(ReadRequest request) override {
+    readers_.Post([this, request = std::move(request)] {
+      // After the lane has stopped, nothing waits for the result.
+      if (!readers_.is_stopping()) inbox_.PutEvent(RunRead(*store_, *log_, request));
+    });
+  }
+  void StartAttempt(core::StartAttempt attempt) override {
+    const core::AttemptId id = attempt.id;
+    dispatcher_.Start(std::move(attempt), [this, id](core::AttemptOutcome outcome) {
+      if (replication_ != nullptr) FitToFormat(replication_->format(), &outcome);
+      inbox_.PutEvent(AttemptFinished{id, std::move(outcome)});
+    });
+  }
+  void CancelAttempts(const QueueName& queue) override { dispatcher_.Cancel(queue); }
+  void StartPush(core::StartPush push) override {
+    const core::PushId id = push.id;
+    if (push_dispatcher_ == nullptr) return inbox_.PutEvent(PushFinished{id, {}});
+    push_dispatcher_->Start(std::move(push), [this, id](core::PushOutcome outcome) {
+      inbox_.PutEvent(PushFinished{id, std::move(outcome)});
+    });
+  }
+  bool HasLease(Duration passed) const override {
+    return replication_ == nullptr || replication_->HasLease(passed);
+  }
+  std::uint32_t format() const override {
+    return replication_ == nullptr ? journal::kFormatNewest : replication_->format();
+  }
+
+  void OnWorkRemoved(const core::Removal& removal) override {
+    if (listener_ != nullptr) listener_->OnWorkRemoved(removal);
+  }
+
+  void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override {
+    if (listener_ != nullptr) listener_->OnUnreadDeadLetters(letters);
+  }
+  void OnQueueWarning(const core::QueueWarning& warning) override {
+    if (listener_ != nullptr) listener_->OnQueueWarning(warning);
+  }
+  void OnJobWarning(const core::JobWarning& warning) override {
+    if (listener_ != nullptr) listener_->OnJobWarning(warning);
+  }
+  void OnTaskGaveUp(const core::TaskGaveUp& task) override {
+    if (listener_ != nullptr) listener_->OnTaskGaveUp(task);
+  }
+  void OnPushFailed(const core::FailedPush& push) override {
+    if (listener_ != nullptr) listener_->OnPushFailed(push);
+  }
+  void OnUnreadableMessages(const UnreadableMessages& messages) override {
+    if (listener_ != nullptr) listener_->OnUnreadableMessages(messages);
+  }
+  void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override {
+    if (listener_ != nullptr) listener_->OnSubscriptionExpired(expired);
+  }
+
+  const Options options_;
+  env::Clock& clock_;
+  env::FileSystem& files_;
+  const std::string log_dir_;
+  const std::vector<std::string> backup_files_;
+  const std::shared_ptr<store::Store> store_;
+  Replication* const replication_;
+  Dispatcher& dispatcher_;
+  PushDispatcher* const push_dispatcher_;
+  EngineListener* const listener_;
+
+  Inbox inbox_;
+  Lane lane_;
+  std::shared_ptr<log::Log> log_;
+  std::uint64_t identity_key_ = 0;
+  std::optional<Committer> committer_;
+  env::ThreadPool readers_{{.name = "reader", .threads_max = kReaderThreads}};
+  LaneThread lane_thread_;
+
+  env::Mutex backup_mutex_;  // held while a backup is written
+  std::atomic<bool> is_stopping_ = false;
+  std::atomic<std::uint64_t> refused_ = 0;
+};
+
+}  // namespace
+
+StatusOr<Recovered> RecoverData(const Options& options, const Engine::Dependencies& dependencies,
+                                log::RecoveryReport* report) {
+  log::Options log_options = options.log;
+  log_options.free_bytes_min = options.free_bytes_reserve;
+  if (log_options.clock == nullptr) log_options.clock = dependencies.clock;
+  if (log_options.new_log_id == 0) log_options.new_log_id = ~dependencies.random_seed;
+  SLUICE_ASSIGN_OR_RETURN(Recovered recovered,
+                          Recover(*dependencies.files, dependencies.log_dir, log_options,
+                                  *dependencies.store, dependencies.random_seed));
+  if (report != nullptr) *report = recovered.report;
+  return recovered;
+}
+
+StatusOr<std::unique_ptr<Engine>> StartEngine(const Options& options,
+                                              const Engine::Dependencies& dependencies,
+                                              std::shared_ptr<store::Store> store,
+                                              const Recovered& recovered,
+                                              Replication* replication) {
+  auto engine =
+      std::make_unique<ThreadedEngine>(options, dependencies, std::move(store), replication);
+  SLUICE_RETURN_IF_ERROR(engine->Start(recovered));
+  return std::unique_ptr<Engine>(std::move(engine));
+}
+
+StatusOr<std::unique_ptr<Engine>> Engine::Open(const Options& options, Dependencies dependencies,
+                                               log::RecoveryReport* report) {
+  SLUICE_ASSIGN_OR_RETURN(const Recovered recovered, RecoverData(options, dependencies, report));
+  std::shared_ptr<store::Store> store = std::move(dependencies.store);
+  SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, ReadLocalData(*store));
+  if (!data.position.is_beginning()) {
+    return FailedPrecondition(
+        "they belong to a node of the cluster \"{}\", at offset {} of its topic: start with "
+        "--journal, or with --cluster-detach to run them alone from now on",
+        data.position.terms.cluster, data.position.link.offset);
+  }
+  return StartEngine(options, dependencies, std::move(store), recovered, nullptr);
+}
+
+}  // namespace sluice::engine
