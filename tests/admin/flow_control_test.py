@@ -62,7 +62,7 @@ class FlowControlTest(CommandTest):
 
     def test_healthy_receivers_are_served_whatever_the_first_one_does(self):
         self.serve()
-        cases = [(200, 2000, None), (200, 1, None), ((429, {"Retry-After": "3600"}), 1, None), (503, 30, None),
+        cases = [(200, 1, None), ((429, {"Retry-After": "3600"}), 1, None), (503, 30, None),
                  (None, 20, "on"), (None, 20, "concurrency=5")]
         healthy = [self.target() for _ in range(5)]
         for number, (response, count, settings) in enumerate(cases):
@@ -74,7 +74,19 @@ class FlowControlTest(CommandTest):
                 self.create(f"q{number}", target, 20)
         for target in healthy:
             self.receives(target, 20 * len(cases))
-        self.assertGreater(self.explain("q0")["tasks"], 0)
+
+        # A backlog is filled while its queue is paused, and judged by the order of the requests, whatever the machine's speed.
+        self.queue("backlog", None, max_dispatches_per_second=50, max_concurrent_dispatches=20)
+        self.client.pause_queue(name=f"{QUEUES}/backlog")
+        first = self.target()
+        self.create("backlog", first, 500)
+        for target in healthy:
+            self.create("backlog", target, 20)
+        self.client.resume_queue(name=f"{QUEUES}/backlog")
+        for target in healthy:
+            self.receives(target, 20 * (len(cases) + 1))
+        served_at = max(target.requests[-1].at for target in healthy)
+        self.assertLess(sum(request.at < served_at for request in first.requests), 500)
 
     def test_the_rate_of_a_key_holds_across_crashes_until_it_is_raised(self):
         self.serve()

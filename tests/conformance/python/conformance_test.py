@@ -301,29 +301,37 @@ class Conformance(unittest.TestCase):
 
     def test_deleted_task_is_never_sent(self):
         self.create_queue()
+        self.client.pause_queue(name=self.queue)  # so that the delete comes first on any machine
         task = self.create(name="d", schedule_time=timestamp_in(1))
         self.client.delete_task(name=task.name)
+        self.client.resume_queue(name=self.queue)
         self.create(name="later", path="/later", schedule_time=timestamp_in(1.5))
         self.wait_for(1)
         self.assertEqual([r.path for r in self.target.requests], ["/later"])
 
     def test_none_of_a_thousand_leaves_after_its_delete(self):
         self.create_queue()
+        latency, delays = 0, []  # the delays grow on a slow machine, so that enough deletes are in time
 
         def one(i):
             """Deletes a task. Returns its path if the delete returned before the task was due."""
-            due = timestamp_in(0.05 if i % 2 else 0.5)
+            nonlocal latency
+            began, delay = time.monotonic(), 0.05 if i % 2 else max(0.5, 3 * latency)
+            delays.append(delay)
+            due = timestamp_in(delay)
             task = self.create(path=f"/{i}", schedule_time=due)
             try:
                 self.client.delete_task(name=task.name)
             except exceptions.NotFound:
                 return None  # it may have been sent before
+            finally:
+                latency = time.monotonic() - began
             return f"/{i}" if time.time() < due.ToNanoseconds() / 1e9 else None
         with futures.ThreadPoolExecutor(16) as pool:
             deleted = set(pool.map(one, range(1000))) - {None}
-        self.assertGreater(len(deleted), 100, "this machine is too slow to tell")
-        self.create(path="/end", schedule_time=timestamp_in(0.6))  # due after all others
-        wait_until(lambda: any(r.path == "/end" for r in self.target.requests), SOON, lambda: "no end")
+        self.assertGreater(len(deleted), 100)
+        self.create(path="/end", schedule_time=timestamp_in(max(delays) + 0.1))  # due after all others
+        wait_until(lambda: any(r.path == "/end" for r in self.target.requests), SOON + max(delays), lambda: "no end")
         self.assertEqual(deleted & {r.path for r in self.target.requests}, set())
 
     def test_run_sends_now_and_once(self):
