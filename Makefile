@@ -29,7 +29,7 @@ when_idle = MAKEFLAGS= chrt --idle 0
 toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest build-unit build-sanitized prepare
-.PHONY: test-all test-rest test-sanitizers
+.PHONY: test-all test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
 
 help: ## list the targets
@@ -152,16 +152,25 @@ build-sanitized: configure-asan-ubsan-core configure-tsan
 benchmarks: build ## build the programs that bench/run needs
 	@cmake --build build --target benchmarks
 
-soak: benchmarks ## the long tests; the variables SLUICE_SOAK_* in this file set their length
-	@tools/bootstrap rust terraform release
+soak: ## the long tests, which are the three targets below; the variables SLUICE_SOAK_* in this file set their length
 	@tools/test-report clear
+	@$(MAKE) soak-simulations
+	@$(MAKE) soak-tests
+	@$(MAKE) soak-sanitizers
+	@tools/test-report print
+
+soak-simulations: ## the simulators with many seeds
+soak-tests: ## all other long tests of the ordinary build
+soak-simulations soak-tests: benchmarks
+	@tools/bootstrap rust terraform release
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
-	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) tools/test-report ctest soak --preset soak
-	@$(MAKE) test-asan-ubsan
+	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) \
+	  tools/test-report ctest $@ --preset soak $(if $(filter soak-simulations,$@),-R,-E) simulation
+
+soak-sanitizers: test-asan-ubsan ## test-asan-ubsan, and then each fuzzer
 	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
-	@tools/test-report print
 
 bench: benchmarks ## run the benchmarks and compare with similar servers
 	@tools/bootstrap bench
