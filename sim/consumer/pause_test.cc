@@ -237,6 +237,61 @@ TEST_F(PauseTest, AStopIsQuickAndCostsFailedMessagesNoFurtherAttempt) {
   EXPECT_GE(std::ranges::count(starts, 2, &Start::attempt), 300 - 8);
 }
 
+TEST_F(PauseTest, QuickRestartsDuringAnOutageDoNotUseUpTheAttemptsOfTheBacklog) {
+  scenario_.outage_end = absl::Seconds(5 * 30);
+  Add(200, 0);
+  Begin();
+  for (int restart = 1; restart <= 5; ++restart) {
+    RunUntil(absl::Seconds(restart * 30));
+    Restart();
+  }
+  RunUntil(absl::Minutes(5));
+  // A new process needs eight failures to notice the outage.
+  EXPECT_GE(Stats().acknowledged, 200 - 8);
+}
+
+TEST_F(PauseTest, SlowRestartsDuringAnOutageDoNotUseTheLastAttemptsOfTheBacklog) {
+  scenario_.outage_end = absl::Minutes(6 * 2);
+  Add(1000, 0);
+  Begin();
+  for (int restart = 1; restart <= 6; ++restart) {
+    RunUntil(absl::Minutes(restart * 2));
+    Restart();
+  }
+  RunUntil(absl::Minutes(14));
+  EXPECT_GE(Stats().acknowledged, 1000 - 3 * 40);
+}
+
+TEST_F(PauseTest, GoodMessagesAreHandledWithinAMinuteAfterEachOfThreeRestarts) {
+  Add(1000, kAlways);
+  Add(1, 0, absl::Minutes(3) + absl::Seconds(1));
+  Begin();
+  for (int restart = 1; restart <= 3; ++restart) {
+    RunUntil(absl::Minutes(restart));
+    Restart();
+  }
+  RunUntil(absl::Minutes(4));
+  EXPECT_EQ(Stats().acknowledged, 1);
+}
+
+TEST_F(PauseTest, TheDelayOfARetryPolicyIsWaitedOnce) {
+  scenario_.retry_delay_seconds = 60;
+  scenario_.outage_end = absl::Seconds(20);
+  Add(300, 0);
+  Begin();
+  RunUntil(absl::Seconds(80));
+  EXPECT_EQ(Stats().acknowledged, 300);
+}
+
+TEST_F(PauseTest, BadMessagesAtTheFrontDoNotDelayTheEndOfAnOutage) {
+  scenario_.outage_end = absl::Seconds(15);
+  Add(100, kAlways);
+  Add(50, 0);
+  Begin();
+  RunUntil(absl::Minutes(2));
+  EXPECT_EQ(Stats().acknowledged, 50);
+}
+
 TEST_F(PauseTest, FailedMessagesComeBackSoonAfterACrash) {
   scenario_.outage_end = absl::Minutes(2);
   Add(300, 0);

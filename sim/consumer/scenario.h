@@ -46,6 +46,7 @@ struct Script {
 struct Scenario {
   bool is_ordered = false;
   bool is_exactly_once = false;
+  int retry_delay_seconds = 0;  // of the subscription's retry policy
   /// The consumers have only roles/pubsub.subscriber.
   bool is_restricted = false;
   /// The service keeps ordering keys with a process, whatever client id its streams have.

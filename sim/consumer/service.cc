@@ -75,6 +75,9 @@ pubsub::Subscription Service::CreateResources(bool has_dead_letters) {
   worker.set_topic(kTopic);
   worker.set_enable_message_ordering(world_.scenario.is_ordered);
   worker.set_enable_exactly_once_delivery(world_.scenario.is_exactly_once);
+  if (const int seconds = world_.scenario.retry_delay_seconds; seconds > 0) {
+    worker.mutable_retry_policy()->mutable_minimum_backoff()->set_seconds(seconds);
+  }
   if (has_dead_letters) {
     pubsub::Subscription dead;
     dead.set_name(kDeadLetterSubscription);

@@ -40,6 +40,13 @@ CircuitBreaker::Admission CircuitBreaker::Classify(const Attempt& attempt,
   return is_retry ? Admission::kProbe : Admission::kUntried;
 }
 
+bool CircuitBreaker::MaySkip(const Attempt& attempt, MonotonicTime now) const {
+  if (attempt.number_max == 0 || attempt.number < attempt.number_max - 1) return true;
+  const MutexLock lock(mutex_);
+  return has_succeeded_ || !paused_at_.has_value() ||
+         now >= After(*paused_at_, attempt.is_last() ? kLastAttemptReserve : kSkipDelay);
+}
+
 Duration CircuitBreaker::Admit(Admission admission, MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (!CheckPause(now)) return absl::ZeroDuration();
@@ -69,6 +76,7 @@ bool CircuitBreaker::MayStart(std::string_view id, MonotonicTime now) {
 
 void CircuitBreaker::OnSuccess() {
   const MutexLock lock(mutex_);
+  has_succeeded_ = true;
   if (paused_at_.has_value()) {
     Log("resuming after a success");
     ++resumptions_;

@@ -21,6 +21,20 @@ constexpr Duration kFailedParkMax = absl::Minutes(10);
 /// Between two messages that are redelivered to serve as probes. Less than the time between probes.
 constexpr Duration kRecallInterval = absl::Seconds(4);
 
+/// So many retries are always parked, to serve as probes.
+constexpr std::size_t kKeptMin = 8;
+
+/// The best probe is the one that has failed least often, and then the latest, because bad messages
+/// gather at the front of a backlog. Messages whose attempts are not counted take turns.
+template <typename Iterator, typename AttemptOf>
+Iterator BestProbe(Iterator begin, Iterator end, AttemptOf attempt_of) {
+  Iterator best = begin;
+  for (Iterator each = begin; each != end; ++each) {
+    if (attempt_of(*each) > 0 && attempt_of(*each) <= attempt_of(*best)) best = each;
+  }
+  return best;
+}
+
 int NextAttempt(int attempt) { return attempt > 0 ? attempt + 1 : 0; }
 
 }  // namespace
@@ -97,14 +111,16 @@ bool Runner::AdmitNext(When now) {
     attempt.id = next->message.message_id();
     admission = breaker.Classify(attempt, now);
     if (admission == Admission::kUntried && !parked_.is_full()) return Admit(admission, now);
-    if (admission == Admission::kUntried || !ParkNext(now)) break;
+    // Unless it is parked, a message expires after lease_max.
+    const bool may_skip = parked_.kept_count() < kKeptMin || breaker.MaySkip(attempt, now) ||
+                          settings_.lease_max <= CircuitBreaker::kLastAttemptReserve;
+    if (admission == Admission::kUntried || !may_skip || !ParkNext(now)) break;
     admission = Admission::kReserved;
   }
   // Nothing untried can start, so the next call is a probe.
-  const auto kept = std::find_if(parked_.kept_begin(), parked_.kept_end(), [&](const auto& each) {
-    return MayProbe(each.deliveries.front().attempt, now);
-  });
-  if (kept != parked_.kept_end()) {
+  const auto attempt_of = [](const auto& each) { return each.deliveries.front().attempt; };
+  const auto kept = BestProbe(parked_.kept_begin(), parked_.kept_end(), attempt_of);
+  if (kept != parked_.kept_end() && MayProbe(attempt_of(*kept), now)) {
     if (!Admit(Admission::kProbe, now)) return false;
     waiting_.AddFirst(Unpark(kept));
     return true;
@@ -130,9 +146,9 @@ bool Runner::MayProbe(int attempt, When now) const {
 void Runner::RecallForProbe(When now) {
   if (now < recall_at_ || !parked_.has_room_for_content()) return;
   recall_at_ = env::After(now, kRecallInterval);
-  const auto delayed = std::ranges::find_if(
-      parked_.delayed(), [&](const auto& each) { return MayProbe(each.next_attempt, now); });
-  if (delayed == parked_.delayed().end()) return;
+  const auto delayed = BestProbe(parked_.delayed().begin(), parked_.delayed().end(),
+                                 [](const auto& each) { return each.next_attempt; });
+  if (delayed == parked_.delayed().end() || !MayProbe(delayed->next_attempt, now)) return;
   receiver_->Unpark(delayed->lease);
   parked_.delayed().erase(delayed);
 }

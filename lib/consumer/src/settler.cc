@@ -182,13 +182,16 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
     return DeadLetter(job, index, std::move(outcome), failure.is_logged);
   }
   Duration delay = outcome.delay;
+  // The delay of a retry policy would begin only after the pause. Such a message is parked when it
+  // has come back.
   const bool is_parked = has_handler_failed && settings_.circuit_breaker != nullptr &&
-                         !IsLastAttempt(message) && owner_.Park(job, index);
+                         !policy.delays_retries && !IsLastAttempt(message) &&
+                         owner_.Park(job, index);
   if (IsLastAttempt(message)) {
     delay = absl::ZeroDuration();
   } else if (delay == absl::ZeroDuration() && !job.is_interrupted) {
     delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
-    if (!is_parked) delay = std::max(delay, outage_delay);
+    if (!is_parked && !policy.delays_retries) delay = std::max(delay, outage_delay);
   }
   if (failure.is_logged) {
     Log(message, outcome.reason,

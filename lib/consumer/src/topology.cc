@@ -23,6 +23,12 @@ DeadLetterPolicy PolicyOf(const pubsub::Subscription& subscription) {
   return {.topic = policy.dead_letter_topic(), .max_attempts = policy.max_delivery_attempts()};
 }
 
+DeadLetterPolicy EffectivePolicyOf(const pubsub::Subscription& subscription) {
+  DeadLetterPolicy policy = PolicyOf(subscription);
+  policy.delays_retries = subscription.has_retry_policy();
+  return policy;
+}
+
 Status CheckDeadLetterTopic(Broker& broker, ConsumerOptions::Resources resources,
                             const LogFunction& log, DeadLetterPolicy* policy) {
   if (policy->topic.empty()) return absl::OkStatus();
@@ -291,7 +297,7 @@ Status Reconciler::WritePolicy(Target* target) {
 
 DeadLetterPolicy Reconciler::EffectivePolicy(const std::string& subscription) const {
   const Target& target = targets_.at(subscription);
-  if (target.found) return PolicyOf(*target.found);
+  if (target.found) return EffectivePolicyOf(*target.found);
   DeadLetterPolicy declared = target.policy();
   declared.is_known = false;
   return declared;
@@ -335,7 +341,7 @@ DeadLetterPolicy ReadPolicyAgain(Broker& broker, const std::string& subscription
   if (policy.is_known) {
     const StatusOr<pubsub::Subscription> found = broker.GetSubscription(subscription);
     if (!found.ok()) return policy;
-    policy = PolicyOf(*found);
+    policy = EffectivePolicyOf(*found);
   }
   IgnoreError(CheckDeadLetterTopic(broker, resources, log, &policy), "the policy has the obstacle");
   return policy;

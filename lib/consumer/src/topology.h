@@ -33,6 +33,8 @@ struct DeadLetterPolicy {
   /// the subscription may have a policy although they are empty.
   bool is_known = true;
   std::string obstacle = {};  // if not empty, why a dead letter that is published would be lost
+  /// The subscription has a retry policy, whose delay begins when a message is returned.
+  bool delays_retries = false;
   friend bool operator==(const DeadLetterPolicy&, const DeadLetterPolicy&) = default;
 };
 

@@ -34,7 +34,7 @@ class EagerWriter final : public SinkWriter {
  public:
   EagerWriter(std::unique_ptr<RecordMapper> mapper, std::unique_ptr<FailedTaskHandler> handler,
               std::unique_ptr<TaskCreator> creator, const WriterOptions& options,
-              const HostServices& host, ResultHooks hooks);
+              const HostServices& host, ResultHooks hooks = {});
   ~EagerWriter() override;
 
   [[nodiscard]] Status Write(const AnyRecord& record) override;

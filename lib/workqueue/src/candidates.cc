@@ -8,13 +8,20 @@
 #include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
+namespace {
+
+// The probes of ten minutes.
+constexpr std::size_t kSparesMax = 100;
+
+}  // namespace
 
 Candidates::Candidates(std::size_t capacity, RunningLimits limits,
                        const Shortlist::TenantOf& tenant_of, const OutageGate* gate)
     : limits_(limits),
       gate_(*gate),
       shortlist_(capacity, tenant_of),
-      probes_(capacity, tenant_of) {}
+      probes_(capacity, tenant_of),
+      spares_(kSparesMax, tenant_of) {}
 
 bool Candidates::IsRunning(const std::string& name) const {
   return own_.contains(name) || others_.contains(name);
@@ -51,6 +58,7 @@ void Candidates::Place(Object queued, Time now) {
   Remove(queued.name);
   switch (gate_.Classify(queued)) {
     case OutageGate::Admission::kUntried:
+      if (spare_names_.contains(queued.name)) return spares_.Offer(std::move(queued), now);
       return shortlist_.Offer(std::move(queued), now);
     case OutageGate::Admission::kProbe:
       return probes_.Offer(std::move(queued), now);
@@ -62,27 +70,39 @@ void Candidates::Place(Object queued, Time now) {
 void Candidates::Remove(const std::string& name) {
   shortlist_.Remove(name);
   probes_.Remove(name);
+  spares_.Remove(name);
 }
 
 void Candidates::WatchPause(Time now) {
   const bool was_paused = std::exchange(is_paused_, gate_.IsPaused());
   if (!was_paused || is_paused_) return;
   probes_.MoveTo(shortlist_, now);
+  spares_.MoveTo(shortlist_, now);
+  spare_names_.clear();
   ++changes_;
   changed_.NotifyAll();
 }
 
 std::optional<Object> Candidates::TakeInPause(Time now, std::size_t skipped) {
   std::optional<Object> best;
-  // The shortlist may still have retries from before the pause.
-  while ((best = shortlist_.Take(live_, now, skipped)) &&
-         gate_.Classify(*best) != OutageGate::Admission::kUntried) {
+  while ((best = shortlist_.Take(live_, now, skipped))) {
+    // The shortlist may still have retries from before the pause.
+    if (gate_.Classify(*best) == OutageGate::Admission::kUntried) {
+      if (!std::exchange(may_save_spare_, false)) break;
+      spare_names_.insert(best->name);
+    }
     Place(*std::move(best), now);
   }
+  const bool is_untried = best.has_value();
+  if (!best) best = spares_.Take(live_, now, skipped);
   if (!best) best = probes_.Take(live_, now, skipped);
   if (!best) return std::nullopt;
-  const Duration wait = gate_.Admit(gate_.Classify(*best));
-  if (wait == absl::ZeroDuration()) return best;
+  const Duration wait =
+      gate_.Admit(is_untried ? OutageGate::Admission::kUntried : OutageGate::Admission::kProbe);
+  if (wait == absl::ZeroDuration()) {
+    may_save_spare_ = gate_.needs_untried_probes() && spare_names_.size() < kSparesMax;
+    return best;
+  }
   admit_at_ = now + wait;
   Place(*std::move(best), now);
   return std::nullopt;

@@ -110,6 +110,10 @@ class Candidates {
   std::uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
   Shortlist shortlist_ ABSL_GUARDED_BY(mutex_);
   Shortlist probes_ ABSL_GUARDED_BY(mutex_);  // empty outside a pause
+  /// Untried keys that are saved as probes (OutageGate::needs_untried_probes), and their names.
+  Shortlist spares_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_set<std::string> spare_names_ ABSL_GUARDED_BY(mutex_);
+  bool may_save_spare_ ABSL_GUARDED_BY(mutex_) = false;  // every second key is saved
   bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<Time> admit_at_ ABSL_GUARDED_BY(mutex_);  // if the gate has refused the last Take
   // By the names that the keys have, or would have, in queued/.

@@ -37,6 +37,8 @@ class OutageGate {
         origin_(env::SteadyClock().Now() - absl::ToChronoNanoseconds(context->Elapsed())) {}
 
   [[nodiscard]] bool IsPaused() const { return breaker_ != nullptr && breaker_->IsPaused(Now()); }
+  /// Whether a key that has failed once could probe only with its last attempt.
+  [[nodiscard]] bool needs_untried_probes() const { return attempts_max_ == 2; }
   /// These two are for a pause; see CircuitBreaker.
   [[nodiscard]] Admission Classify(const Object& queued) const {
     const std::int64_t number = std::max<std::int64_t>(AttemptsOf(queued.metadata), 0) + 1;

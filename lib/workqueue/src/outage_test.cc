@@ -87,6 +87,24 @@ TEST_F(OutageTest, KeysWithASingleAttemptStartOnlyAsProbes) {
   EXPECT_THAT(runs_, SizeIs(10));
 }
 
+TEST_F(OutageTest, WithTwoAttemptsUntriedKeysAreSavedAsProbes) {
+  EnqueueMany(0, 200);
+  Start(/*attempts_max=*/2);
+  RunFor(absl::Minutes(10));
+  EXPECT_EQ(Count("dead-letter/"), 0);
+  is_down_ = false;
+  RunFor(absl::Seconds(10));
+  EXPECT_EQ(done_, 200);
+}
+
+TEST_F(OutageTest, WithTwoAttemptsAGoodKeyBehindAThousandBadOnesRunsWithinAMinute) {
+  EnqueueMany(0, 1000);
+  MustEnqueue("good", {.priority = -1});
+  Start(/*attempts_max=*/2);
+  RunFor(absl::Minutes(1));
+  EXPECT_EQ(done_, 1);
+}
+
 TEST_F(OutageTest, GoodKeysBehindAThousandBadOnesRunWithinAMinuteAlsoAfterARestart) {
   EnqueueMany(0, 1000);
   MustEnqueue("good-1");

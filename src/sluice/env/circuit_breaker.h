@@ -50,6 +50,9 @@ class CircuitBreaker {
   /// For this part of a pause, no probe uses the last of five or more attempts.
   static constexpr Duration kLastAttemptReserve = absl::Minutes(10);
 
+  /// See MaySkip. Leaves time to reach an untried item within a minute.
+  static constexpr Duration kSkipDelay = absl::Seconds(40);
+
   /// The attempt that an item is about to make.
   struct Attempt {
     std::string_view id = {};
@@ -70,6 +73,11 @@ class CircuitBreaker {
 
   [[nodiscard]] bool IsPaused(MonotonicTime now);
   [[nodiscard]] Admission Classify(const Attempt& attempt, MonotonicTime now) const;
+  /// For a service that counts every delivery: whether to go on fetching items behind this retry,
+  /// which loses its attempt if the process stops. Restarts during an outage could use up the
+  /// attempts of the whole backlog in this way. Until the first success, the last attempt but one
+  /// is therefore skipped only after kSkipDelay, and the last one after kLastAttemptReserve.
+  [[nodiscard]] bool MaySkip(const Attempt& attempt, MonotonicTime now) const;
   /// Returns zero if the attempt may start now, and counts it as started. Otherwise returns the
   /// time after which to ask again, at most kPollInterval.
   [[nodiscard]] Duration Admit(Admission admission, MonotonicTime now);
@@ -105,6 +113,7 @@ class CircuitBreaker {
   std::uint64_t resumptions_ ABSL_GUARDED_BY(mutex_) = 0;
   int new_failures_ ABSL_GUARDED_BY(mutex_) = 0;  // since the last success
   std::optional<MonotonicTime> paused_at_ ABSL_GUARDED_BY(mutex_);
+  bool has_succeeded_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_given_up_ ABSL_GUARDED_BY(mutex_) = false;
   int probes_ ABSL_GUARDED_BY(mutex_) = 0;
   MonotonicTime probe_at_ ABSL_GUARDED_BY(mutex_);
