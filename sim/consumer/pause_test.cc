@@ -259,7 +259,7 @@ TEST_F(PauseTest, SlowRestartsDuringAnOutageDoNotUseTheLastAttemptsOfTheBacklog)
     Restart();
   }
   RunUntil(absl::Minutes(14));
-  EXPECT_GE(Stats().acknowledged, 1000 - 3 * 40);
+  EXPECT_GE(Stats().acknowledged, 1000 - 3 * 20);
 }
 
 TEST_F(PauseTest, GoodMessagesAreHandledWithinAMinuteAfterEachOfThreeRestarts) {

@@ -128,7 +128,8 @@ FlowLimit Runner::WantedFlow() const {
                  .blocked = has_idle_workers && are_queues_short ? behind : 0,
                  .is_strict = prefetch_.is_strict()};
   if (is_paused_) {
-    flow.messages = std::max(flow.messages_min, std::min(flow.messages, kPausedPrefetchMax));
+    const std::int64_t most = is_hesitating_ ? 0 : kPausedPrefetchMax;
+    flow.messages = std::max(flow.messages_min, std::min(flow.messages, most));
     flow.is_strict = true;
   }
   return flow;

@@ -172,6 +172,7 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
 
   ParkedMessages parked_ ABSL_GUARDED_BY(mutex_){settings_.bytes_max};
   bool is_paused_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_hesitating_ ABSL_GUARDED_BY(mutex_) = false;   // see CircuitBreaker::MaySkip
   When admit_at_ ABSL_GUARDED_BY(mutex_) = When::min();  // in a pause, no call starts earlier
   When review_at_ ABSL_GUARDED_BY(mutex_) = When::min();
   When recall_at_ ABSL_GUARDED_BY(mutex_) = When::min();

@@ -110,10 +110,14 @@ bool Runner::AdmitNext(When now) {
     CircuitBreaker::Attempt attempt = settler_.AttemptOf(next->attempt);
     attempt.id = next->message.message_id();
     admission = breaker.Classify(attempt, now);
-    if (admission == Admission::kUntried && !parked_.is_full()) return Admit(admission, now);
+    if (admission == Admission::kUntried && !parked_.is_full()) {
+      is_hesitating_ = false;
+      return Admit(admission, now);
+    }
     // Unless it is parked, a message expires after lease_max.
-    const bool may_skip = parked_.kept_count() < kKeptMin || breaker.MaySkip(attempt, now) ||
-                          settings_.lease_max <= CircuitBreaker::kLastAttemptReserve;
+    is_hesitating_ =
+        settings_.lease_max > CircuitBreaker::kLastAttemptReserve && !breaker.MaySkip(attempt, now);
+    const bool may_skip = !is_hesitating_ || parked_.kept_count() < kKeptMin;
     if (admission == Admission::kUntried || !may_skip || !ParkNext(now)) break;
     admission = Admission::kReserved;
   }
