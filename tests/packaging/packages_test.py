@@ -207,7 +207,7 @@ def test_virtual_time(sluice_server):
             selectors = re.findall(r"\b((?:sluice|process)_\w+)(?:{([^}]*)})?", text)
             self.assertGreater(len(selectors), 5)
             for name, labels in selectors:
-                if name.startswith("sluice_cluster_"):  # see tests/cluster/front_test.py
+                if name.startswith(("sluice_cluster_", "sluice_sink_")):  # see cluster/front_test.py and sink/outbox_service_test.py
                     continue
                 self.assertTrue(name in samples, f"{file}: {name}")
                 for label, operator, value in re.findall(r'(\w+)(=~|!=|=)"([^"]*)"', labels):
