@@ -200,6 +200,16 @@ class ServiceTest(OutboxTestCase):
                 self.assertIn(cause, self.log())
                 self.assertEqual(self.sql(f"{undo}; SELECT body FROM @"), "after")
 
+    def test_a_new_foreign_key_to_a_partition_ends_the_run(self):
+        self.sql("DROP TABLE @; CREATE TABLE @ (seq serial PRIMARY KEY, body text) PARTITION BY RANGE (seq);"
+                 "CREATE TABLE @_all PARTITION OF @ DEFAULT; INSERT INTO @ (body) VALUES ('before')")
+        run = self.start({})
+        self.await_rows(0)
+        self.sql("BEGIN; LOCK @; CREATE TABLE @_audit (seq int REFERENCES @_all ON DELETE CASCADE);"
+                 "INSERT INTO @ (body) VALUES ('after'); INSERT INTO @_audit SELECT seq FROM @; COMMIT")
+        self.assertEqual(run.wait(READY_SECONDS), 1)
+        self.assertEqual(self.sql("SELECT count(*) FROM @_audit"), "1")
+
     @unittest.skipUnless("SLUICE_SOAK_ROUNDS" in os.environ, "it takes a minute")
     def test_with_dead_letters_held_rows_fail_the_health_check_but_not_the_run(self):
         self.sql("INSERT INTO @ (body) SELECT NULL FROM generate_series(1, 10)")

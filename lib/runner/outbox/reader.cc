@@ -15,8 +15,8 @@ namespace {
 
 constexpr Duration kOutboxStatementTimeout = absl::Minutes(1);
 constexpr std::chrono::seconds kOutboxOpenWait{30};
-// A table that seems empty is checked less often. Row security could be hiding its rows.
-constexpr std::chrono::seconds kIdleInspectInterval{5};
+// For changes that the table's fingerprint does not show, such as that of the user's roles.
+constexpr std::chrono::seconds kInspectInterval{5};
 constexpr std::string_view kLockNotAvailable = "55P03";
 
 bool IsRetried(const Status& status) {
@@ -65,7 +65,7 @@ StatusOr<bool> OutboxReader::Inspect() {
   if (table.server_start() != table_.server_start()) {
     SLUICE_ASSIGN_OR_RETURN(system_id_, OutboxTable::ReadSystemId(*connection_));
   }
-  inspect_at_ = std::chrono::steady_clock::now() + kIdleInspectInterval;
+  inspect_at_ = std::chrono::steady_clock::now() + kInspectInterval;
   const bool has_changed = table.definition() != table_.definition();
   table_ = std::move(table);
   return has_changed;
@@ -81,8 +81,9 @@ StatusOr<bool> OutboxReader::InspectInOwnTransaction() {
 StatusOr<std::optional<OutboxBatch>> OutboxReader::TryLock(const RowSelection& selection,
                                                            bool is_one_by_one) {
   if (connection_ == nullptr) SLUICE_RETURN_IF_ERROR(Connect());
+  std::string fingerprint;
   StatusOr<OutboxBatch> batch = [&]() -> StatusOr<OutboxBatch> {
-    SLUICE_RETURN_IF_ERROR(table_.BeginOnTable(*connection_));
+    SLUICE_ASSIGN_OR_RETURN(fingerprint, table_.BeginOnTable(*connection_));
     return is_one_by_one ? table_.LockOneByOne(*connection_, selection)
                          : table_.Lock(*connection_, selection);
   }();
@@ -96,9 +97,12 @@ StatusOr<std::optional<OutboxBatch>> OutboxReader::TryLock(const RowSelection& s
     if (is_of_a_value && !is_one_by_one) return TryLock(selection, /*is_one_by_one=*/true);
     return batch.status();
   }
-  if (!batch->rows.empty() || stops_when_empty_ ||
+  const bool may_have_changed =
+      fingerprint.empty() ? !batch->rows.empty() : fingerprint != fingerprint_;
+  if (may_have_changed || (batch->rows.empty() && stops_when_empty_) ||
       std::chrono::steady_clock::now() >= inspect_at_) {
     SLUICE_ASSIGN_OR_RETURN(const bool has_changed, Inspect());
+    fingerprint_ = std::move(fingerprint);
     if (has_changed) {
       SLUICE_RETURN_IF_ERROR(connection_->ExecuteScript("ROLLBACK"));
       return std::nullopt;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A run's connection to its table. It reconnects with backoff, and checks the table again in every
-// transaction that reads rows, so that a migration has the same result as at startup.
+// A run's connection to its table. It reconnects with backoff, and checks the table again whenever
+// its definition may have changed, so that a migration has the same result as at startup.
 //
 // Threading: one thread; calls block.
 // Failure: an error ends the run. A failure that is retried is a warning, and ends the transaction.
@@ -69,6 +69,7 @@ class OutboxReader {
   std::unique_ptr<postgres::Connection> connection_;
   std::uint64_t connections_ = 0;
   OutboxTable table_;
+  std::string fingerprint_;  // of `table_`, if a transaction on it has inspected it
   std::string system_id_;
   env::MonotonicTime inspect_at_;
   env::MonotonicTime retry_at_;

@@ -37,7 +37,7 @@ SELECT format('%s.%I', relnamespace::regnamespace, relname), t.oid::text,
      SELECT FROM pg_policy, unnest(polroles) r
      WHERE polrelid = t.oid AND polpermissive AND polqual IS NOT NULL AND polcmd::text IN ('*', command)
        AND CASE r WHEN 0 THEN true ELSE pg_has_role(r, 'USAGE') END)),
-  pg_postmaster_start_time()
+  pg_postmaster_start_time(), quote_literal(format('%s.%I', relnamespace::regnamespace, relname))
 FROM pg_class t
   LEFT JOIN pg_index ON indrelid = t.oid AND indisprimary AND indnkeyatts = 1
   LEFT JOIN pg_attribute k ON k.attrelid = t.oid AND k.attnum = indkey[0]
@@ -68,7 +68,16 @@ enum Inspected : unsigned char {
   kReferencingTable,
   kMissingPolicies,
   kServerStart,
+  kNameLiteral,
 };
+
+// Every change of the catalog writes new versions of its rows. Keys, policies and defaults depend
+// on the table.
+constexpr std::string_view kFingerprintSql = R"sql(
+SELECT concat(c.oid, ' ', c.xmin, ' ', pg_postmaster_start_time(),
+  ARRAY(SELECT xmin FROM pg_attribute WHERE attrelid = c.oid),
+  ARRAY(SELECT xmin FROM pg_depend WHERE refclassid = c.tableoid AND refobjid = c.oid))
+FROM pg_class c WHERE c.oid = {}::regclass AND NOT relhassubclass)sql";
 
 // There is no cursor, because transactions do not commit in the order of their keys.
 constexpr std::string_view kLockRowsSql = R"sql(
@@ -151,9 +160,13 @@ Status OutboxTable::Begin(postgres::Connection& connection) {
 }
 
 // The delete needs this lock anyway. It does not conflict with the application's reads and writes.
-Status OutboxTable::BeginOnTable(postgres::Connection& connection) const {
-  return connection.ExecuteScript(fmt::format("{}{} LOCK {} IN ROW EXCLUSIVE MODE", kBeginSql,
-                                              postgres::kRestoreSearchPathSql, name_));
+StatusOr<std::string> OutboxTable::BeginOnTable(postgres::Connection& connection) const {
+  SLUICE_ASSIGN_OR_RETURN(
+      const postgres::Row fingerprint,
+      connection.QueryScript(fmt::format(
+          "{}{} LOCK {} IN ROW EXCLUSIVE MODE; {}", kBeginSql, postgres::kRestoreSearchPathSql,
+          name_, fmt::format(fmt::runtime(kFingerprintSql), name_literal_))));
+  return std::string(fingerprint.Bytes(0));
 }
 
 StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection,
@@ -162,6 +175,7 @@ StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection,
   SLUICE_RETURN_IF_ERROR(CheckInspected(row, name));
   OutboxTable table;
   table.name_ = row.Bytes(kTableName);
+  table.name_literal_ = row.Bytes(kNameLiteral);
   table.oid_ = row.Bytes(kOid);
   table.key_ = row.Bytes(kKeyName);
   table.key_type_ = row.Bytes(kKeyType);

@@ -55,7 +55,9 @@ class OutboxTable {
   static StatusOr<std::string> ReadSystemId(postgres::Connection& connection);
 
   /// Begins a transaction during which no column, policy or foreign key of the table can change.
-  Status BeginOnTable(postgres::Connection& connection) const;
+  /// Returns a text that changes with these, and costs far less than Inspect. It is empty for a
+  /// table with partitions or children, which it does not cover.
+  StatusOr<std::string> BeginOnTable(postgres::Connection& connection) const;
   StatusOr<OutboxBatch> Lock(postgres::Connection& connection, const RowSelection& selection) const;
   /// The same with a statement for each row, so that a value that the server cannot render is a
   /// defect of its row. The keys need not be valid values of the primary key.
@@ -82,6 +84,7 @@ class OutboxTable {
 
   // As the server has quoted them.
   std::string name_;
+  std::string name_literal_;
   std::string key_;
   std::string key_type_;
 
