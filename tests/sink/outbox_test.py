@@ -123,7 +123,7 @@ class OutboxTest(OutboxTestCase):
     def test_the_guard_holds_a_limited_number_of_rows(self):
         self.sql("INSERT INTO @ (body) SELECT NULL FROM generate_series(1, 12000)")
         self.assertEqual(self.start(self.dead_letters).wait(READY_SECONDS), 1)
-        self.assertIn("10000 rows failed and stay in the table", self.log())
+        self.assertRegex(self.log(), r"10\d{3} rows failed and stay in the table")  # the last batch can exceed the limit
         self.assertEqual(self.letters(), [])
 
     def test_bytes_that_are_not_text_concern_only_their_row(self):
