@@ -39,9 +39,7 @@ StatusOr<std::unique_ptr<OutboxReader>> OutboxReader::Open(const RunnerOptions& 
   const auto deadline = std::chrono::steady_clock::now() + kOutboxOpenWait;
   for (Status status = reader->Connect(); !status.ok(); status = reader->Connect()) {
     // A database that responds, but has the table locked, is waited for.
-    const bool is_locked =
-        reader->connection_ != nullptr && reader->connection_->sqlstate() == kLockNotAvailable;
-    if (!is_locked && std::chrono::steady_clock::now() >= deadline) return status;
+    if (!reader->is_table_locked() && std::chrono::steady_clock::now() >= deadline) return status;
     SLUICE_RETURN_IF_ERROR(reader->Recover(status));
     env::SleepFor(absl::FromChrono(reader->retry_at_ - std::chrono::steady_clock::now()));
   }
@@ -128,10 +126,14 @@ StatusOr<bool> OutboxReader::DeleteAndCommit(const std::vector<std::string_view>
   return true;
 }
 
+bool OutboxReader::is_table_locked() const {
+  return connection_ != nullptr && connection_->sqlstate() == kLockNotAvailable;
+}
+
 Status OutboxReader::Recover(const Status& status) {
   is_down_ = true;
   // The connection is kept while a migration runs, so that VersionOf stays the same.
-  const bool is_locked = connection_ != nullptr && connection_->sqlstate() == kLockNotAvailable;
+  const bool is_locked = is_table_locked();
   if (!is_locked || !connection_->ExecuteScript("ROLLBACK").ok()) connection_.reset();
   if (!IsRetried(status)) return status;
   const env::MonotonicTime now = std::chrono::steady_clock::now();

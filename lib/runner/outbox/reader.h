@@ -56,6 +56,8 @@ class OutboxReader {
   StatusOr<bool> Inspect();
   StatusOr<bool> InspectInOwnTransaction();
   StatusOr<std::optional<OutboxBatch>> TryLock(const RowSelection& selection, bool is_one_by_one);
+  /// Whether the last statement timed out waiting for another transaction's lock.
+  [[nodiscard]] bool is_table_locked() const;
   /// Schedules a retry if `status` allows one, and otherwise returns it.
   Status Recover(const Status& status);
 
