@@ -16,6 +16,9 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   set(deps_dir "${PROJECT_BINARY_DIR}/deps")
 endif()
 set(SLUICE_DEPS_DIR "${deps_dir}" CACHE PATH "Where fetched build inputs are kept")
+# Output is not captured, because it would be lost if ctest ended the test at its timeout.
+set(SLUICE_PYTEST "${SLUICE_DEPS_DIR}/venv/bin/python" -m pytest --verbose --capture=no
+  "--build=${PROJECT_BINARY_DIR}" "--deps=${SLUICE_DEPS_DIR}")
 
 # With the thread sanitizer, protobuf's headers add a member to each message. The distribution's
 # library is built without it, so such a build cannot use messages.

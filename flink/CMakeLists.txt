@@ -1,24 +1,24 @@
 # The tests of the sink for Apache Flink: all of them with Flink 2, some with Flink 1.20, and the rest of
 # these in `make soak`. They need what `tools/bootstrap flink` installs, and fail without it.
-if(NOT TARGET sluice_sink_bridge)
+if(NOT TARGET sluice_sink_bridge OR NOT COMMAND sluice_pytest)
   return()
 endif()
 
-function(sluice_flink_test name version label)
+function(sluice_flink_test name version labels)
   add_test(NAME ${name}
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" ${ARGN} --flink ${version} --build "${PROJECT_BINARY_DIR}"
       --repository "${SLUICE_DEPS_DIR}/flink/repository")
   # Tests of one version compile into the same folder. Time for downloads counts, too.
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 RESOURCE_LOCK flink_${version})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1800 RESOURCE_LOCK flink_${version})
 endfunction()
 
-sluice_flink_test(flink_unit 2 flink unit)
-sluice_flink_test(flink_cluster 2 flink cluster)
-sluice_flink_test(flink_example 2 flink example stream)
-sluice_flink_test(flink_1_20_smoke 1.20 flink smoke)
+sluice_flink_test(flink_unit 2 "flink;soak" unit)
+sluice_flink_test(flink_cluster 2 "flink;soak" cluster)
+sluice_flink_test(flink_example 2 "flink;soak" example stream)
+sluice_flink_test(flink_1_20_smoke 1.20 "flink;soak" smoke)
 
 # A platform for which the jar has no helper.
-sluice_flink_test(flink_example_riscv64 2 flink example stream --records 1000)
+sluice_flink_test(flink_example_riscv64 2 "flink;soak" example stream --records 1000)
 sluice_flink_test(flink_example_sql_riscv64 2 soak-only example sql)
 set_tests_properties(flink_example_riscv64 flink_example_sql_riscv64 PROPERTIES
   ENVIRONMENT JAVA_TOOL_OPTIONS=-Dos.arch=riscv64
@@ -37,9 +37,9 @@ sluice_flink_test(flink_quickstart 2 soak-only quickstart)
 # The images of Flink have an older C library than the machine that builds the helper.
 if(NOT SLUICE_SANITIZE)
   add_test(NAME flink_helper_is_static COMMAND ldd "$<TARGET_FILE:sluice_sink_bridge>")
-  set_tests_properties(flink_helper_is_static PROPERTIES LABELS flink TIMEOUT 30 ENVIRONMENT LC_ALL=C
+  set_tests_properties(flink_helper_is_static PROPERTIES LABELS "flink;soak" TIMEOUT 30 ENVIRONMENT LC_ALL=C
     PASS_REGULAR_EXPRESSION "not a dynamic executable|statically linked")
-  sluice_flink_test(flink_jars 2 flink check)
+  sluice_flink_test(flink_jars 2 "flink;soak" check)
 
   # These download what a user's project needs, such as Flink 2.2.
   sluice_flink_test(flink_consumer 2 soak-only consumer)
@@ -47,27 +47,16 @@ if(NOT SLUICE_SANITIZE)
   sluice_flink_test(flink_1_20_consumer 1.20 soak-only consumer)
 endif()
 
-add_test(NAME flink_client_identity
-  COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/admin/client_identity_test.py"
-    --server "${PROJECT_BINARY_DIR}/sluice" --flink-repository "${SLUICE_DEPS_DIR}/flink/repository" -k flink)
-set_tests_properties(flink_client_identity PROPERTIES LABELS soak-only TIMEOUT 900 RESOURCE_LOCK flink_2)
+sluice_pytest(flink_client_identity admin/client_identity_test.py -k for_flink --soak LABELS soak-only TIMEOUT 900)
 
 # SLUICE_SOAK_ROUNDS sets the number of kills.
-foreach(run "flink_kill_rounds;native" "flink_kill_rounds_java;java")
-  list(POP_FRONT run name delivery)
-  add_test(NAME ${name}
-    COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" "${PROJECT_SOURCE_DIR}/tests/crash/flink_kill_test.py"
-      --build "${PROJECT_BINARY_DIR}" --repository "${SLUICE_DEPS_DIR}/flink/repository" --delivery ${delivery})
-  set_tests_properties(${name} PROPERTIES LABELS soak-only TIMEOUT 7200 RESOURCE_LOCK flink_2)
-endforeach()
+sluice_pytest(flink_kill_rounds crash/flink_kill_test.py -k native LABELS soak-only TIMEOUT 7200)
+sluice_pytest(flink_kill_rounds_java crash/flink_kill_test.py -k java LABELS soak-only TIMEOUT 7200)
 
 # Runs with a project in Google's service, and is skipped without one. The same test also runs with Sluice.
-foreach(run "conformance_google_flink;conformance" "conformance_google_flink_here;soak-only;--sluice")
-  list(POP_FRONT run name label)
-  add_test(NAME ${name}
-    COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python"
-      "${PROJECT_SOURCE_DIR}/tests/conformance/google/google_flink_test.py"
-      --build "${PROJECT_BINARY_DIR}" --repository "${SLUICE_DEPS_DIR}/flink/repository" ${run})
-  set_tests_properties(${name} PROPERTIES
-    LABELS ${label} TIMEOUT 900 SKIP_RETURN_CODE 77 RESOURCE_LOCK flink_2)
-endforeach()
+sluice_pytest(conformance_google_flink conformance/google/google_flink_test.py --google LABELS flink TIMEOUT 900)
+sluice_pytest(conformance_google_flink_here conformance/google/google_flink_test.py LABELS soak-only TIMEOUT 900)
+
+set_tests_properties(
+  flink_client_identity flink_kill_rounds flink_kill_rounds_java conformance_google_flink conformance_google_flink_here
+  PROPERTIES RESOURCE_LOCK flink_2)

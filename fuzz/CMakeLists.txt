@@ -17,7 +17,7 @@ endif()
 
 sluice_executable(fuzz_corpus SOURCES corpus_main.cc DEPS sluice_fuzz_targets CLI11::CLI11 fmt::fmt)
 add_test(NAME fuzz_corpus COMMAND fuzz_corpus "${CMAKE_CURRENT_SOURCE_DIR}/corpus")
-set_tests_properties(fuzz_corpus PROPERTIES LABELS fuzz TIMEOUT 300)
+set_tests_properties(fuzz_corpus PROPERTIES LABELS simulation TIMEOUT 300)
 
 option(SLUICE_FUZZER "Build sluice_fuzz on libFuzzer (clang only)" OFF)
 if(SLUICE_FUZZER)

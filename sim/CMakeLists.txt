@@ -54,6 +54,7 @@ foreach(clients tasks messages both flows jobs)
     COMMAND sluice_sim --clients ${clients} --seeds ${seeds_of_${clients}})
   set_tests_properties(simulation_of_${clients} PROPERTIES TIMEOUT 900 LABELS "simulation")
 endforeach()
+set_tests_properties(simulation_of_tasks simulation_of_both PROPERTIES LABELS "unit")  # the short simulation of `make test`
 foreach(clients tasks messages both flows jobs)
   add_test(NAME simulation_of_${clients}_soak
     COMMAND sh -c "exec $<TARGET_FILE:sluice_sim> --clients ${clients} --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")

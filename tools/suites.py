@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Assigns each test to a suite, and states which modules it covers.
+"""States which tools each suite needs, and which modules each test covers.
 
-A suite is what a target of the Makefile runs. `make check` selects tests by the modules that they cover. A test also
-covers the folder that defines it, so unit tests need no rule. Any other test without a rule is an error.
+A suite is the ctest label that a target of the Makefile runs. `make check` selects tests by the modules that they cover.
+A test also covers the folder that defines it, so unit tests need no rule. A test of tests/ without a rule is an error.
 """
 
 from __future__ import annotations
@@ -52,101 +52,111 @@ GENERATED_HEADERS = "sluice sluice_proto_pubsub sluice_proto_interop_messages"
 @dataclasses.dataclass(frozen=True)
 class Rule:
     names: str  # a regular expression
-    suite: str
     covers: str = ""  # folders, or suffixes such as *.js
-    targets: str = ""  # what must be built in addition to the programs among the test's arguments
+    targets: str = ""  # what must be built in addition to the programs that the test names
 
 
 # The first matching rule applies.
 RULES = [
-    Rule("tidy_(rules|format|python|types|shell|self_test|suites)", "static"),
-    Rule("tidy_lint", "lint", targets=GENERATED_HEADERS),
-    Rule("tidy_go_.*", "lint", "*.go"),
-    Rule("tidy_java", "lint", "*.java"),
-    Rule("tidy_javascript", "lint", "*.js *.mjs *.cjs *.ts"),
-    Rule("tidy_pages", "lint", "src/pages src/responses"),
-    Rule("tidy_npm_types", "lint", "packaging/npm"),
-    Rule("tidy_workflows", "lint", ".github"),
-    Rule("tidy_bench_starts", "lint", "bench tests/support"),
-    Rule("tidy_build_tools", "lint", "tools"),
+    Rule("tidy_python"),  # so that the rule for Python clients below does not match
+    Rule("tidy_lint", targets=GENERATED_HEADERS),
+    Rule("tidy_go_.*", "*.go"),
+    Rule("tidy_java", "*.java"),
+    Rule("tidy_javascript", "*.js *.mjs *.cjs *.ts"),
+    Rule("tidy_pages", "src/pages src/responses"),
+    Rule("tidy_npm_types", "packaging/npm"),
+    Rule("tidy_workflows", ".github"),
+    Rule("tidy_bench_starts", "bench tests/support"),
+    Rule("tidy_build_tools", "tools"),
 
-    Rule("admin_test", "unit", "src/config src/responses src/telemetry"),
-    Rule("engine(_real)?_test", "unit", f"{STORAGE} src/journal"),
-    Rule("front(_pubsub)?_test", "unit", "src/api src/core src/shards"),
-    Rule("workqueue_cloud_test|work_queue_conditions", "unit", "lib/workqueue"),
-    Rule("released_program_.*", "unit", "lib/gcp lib/sink src/sluice"),
-    Rule("consumer_pause_test", "unit", "lib/consumer lib/gcp"),
-    Rule(".*_test", "unit"),
-    Rule("simulation_of_(tasks|both)", "unit", STORAGE, "sluice_sim"),
+    Rule("admin_test", "src/config src/responses src/telemetry"),
+    Rule("engine(_real)?_test", f"{STORAGE} src/journal"),
+    Rule("front(_pubsub)?_test", "src/api src/core src/shards"),
+    Rule("workqueue_cloud_test|work_queue_conditions", "lib/workqueue"),
+    Rule("released_program_.*", "lib/gcp lib/sink src/sluice"),
+    Rule("consumer_pause_test", "lib/consumer lib/gcp"),
+    Rule(".*_test"),
 
-    Rule("simulation_of_cluster_.*", "simulation", "src/engine src/journal", "sluice_sim"),
-    Rule("simulation_of_.*", "simulation", STORAGE, "sluice_sim"),
-    Rule("repair_simulation.*", "simulation", "src/journal", "sluice_repair_sim"),
-    Rule("sink_simulation.*", "simulation", "lib/sink", "sluice_sink_sim"),
-    Rule("consumer_simulation.*", "simulation", "lib/consumer", "sluice_consumer_sim"),
-    Rule("source_simulation.*", "simulation", "lib/runner", "sluice_source_sim"),
-    Rule("fuzz_corpus", "simulation", f"{STORAGE} {TRANSPORT} src/api src/config src/front lib/runner"),
+    Rule("simulation_of_cluster_.*", "src/engine src/journal", "sluice_sim"),
+    Rule("simulation_of_.*", STORAGE, "sluice_sim"),
+    Rule("repair_simulation.*", "src/journal", "sluice_repair_sim"),
+    Rule("sink_simulation.*", "lib/sink", "sluice_sink_sim"),
+    Rule("consumer_simulation.*", "lib/consumer", "sluice_consumer_sim"),
+    Rule("source_simulation.*", "lib/runner", "sluice_source_sim"),
+    Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/config src/front lib/runner"),
 
-    Rule("flink_.*|conformance_google_flink", "flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
-    Rule("cluster|shards_failover", "cluster", CLUSTER),
-    Rule("sink_outbox.*", "cluster", "lib/runner src/postgres src/cli/sink"),
-    Rule("shards_.*", "cluster", f"{SHARDS} src/admin src/responses src/cli/remote"),
-    Rule("pages_browser", "browser", "src/pages src/admin src/responses"),
-    Rule("reverse_proxy", "browser", f"{TRANSPORT} docs/examples lib/gcp src/admin src/pages"),
-    Rule("package_.*", "packages", "cmake src/sluice", "all"),
-    Rule("packaging.*", "packages", "packaging"),
-    Rule("manual_.*", "manual", "README.md docs/examples docs/guides docs/operations/shards.md", "all"),
+    Rule("flink_.*|conformance_google_flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
+    Rule("cluster|shards_failover", f"{CLUSTER} tests/support"),
+    Rule("sink_outbox.*", "lib/runner src/postgres src/cli/sink"),
+    Rule("shards_.*", f"{SHARDS} src/admin src/responses src/cli/remote tests/support"),
+    Rule("pages_browser", "src/pages src/admin src/responses"),
+    Rule("reverse_proxy", f"{TRANSPORT} docs/examples lib/gcp src/admin src/pages"),
+    Rule("package_.*", "cmake src/sluice", "all"),
+    Rule("packaging.*", "packaging"),
+    Rule("manual_.*", "README.md docs/examples docs/guides docs/operations/shards.md", "all"),
 
-    Rule("api_published", "clients", "proto", "sluice_proto_interop_messages"),
-    Rule(".*_shards", "clients", SHARDS),
-    Rule("conformance_(http2|interop|reflection)|idle_.*", "clients", TRANSPORT),
-    Rule("conformance_(node_.*|go|java|gcloud)|pubsub_node|quickstart_kill", "clients", f"{TRANSPORT} src/api src/front"),
-    Rule("conformance_google(_pubsub|_sink)?", "clients"),
-    Rule("burn_in.*", "clients", "src/dispatch src/engine"),
+    Rule("api_published", "proto", "sluice_proto_interop_messages"),
+    Rule(".*_shards", SHARDS),
+    Rule("conformance_(http2|interop|reflection)|idle_.*", TRANSPORT),
+    Rule("conformance_(node_.*|go|java|gcloud)|pubsub_node|quickstart_kill", f"{TRANSPORT} src/api src/front"),
+    Rule("conformance_google(_pubsub|_sink)?"),
+    Rule("burn_in.*", "src/dispatch src/engine"),
 
-    Rule("consumer_(conformance_.*|kill_rounds)", "libraries", "lib/consumer lib/gcp"),
-    Rule("work_(services.*|takeover|.*cloud)", "libraries", WORK),
+    Rule("consumer_(conformance_.*|kill_rounds)", "lib/consumer lib/gcp"),
+    Rule("work_(services.*|takeover|.*cloud)", WORK),
 
-    Rule("sink_.*|conformance_google_sink_here", "server", SINK),
-    Rule("consume", "server", CONSUMER),
-    Rule("consumer_outage", "server", f"{CONSUMER} {WORK}"),
-    Rule("(released_)?work_queue.*", "server", WORK),
-    Rule("released_command_lines|wrong_server", "server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
-    Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", "server", API),
-    Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|log_loss|clock|released_data|unique_ids", "server",
+    Rule("sink_.*|conformance_google_sink_here", SINK),
+    Rule("consume", CONSUMER),
+    Rule("consumer_outage", f"{CONSUMER} {WORK}"),
+    Rule("(released_)?work_queue.*", WORK),
+    Rule("released_command_lines|wrong_server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
+    Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", API),
+    Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|log_loss|clock|released_data|unique_ids",
          f"{STORAGE} src/front src/server"),
-    Rule("access.*|client_identity", "server", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
-    Rule("audit|flow_control|history|http_in_practice|jobs|project_hints|signatures", "server", f"{ADMIN} {API}"),
-    Rule("deliveries|https", "server", "src/dispatch src/config src/engine src/net"),
+    Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
+    Rule("audit|flow_control|history|http_in_practice|jobs|project_hints|signatures", f"{ADMIN} {API}"),
+    Rule("deliveries|https", "src/dispatch src/config src/engine src/net"),
     Rule(".*commands|dead_letters|operations|queue_faults|removals|reset|restarts|pubsub_(settings|faults|explain)",
-         "server", f"{ADMIN} {ENGINE}"),
+         f"{ADMIN} {ENGINE}"),
 ]
 
 
 @dataclasses.dataclass
 class Test:
     name: str
+    suite: str
     folder: str  # of the CMakeLists.txt that defines it
-    paths: list[str]  # those in its arguments and environment, relative to the top of the tree
+    paths: list[str]  # those in its arguments, environment and required files, relative to the top of the tree
 
     @property
     def rule(self) -> Rule:
         for rule in RULES:
             if re.fullmatch(rule.names, self.name):
                 return rule
-        raise SystemExit(f"the test {self.name} belongs to no suite; add it to RULES in tools/suites.py")
+        if self.folder == "tests":
+            raise SystemExit(f"the test {self.name} covers no module; add it to RULES in tools/suites.py")
+        return Rule(self.name)
+
+
+def suite_of(name: str, labels: list[str]) -> str:
+    found = [label for label in labels if label in TOOLS]
+    if len(found) != 1:
+        raise SystemExit(f"the test {name} needs exactly one of these labels: {', '.join(TOOLS)}, soak-only")
+    return found[0]
 
 
 def list_tests(build: pathlib.Path) -> list[Test]:
-    """The tests of a build folder, without soak tests and benchmarks."""
+    """The tests of a build folder, without those that only `make soak` runs."""
     listing = subprocess.check_output(
-        ["ctest", "--test-dir", str(build), "--show-only=json-v1", "--label-exclude", "soak|bench"], text=True)
+        ["ctest", "--test-dir", str(build), "--show-only=json-v1", "--label-exclude", "soak-only"], text=True)
     tests = []
     for test in json.loads(listing)["tests"]:
         properties = {each["name"]: each["value"] for each in test["properties"]}
-        words = test.get("command", []) + [each.partition("=")[2] for each in properties.get("ENVIRONMENT", [])]
-        paths = [os.path.relpath(word, ROOT) for word in words if word.startswith("/")]
-        tests.append(Test(test["name"], os.path.relpath(properties["WORKING_DIRECTORY"], build), paths))
+        words = test.get("command", []) + properties.get("ENVIRONMENT", []) + properties.get("REQUIRED_FILES", [])
+        # A path may be the value in NAME=PATH, or the file in pytest's FILE::CASE.
+        paths = [os.path.relpath(found[1], ROOT) for word in words if (found := re.match(r"(?:[\w-]+=)?(/[^:]*)", word))]
+        tests.append(Test(test["name"], suite_of(test["name"], properties.get("LABELS", [])),
+                          os.path.relpath(properties["WORKING_DIRECTORY"], build), paths))
     return tests
 
 

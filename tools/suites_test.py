@@ -20,7 +20,6 @@ check, response_types = map(load, ("check", "response-types"))
 class TableTest(unittest.TestCase):
     def test_the_makefile_and_the_workflow_run_every_suite(self):
         others = set(suites.TOOLS) - {"static", "server", "unit"}
-        self.assertEqual({rule.suite for rule in suites.RULES}, set(suites.TOOLS))
         self.assertEqual(set(re.search(r"SUITES := (.*)", (suites.ROOT / "Makefile").read_text())[1].split()), others)
         workflow = (suites.ROOT / ".github/workflows/test.yml").read_text()
         self.assertEqual(set(re.findall(r"- test-(\w+)", workflow)), others | {"sanitizers"})
@@ -32,8 +31,14 @@ class TableTest(unittest.TestCase):
         self.assertEqual(modules - covered, set())
 
     def test_a_test_without_a_suite_is_an_error(self):
-        with self.assertRaisesRegex(SystemExit, "belongs to no suite"):
-            print(Test("something_new", "tests", []).rule)
+        self.assertEqual(suites.suite_of("something_new", ["server", "soak"]), "server")
+        for labels in ([], ["soak"], ["server", "unit"]):
+            with self.assertRaisesRegex(SystemExit, "needs exactly one of these labels"):
+                suites.suite_of("something_new", labels)
+
+    def test_a_test_of_the_binary_that_covers_nothing_is_an_error(self):
+        with self.assertRaisesRegex(SystemExit, "covers no module"):
+            print(Test("something_new", "server", "tests", []).rule)
 
     def test_exempt_files_exist(self):
         for name in re.findall(r"^\[(.*)\]", (HERE / "exemptions.txt").read_text(), re.M):
@@ -42,15 +47,16 @@ class TableTest(unittest.TestCase):
 
 class CheckTest(unittest.TestCase):
     TESTS = [
-        Test("log_test", "src/log", []),
-        Test("logging_test", "src/logging", []),
-        Test("env_test", "src/env", []),
-        Test("staged_test", "lib/sink/src/staged", []),
-        Test("simulation_of_tasks", "sim", []),
-        Test("sink_python", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
-        Test("sink_recovery", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
-        *(Test(name, "tests", []) for name in ("cluster", "commands", "shards_routing", "errors_python")),
-        Test("tidy_go_vet", "..", []),
+        Test("log_test", "unit", "src/log", []),
+        Test("logging_test", "unit", "src/logging", []),
+        Test("env_test", "unit", "src/env", []),
+        Test("staged_test", "unit", "lib/sink/src/staged", []),
+        Test("simulation_of_tasks", "unit", "sim", []),
+        Test("sink_python", "server", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
+        Test("sink_recovery", "server", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
+        *(Test(name, "cluster", "tests", []) for name in ("cluster", "shards_routing")),
+        *(Test(name, "server", "tests", []) for name in ("commands", "errors_python")),
+        Test("tidy_go_vet", "lint", "..", []),
     ]
 
     def test_a_file_selects_the_tests_that_cover_it(self):

@@ -5,12 +5,10 @@
 import importlib.machinery
 import importlib.util
 import pathlib
-import sys
 import tempfile
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))  # for what tidy imports
 LOADER = importlib.machinery.SourceFileLoader("tidy", str(HERE / "tidy"))
 tidy = importlib.util.module_from_spec(importlib.util.spec_from_loader("tidy", LOADER))
 LOADER.exec_module(tidy)

@@ -80,4 +80,4 @@ sluice_test(cli_smoke_test
   DEPS sluice_cli
   DEFINITIONS SLUICE_BINARY="$<TARGET_FILE:sluice>"
   PROGRAMS sluice
-  LABELS smoke)
+  LABELS unit)

@@ -32,8 +32,6 @@ if(SLUICE_TESTS)
 endif()
 if(SLUICE_TESTS AND SLUICE_SANITIZE STREQUAL "thread")
   add_test(NAME postgres_journal
-    COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" -m unittest -v journal_test.PostgresJournalTest
-    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}/tests/cluster")
-  set_tests_properties(postgres_journal PROPERTIES TIMEOUT 600 ENVIRONMENT
-    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;SLUICE_JOURNAL_DRIVER=$<TARGET_FILE:journal_driver>")
+    COMMAND ${SLUICE_PYTEST} "${PROJECT_SOURCE_DIR}/tests/cluster/journal_test.py::PostgresJournalTest")
+  set_tests_properties(postgres_journal PROPERTIES TIMEOUT 600 LABELS cluster)
 endif()

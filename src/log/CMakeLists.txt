@@ -23,11 +23,11 @@ sluice_test(log_test
 sluice_test(log_damage_test OPTIMISED
   SOURCES log_damage_test.cc
   DEPS sluice_log sluice_env_sim
-  LABELS model
+  LABELS unit soak model
   TIMEOUT 900)
 
 sluice_test(log_model_test OPTIMISED
   SOURCES log_model_test.cc
   DEPS sluice_log sluice_env_sim
-  LABELS model
+  LABELS unit soak model
   TIMEOUT 300)

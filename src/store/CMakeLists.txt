@@ -29,10 +29,10 @@ if(NOT SLUICE_CORE_ONLY)
   sluice_test(store_rocksdb_model_test
     SOURCES rocksdb_store_model_test.cc
     DEPS sluice_store_rocksdb
-    LABELS model)
+    LABELS unit soak model)
 
   sluice_test(store_kill_test
     SOURCES rocksdb_store_kill_test.cc
     DEPS sluice_store_rocksdb
-    LABELS crash)
+    LABELS unit soak crash)
 endif()

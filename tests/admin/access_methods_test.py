@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each method of each API, over gRPC and REST, and each call of the admin API, with each role: the server allows
 what docs/reference/access.md says. The methods are those that the server itself describes, so that none is left out.
-Run: access_methods_test.py --server BINARY
 """
 
-import argparse
 import json
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 import urllib.error
 import urllib.request
@@ -19,10 +16,9 @@ from google.api import annotations_pb2
 from google.protobuf import descriptor_pool
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, scratch  # noqa: E402
+from options import BINARY
+from server import Server, scratch
 
-BINARY = None
 SOON = 20  # seconds; the limit for waiting
 ROLES = ("reader", "sender", "receiver", "operator", "admin")
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/access.md"
@@ -159,11 +155,3 @@ class Methods(unittest.TestCase):
                 with self.subTest(request=f"{verb} {path}", role=role):
                     status = self.request(verb, path, role, None if verb == "GET" else BODY)
                     self.assertEqual(status not in (401, 403), allowed is None or role in allowed, status)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server
-    unittest.main(argv=[sys.argv[0], *rest])

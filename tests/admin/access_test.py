@@ -1,16 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access control of the real binary, with Google's Python clients over TLS, client certificates, and HTTP.
-Run: access_test.py --server BINARY
-"""
+"""Access control of the real binary, with Google's Python clients over TLS, client certificates, and HTTP."""
 
-import argparse
 import http.server
 import json
 import pathlib
 import signal
 import ssl
 import subprocess
-import sys
 import threading
 import time
 import unittest
@@ -29,12 +25,11 @@ from google.pubsub_v1 import PublisherClient, SubscriberClient
 from google.pubsub_v1.services.publisher.transports import PublisherGrpcTransport
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from certificates import Authority  # noqa: E402
-from server import Server, Target, scratch, wait_until  # noqa: E402
-from tokens import claims_of  # noqa: E402
+from certificates import Authority
+from options import BINARY
+from server import Server, Target, scratch, wait_until
+from tokens import claims_of
 
-BINARY = None
 SOON = 20  # seconds; the limit for waiting
 ACCOUNT = "robot@p.iam.gserviceaccount.com"
 PARENT = "projects/p/locations/l"
@@ -768,11 +763,3 @@ class Settings(unittest.TestCase):
                                    str(tokens)], capture_output=True, text=True, timeout=SOON, check=False)
         self.assertEqual(done.returncode, 2, done.stderr)
         self.assertIn("access.bindings", done.stderr)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server
-    unittest.main(argv=[sys.argv[0], *rest])

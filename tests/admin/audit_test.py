@@ -1,25 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What the log and the metrics tell an operator, and what they keep secret.
-
-    tests/admin/audit_test.py --server build/sluice
-"""
+"""What the log and the metrics tell an operator, and what they keep secret."""
 
 import json
 import pathlib
 import re
 import signal
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc  # noqa: E402
-import requests  # noqa: E402
-from certificates import Authority  # noqa: E402
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from google.cloud import tasks_v2  # noqa: E402
-from pubsub import SOON, main, metric  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+import grpc
+import requests
+from google.cloud import tasks_v2
+
+from certificates import Authority
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import SOON, metric
+from server import Target, wait_until
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"
 HOOKS = f"{QUEUES}/hooks"
@@ -143,7 +138,3 @@ class Upkeep(CommandTest):
             self.assertEqual(metric(self.server, "sluice_certificate_expiry_timestamp_seconds", use), expiry)
         for name in re.findall(r"sluice_(?:reload|last_backup|certificate|queue_attempts)\w+", ALERTS.read_text()):
             self.assertIn(f"\n{name}", self.call("GET", "/metrics"))
-
-
-if __name__ == "__main__":
-    main(CommandTest)

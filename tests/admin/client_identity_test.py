@@ -1,27 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sluice's own clients authenticate to a server with access control, with a token file or a client certificate.
-Run: client_identity_test.py --server BINARY [--flink-repository DIR]
-"""
+"""Sluice's own clients authenticate to a server with access control, with a token file or a client certificate."""
 
-import argparse
 import itertools
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import unittest
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "flink")]
-import examples  # noqa: E402
-import maven  # noqa: E402
-from certificates import Authority  # noqa: E402
-from server import Server, scratch, wait_until  # noqa: E402
+import examples
+import maven
+from certificates import Authority
+from options import BINARY, BUILD, DEPS, SOAK
+from server import Server, scratch, wait_until
 
-BINARY = None
-FLINK_REPOSITORY = None
 SOON = 20  # seconds; the limit for waiting
 CONFIG = """
 access:
@@ -111,9 +104,9 @@ class ClientIdentity(unittest.TestCase):
         self.assertGreaterEqual(self.run_as("root", "tasks", "list", "mail").count("\n"), before + 20)
 
     def test_the_sink_for_flink_with_a_token_and_with_a_certificate(self):
-        if not FLINK_REPOSITORY:
-            self.skipTest("needs --flink-repository")
-        flink = maven.Sink("2", pathlib.Path(BINARY).absolute().parent, FLINK_REPOSITORY)
+        if not SOAK:
+            self.skipTest("needs --soak")
+        flink = maven.Sink("2", BUILD, DEPS / "flink/repository")
         classpath = flink.classpath(is_sql=True)
         certificate, key = self.authority.sign("shop", "DNS:shop")
         subprocess.run(["openssl", "ec", "-in", key, "-out", key], check=True, capture_output=True)  # not PKCS #8
@@ -173,12 +166,3 @@ class ClientIdentity(unittest.TestCase):
         finally:
             consumer.terminate()
             self.assertEqual(consumer.wait(SOON), 0)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--flink-repository", type=pathlib.Path)
-    known, rest = parser.parse_known_args()
-    BINARY, FLINK_REPOSITORY = known.server, known.flink_repository
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

@@ -1,18 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The behaviour of the server with a wrong clock, after a long downtime, and with virtual time over a
 restart.
-
-    tests/admin/clock_test.py --server build/sluice --clock-shift build/tests/libclock_shift.so
 """
 
-import argparse
 import datetime
 import mmap
 import os
-import pathlib
 import struct
-import sys
 import tempfile
 import unittest
 
@@ -21,12 +15,10 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, Clients, http_call  # noqa: E402
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY, CLOCK_SHIFT
+from pubsub import SOON, Clients, http_call
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
-CLOCK_SHIFT = None
 PARENT = "projects/p/locations/l"
 QUEUE, HELD, PROBE = (f"{PARENT}/queues/{name}" for name in ("q", "held", "probe"))
 TOPIC, SUBSCRIPTION, SNAPSHOT = "projects/p/topics/top", "projects/p/subscriptions/sub", "projects/p/snapshots/snap"
@@ -216,12 +208,3 @@ class VirtualClock(ClockTest):
         line = next(each for each in self.server.output().splitlines() if "subscription_expired" in each)
         self.assertIn(SUBSCRIPTION, line)
         self.assertIn("5", line)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--clock-shift", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY, CLOCK_SHIFT = options.server, str(pathlib.Path(options.clock_shift).resolve())
-    unittest.main(argv=[sys.argv[0], *rest])

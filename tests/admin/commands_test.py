@@ -1,18 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of `sluice queues` and `sluice tasks` with the real server: output, effects and errors.
+"""Tests of `sluice queues` and `sluice tasks` with the real server: output, effects and errors."""
 
-    tests/admin/commands_test.py --server build/sluice
-"""
-
-import argparse
 import concurrent.futures
 import json
 import os
 import pathlib
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 
@@ -21,11 +15,10 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from certificates import Authority  # noqa: E402
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from certificates import Authority
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 OK, FAILED, USAGE = 0, 1, 2
 
 
@@ -289,11 +282,3 @@ class ServerWithTls(unittest.TestCase):
             self.assertEqual(backup(url, SSL_CERT_FILE=str(authority.certificate)), (OK, ""))
             self.assertTrue(pathlib.Path(folder, "copy", "BACKUP-COMPLETE").exists())
             server.stop()
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

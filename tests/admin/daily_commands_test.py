@@ -1,11 +1,6 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the commands that create and use resources by short names, with the real server.
+"""Tests of the commands that create and use resources by short names, with the real server."""
 
-    tests/admin/daily_commands_test.py --server build/sluice
-"""
-
-import argparse
 import base64
 import contextlib
 import gzip
@@ -14,13 +9,10 @@ import os
 import pathlib
 import socket
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, end_with_the_test, scratch, wait_until  # noqa: E402
-
-BINARY = None
+from options import BINARY
+from server import Server, Target, end_with_the_test, scratch, wait_until
 
 
 class DailyCommands(unittest.TestCase):
@@ -295,11 +287,3 @@ class DailyCommands(unittest.TestCase):
         lines = self.sluice("pull", "sub").splitlines()
         self.assertEqual([line.split()[0] for line in lines], sent)
         self.assertIn("one\\nline\\r\\n", lines[2])
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,16 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Dead letters with the real binary: from the last failed attempt to the redriven task, also after
 kill -9, with the command line and the admin API.
-
-    tests/admin/dead_letters_test.py --server build/sluice
 """
 
-import argparse
 import json
 import pathlib
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
@@ -21,10 +16,9 @@ import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, wait_until
 
-BINARY = None
 QUEUE = "projects/p/locations/l/queues/q"
 CONFIG = f"""
 queues:
@@ -277,11 +271,3 @@ class DeadLetters(unittest.TestCase):
                 self.assertIn(part, response["error"]["message"])
         self.assertIn("sluice:", self.sluice("redrive", QUEUE, code=2))
         self.assertIn("has no dead letter 7", self.sluice("show", QUEUE, "7", code=1))
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

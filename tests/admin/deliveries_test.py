@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The outbound policy, redirects, tokens, proxies and certificates of tasks and pushes, with the real server on loopback.
-
-    tests/admin/deliveries_test.py --server build/sluice
 """
 
 import base64
@@ -12,7 +9,6 @@ import pathlib
 import re
 import ssl
 import subprocess
-import sys
 import tempfile
 import unittest
 from unittest import mock
@@ -20,19 +16,19 @@ from unittest import mock
 import google.auth.transport.requests
 import google.oauth2.id_token
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from certificates import Authority  # noqa: E402
-from ports import free_ports  # noqa: E402
-from proxy import TunnelProxy  # noqa: E402
-from pubsub import SOON, http_call, main  # noqa: E402
-from server import Server, Target, wait_until  # noqa: E402
+from certificates import Authority
+from options import BINARY
+from ports import free_ports
+from proxy import TunnelProxy
+from pubsub import SOON, http_call
+from server import Server, Target, wait_until
 
 QUEUE = "projects/local/locations/local/queues/q"
 SUBSCRIPTION = "projects/local/subscriptions/push"
 
 
 class DeliveryTest(unittest.TestCase):
-    BINARY = None
+    BINARY = BINARY
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sluice-test-")))
@@ -292,7 +288,3 @@ class Company(DeliveryTest):
                                                  "bindings": [{"role": "admin", "members": ["user:a@example.com"]}]}}))
         server = self.start("--config", config, SSL_CERT_FILE=str(self.authority.certificate))
         wait_until(keys.count, SOON, server.output)
-
-
-if __name__ == "__main__":
-    main(DeliveryTest)

@@ -1,23 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of the commands that find out why tasks and messages failed, and redrive them. Each starts an empty server.
+"""Tests of the commands that find out why tasks and messages failed, and redrive them. Each starts an empty server."""
 
-    tests/admin/failure_commands_test.py --server build/sluice
-"""
-
-import argparse
 import json
 import os
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 HOOKS = "projects/local/locations/local/queues/hooks"
 WORDS = '{"error":"unsupported currency CHF"}'
 
@@ -184,11 +177,3 @@ class FailureCommands(unittest.TestCase):
         self.assertEqual(self.sluice("queues list", **viewer).split()[-2:], ["-", HOOKS])
         self.assertNotIn("CHF", self.sluice("tasks show hooks/t", **viewer))
         self.assertIn("CHF", self.sluice("tasks show hooks/t", **root))
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,23 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""One queue serves many receivers, each at its own pace.
-
-    tests/admin/flow_control_test.py --server build/sluice
-"""
+"""One queue serves many receivers, each at its own pace."""
 
 import json
-import pathlib
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc  # noqa: E402
-from commands import QUEUES, CommandTest  # noqa: E402
-from google.api_core import exceptions  # noqa: E402
-from google.cloud import tasks_v2  # noqa: E402
-from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+import grpc
+from google.api_core import exceptions
+from google.cloud import tasks_v2
+from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
+
+from commands import QUEUES, CommandTest
+from pubsub import SOON
+from server import Target, wait_until
 
 
 class FlowControlTest(CommandTest):
@@ -201,7 +195,3 @@ class FlowControlTest(CommandTest):
             self.receives(target, 2)
             self.assertEqual(target.requests[1].header("Sluice-Key"), "a")
             self.logs("task_header_ignored")
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,19 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The history of finished tasks, replays and the other bulk actions.
-
-    tests/admin/history_test.py --server build/sluice
-"""
+"""The history of finished tasks, replays and the other bulk actions."""
 
 import base64
-import pathlib
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import QUEUES, CommandTest  # noqa: E402
-from pubsub import SOON, http_call, main, metric  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+from commands import QUEUES, CommandTest
+from pubsub import SOON, http_call, metric
+from server import Target, wait_until
 
 HOOKS = f"{QUEUES}/hooks"
 DAY = 24 * 3600
@@ -178,7 +171,3 @@ class BulkActions(HistoryCase):
         self.drain()
         self.assertEqual(sorted(self.history("--outcome", "completed")), ["b0", "b1", "b2"])
         self.assertIn("COMPLETED", self.sluice("explain", f"{HOOKS}/tasks/b0").stdout)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,29 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Clients and receivers that use HTTP in ways that are common, although not always standard.
-
-    tests/admin/http_in_practice_test.py --server build/sluice
-"""
+"""Clients and receivers that use HTTP in ways that are common, although not always standard."""
 
 import gzip
 import http.client
 import json
-import pathlib
 import resource
 import socket
 import ssl
-import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc  # noqa: E402
-from certificates import Authority  # noqa: E402
-from commands import QUEUES, CommandTest  # noqa: E402
-from google.pubsub_v1 import SubscriberClient  # noqa: E402
-from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport  # noqa: E402
-from pubsub import SOON, Stream, main  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+import grpc
+from google.pubsub_v1 import SubscriberClient
+from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
+
+from certificates import Authority
+from commands import QUEUES, CommandTest
+from pubsub import SOON, Stream
+from server import Target, wait_until
 
 TOPIC = "/v1/projects/local/topics/orders"
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -154,7 +148,3 @@ class HttpInPracticeTest(CommandTest):
         # The server responds as soon as the stream is open, so the first response may have no messages.
         response = stream.wait_response(lambda each: each.received_messages)
         self.assertGreater(len(response.received_messages), 500)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,10 +1,7 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Certificates, TLS sessions and pooled connections of deliveries, with the real server on loopback.
 
 The results depend on libcurl and OpenSSL, so run this suite against the packaged builds, too.
-
-    tests/admin/https_test.py --server build/sluice
 """
 
 import contextlib
@@ -16,15 +13,13 @@ import shutil
 import ssl
 import struct
 import subprocess
-import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from certificates import Authority  # noqa: E402
-from deliveries_test import QUEUE, DeliveryTest  # noqa: E402
-from pubsub import SOON, http_call, main  # noqa: E402
-from server import wait_until  # noqa: E402
+from certificates import Authority
+from deliveries_test import QUEUE, DeliveryTest
+from pubsub import SOON, http_call
+from server import wait_until
 
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)
 
@@ -205,7 +200,3 @@ class Connections(HttpsTest):
         may_respond.set()
         self.assertEqual({self.outcome(task) for task in tasks}, {"ok"})
         self.assertEqual({target.count() for target in targets}, {2})
-
-
-if __name__ == "__main__":
-    main(DeliveryTest)

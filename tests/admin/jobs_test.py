@@ -1,28 +1,22 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Recurring jobs, through Google's Python client, the commands and the configuration file.
-
-    tests/admin/jobs_test.py --server build/sluice
-"""
+"""Recurring jobs, through Google's Python client, the commands and the configuration file."""
 
 import base64
 import json
-import pathlib
 import shutil
 import signal
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc  # noqa: E402
-from commands import CommandTest  # noqa: E402
-from google.api_core import exceptions  # noqa: E402
-from google.auth.credentials import AnonymousCredentials  # noqa: E402
-from google.cloud import scheduler_v1  # noqa: E402
-from google.cloud.scheduler_v1.services.cloud_scheduler import transports  # noqa: E402
-from pubsub import SOON, http_call, main, metric  # noqa: E402
-from server import Server, Target, wait_until  # noqa: E402
-from standardwebhooks import Webhook  # noqa: E402
+import grpc
+from google.api_core import exceptions
+from google.auth.credentials import AnonymousCredentials
+from google.cloud import scheduler_v1
+from google.cloud.scheduler_v1.services.cloud_scheduler import transports
+from standardwebhooks import Webhook
+
+from commands import CommandTest
+from pubsub import SOON, http_call, metric
+from server import Server, Target, wait_until
 
 PARENT = "projects/local/locations/local"
 JOB = f"{PARENT}/jobs/j"
@@ -281,7 +275,3 @@ class Configuration(JobTest):
         self.create(name="extra")
         self.call("POST", "/reset")
         self.assertEqual([job["name"] for job in self.jobs()], [JOB])
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,22 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The history of queues and subscriptions, `serve --check` and `token`, with the real binary.
-Run: operations_test.py --server BINARY
-"""
+"""The history of queues and subscriptions, `serve --check` and `token`, with the real binary."""
 
-import argparse
 import concurrent.futures
 import json
-import pathlib
-import sys
 import time
-import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support")]
-import reset_test  # noqa: E402
-from certificates import Authority  # noqa: E402
-from reset_test import MAIL, PROJECT, SOON, WORKER, Case  # noqa: E402
-from server import wait_until  # noqa: E402
+from certificates import Authority
+from reset_test import MAIL, PROJECT, SOON, WORKER, Case
+from server import wait_until
 
 ADMIN = "access:\n  bindings:\n    - {role: admin, members: [serviceAccount:root]}\n"
 
@@ -132,11 +123,3 @@ class Tokens(Case):
             self.assertEqual(len(set(created)), 8)
         self.assertCountEqual([line.split()[0] for line in file.read_text().splitlines()],
                               [f"serviceAccount:client{i}" for i in range(8)])
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    reset_test.BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest])

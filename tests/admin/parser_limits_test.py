@@ -1,19 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Input that is within the size limits, but costly to parse, gets a quick refusal from a server with 1 GB.
-
-    tests/admin/parser_limits_test.py --server build/sluice
-"""
+"""Input that is within the size limits, but costly to parse, gets a quick refusal from a server with 1 GB."""
 
 import base64
 import os
 import pathlib
 import resource
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, CommandTest  # noqa: E402
-from pubsub import http_call, main  # noqa: E402
+from commands import NOWHERE, CommandTest
+from pubsub import http_call
 
 DEEP = "[" * 4_000_000
 SCHEMAS = {"AVRO": '{"type":"record","name":"R","fields":[]}',
@@ -59,7 +53,3 @@ class ParserLimits(CommandTest):
         sink = "sink", "--from", "-", "--queue", "q", "--http.url", NOWHERE, "--body.format", "form-urlencoded"
         for record, text in (("[" * 2000 + "]" * 2000, "more than 1000 levels"), ("[" + "{}," * 1_000_000 + "{}]", "only strings")):
             self.assertIn(text, self.sluice(*sink, text=f'{{"a":{record}}}\n', code=1).stderr)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

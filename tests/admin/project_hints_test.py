@@ -1,17 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Commands that find nothing name the other projects that the caller may see.
-
-    tests/admin/project_hints_test.py --server build/sluice
-"""
+"""Commands that find nothing name the other projects that the caller may see."""
 
 import json
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import CommandTest  # noqa: E402
-from pubsub import main  # noqa: E402
+from commands import CommandTest
 
 
 class Hints(CommandTest):
@@ -30,7 +22,3 @@ class Hints(CommandTest):
             self.assertIn(hint, self.sluice(kind, "show", "orders", code=1).stderr)
         self.assertIn(hint, self.sluice("tasks", "dead-letters", "list", "orders", code=1).stderr)
         self.assertEqual(self.sluice("queues", "list", "--project", "shop").stderr, "")
-
-
-if __name__ == "__main__":
-    main(CommandTest)

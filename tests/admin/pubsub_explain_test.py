@@ -1,21 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Explanations for undelivered messages, reading a backlog, and its metrics, with the command line and over
 HTTP. Also tests how soon a message is redelivered after its lease.
-
-    tests/admin/pubsub_explain_test.py --server build/sluice
 """
 
 import json
-import pathlib
 import re
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, PubsubTest, http_call, main, texts  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+from pubsub import SOON, PubsubTest, http_call, texts
+from server import Target, wait_until
 
 
 class Explain(PubsubTest):
@@ -180,7 +174,3 @@ class Explain(PubsubTest):
             [got] = response.received_messages
         self.assertLess(sorted(late)[2], 0.25, f"seconds after the deadlines: {late}")
         self.assertGreater(min(late), -0.25, f"seconds after the deadlines: {late}")
-
-
-if __name__ == "__main__":
-    main(Explain)

@@ -1,21 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Fault injection and virtual time for Pub/Sub: calls and streams of Google's client library that fail, are
 delayed, or lose their response although they took effect.
-
-    tests/admin/pubsub_faults_test.py --server build/sluice
 """
 
 import json
 import pathlib
-import sys
 import time
 
 from google import pubsub_v1
 from google.api_core import exceptions
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import PubsubTest, http_call, ids, main, texts  # noqa: E402
+from pubsub import PubsubTest, http_call, ids, texts
 
 
 class Faults(PubsubTest):
@@ -145,7 +140,3 @@ class Faults(PubsubTest):
             self.fault(method, "before_commit", "delay", duration="0s")
         self.assertEqual(http_call(self.server, "POST", "/admin/v1/faults", {
             "method": "Publsh", "when": "before_commit", "action": "fail"})[0], 400)
-
-
-if __name__ == "__main__":
-    main(Faults)

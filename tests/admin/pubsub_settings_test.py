@@ -1,12 +1,6 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The effect of each Pub/Sub setting on Google's client library.
+"""The effect of each Pub/Sub setting on Google's client library."""
 
-    tests/admin/pubsub_settings_test.py --server build/sluice
-"""
-
-import pathlib
-import sys
 import threading
 import time
 
@@ -17,9 +11,8 @@ from google.pubsub_v1 import SubscriberClient
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 from google.pubsub_v1.types import StreamingPullRequest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, HandWritten, PubsubTest, google_info, http_call, main, texts  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+from pubsub import SOON, HandWritten, PubsubTest, google_info, http_call, texts
+from server import Target, wait_until
 
 
 class Settings(PubsubTest):
@@ -208,7 +201,3 @@ class Unread(Settings):
                    lambda: str(self.explain()))
         # Two responses of 4 MiB, of which one fits into the buffers. By default, three may wait.
         self.assertLess(self.explain()["leased"], 1000)
-
-
-if __name__ == "__main__":
-    main(Settings)

@@ -1,15 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Queue states that normally only occur in Google's service, simulated with the admin API: disabled, and not
 found after a long idle time.
-
-    tests/admin/queue_faults_test.py --server build/sluice
 """
 
-import argparse
 import json
-import pathlib
-import sys
 import unittest
 import urllib.request
 
@@ -18,10 +12,9 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 PARENT = "projects/p/locations/l"
 QUEUE, OTHER = f"{PARENT}/queues/q", f"{PARENT}/queues/other"
 
@@ -82,11 +75,3 @@ class QueueFaults(unittest.TestCase):
         self.admin("time:advance", {"by": "3m"})
         self.create(QUEUE, "/after")
         self.wait_for("/before", "/other", "/after")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

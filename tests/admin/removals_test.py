@@ -1,20 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Work that leaves the server unfinished is counted, logged and, unless it was requested, shown in the overview.
-
-    tests/admin/removals_test.py --server build/sluice
-"""
+"""Work that leaves the server unfinished is counted, logged and, unless it was requested, shown in the overview."""
 
 import collections
 import pathlib
 import re
-import sys
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
-from server import wait_until  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import SOON
+from server import wait_until
 
 PROJECT = "/v1/projects/local"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/README.md"
@@ -102,7 +96,3 @@ class Removals(CommandTest):
                   for kind, *cells in re.findall(r"^\| `(task|dead_letter|message)` \|(.*)\|(.*)\|$", MANUAL.read_text(), re.M)
                   for cell, is_requested in zip(cells, ("true", "false")) for reason in re.findall(r"`(\w+)`", cell)}
         self.assertEqual({each[:3] for each in self.series()}, listed)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

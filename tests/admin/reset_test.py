@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""/reset, /shutdown and waiting until idle, with the real binary and the Python package's helper.
-Run: reset_test.py --server BINARY [--resets N]
-"""
+"""/reset, /shutdown and waiting until idle, with the real binary and the Python package's helper."""
 
-import argparse
 import base64
 import concurrent.futures
 import http.client
@@ -13,20 +10,17 @@ import pathlib
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 import urllib.error
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "packaging/python")]
-import sluice  # noqa: E402
-from server import READY_SECONDS, Target, end_with_the_test, wait_until  # noqa: E402
+import sluice
+from options import BINARY, SIZE
+from server import READY_SECONDS, Target, end_with_the_test, wait_until
 
-BINARY = None
-RESETS = None
+RESETS = SIZE or 150  # set by --size
 SOON = 20  # seconds; the limit for waiting
 PROJECT = "projects/local"
 LOCATION = f"{PROJECT}/locations/local"
@@ -362,12 +356,3 @@ class Wait(Case):
         self.assertEqual(probe(), 200)
         self.server.reset()
         self.assertTrue(all(json.load(client.getresponse())["idle"] for client in clients[1:]))
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--resets", type=int, default=150)
-    known, rest = parser.parse_known_args()
-    BINARY, RESETS = known.server, known.resets
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,19 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""What a restart or a reload may change, and a start with held deliveries.
-
-    tests/admin/restarts_test.py --server build/sluice
-"""
+"""What a restart or a reload may change, and a start with held deliveries."""
 
 import json
-import pathlib
 import signal
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import CommandTest  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+from commands import CommandTest
+from pubsub import SOON
+from server import Target, wait_until
 
 
 class Declarations(CommandTest):
@@ -104,7 +97,3 @@ class HeldDeliveries(CommandTest):
         self.assertEqual(target.bodies(), [b"forced"])
         self.serve()
         wait_until(lambda: target.count() == 3, SOON, self.server.output)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,26 +1,21 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""All kinds of clients work through nginx with the configuration of the manual.
-
-    tests/admin/reverse_proxy_test.py --server build/sluice
-"""
+"""All kinds of clients work through nginx with the configuration of the manual."""
 
 import pathlib
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import grpc  # noqa: E402
-import requests  # noqa: E402
-from certificates import Authority  # noqa: E402
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from google import pubsub_v1  # noqa: E402
-from google.api_core import exceptions  # noqa: E402
-from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport  # noqa: E402
-from ports import free_ports  # noqa: E402
-from pubsub import SOON, Stream, main  # noqa: E402
-from server import wait_until  # noqa: E402
+import grpc
+import requests
+from google import pubsub_v1
+from google.api_core import exceptions
+from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
+
+from certificates import Authority
+from commands import NOWHERE, QUEUES, CommandTest
+from ports import free_ports
+from pubsub import SOON, Stream
+from server import wait_until
 
 NGINX = pathlib.Path(__file__).resolve().parents[1] / "support/nginx"
 
@@ -86,7 +81,3 @@ class ReverseProxy(CommandTest):
         self.sluice("publish", "orders", "hello")
         self.assertEqual(requests.post(f"http://{self.direct}/reset", timeout=SOON).status_code, 200)
         self.wait_for('action=reset resource="" removed=1')
-
-
-if __name__ == "__main__":
-    main(CommandTest)

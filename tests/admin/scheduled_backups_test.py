@@ -1,17 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the backups that the server writes by itself.
+"""Tests the backups that the server writes by itself."""
 
-    tests/admin/scheduled_backups_test.py --server build/sluice
-"""
-
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import CommandTest  # noqa: E402
-from pubsub import SOON, backlog, main, metric  # noqa: E402
-from server import Server, wait_until  # noqa: E402
+from commands import CommandTest
+from pubsub import SOON, backlog, metric
+from server import Server, wait_until
 
 
 class ScheduledBackups(CommandTest):
@@ -75,7 +67,3 @@ class ScheduledBackups(CommandTest):
         for flags, cause in ((["--backup-keep", "3"], "need backup.to"), (["--backup-to", "b", "--in-memory"], "in_memory"),
                              (["--backup-to", "b", "--backup-keep", "0"], "keep")):
             self.assertIn(cause, self.sluice("serve", "--listen", "127.0.0.1:0", *flags, code=2).stderr)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,19 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Signed deliveries, as judged by the reference verifier of Standard Webhooks.
-
-    tests/admin/signatures_test.py --server build/sluice
-"""
+"""Signed deliveries, as judged by the reference verifier of Standard Webhooks."""
 
 import base64
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import QUEUES, CommandTest  # noqa: E402
-from pubsub import SOON, http_call, main, metric  # noqa: E402
-from server import Target, wait_until  # noqa: E402
-from standardwebhooks import Webhook, WebhookVerificationError  # noqa: E402
+from standardwebhooks import Webhook, WebhookVerificationError
+
+from commands import QUEUES, CommandTest
+from pubsub import SOON, http_call, metric
+from server import Target, wait_until
 
 OLD, NEW = ("whsec_" + base64.b64encode(bytes(range(n, n + 32))).decode() for n in (0, 1))
 HOOKS = "hooks projects/local/locations/*/queues/hooks*"
@@ -135,7 +129,3 @@ class Signatures(CommandTest):
         self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", self.receiver.url,
                     "--http.headers.Sluice-Sign", "hooks/${customer}", text='{"customer": "c7"}\n')
         verify(self.derive("c7"), self.receiver.wait_for(1)[0])
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,17 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""An id of a message or a task is never issued twice, and never changes.
+"""An id of a message or a task is never issued twice, and never changes."""
 
-    tests/admin/unique_ids_test.py --server build/sluice
-"""
-
-import pathlib
 import shutil
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from pubsub import http_call, main  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import http_call
 
 SUBSCRIPTION = "projects/local/subscriptions/jobs"
 
@@ -103,7 +96,3 @@ class UniqueIds(CommandTest):
         self.assertEqual(self.peek(1), ids[2:6] + ids[7:])
         self.call("POST", f"/v1/{SUBSCRIPTION}:seek", {"snapshot": "projects/local/snapshots/all"})
         self.assertEqual(self.peek(4), ids)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

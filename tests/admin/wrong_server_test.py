@@ -1,19 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Every command that calls a server notices when its address leads to another service.
-
-    tests/admin/wrong_server_test.py --server build/sluice
-"""
+"""Every command that calls a server notices when its address leads to another service."""
 
 import http.server
-import pathlib
 import re
-import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import CommandTest  # noqa: E402
-from pubsub import main  # noqa: E402
+from commands import CommandTest
 
 QUEUE = "projects/p/locations/l/queues/orders"
 TOPIC = "projects/p/topics/events"
@@ -83,7 +75,3 @@ class WrongServer(CommandTest):
                         if name not in ("secret", "serve", "sink", "token", "version", "work")]
             self.assertTrue(any(command.split()[:len(words)] == words for command in COMMANDS), words)
         self.assertIn(["tasks", "dead-letters", "redrive"], pending)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

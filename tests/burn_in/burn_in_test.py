@@ -3,7 +3,6 @@
 checks the results against limits.
 
 SLUICE_SOAK_BURN_IN_SECONDS: the duration; the default is 10.
-Run: burn_in_test.py --server BINARY
 """
 
 import os
@@ -11,9 +10,8 @@ import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import workers  # noqa: E402
-from pubsub import PubsubTest, main, metric  # noqa: E402
+import workers
+from pubsub import PubsubTest, metric
 
 SECONDS = int(os.environ.get("SLUICE_SOAK_BURN_IN_SECONDS", "10"))
 
@@ -57,7 +55,3 @@ class Verdict(PubsubTest):
             self.assertLessEqual(flow.duplicates, DUPLICATES_MOST * flow.count)
             for share, seconds in LATENCY_SECONDS.items():
                 self.assertLess(flow.latency(share), seconds, f"latency of {share:.1%}")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,19 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compatibility with programs written for other Pub/Sub servers, with one configuration (burn_in.yaml) and Google's
 Python clients.
-
-Run: demands_test.py --server BINARY
 """
 
 import datetime
 import pathlib
-import sys
 import time
 
 from google.api_core import exceptions
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, Clients, PubsubTest, failed_ids, ids, main, metric, texts  # noqa: E402
+from pubsub import SOON, Clients, PubsubTest, failed_ids, ids, metric, texts
 
 
 class Demands(PubsubTest):
@@ -99,7 +95,3 @@ class Demands(PubsubTest):
         for first in range(0, len(held), 1000):
             self.ack(held[first:first + 1000])
         self.assertEqual(metric(self.server, "sluice_subscription_backlog_messages", self.subscription), 0)
-
-
-if __name__ == "__main__":
-    main()

@@ -7,8 +7,6 @@ subscriptions. Violations are recorded in the flows, fatal errors in `error`.
 
 import datetime
 import json
-import pathlib
-import sys
 import threading
 import traceback
 
@@ -16,10 +14,9 @@ from google.api_core import exceptions
 from google.cloud.pubsub_v1.subscriber import exceptions as subscriber_exceptions
 from google.pubsub_v1.types import Encoding, Schema
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from flow import DRAIN_SECONDS, Flow, Pace, body  # noqa: E402
-from pubsub import PROJECT, SOON, Clients, HandWritten  # noqa: E402
-from server import wait_until  # noqa: E402
+from flow import DRAIN_SECONDS, Flow, Pace, body
+from pubsub import PROJECT, SOON, Clients, HandWritten
+from server import wait_until
 
 KEYS = 8
 

@@ -2,7 +2,6 @@
 """Nodes with brokers that are partitioned, old, limited or unencrypted. soak/partition_test.py uses real ones."""
 
 import concurrent.futures
-import os
 import pathlib
 import subprocess
 import unittest
@@ -10,6 +9,7 @@ import unittest
 import sink
 from cluster import Cluster
 from kafka_fake import DESCRIBE_CONFIGS, INVALID_REQUEST, NOT_ENOUGH_REPLICAS_AFTER_APPEND, TOPIC, FakeBrokers
+from options import BINARY
 from server import READY_SECONDS, Server, wait_until
 
 TOPICS = "/v1/projects/p/topics"
@@ -22,7 +22,7 @@ def log_of(*nodes):
 
 class BrokersTest(unittest.TestCase):
     def setUp(self):
-        self.binary = os.environ["SLUICE_BINARY"]
+        self.binary = BINARY
 
     def new_brokers(self, **options):
         brokers = FakeBrokers(**options)

@@ -3,15 +3,16 @@
 
 import itertools
 import json
-import os
 import pathlib
 import subprocess
 import unittest
 
-from cluster import Cluster
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
+
+from cluster import Cluster
 from kafka import shared_brokers
+from options import BINARY
 from postgres import JOURNAL_USER, shared_postgres
 from pubsub import SOON, Clients
 from server import READY_SECONDS, wait_until
@@ -53,7 +54,7 @@ class NodeClients(Clients):
 
 class NodeCase(unittest.TestCase):
     def setUp(self):
-        self.binary = os.environ.get("SLUICE_BINARY")  # The tests of the journal alone need no server.
+        self.binary = BINARY
 
     def new_cluster(self, url, *arguments, size=3):
         cluster = Cluster(self.binary, url, *arguments, size=size)

@@ -21,15 +21,15 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
-from certificates import Authority  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from kafka import shared_brokers  # noqa: E402
-from pubsub import SOON, Clients, Stream, failed_ids, ids, metric, texts  # noqa: E402
-from server import Server, Target, wait_until  # noqa: E402
-from tokens import claims_of  # noqa: E402
+from certificates import Authority
+from cluster import Cluster
+from kafka import shared_brokers
+from options import BINARY
+from pubsub import SOON, Clients, Stream, failed_ids, ids, metric, texts
+from server import Server, Target, wait_until
+from tokens import claims_of
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 QUEUE = "projects/local/locations/local/queues/mail"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"  # as grpc.health.v1.HealthCheckResponse
@@ -47,7 +47,7 @@ def tasks_on(channel):
 
 
 class ClusterTest(unittest.TestCase):
-    BINARY = os.environ["SLUICE_BINARY"]
+    BINARY = BINARY
 
     @classmethod
     def new_cluster(cls, *arguments, **options):

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """A journal without a server. src/journal/journal_driver.cc describes the commands."""
 
-import os
 import select
 import subprocess
+
+from options import BUILD
 
 RECORD_BYTES_MAX = 900_000
 
 
 class Driver:
     def __init__(self, url):
-        program = os.environ["SLUICE_JOURNAL_DRIVER"]
+        program = str(BUILD / "src/journal/journal_driver")
         self.process = subprocess.Popen([program, url], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.bounds = self.read_response()
 

@@ -14,6 +14,7 @@ import tempfile
 
 from clock_shift import day_after
 from cluster_case import ClusterCase, NodeClients
+from options import CLOCK_SHIFT
 from pubsub import PROJECT
 
 RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released"
@@ -60,7 +61,7 @@ class ReleasedTest(ClusterCase):
                 self.brokers.produce(topic, [each.read_bytes() for each in sorted((folder / "topic").iterdir())])
                 cluster = self.start_cluster(0, topic)
                 shutil.copytree(folder / name, cluster.add().data_dir)
-                with day_after(archive, os.environ["SLUICE_CLOCK_SHIFT_LIBRARY"]):
+                with day_after(archive, CLOCK_SHIFT):
                     clients = NodeClients(cluster.start().owner())
                 self.assertEqual(clients.task_bodies(), [b"task"])
                 self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)

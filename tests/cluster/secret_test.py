@@ -4,15 +4,16 @@
 import base64
 import hmac
 import json
-import os
 import pathlib
 import re
 import subprocess
 import unittest
 
 import grpc
+
 from cluster import Cluster
 from kafka_fake import FakeBrokers
+from options import BINARY
 from server import READY_SECONDS, wait_until
 
 REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
@@ -34,7 +35,7 @@ def message(**fields):
 
 class SecretTest(unittest.TestCase):
     def setUp(self):
-        self.binary = os.environ["SLUICE_BINARY"]
+        self.binary = BINARY
         self.brokers = FakeBrokers()
         self.addCleanup(self.brokers.close)
         self.cluster = Cluster(self.binary, self.brokers.url(), size=0)

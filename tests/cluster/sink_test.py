@@ -10,8 +10,9 @@ import pathlib
 import random
 import time
 
-import sink
 from confluent_kafka import Producer
+
+import sink
 from kafka import Record, shared_brokers
 from server import wait_until
 
@@ -22,7 +23,6 @@ RECORDS_PER_ROUND = 600
 class KafkaSinkTest(sink.SinkTestCase):
     @classmethod
     def setUpClass(cls):
-        sink.BINARY = os.environ["SLUICE_BINARY"]
         cls.brokers = shared_brokers()
         super().setUpClass()
 

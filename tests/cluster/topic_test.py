@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node refuses a topic that cannot keep its promises and says what to do. It reaches brokers with TLS and SASL."""
 
-import os
 import pathlib
 import subprocess
 import tempfile
@@ -11,12 +10,13 @@ import unittest
 from certificates import Authority
 from cluster import Cluster
 from kafka import PASSWORD, shared_brokers
+from options import BINARY
 from ports import free_ports
 
 
 class TopicTest(unittest.TestCase):
     def setUp(self):
-        self.binary = os.environ["SLUICE_BINARY"]
+        self.binary = BINARY
         self.brokers = shared_brokers()
         self.topic = self.id()
         folder = tempfile.TemporaryDirectory(prefix="sluice-test-")

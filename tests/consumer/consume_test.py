@@ -1,25 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests `sluice consume` with a real server: exit codes, input, signals, restarts, order, leases, bad usage.
-
-Run: consume_test.py --server BINARY [unittest arguments]
-"""
+"""Tests `sluice consume` with a real server: exit codes, input, signals, restarts, order, leases, bad usage."""
 
 import collections
 import json
-import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, wait_until  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from options import BINARY
+from server import Server, wait_until
+from terminal import Terminal
 
-SLUICE = None
 WAIT_FOR = 'wait_for() { until [ -e "$1" ]; do sleep 0.02; done; }; wait_for'
 FAST = ("--backoff", "10ms", "--later", "10ms")
 UNTIL_EMPTY = ("--until-empty", "--idle", "1s")
@@ -31,7 +25,7 @@ class ConsumeTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="sluice-consume-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = pathlib.Path(folder.name)
-        cls.server = Server(SLUICE, cls.folder / "data", "--enable-fault-injection").start()
+        cls.server = Server(BINARY, cls.folder / "data", "--enable-fault-injection").start()
         cls.addClassCleanup(cls.server.stop)
 
     def setUp(self):
@@ -41,7 +35,7 @@ class ConsumeTest(unittest.TestCase):
 
     def sluice(self, *arguments, code=0):
         """Runs a command and returns its standard output."""
-        done = subprocess.run([SLUICE, *arguments, "--server", self.server.address], capture_output=True, text=True,
+        done = subprocess.run([BINARY, *arguments, "--server", self.server.address], capture_output=True, text=True,
                               timeout=60)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
@@ -69,7 +63,7 @@ class ConsumeTest(unittest.TestCase):
     def consume(self, body, *arguments):
         """Starts a consumer that runs `body`, whose output becomes lines of a file."""
         script = f"cd {self.folder}; exec >>{self.lines}\n{body}\n"
-        process = subprocess.Popen([SLUICE, "consume", self.name, "--server", self.server.address, *arguments, "--",
+        process = subprocess.Popen([BINARY, "consume", self.name, "--server", self.server.address, *arguments, "--",
                                     "sh", "-c", script], stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.stderr.close)
         self.addCleanup(process.wait)
@@ -261,7 +255,7 @@ class ConsumeTest(unittest.TestCase):
         self.assertRegex(process.communicate(timeout=30)[1], ": 1 done, 1 failed attempt\n$")
 
     def test_until_empty_does_not_take_an_outage_for_an_empty_subscription(self):
-        server = Server(SLUICE, self.folder / "outage", "--topics", f"jobs:{self.name}").start()
+        server = Server(BINARY, self.folder / "outage", "--topics", f"jobs:{self.name}").start()
         self.addCleanup(server.stop)
         self.server = server
         self.sluice("publish", "jobs", "a", "b", "c")
@@ -277,7 +271,7 @@ class ConsumeTest(unittest.TestCase):
     def test_progress_on_a_terminal_stays_below_the_output_of_commands(self):
         self.subscribe()
         self.sluice("publish", self.name, "one\n", "two")
-        terminal = Terminal([SLUICE, "consume", self.name, "--server", self.server.address, "--", "cat"])
+        terminal = Terminal([BINARY, "consume", self.name, "--server", self.server.address, "--", "cat"])
         self.addCleanup(terminal.close)
         terminal.read_until(lambda lines: lines[-1].startswith("2 done, 0 running, "))
         terminal.process.terminate()
@@ -286,7 +280,7 @@ class ConsumeTest(unittest.TestCase):
 
     def test_wrong_usage(self):
         def errors(*arguments, code):
-            done = subprocess.run([SLUICE, "consume", "--server", self.server.address, *arguments],
+            done = subprocess.run([BINARY, "consume", "--server", self.server.address, *arguments],
                                   capture_output=True, text=True, timeout=60)
             self.assertEqual(done.returncode, code, done.stderr)
             return done.stderr
@@ -301,10 +295,3 @@ class ConsumeTest(unittest.TestCase):
         errors("worker", "--max-attempts", "3", "--dead-letter", "dead", "--", "true", code=2)
         errors("worker", "--max-attempts", "5", "--", "true", code=2)
         self.assertIn("missing", errors("missing", "--", "true", code=1))
-
-
-if __name__ == "__main__":
-    position = sys.argv.index("--server")
-    SLUICE = os.path.abspath(sys.argv[position + 1])
-    del sys.argv[position:position + 2]
-    unittest.main(verbosity=2)

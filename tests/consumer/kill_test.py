@@ -4,22 +4,18 @@ delayed.
 
 Checks that every published message was handled and, with exactly-once delivery, that none was handled again after
 its acknowledgement was confirmed.
-
-Run: kill_test.py --server BINARY --consumer BINARY [--rounds N] [--seed S]
 """
 
-import argparse
 import os
 import pathlib
 import random
 import subprocess
-import sys
 import threading
 import typing
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import PROJECT, Clients  # noqa: E402
-from server import Server, end_with_the_test, scratch, stop_gracefully, wait_until  # noqa: E402
+from options import BINARY, BUILD, SEED
+from pubsub import PROJECT, Clients
+from server import Server, end_with_the_test, scratch, stop_gracefully, wait_until
 
 TOPIC = f"{PROJECT}/topics/load"
 SUBSCRIPTIONS: typing.Dict[str, typing.Dict[str, bool]] = {
@@ -99,16 +95,12 @@ def run_rounds(consumers: Consumers, rounds: int, dice: random.Random) -> None:
         consumers.kill(dice.randrange(CONSUMERS))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--consumer", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "4")))
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
-    options = parser.parse_args()
-    print(f"seed {options.seed}", flush=True)
+def test_killed_consumers_lose_no_message():
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    seed = SEED or random.SystemRandom().randrange(1 << 32)
+    print(f"seed {seed}", flush=True)
     with scratch() as data:
-        server = Server(options.server, data).start()
+        server = Server(BINARY, data).start()
         clients = Clients(server.address)
         clients.publisher.create_topic(name=TOPIC)
         for name, fields in SUBSCRIPTIONS.items():
@@ -116,11 +108,11 @@ def main() -> None:
                 request={"name": f"{PROJECT}/subscriptions/{name}", "topic": TOPIC, **fields})
         folder = pathlib.Path(data).parent / "handled"
         folder.mkdir()
-        consumers = Consumers(options.consumer, server.address, folder)
+        consumers = Consumers(str(BUILD / "tests/consumer_recording_consumer"), server.address, folder)
         publisher = Publisher(clients)
         publisher.start()
         try:
-            run_rounds(consumers, options.rounds, random.Random(options.seed))
+            run_rounds(consumers, rounds, random.Random(seed))
         finally:
             publisher.stopped.set()
             publisher.join()
@@ -134,9 +126,5 @@ def main() -> None:
         assert not found, f"{len(found)} messages were handled after their confirmation: {found[:10]}"
         handled = {name: sum(event == "handled" for event, _ in consumers.events(name)) for name in SUBSCRIPTIONS}
         assert min(handled.values()) > len(published), f"no kill interrupted a handler: {handled}"
-    print(f"{options.rounds} kills, {len(published)} messages published, none lost, none handled after its "
+    print(f"{rounds} kills, {len(published)} messages published, none lost, none handled after its "
           f"confirmation; calls of handlers: {handled}")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,19 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Outages, changed settings and wrong folders cost `consume` and `work run` no messages or keys.
-
-    tests/consumer/outage_test.py --server build/sluice
-"""
+"""Outages, changed settings and wrong folders cost `consume` and `work run` no messages or keys."""
 
 import json
-import pathlib
 import shutil
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import CommandTest  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
-from server import wait_until  # noqa: E402
+from commands import CommandTest
+from pubsub import SOON
+from server import wait_until
 
 COUNT = 40
 
@@ -177,7 +170,3 @@ class RunningConsumer(CommandTest):
                              "sleep 2; echo finished >>runs")
         self.assertEqual(process.wait(4 * SOON), 0)
         self.assertEqual((self.read("runs"), self.backlog("jobs"), self.backlog("dead")), ("started\nfinished\n", 0, 0))
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,18 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests that a few waiting messages do not keep the log, and that operators see what uses the disk.
+"""Tests that a few waiting messages do not keep the log, and that operators see what uses the disk."""
 
-    tests/crash/compaction_test.py --server build/sluice
-"""
-
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from pubsub import SOON, main, metric  # noqa: E402
-from server import Server, wait_until  # noqa: E402
-from traffic import MIB, SEGMENT, SUBSCRIPTIONS, TOPICS, Traffic, allocated, segments  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import SOON, metric
+from server import Server, wait_until
+from traffic import MIB, SEGMENT, SUBSCRIPTIONS, TOPICS, Traffic, allocated, segments
 
 
 class Compaction(CommandTest):
@@ -84,7 +76,3 @@ class Compaction(CommandTest):
         self.assertEqual(holders("queues"), [(f"{QUEUES}/mail", 2, None)])
         self.assertEqual(holders("subscriptions"), [(f"{TOPICS}/busy", 8, f"{SUBSCRIPTIONS}/forgotten"), (f"{TOPICS}/retained", 4, None)])
         self.assertEqual(holders("queues", "other") + holders("subscriptions", "other"), [])
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -1,27 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Deleting data frees its disk space without needing more first. Prints the sizes of the data directory.
-
-    tests/crash/disk_space_test.py --server build/sluice [--tasks 300000] [TEST ...]
 
 The server flushes its store every 30 s, so most of these tests take a minute.
 """
 
-import argparse
 import base64
 import http.client
 import json
 import os
-import pathlib
-import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, scratch, wait_until  # noqa: E402
+from options import BINARY, SIZE
+from server import Server, scratch, wait_until
 
-BINARY = None
-TASKS = None
+TASKS = SIZE or 300_000  # set by --size
 PATIENCE = 240
 BATCH = 100
 BODY = base64.b64encode(b"x" * 1024).decode()
@@ -143,12 +136,3 @@ class DiskSpace(unittest.TestCase):
         growth = self.measure("delete a subscription", lambda: self.call("DELETE", f"/v1/{subscription}"),
                               self.log, 2.1 * SEGMENT_BYTES / size)
         self.assertLessEqual(growth * size, 1.1 * SEGMENT_BYTES)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--tasks", type=int, default=300_000)
-    options, rest = parser.parse_known_args()
-    BINARY, TASKS = options.server, options.tasks
-    unittest.main(argv=[sys.argv[0], *rest])

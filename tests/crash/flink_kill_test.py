@@ -4,28 +4,25 @@
 After each kill a new task manager starts, and the job continues from its last checkpoint. The helper processes of
 the killed one end by themselves. In the end the job is stopped: each record up to the last one is one task.
 
-Run: flink_kill_test.py --build DIR --repository DIR [--delivery native|java] [--seed N]
-
 SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
 """
 
-import argparse
 import json
 import os
 import pathlib
 import random
 import signal
-import sys
 import time
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "flink")]
-import distribution  # noqa: E402
-import examples  # noqa: E402
-import maven  # noqa: E402
-import sink  # noqa: E402
-from server import scratch, wait_until  # noqa: E402
+import pytest
+
+import distribution
+import examples
+import maven
+import sink
+from options import BINARY, BUILD, DEPS, SEED
+from server import scratch, wait_until
 
 SECONDS = 120
 KILL_SECONDS = 1.5  # at most, after the job goes on; several checkpoints
@@ -132,28 +129,21 @@ def run(flink, cluster, server, folder, rounds, delivery, random_time):
     print(f"{rounds} kills, {delivery} delivery: {len(counts)} records, {sum(counts.values())} tasks")
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--build", type=pathlib.Path, required=True)
-    parser.add_argument("--repository", type=pathlib.Path, required=True)
-    parser.add_argument("--delivery", choices=("native", "java"), default="native")
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
-    options = parser.parse_args()
-    print(f"seed {options.seed}", flush=True)
-    flink = maven.Sink("2", options.build, options.repository)
+@pytest.mark.parametrize("delivery", ["native", "java"])
+def test_kills(delivery):
+    seed = SEED or random.SystemRandom().randrange(1 << 32)
+    repository = DEPS / "flink/repository"
+    print(f"seed {seed}", flush=True)
+    flink = maven.Sink("2", BUILD, repository)
     flink.package()
     with scratch() as path:
         folder = pathlib.Path(path)
         folder.mkdir()
-        cluster = distribution.LocalCluster(distribution.install(options.repository), folder,
-                                            SETTINGS.format(folder=folder, delivery=options.delivery))
-        with examples.new_server(options.build / "sluice", folder) as server:
+        cluster = distribution.LocalCluster(distribution.install(repository), folder,
+                                            SETTINGS.format(folder=folder, delivery=delivery))
+        with examples.new_server(pathlib.Path(BINARY), folder) as server:
             try:
                 run(flink, cluster, server, folder, int(os.environ.get("SLUICE_SOAK_ROUNDS", "3")),
-                    options.delivery, random.Random(options.seed))
+                    delivery, random.Random(seed))
             finally:
                 cluster.stop()
-
-
-if __name__ == "__main__":
-    main()

@@ -1,41 +1,44 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Tests a full disk with a small file system (docs/adr/0015). When the disk is nearly full, the server
 refuses new work and is not ready, but continues with everything else. When no write is possible, the
 process ends, and the next start has all acknowledged data.
 
-    tests/crash/full_disk_test.py --server build/sluice
-
-Requires Linux with user namespaces; exits with 77 (skipped) without them.
+Requires Linux with user namespaces, and is skipped without them.
 """
 
 import os
 import pathlib
 import re
 import subprocess
-import sys
-import tempfile
 
 import grpc
+import pytest
 from google.api_core import exceptions
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, PubsubTest, http_call, main, metric, texts  # noqa: E402
-from server import Server, wait_until  # noqa: E402
-from traffic import Traffic  # noqa: E402
+from options import NAMESPACE_FOLDER
+from pubsub import SOON, PubsubTest, http_call, metric, texts
+from server import Server, wait_until
+from traffic import Traffic
 
-INSIDE = "SLUICE_TEST_DISK"
+DISK = os.path.join(NAMESPACE_FOLDER, "data")
 DISK_MIB = 400
-SKIPPED = 77
 SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"  # grpc.health.v1.HealthCheckResponse
 ENDS_SOON = 120  # an idle store is flushed every 30 s
+
+pytestmark = pytest.mark.unshare("--user", "--map-root-user", "--mount")
+
+
+def setUpModule():
+    os.mkdir(DISK)
+    if subprocess.call(["mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "none", DISK]) != 0:
+        pytest.skip("this user cannot mount a tmpfs")
 
 
 class FullDisk(PubsubTest):
     @classmethod
     def setUpClass(cls):
         # The data directory is the whole disk, so the output of the server is written elsewhere.
-        cls.disk = os.environ[INSIDE]
+        cls.disk = DISK
         cls.server = Server(cls.BINARY, cls.disk)
         cls.start()
 
@@ -164,23 +167,3 @@ class FullDisk(PubsubTest):
         self.assertEqual(sorted(texts(self.pull_until(2))), ["c", "d"])  # their leases have ended
         self.assertEqual(self.pull(subscription=exact), [])  # leases with exactly-once delivery remain valid
         self.ack(held[2:], exact)
-
-
-def enter(arguments):
-    """Runs this file again in a namespace in which it can mount a file system."""
-    alone = ["unshare", "--user", "--map-root-user", "--mount"]
-    if subprocess.run([*alone, "true"], check=False).returncode != 0:
-        return SKIPPED
-    with tempfile.TemporaryDirectory(prefix="sluice-disk-") as folder:
-        disk = os.path.join(folder, "data")
-        os.mkdir(disk)
-        script = f'mount -t tmpfs -o size={DISK_MIB}m none "$0" || exit {SKIPPED}; exec "$@"'
-        return subprocess.run(
-            [*alone, "sh", "-c", script, disk, sys.executable, __file__, *arguments],
-            env={**os.environ, INSIDE: disk}, check=False).returncode
-
-
-if __name__ == "__main__":
-    if INSIDE not in os.environ:
-        sys.exit(enter(sys.argv[1:]))
-    main(FullDisk)

@@ -4,16 +4,11 @@
 Checks in each round and at the end that no acknowledged task is lost (each is dispatched or still exists), that no
 task is sent before its time, that a paused queue remains paused, that names in use remain reserved, and that no
 queue exceeds its rate or concurrency limit. Calls without a response may have taken effect or not.
-
-Run: kill_test.py --server BINARY [--rounds N] [--seed S] [-- SERVER ARGUMENTS]
 """
 
-import argparse
 import collections
 import os
-import pathlib
 import random
-import sys
 import threading
 import time
 
@@ -23,8 +18,8 @@ from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 from google.protobuf import duration_pb2, timestamp_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY, SEED
+from server import Server, Target, scratch, wait_until
 
 PARENT = "projects/p/locations/l"
 RATE = 200.0          # of the rate-limited queue, per second
@@ -149,14 +144,10 @@ def check_rate(target):
     assert worst > -1, f"the paced queue exceeded {RATE}/s by {-worst:.0f} attempts"
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "4")))
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("arguments", nargs="*")
-    options = parser.parse_args()
-    dice = random.Random(options.seed)
+def test_kills_lose_no_acknowledged_task():
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    seed = SEED or 1
+    dice = random.Random(seed)
     narrow = {"open": 0, "max": 0}
     guard = threading.Lock()
 
@@ -172,9 +163,9 @@ def main():
         return 200
 
     target = Target(answer)
-    load = Load(target, options.seed)
+    load = Load(target, seed)
     with scratch() as data:
-        server = Server(options.server, data, *options.arguments).start()
+        server = Server(BINARY, data).start()
         client = client_of(server)
         backoff = {"min_backoff": duration_pb2.Duration(nanos=10_000_000),
                    "max_backoff": duration_pb2.Duration(nanos=200_000_000)}
@@ -187,7 +178,7 @@ def main():
         client.create_queue(parent=PARENT, queue={"name": f"{PARENT}/queues/held"})
         client.pause_queue(name=f"{PARENT}/queues/held")
 
-        for number in range(options.rounds):
+        for number in range(rounds):
             stop = threading.Event()
             threads = load.run_round(server, number, stop)
             goal = len(load.acknowledged) + dice.randint(20, 400)
@@ -200,7 +191,7 @@ def main():
                     thread.join()
             # After a kill, requests may still be running in this process.
             wait_until(lambda: narrow["open"] == 0, 30, lambda: "the target hangs")
-            server = Server(options.server, data, *options.arguments).start()
+            server = Server(BINARY, data).start()
             client = client_of(server)
             check_held(client, load)
 
@@ -216,10 +207,6 @@ def main():
         assert narrow["max"] <= CONCURRENCY, f"{narrow['max']} at once, allowed are {CONCURRENCY}"
         server.stop()
     target.close()
-    print(f"kill rounds: {options.rounds} kills, {len(load.acknowledged)} sent tasks acknowledged, "
+    print(f"kill rounds: {rounds} kills, {len(load.acknowledged)} sent tasks acknowledged, "
           f"{len(load.named)} held, {len(load.deleted)} deleted; 0 lost, {repeats} sent more than once "
           f"(failures and kills), at most {narrow['max']} at once of {CONCURRENCY}")
-
-
-if __name__ == "__main__":
-    main()

@@ -1,18 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Tests bad sectors in the log after a kill: the start reports the loss, and with --accept-log-loss the
 server continues with the remaining tasks and messages.
-
-    tests/crash/log_loss_test.py --server build/sluice
 """
 
 import pathlib
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import SOON, PubsubTest, http_call, main, texts  # noqa: E402
-from server import Target, wait_until  # noqa: E402
+from pubsub import SOON, PubsubTest, http_call, texts
+from server import Target, wait_until
 
 QUEUES = "/v2/projects/p/locations/l/queues"
 COUNT = 10
@@ -67,7 +62,3 @@ class LogLoss(PubsubTest):
     def call(self, method, path, body=None):
         status, answer = http_call(self.server, method, path, body or {})
         self.assertEqual(status, 200, answer)
-
-
-if __name__ == "__main__":
-    main(LogLoss)

@@ -1,23 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs 90 days of mixed traffic in virtual time, and checks that the server's use of resources levels off.
-
-    tests/crash/ninety_days_test.py --server build/sluice
-"""
+"""Runs 90 days of mixed traffic in virtual time, and checks that the server's use of resources levels off."""
 
 import json
 import os
 import pathlib
 import re
 import statistics
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import QUEUES, CommandTest  # noqa: E402
-from pubsub import SOON, main, metric  # noqa: E402
-from server import Target, wait_until  # noqa: E402
-from traffic import FILLER, MIB, SEGMENT, TOPICS, Traffic, allocated  # noqa: E402
+from commands import QUEUES, CommandTest
+from pubsub import SOON, metric
+from server import Target, wait_until
+from traffic import FILLER, MIB, SEGMENT, TOPICS, Traffic, allocated
 
 HOOKS = f"{QUEUES}/hooks"
 TASKS_PER_DAY = 2000
@@ -94,7 +88,3 @@ class NinetyDays(CommandTest):
         for name, noise in {"log": 64, "store": 16, "other memory": 16, "files": 8, "sockets": 100, "backups": 1}.items():
             earlier, later = (max(each[name] for each in part) for part in (samples[SETTLED:60], samples[65:]))
             self.assertLessEqual(later, earlier + noise, name)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -6,11 +6,8 @@ Checks that each task that the examples have created arrives at the receiver at 
 tasks do not arrive early. The arrivals are read from the output of the receiver.
 
 Also checks that a file of orders arrives exactly, at the rate of the example queue.
-
-Run: quickstart_test.py --server BINARY --node NODE --node-modules FOLDER
 """
 
-import argparse
 import os
 import pathlib
 import subprocess
@@ -22,11 +19,11 @@ import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from options import BINARY, DEPS
+from server import Server, end_with_the_test, scratch, wait_until
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXAMPLES = ROOT / "docs" / "examples"
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from server import Server, end_with_the_test, scratch, wait_until  # noqa: E402
-
 QUEUE = "projects/demo/locations/local/queues/orders"
 BODIES = ["first", "second", "third"]  # of one run of an example; the third is scheduled
 PYTHON_RUNS = 3
@@ -102,20 +99,15 @@ def send_a_file_of_orders(binary):
     assert took > 1, f"{len(orders)} orders at ten a second arrived in {took:.3f} s"
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--node", required=True)
-    parser.add_argument("--node-modules", required=True)
-    options = parser.parse_args()
+def test_the_quickstart_survives_a_kill():
     python = [sys.executable, EXAMPLES / "create_tasks.py"]
-    node = [options.node, EXAMPLES / "create_tasks.cjs"]
+    node = ["node", EXAMPLES / "create_tasks.cjs"]
     receiver = Receiver()
     with scratch() as data:
         serve = ["--config", str(EXAMPLES / "quickstart.yaml")]
-        server = Server(options.server, data, *serve).start()
+        server = Server(BINARY, data, *serve).start()
         examples = [start_example(python, server, receiver) for _ in range(PYTHON_RUNS)]
-        examples.append(start_example(node, server, receiver, NODE_PATH=options.node_modules))
+        examples.append(start_example(node, server, receiver, NODE_PATH=str(DEPS / "npm/node_modules")))
         created = {name: body for example in examples for name, body in created_by(example).items()}
         due = waiting_tasks(server)
         # On a busy machine, all scheduled tasks may have been dispatched when the examples end.
@@ -128,7 +120,7 @@ def main():
         before = receiver.seen()
         assert expected - before, "nothing waited when the server was killed"
         assert any(created[name] == "third" for name in due), "no later task was waiting"
-        server = Server(options.server, data, *serve).start()
+        server = Server(BINARY, data, *serve).start()
         wait_until(lambda: expected <= receiver.seen(), ARRIVAL_SECONDS,
                    lambda: f"created and not received: {sorted(expected - receiver.seen())}")
         wait_until(lambda: not waiting_tasks(server), ARRIVAL_SECONDS,
@@ -139,10 +131,6 @@ def main():
     for at, task_id, _ in receiver.arrivals:
         early = due.get(f"{QUEUE}/tasks/{task_id}", 0) - at
         assert early <= CLOCK_SLACK, f"task {task_id} arrived {early:.6f} s before its time"
-    send_a_file_of_orders(os.path.abspath(options.server))
+    send_a_file_of_orders(BINARY)
     print(f"quickstart: {len(expected)} tasks created, {len(before)} received before the kill, "
           f"{len(receiver.arrivals)} in all, {len(due)} checked against their time")
-
-
-if __name__ == "__main__":
-    main()

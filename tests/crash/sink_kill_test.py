@@ -4,24 +4,20 @@ drops replies, is temporarily unavailable, and is slow.
 
 Checks with the task list of a paused queue that each record has at least one task, and exactly one in
 exactly-once mode. All messages of a subscription must be acknowledged at the end.
-
-Run: sink_kill_test.py --server BINARY [--rounds N] [--seed S] [--mode MODE] [--source SOURCE]
 """
 
-import argparse
 import gzip
 import os
 import pathlib
 import random
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import pubsub  # noqa: E402
-import sink  # noqa: E402
-from server import Server, scratch  # noqa: E402
+import pubsub
+import sink
+from options import BINARY, SEED
+from server import Server, scratch
 
 RECORDS = 400
 KILLS_A_ROUND = 3
@@ -167,19 +163,14 @@ def play_round(binary, server, clients, api, source_kind, mode, name, dice, fold
     return kills
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_SINK_ROUNDS") or 4))
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
-    parser.add_argument("--mode", choices=MODES, action="append")
-    parser.add_argument("--source", choices=SOURCES, action="append")
-    options = parser.parse_args()
-    print(f"seed {options.seed}", flush=True)
-    dice = random.Random(options.seed)
+def test_killed_sinks_keep_their_guarantees():
+    rounds = int(os.environ.get("SLUICE_SOAK_SINK_ROUNDS") or 4)
+    seed = SEED or random.SystemRandom().randrange(1 << 32)
+    print(f"seed {seed}", flush=True)
+    dice = random.Random(seed)
     with scratch() as data_dir:
-        server = Server(options.server, data_dir, "--enable-fault-injection", "--virtual-time", "--fault-seed",
-                        str(options.seed)).start()
+        server = Server(BINARY, data_dir, "--enable-fault-injection", "--virtual-time", "--fault-seed",
+                        str(seed)).start()
         api = sink.client(server)
         clients = pubsub.Clients(server.address)
         sink.add_fault(server, method="CreateTask", when="before_commit", action="delay", duration="8ms")
@@ -187,15 +178,11 @@ def main():
             sink.add_fault(server, method=method, when="after_commit", action="drop_reply", duration="0s",
                            probability=0.02)
             sink.add_fault(server, method=method, when="before_commit", action="fail", probability=0.05)
-        for source in options.source or SOURCES:
-            for mode in options.mode or MODES:
-                kills = sum(play_round(options.server, server, clients, api, source, mode,
+        for source in SOURCES:
+            for mode in MODES:
+                kills = sum(play_round(BINARY, server, clients, api, source, mode,
                                        f"{source}-{mode}-{number}", dice, f"{data_dir}-{source}-{mode}-{number}")
-                            for number in range(options.rounds))
-                print(f"{source}, {mode}: {options.rounds} rounds, {kills} kills", flush=True)
-                assert kills > options.rounds, "the runs ended before they could be killed"
+                            for number in range(rounds))
+                print(f"{source}, {mode}: {rounds} rounds, {kills} kills", flush=True)
+                assert kills > rounds, "the runs ended before they could be killed"
         server.stop()
-
-
-if __name__ == "__main__":
-    main()

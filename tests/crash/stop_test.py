@@ -4,16 +4,11 @@
 Checks in each round that the process exits with code 0 within its grace period, with connections in all
 states: new channels, pending calls, sockets that stop during the HTTP/2 handshake, and REST requests. Also
 checks once that a request that never ends and an attempt without a response share one grace period.
-
-Run: stop_test.py --server BINARY [--rounds N] [--seed S]
 """
 
-import argparse
 import os
-import pathlib
 import random
 import socket
-import sys
 import threading
 import time
 import urllib.error
@@ -21,9 +16,9 @@ import urllib.request
 
 import grpc
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from pubsub import http_call  # noqa: E402
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY, SEED
+from pubsub import http_call
+from server import Server, Target, scratch, wait_until
 
 LIST_QUEUES = "/google.cloud.tasks.v2.CloudTasks/ListQueues"
 REQUEST = b"\x0a\x16projects/p/locations/l"  # parent
@@ -111,19 +106,16 @@ def stop_held(binary):
     return took
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "4")))
-    parser.add_argument("--seed", type=int, default=1)
-    options = parser.parse_args()
-    held = stop_held(options.server)
+def test_stops_are_quick_and_clean():
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    seed = SEED or 1
+    held = stop_held(BINARY)
     assert held <= HELD_STOP_SECONDS, f"a stop with a grace of {HELD_GRACE_SECONDS} s took {held:.1f} s"
     longest = 0.0
     with scratch() as data:
-        for number in range(options.rounds):
-            server = Server(options.server, data, "--shutdown-grace", f"{GRACE_SECONDS}s").start()
-            clients = Clients(server.address, options.seed * 1_000 + number)
+        for number in range(rounds):
+            server = Server(BINARY, data, "--shutdown-grace", f"{GRACE_SECONDS}s").start()
+            clients = Clients(server.address, seed * 1_000 + number)
             try:
                 wait_until(lambda: clients.calls >= CALLS_A_ROUND, 60, lambda: "no progress under load")
                 begin = time.monotonic()
@@ -132,10 +124,6 @@ def main():
             finally:
                 clients.stop()
             longest = max(longest, took)
-            assert took <= STOP_SECONDS, f"round {number}: a stop took {took:.1f} s, seed {options.seed}"
-    print(f"stops: {options.rounds} with exit code 0 beside clients that reconnect, "
+            assert took <= STOP_SECONDS, f"round {number}: a stop took {took:.1f} s, seed {seed}"
+    print(f"stops: {rounds} with exit code 0 beside clients that reconnect, "
           f"the longest in {longest * 1000:.0f} ms")
-
-
-if __name__ == "__main__":
-    main()

@@ -4,13 +4,11 @@
 import contextlib
 import os
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from page import PageError, missing_lines, steps  # noqa: E402
-from shell import Shell  # noqa: E402
+from page import PageError, missing_lines, steps
+from shell import Shell
 
 
 def block(language, text, introduction="Then:"):
@@ -73,7 +71,3 @@ class Conventions(unittest.TestCase):
         ]:
             with self.subTest(text), self.assertRaisesRegex(PageError, problem):
                 self.follow(text)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -22,7 +22,3 @@ class LogEvents(unittest.TestCase):
         logged = {name for place in PLACES for text in re.findall(place, source) for name in re.findall(r'"([a-z_]+)"', text)}
         cells = re.findall(r"^\| (`.*?) \|", (ROOT / "docs/reference/log-events.md").read_text(), re.MULTILINE)
         self.assertEqual(set(re.findall(r"`(\w+)`", "".join(cells))), logged)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -2,12 +2,11 @@
 """Runs the commands of a page of the manual as written, and checks the output that it shows.
 
 README.md in this folder has the conventions for pages, and lists the substitutions.
-Exit code 77: all sections passed, except those whose optional program is not installed.
+A page counts as skipped if all sections passed, except those whose optional program is not installed.
 """
 
 from __future__ import annotations
 
-import argparse
 import contextlib
 import dataclasses
 import os
@@ -19,17 +18,21 @@ import sys
 import tempfile
 import time
 
+import pytest
+
+from kafka import Brokers
+from loopback import ONLY_LOOPBACK, enable_loopback
+from options import BINARY, BUILD, DEPS, NAMESPACE_FOLDER, SOAK
+from page import Commands, File, PageError, steps
+from ports import free_ports
+from postgres import Postgres, find_programs
+from shell import SUBSTITUTIONS, Shell
+
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from kafka import Brokers  # noqa: E402
-from loopback import restart_with_only_loopback  # noqa: E402
-from page import Commands, File, PageError, steps  # noqa: E402
-from ports import free_ports  # noqa: E402
-from postgres import Postgres, find_programs  # noqa: E402
-from shell import SUBSTITUTIONS, Shell  # noqa: E402
-
-SKIPPED = 77
+PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/guides/*.md")), ROOT / "docs/operations/shards.md"]
+# Only --soak runs these sections. CMakeLists.txt lists the same pages.
+SLOW = {"connect": {"Terraform"}, "sink": {"From Kafka", "From Flink"}}
 DEFAULT_PORT, KAFKA_PORT, POSTGRES_PORT = 8085, 9092, 5432
 PORTS = (*range(8080, 8090), 8443, 9000)
 # Programs that tools/bootstrap does not always install, and a command that succeeds if they are usable.
@@ -43,28 +46,27 @@ OPTIONAL = {
 class Reader:
     """Follows a page in a temporary clone. `stack` ends what it starts."""
 
-    def __init__(self, options: argparse.Namespace, stack: contextlib.ExitStack):
-        self._options = options
+    def __init__(self, stack: contextlib.ExitStack):
         self._stack = stack
         self._folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="sluice-manual-"))).resolve()
         self._clone = self._folder / "clone"
         self._ports = dict(zip(PORTS, free_ports(len(PORTS))))
         self._environment = {
             "PATH": os.environ["PATH"], "HOME": str(self._folder), "TMPDIR": str(self._folder), "LANG": "C.UTF-8",
-            "MANUAL_ADDRESS": f"127.0.0.1:{self._ports[DEFAULT_PORT]}", "MANUAL_BUILD": str(options.build),
-            "MANUAL_CLONE": str(self._clone), "MANUAL_DEPS": str(options.deps), "MANUAL_PYTHON": sys.executable,
-            "MANUAL_SERVER": str(options.server), "MANUAL_SOURCE": str(ROOT),
-            "MANUAL_TOFU": str(options.tofu or options.deps / "tofu")}
+            "MANUAL_ADDRESS": f"127.0.0.1:{self._ports[DEFAULT_PORT]}", "MANUAL_BUILD": str(BUILD),
+            "MANUAL_CLONE": str(self._clone), "MANUAL_DEPS": str(DEPS), "MANUAL_PYTHON": sys.executable,
+            "MANUAL_SERVER": BINARY, "MANUAL_SOURCE": str(ROOT),
+            "MANUAL_TOFU": str(DEPS / "tofu")}
 
-    def unusable_sections(self, page: list[File | Commands]) -> set[str]:
-        sections = set()
+    def unusable_sections(self, page: list[File | Commands]) -> dict[str, str]:
+        """Maps each section that cannot run to the program that it lacks."""
+        sections = {}
         for program, probe in OPTIONAL.items():
             users = {step.block.section for step in page
                      if isinstance(step, Commands) and re.search(rf"(?:^| ){program} ", step.block.text, re.MULTILINE)}
             if users and subprocess.run(["bash", "-c", f"source '{SUBSTITUTIONS}'; {probe}"], env=self._environment,
                                         capture_output=True, check=False).returncode != 0:
-                print(f"skipped, because {program} is missing or too old: {', '.join(users)}")
-                sections |= users
+                sections.update(dict.fromkeys(users, program))
         return sections
 
     def follow(self, page: list[File | Commands]) -> None:
@@ -82,8 +84,7 @@ class Reader:
                 if step.keeps_running:
                     shell = self._open_terminal()
             print(f"{block.place}: passed in {time.monotonic() - begin:.1f} s", flush=True)
-            if self._options.verbose:
-                print(output, end="")
+            print(output, end="")
 
     def _with_ports(self, text: str) -> str:
         return re.sub(r"(?<![\w.])\d{4}\b", lambda number: str(self._ports.get(int(number[0]), number[0])), text)
@@ -115,39 +116,24 @@ class Reader:
         return self._stack.enter_context(contextlib.closing(Shell(self._clone, self._environment, self._folder)))
 
 
-def main() -> int:
-    def path(text: str) -> pathlib.Path:
-        return pathlib.Path(text).resolve()
-
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("page", type=path)
-    parser.add_argument("--server", type=path, required=True)
-    parser.add_argument("--build", type=path, default=ROOT / "build", help="has the libraries and the sink's bridge")
-    parser.add_argument("--deps", type=path, default=path(str(ROOT / ".deps")))
-    parser.add_argument("--tofu", type=path, help="the prefix of OpenTofu, if it is not DEPS/tofu")
-    parser.add_argument("--without", action="append", default=[], metavar="HEADING", help="skip this section")
-    parser.add_argument("--verbose", action="store_true", help="print the output of each block")
-    options = parser.parse_args()
-    if not restart_with_only_loopback():
+@pytest.mark.unshare(*ONLY_LOOPBACK, optional=True)
+@pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem.lower())
+def test_page(path: pathlib.Path) -> None:
+    if NAMESPACE_FOLDER:
+        enable_loopback()
+    else:
         print("this user cannot create a network namespace; running without one")
-
-    try:
-        page = steps(options.page)
-        if not page:
-            raise PageError(f"{options.page} has no commands")
-        if unknown := set(options.without) - {step.block.section for step in page}:
-            raise PageError(f"{options.page} has no commands under {unknown}")
-        page = [step for step in page if step.block.section not in options.without]
-        setup = [] if options.page == ROOT / "README.md" else steps(ROOT / "docs/README.md")
-        with contextlib.ExitStack() as stack:
-            reader = Reader(options, stack)
-            unusable = reader.unusable_sections(page)
-            reader.follow(setup + [step for step in page if step.block.section not in unusable])
-    except PageError as error:
-        print(error)
-        return 1
-    return SKIPPED if unusable else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    page = steps(path)
+    if not page:
+        raise PageError(f"{path} has no commands")
+    without = set() if SOAK else SLOW.get(path.stem, set())
+    if unknown := without - {step.block.section for step in page}:
+        raise PageError(f"{path} has no commands under {unknown}")
+    page = [step for step in page if step.block.section not in without]
+    setup = [] if path == ROOT / "README.md" else steps(ROOT / "docs/README.md")
+    with contextlib.ExitStack() as stack:
+        reader = Reader(stack)
+        unusable = reader.unusable_sections(page)
+        reader.follow(setup + [step for step in page if step.block.section not in unusable])
+    if unusable:
+        pytest.skip("; ".join(f"{section}: {program} is missing or too old" for section, program in unusable.items()))

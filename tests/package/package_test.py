@@ -3,16 +3,13 @@
 repository by FetchContent. Both times docs/examples/cpp is built in an empty folder and creates a task. With the
 installed libraries it also handles messages, and small projects request single components.
 
-Run with a complete build: package_test.py --build FOLDER --deps FOLDER WAY...
-(WAY: installed, fetched, fetched_headers)
+The tests need a complete build.
 """
 
-import argparse
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import typing
 import unittest
 
@@ -20,11 +17,10 @@ import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-SOURCE = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(SOURCE / "tests" / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BUILD, DEPS
+from server import Server, Target, scratch, wait_until
 
-OPTIONS = argparse.Namespace()
+SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PARENT = "projects/p/locations/l"
 QUEUE = f"{PARENT}/queues/q"
 PROJECT = """
@@ -86,7 +82,7 @@ class Package(unittest.TestCase):
 
     def test_installed(self) -> None:
         prefix = self.folder / "prefix"
-        run("cmake", "--install", OPTIONS.build, "--prefix", prefix)
+        run("cmake", "--install", BUILD, "--prefix", prefix)
         program = self.build_example(f"-DCMAKE_PREFIX_PATH={prefix}")
         self.check_program(program, prefix / "bin/sluice")
 
@@ -137,21 +133,12 @@ class Package(unittest.TestCase):
     def fetch_settings(self) -> typing.List[str]:
         revision = run("git", "-C", SOURCE, "rev-parse", "HEAD").strip()
         return [f"-DSLUICE_REPOSITORY=file://{SOURCE}", f"-DSLUICE_REVISION={revision}",
-                f"-DSLUICE_DEPS_DIR={OPTIONS.deps}"]
+                f"-DSLUICE_DEPS_DIR={DEPS}"]
 
     def test_fetched(self) -> None:
-        self.check_program(self.build_example(*self.fetch_settings()), OPTIONS.build / "sluice")
+        self.check_program(self.build_example(*self.fetch_settings()), BUILD / "sluice")
 
     def test_fetched_headers(self) -> None:
         """The same without compiling the libraries: only the program's own file."""
         program = self.build_example(*self.fetch_settings(), target="CMakeFiles/create_task.dir/create_task.cc.o")
         self.assertTrue(program.exists())
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--build", type=pathlib.Path, required=True)
-    parser.add_argument("--deps", type=pathlib.Path, required=True)
-    parser.add_argument("ways", nargs="+", choices=["installed", "fetched", "fetched_headers"])
-    OPTIONS = parser.parse_args()
-    unittest.main(argv=[__file__, *(f"Package.test_{way}" for way in OPTIONS.ways)])

@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The Helm chart: the objects that it renders, and real nodes that are started from them.
 
-    tests/packaging/helm_test.py --server BINARY [--helm BINARY] [TEST ...]
-
 No Kubernetes runs. A pod is a process with the rendered arguments, variables and files; only its addresses and mount
-paths are replaced. Exits with 77 without Helm.
+paths are replaced.
 """
 
-import argparse
 import contextlib
 import http.client
 import json
@@ -18,19 +14,20 @@ import re
 import runpy
 import ssl
 import subprocess
-import sys
 import tempfile
 import textwrap
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/support"))
-from certificates import Authority  # noqa: E402
-from kafka_fake import FakeBrokers  # noqa: E402
-from ports import free_ports  # noqa: E402
-from postgres import Postgres, find_programs  # noqa: E402
-from server import READY_SECONDS, Target, stop_gracefully, wait_until  # noqa: E402
+import pytest
 
+from certificates import Authority
+from kafka_fake import FakeBrokers
+from options import BINARY, DEPS
+from ports import free_ports
+from postgres import Postgres, find_programs
+from server import READY_SECONDS, Target, stop_gracefully, wait_until
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/helm/sluice"
 IMAGE = runpy.run_path(str(ROOT / "packaging/image/build"))["configuration"](b"", "1.2.3", {})["config"]
 REQUIRED = {"image": {"repository": "example/sluice", "tag": "1.2.3"}}
@@ -44,10 +41,20 @@ SHARDS = {**CLUSTER, "config": {"cluster": {"lease": "3s"}}, "shards": {"secretN
     {"name": "mail", "patterns": ["projects/*/topics/mail-*"], "replicas": 2,
      "journal": {"url": "kafka://a:9093,b:9093/mail", "secretName": "brokers"}}]}}
 
+HELM = DEPS / "helm/bin/helm"
+
+pytestmark = pytest.mark.skipif(not HELM.exists(), reason=f"{HELM} is missing; tools/install-helm installs it with micromamba")
+
+
+def setUpModule():
+    global SCRATCH
+    SCRATCH = tempfile.TemporaryDirectory(prefix="sluice-test-")
+    unittest.addModuleCleanup(SCRATCH.cleanup)
+
 
 def helm(*arguments, values):
     """Runs without the user's kubeconfig."""
-    done = subprocess.run([OPTIONS.helm, *arguments, "--namespace", "jobs", "--values", "-"], input=values, text=True,
+    done = subprocess.run([HELM, *arguments, "--namespace", "jobs", "--values", "-"], input=values, text=True,
                           env={"HOME": SCRATCH.name}, capture_output=True, timeout=60, check=False)
     if done.returncode != 0:
         raise AssertionError(done.stdout + done.stderr)
@@ -243,7 +250,7 @@ class Pod:
                 each["valueFrom"]["fieldRef"]["fieldPath"]]
         arguments = [re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], each) for each in self.container["args"]]
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([OPTIONS.server.resolve(), *map(self.localize, arguments)], cwd=self.folder,
+            self.process = subprocess.Popen([BINARY, *map(self.localize, arguments)], cwd=self.folder,
                                             env={name: self.localize(value) for name, value in variables.items()},
                                             stdout=log, stderr=log)
 
@@ -292,7 +299,7 @@ class Nodes(unittest.TestCase):
         files = (*authority.sign("pods"), authority.certificate)
         self.secrets["tls"] = {key: file.read_text() for key, file in zip(("tls.crt", "tls.key", "ca.crt"), files)}
         self.tls = ssl.create_default_context(cafile=authority.certificate)
-        token = subprocess.run([OPTIONS.server, "token", "create", "app", "--file", self.folder / "tokens"],
+        token = subprocess.run([BINARY, "token", "create", "app", "--file", self.folder / "tokens"],
                                capture_output=True, text=True, check=True).stdout.strip()
         self.secrets["tokens"] = {"tokens": (self.folder / "tokens").read_text()}
         self.headers["Authorization"] = f"Bearer {token}"
@@ -436,16 +443,3 @@ class Nodes(unittest.TestCase):
         main.wait_for_probes()
         upgrade({"secretName": "peers", "version": 3, "mainOnly": True}, "shard_list_confirmed version=3")
         self.call(main, "PUT", "/v1/projects/shop/topics/orders", {"labels": {}})
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("--server", type=pathlib.Path, required=True)
-    parser.add_argument("--helm", type=pathlib.Path, default=ROOT / ".deps/helm/bin/helm")
-    OPTIONS, rest = parser.parse_known_args()
-    if not OPTIONS.helm.exists():
-        print(f"skipped: {OPTIONS.helm} is missing; tools/install-helm installs it with micromamba")
-        sys.exit(77)
-    SCRATCH = tempfile.TemporaryDirectory(prefix="sluice-test-")
-    with SCRATCH:
-        unittest.main(argv=[sys.argv[0], *rest])

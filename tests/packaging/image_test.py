@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs the container image with the commands, variables and health checks of compose files. Needs root.
-
-    tests/packaging/image_test.py --image dist/sluice-VERSION-image.tar
 
 The image is entered by chroot, in namespaces with their own process ids and no network but loopback. So servers can
 listen on all addresses, and on the ports of the emulators.
 """
 
-import argparse
 import http.client
 import json
 import os
@@ -18,20 +14,23 @@ import shutil
 import socket
 import subprocess
 import sys
-import tempfile
 import unittest
 
+import pytest
+
+from options import DIST, NAMESPACE_FOLDER
+from server import READY_SECONDS, Target, wait_until
 from unpacking import run, unpack_image
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(REPOSITORY / "tests" / "support"))
-from server import READY_SECONDS, Target, wait_until  # noqa: E402
-
 ROOT = None
 SETTINGS = None
 OWN_ADDRESS = "192.0.2.1"  # of the container, on the loopback device; its name is `emulator`
 QUEUE = "projects/shop/locations/here/queues/mail"
 GCLOUD = "gcloud beta emulators pubsub start --project=shop --host-port=0.0.0.0:8700"
+
+pytestmark = [pytest.mark.skipif(not DIST, reason="needs --dist; packages_test.py builds an image and runs this file"),
+              pytest.mark.unshare("--net", "--pid", "--mount-proc", "--fork", "--kill-child")]
 
 
 def in_image(words, variables):
@@ -67,6 +66,14 @@ def is_open(host, port):
 def has_ipv6():
     table = pathlib.Path("/proc/net/if_inet6")
     return table.exists() and table.read_text() != ""
+
+
+def setUpModule():
+    global ROOT, SETTINGS
+    (image,) = DIST.glob("*-image.tar")
+    ROOT = pathlib.Path(NAMESPACE_FOLDER, "root")
+    SETTINGS = unpack_image(image, run("dpkg", "--print-architecture").strip(), ROOT)
+    prepare_container()
 
 
 class Container:
@@ -320,18 +327,3 @@ def prepare_container():
     (ROOT / "etc/hosts").write_text(f"127.0.0.1 localhost\n::1 localhost\n{OWN_ADDRESS} emulator\n")
     run("chroot", ROOT, "/bin/ip", "link", "set", "lo", "up")
     run("chroot", ROOT, "/bin/ip", "address", "add", f"{OWN_ADDRESS}/32", "dev", "lo")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--image", required=True, type=pathlib.Path)
-    parser.add_argument("--folder", type=pathlib.Path, help=argparse.SUPPRESS)  # set inside the namespaces
-    options, rest = parser.parse_known_args()
-    if not options.folder:
-        with tempfile.TemporaryDirectory(prefix="sluice-image-") as folder:
-            sys.exit(subprocess.call(["unshare", "--net", "--pid", "--mount-proc", "--fork", "--kill-child",
-                                      sys.executable, *sys.argv, "--folder", folder]))
-    ROOT = options.folder / "root"
-    SETTINGS = unpack_image(options.image, run("dpkg", "--print-architecture").strip(), ROOT)
-    prepare_container()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,14 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Installs the npm packages outside the checkout, without a registry, and uses them as their README describes.
 
-    tests/packaging/npm_test.py --server build/sluice    packages this binary first
-    tests/packaging/npm_test.py --dist dist              uses finished packages
-
-Google's clients, the test runners and TypeScript come from .deps.
+Without --dist, the server is packaged first. Google's clients, the test runners and TypeScript come from .deps.
 """
 
-import argparse
 import json
 import os
 import pathlib
@@ -18,23 +13,21 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from server import wait_until  # noqa: E402
+from options import BINARY, DEPS, DIST
+from server import wait_until
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 ARCHITECTURE, CPU = {"x86_64": ("amd64", "x64"), "aarch64": ("arm64", "arm64")}[platform.machine()]
 BUILD = ROOT / "packaging" / "npm" / "build"
 README = (ROOT / "packaging" / "npm" / "README.md").read_text()
 # Packages that the tests import, and the folder of .deps that has each.
 LINKED = {"@google-cloud/tasks": "npm", "google-gax": "npm", "@google-cloud/pubsub": "node",
           "@types/node": "test-runners", "vitest": "test-runners"}
-OPTIONS = None
 
 
 def documented(beginning):
@@ -56,11 +49,11 @@ class Npm(unittest.TestCase):
             "npm_config_offline": "true", "npm_config_update_notifier": "false", "METADATA_SERVER_DETECTION": "none"}
 
         cls.dist = cls.project / "dist"
-        if OPTIONS.dist:
-            cls.dist.symlink_to(OPTIONS.dist.resolve())
+        if DIST:
+            cls.dist.symlink_to(DIST)
         else:
-            version = cls.run_command(OPTIONS.server.resolve(), "version").split()[1]
-            cls.run_command(ROOT / "packaging" / "bundle", OPTIONS.server.resolve(), cls.folder / "bundle")
+            version = cls.run_command(BINARY, "version").split()[1]
+            cls.run_command(ROOT / "packaging" / "bundle", BINARY, cls.folder / "bundle")
             cls.run_command(BUILD, version, cls.dist, f"{ARCHITECTURE}={cls.folder / 'bundle'}")
 
         (cls.project / "package.json").write_text('{"private": true}')
@@ -68,7 +61,7 @@ class Npm(unittest.TestCase):
         for package, source in LINKED.items():
             link = cls.project / "node_modules" / package
             link.parent.mkdir(exist_ok=True)
-            link.symlink_to(OPTIONS.deps.resolve() / source / "node_modules" / package)
+            link.symlink_to(DEPS / source / "node_modules" / package)
         for example, name in re.findall(r"```[jt]s\n(// (\S+)\n.*?)```", README, re.S):
             (cls.project / name).write_text(example)
 
@@ -80,7 +73,7 @@ class Npm(unittest.TestCase):
         return done.stdout
 
     def tool(self, source, name, *arguments):
-        return self.run_command(OPTIONS.deps.resolve() / source / "node_modules" / ".bin" / name, *arguments)
+        return self.run_command(DEPS / source / "node_modules" / ".bin" / name, *arguments)
 
     def test_the_main_package_depends_only_on_the_platform_packages(self):
         manifests = {}
@@ -148,13 +141,3 @@ class Npm(unittest.TestCase):
         for argument, message in ((f"{other}={bundle}", f"not an {other} binary"), ("amd64=none", "does not exist"),
                                   (f"x64={bundle}", "expected amd64=BUNDLE")):
             self.assertIn(message, self.run_command(BUILD, "1.0.0", self.folder / "unused", argument, code=1))
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(usage=__doc__)
-    source = parser.add_mutually_exclusive_group(required=True)
-    source.add_argument("--server", type=pathlib.Path)
-    source.add_argument("--dist", type=pathlib.Path)
-    parser.add_argument("--deps", type=pathlib.Path, default=ROOT / ".deps")
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,11 +1,6 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Builds all packages and uses them outside the checkout.
+"""Builds all packages and uses them outside the checkout."""
 
-    tests/packaging/packages_test.py --server build/sluice
-"""
-
-import argparse
 import os
 import pathlib
 import re
@@ -18,15 +13,13 @@ import unittest
 import urllib.request
 import zipfile
 
+from certificates import Authority
+from options import BINARY, DEPS
+from server import Server, end_with_the_test, wait_until
+from shards import Shards
 from unpacking import elf_files, library_search_path, run, unpack_image
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from certificates import Authority  # noqa: E402
-from server import Server, end_with_the_test, wait_until  # noqa: E402
-from shards import Shards  # noqa: E402
-
-BINARY = None
 CLIENTS = ROOT / "tests" / "packaging" / "official_clients.py"
 README_SECONDS_MAX = 60
 
@@ -151,7 +144,7 @@ def test_virtual_time(sluice_server):
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
     def test_the_image_runs_a_server_and_stands_in_for_the_emulators(self):
-        run(sys.executable, ROOT / "tests" / "packaging" / "image_test.py", "--image", self.package("*-image.tar"))
+        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--dist={self.dist}", f"--deps={DEPS}")
 
     def test_the_debian_package_has_its_parts(self):
         contents = run("dpkg-deb", "--contents", self.package("*.deb"))
@@ -225,7 +218,7 @@ def test_virtual_time(sluice_server):
 
     def check_completion(self, shell, program):
         def complete(*words):
-            environment = {"PATH": f"{BINARY.parent}:{os.environ['PATH']}", "HOME": self.folder.name}
+            environment = {"PATH": f"{os.path.dirname(BINARY)}:{os.environ['PATH']}", "HOME": self.folder.name}
             return sorted(run(shell, "-c", program, ROOT / f"packaging/completion.{shell}", *words, env=environment).split())
 
         self.assertEqual(complete("sluice", "top"), ["topics"])
@@ -234,11 +227,3 @@ def test_virtual_time(sluice_server):
         self.assertEqual(complete("sluice", "topics", ""), ["create", "delete", "list", "show", "tail", "update"])
         self.assertEqual(complete("sluice", "queues", "list", "--pro"), ["--project"])
         self.assertEqual(complete("sluice", "sink", "--from", "a.json", "--conf"), ["--config"])
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=pathlib.Path)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server.resolve()
-    unittest.main(argv=[sys.argv[0], *rest])

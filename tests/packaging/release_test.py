@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Installs each package of `make packages` outside the checkout and uses it; those for arm64 under qemu.
 
-    .deps/venv/bin/python tests/packaging/release_test.py [--dist FOLDER] [--build FOLDER]
-
-Without --dist, the packages are built first. With --build, the tests of that build folder that take a server are
+Without --dist, the packages are built first. With --soak, the tests of the build folder that take a server are
 repeated with the x86-64 wheel, whose compiler and libraries are newer than those of `make test`.
 """
 
-import argparse
 import http.server
 import json
 import os
@@ -24,14 +20,13 @@ import threading
 import unittest
 import zipfile
 
+from standardwebhooks import Webhook
+
+from options import BUILD, DEPS, DIST, SOAK
+from server import Server, Target, end_with_the_test, wait_until
 from unpacking import elf_files, library_search_path, run, unpack_image
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from server import Server, Target, end_with_the_test, wait_until  # noqa: E402
-from standardwebhooks import Webhook  # noqa: E402
-
-OPTIONS = None
 MACHINES = {"amd64": "x86_64", "arm64": "aarch64"}
 WHEEL_BYTES_MAX = 35_000_000
 # What depends on protobuf, RocksDB, SQLite, libcurl, llhttp, libpq and librdkafka.
@@ -48,8 +43,8 @@ class Release(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="sluice-release-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = pathlib.Path(folder.name)
-        cls.dist = OPTIONS.dist or cls.folder / "dist"
-        if not OPTIONS.dist:
+        cls.dist = DIST or cls.folder / "dist"
+        if not DIST:
             subprocess.run([ROOT / "tools/bootstrap", "release"], check=True)
             subprocess.run([ROOT / "packaging/release", cls.dist], check=True)
         cls.prefixes = {}  # by kind and architecture: the folder with bin/sluice
@@ -139,7 +134,7 @@ class Release(unittest.TestCase):
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
     def test_the_image_stands_in_for_the_emulators(self):
-        run(sys.executable, ROOT / "tests/packaging/image_test.py", "--image", self.package("*-image.tar"))
+        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--dist={self.dist}", f"--deps={DEPS}")
 
     def test_the_arm64_image_has_all_libraries_of_its_programs(self):
         root = self.folder / "image-arm64"
@@ -152,8 +147,8 @@ class Release(unittest.TestCase):
     def test_each_package_opens_the_released_data(self):
         for key, launcher in self.launchers.items():
             with self.subTest(key):
-                run(sys.executable, ROOT / "tests/released/released_test.py", "--server", launcher,
-                    "--clock-shift", self.folder / "clock-amd64.so")
+                run(sys.executable, "-m", "pytest", ROOT / "tests/released/released_test.py", f"--server={launcher}",
+                    f"--clock-shift={self.folder}/clock-amd64.so", f"--deps={DEPS}")
 
     def test_no_binary_refers_to_the_working_directory_or_to_the_build_machines_libraries(self):
         for jar in self.dist.glob("*.jar"):
@@ -217,11 +212,11 @@ class Release(unittest.TestCase):
         self.assertEqual(server.wait(60), 0)
 
     def test_the_wheel_passes_the_tests_of_the_ordinary_build(self):
-        if not OPTIONS.build:
-            self.skipTest("needs --build")
-        listed = json.loads(run("ctest", "--test-dir", OPTIONS.build, "--show-only=json-v1"))["tests"]
+        if not SOAK:
+            self.skipTest("needs --soak")
+        listed = json.loads(run("ctest", "--test-dir", BUILD, "--show-only=json-v1"))["tests"]
         tests = {test["name"]: test for test in listed}
-        ordinary = re.compile(re.escape(f"{OPTIONS.build}/sluice") + "$")
+        ordinary = re.compile(re.escape(f"{BUILD}/sluice") + "$")
         packaged = f"{self.prefixes['wheel', 'amd64']}/bin/sluice"
         for name in REPEATED_TESTS:
             with self.subTest(name):
@@ -230,11 +225,3 @@ class Release(unittest.TestCase):
                 command = [ordinary.sub(packaged, word) for word in ("env", *variables, *tests[name]["command"])]
                 self.assertIn(packaged, " ".join(command))
                 run(*command, cwd=self.folder)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--dist", type=lambda text: pathlib.Path(text).resolve())
-    parser.add_argument("--build", type=lambda text: pathlib.Path(text).resolve())
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -1,17 +1,9 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Command lines that released versions accept, with their exit codes and effects. Rows are added, but never changed.
+"""Command lines that released versions accept, with their exit codes and effects. Rows are added, but never changed."""
 
-    tests/released/command_lines_test.py --server build/sluice
-"""
-
-import pathlib
 import shlex
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, QUEUES, CommandTest  # noqa: E402
-from pubsub import main  # noqa: E402
+from commands import NOWHERE, QUEUES, CommandTest
 
 FILE, INPUT = "from a file", "from standard input"
 CREATE = f"tasks create NAME {NOWHERE}"
@@ -104,7 +96,3 @@ class CommandLines(CommandTest):
         self.sluice("work", "enqueue", "--store", "queue", "bad")
         for runner in ("consume jobs", "work run --store queue"):
             self.assertIn("1 dead", self.sluice(*runner.split(), "--until-empty", "--", "sh", "-c", "exit 65").stderr)
-
-
-if __name__ == "__main__":
-    main(CommandTest)

@@ -4,8 +4,6 @@
 import contextlib
 import hashlib
 import json
-import pathlib
-import sys
 import urllib.error
 import urllib.request
 
@@ -19,8 +17,7 @@ from google.pubsub_v1.services.publisher.transports import PublisherGrpcTranspor
 from google.pubsub_v1.services.schema_service.transports import SchemaServiceGrpcTransport
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import wait_until  # noqa: E402
+from server import wait_until
 
 PROJECT = "projects/released"
 PARENT = f"{PROJECT}/locations/local"

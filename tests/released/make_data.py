@@ -19,10 +19,10 @@ import sys
 import tempfile
 import time
 
-from everything import PARENT, PROJECT, Api, sink_arguments
 from google.cloud import tasks_v2beta3 as beta
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from everything import PARENT, PROJECT, Api, sink_arguments  # noqa: E402
 from server import Server, Target, wait_until  # noqa: E402
 
 BEGIN = f"{time.gmtime().tm_year + 9}-01-31T10:00:00Z"  # less than ten years ahead: one step of the virtual clock

@@ -1,15 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A server still has, and still understands, all data of every released version.
-
-    tests/released/released_test.py --server build/sluice --clock-shift build/tests/libclock_shift.so
 
 Each archive beside this file holds a data directory, half-done runs of `sluice sink`, and what to
 expect of both, as make_data.py wrote them with that version. The data are in virtual time, about ten
 years after the archive was made. Signing keys expire by the system clock, which is therefore set back to that day.
 """
 
-import argparse
 import base64
 import collections
 import contextlib
@@ -17,17 +13,16 @@ import datetime
 import json
 import pathlib
 import subprocess
-import sys
 import tarfile
 import tempfile
 
-from everything import PARENT, PROJECT, SOON, Api, sink_arguments
 from google.api_core import exceptions
 from google.cloud import tasks_v2beta3 as beta
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from clock_shift import day_after  # noqa: E402
-from server import Server, Target, wait_until  # noqa: E402
+from clock_shift import day_after
+from everything import PARENT, PROJECT, SOON, Api, sink_arguments
+from options import BINARY, CLOCK_SHIFT
+from server import Server, Target, wait_until
 
 CLOSED_PORT = 9
 
@@ -276,15 +271,7 @@ def check(binary, clock_shift, archive):
     return failed
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--clock-shift", required=True)
-    options = parser.parse_args()
+def test_the_data_of_every_release_still_works():
     archives = sorted(pathlib.Path(__file__).parent.glob("[0-9a-f]*.tar.xz"))
     assert archives, "no archive of a released version"
-    return 1 if sum(check(options.server, options.clock_shift, archive) for archive in archives) else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert sum(check(BINARY, CLOCK_SHIFT, archive) for archive in archives) == 0

@@ -1,29 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`sluice work` opens folders of work queues that earlier versions wrote, and works on with them.
 
-    work_queue_test.py --server BINARY --clock-shift LIBRARY   checks all archives
-    work_queue_test.py --server BINARY --make ARCHIVE          writes one with this version
-
 An archive holds the folder `queue` and the rows that `sluice work ls` told of it. One is added when the format of the
-folder changes (docs/format/workqueue-folder.md).
+folder changes (docs/format/workqueue-folder.md): if SLUICE_MAKE_ARCHIVE names a file, the test writes it with this version.
 """
 
 from __future__ import annotations
 
-import argparse
 import json
 import os
 import pathlib
 import subprocess
-import sys
 import tarfile
 import tempfile
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from clock_shift import day_after  # noqa: E402
-from server import end_with_the_test  # noqa: E402
+from clock_shift import day_after
+from options import BINARY, CLOCK_SHIFT
+from server import end_with_the_test
 
 ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("work-queue-*.tar.xz"))
 ODD_KEYS = ["a/b c%?#", "..", "日本語"]
@@ -86,21 +80,11 @@ def check(binary: str, archive: pathlib.Path) -> None:
         print(f"{archive.name}: {len(rows)} keys")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True, type=os.path.abspath)
-    action = parser.add_mutually_exclusive_group(required=True)
-    action.add_argument("--clock-shift", metavar="LIBRARY")
-    action.add_argument("--make", metavar="ARCHIVE")
-    options = parser.parse_args()
-    if options.make:
-        make(options.server, options.make)
+def test_the_folders_of_every_release_still_work() -> None:
+    if new := os.environ.get("SLUICE_MAKE_ARCHIVE"):
+        make(BINARY, new)
         return
     assert ARCHIVES
     for archive in ARCHIVES:
-        with day_after(archive, options.clock_shift):
-            check(options.server, archive)
-
-
-if __name__ == "__main__":
-    main()
+        with day_after(archive, CLOCK_SHIFT):
+            check(BINARY, archive)

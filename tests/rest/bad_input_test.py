@@ -3,23 +3,17 @@
 
 Each case has its expected status. Errors of the server have Google's format; for malformed HTTP, the parser
 responds and closes the connection (`by_parser`). After each case, the server must respond to a valid request.
-
-Run: bad_input_test.py --server BINARY
 """
 
-import argparse
 import datetime
 import json
-import pathlib
 import socket
-import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 PATIENCE = 30
 QUEUES = "/v2/projects/p/locations/l/queues"
 QUEUE = QUEUES + "/q"
@@ -339,11 +333,3 @@ class BadInput(unittest.TestCase):
         self.assertGreater(time.monotonic() - begun, 5)
         for client in slow:
             client.socket.close()
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

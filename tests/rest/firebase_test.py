@@ -1,22 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the requests of firebase-admin for Node.js to CLOUD_TASKS_EMULATOR_HOST with the real binary: a task
 must arrive at its function. See also src/front/rest/firebase_rest_test.cc.
-
-Run: firebase_test.py --server BINARY
 """
 
-import argparse
 import base64
 import json
-import pathlib
-import sys
 import unittest
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 TASKS = "projects/shop-dev/locations/us-central1/queues/sendMail/tasks"
 
 
@@ -44,11 +38,3 @@ class Firebase(unittest.TestCase):
         self.assertEqual((arrived.method, arrived.path), ("POST", "/shop-dev/us-central1/sendMail"))
         self.assertEqual(json.loads(arrived.body), data)
         self.assertEqual(arrived.header("X-CloudTasks-QueueName"), "sendMail")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server
-    unittest.main(argv=sys.argv[:1] + rest)

@@ -1,21 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Projects and access policies over REST, in strict mode and under access control.
-Run: iam_test.py --server BINARY
-"""
+"""Projects and access policies over REST, in strict mode and under access control."""
 
-import argparse
 import json
 import pathlib
 import subprocess
-import sys
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, scratch  # noqa: E402
+from options import BINARY
+from server import Server, scratch
 
-BINARY = None
 TOPIC = "/v1/projects/shop/topics/orders"
 QUEUE = "/v2/projects/shop/locations/here/queues/mail"
 CONDITIONAL = {"role": "roles/pubsub.publisher", "members": ["serviceAccount:guest"],
@@ -99,11 +94,3 @@ class Iam(unittest.TestCase):
         asked = {"permissions": ["cloudtasks.tasks.create"]}
         self.call("POST", QUEUE + ":testIamPermissions", asked, status=404)
         self.assertEqual(self.call("POST", QUEUE + ":testIamPermissions", asked, caller="guest"), {})
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server
-    unittest.main(argv=[sys.argv[0], *rest])

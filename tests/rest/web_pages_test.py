@@ -1,22 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests requests that web pages can send, with the real binary: DNS rebinding, pages of other origins, and
 allowed pages.
-
-Run: web_pages_test.py --server BINARY
 """
 
-import argparse
 import http.client
 import json
 import os
-import pathlib
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import Server, Target, scratch  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch
 
-BINARY = None
 LOCATION = "/v2/projects/p/locations/l"
 QUEUE = LOCATION + "/queues/q"
 TOPIC = "/v1/projects/p/topics/pages"
@@ -125,11 +119,3 @@ class WebPages(unittest.TestCase):
             self.assertEqual(answer.status, status, f"{method} {path}: {answer.text}")
             self.assertEqual(answer.getheader("Access-Control-Allow-Origin"), PAGE, method)
             self.assertEqual(answer.getheader("Vary"), "Origin")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    BINARY = options.server
-    unittest.main(argv=sys.argv[:1] + rest)

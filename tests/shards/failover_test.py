@@ -6,10 +6,10 @@ import itertools
 import os
 import queue as channels
 import threading
-import unittest
 
 from google.api_core import exceptions
 from google.pubsub_v1.types import StreamingPullRequest
+
 from postgres import shared_postgres
 from pubsub import SOON
 from server import READY_SECONDS, wait_until
@@ -151,7 +151,3 @@ class Failover(ShardCase):
         self.await_log(nodes[1], "shard_list_adopted")
         self.call(nodes[1], "PUT", f"/v1/{topic('orders-m')}", {})  # although the new shard does not run yet
         shards.start()
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,9 +5,9 @@ import hashlib
 import http.client
 import json
 import ssl
-import unittest
 
 import grpc
+
 from certificates import Authority
 from pubsub import SOON
 from server import wait_until
@@ -86,7 +86,3 @@ class Identity(ShardCase):
         status, denied = call("DELETE", f"/v2/{queue('q-a')}", context=with_certificate)
         self.assertEqual(status, 403)
         self.assertIn("serviceAccount:shop", denied["error"]["message"])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -2,7 +2,6 @@
 """Each job lives and runs on one shard, and every node shows all of them."""
 
 import json
-import unittest
 
 from server import Target
 from shard_case import BY_SUFFIX, ShardCase
@@ -31,7 +30,3 @@ class Jobs(ShardCase):
         self.assertEqual(node.run(*publish, "ticks-a").returncode, 0)
         shards["a"].load(shards.config({"a": BY_SUFFIX["a"], "main": None}, 2))
         self.await_log(shards["a"], names[0])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,9 +5,9 @@ import json
 import pathlib
 import shutil
 import threading
-import unittest
 
 from google.api_core import exceptions
+
 from pubsub import SOON
 from server import Target, wait_until
 from shard_case import BY_SUFFIX, NOWHERE, ShardCase, queue, subscription, topic
@@ -293,7 +293,3 @@ class Mistakes(ShardCase):
             refused = main.refusal()
             self.assertEqual(refused.returncode, 2, reason)
             self.assertIn(reason, refused.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,13 +4,13 @@
 import http.client
 import json
 import threading
-import unittest
 import urllib.parse
 
 import grpc
 from google.api_core import exceptions
 from google.longrunning import operations_pb2, operations_pb2_grpc
 from google.pubsub_v1.types import StreamingPullRequest
+
 from pubsub import SOON
 from server import Target, wait_until
 from shard_case import LOCATION, NOWHERE, PROJECT, ShardCase, queue, subscription, topic
@@ -251,7 +251,3 @@ class Routing(ShardCase):
         issuer = f"http://{shards['main'].address}"
         for request in target.requests:
             self.assertEqual(claims_of(request.header("Authorization").split()[1], issuer)["iss"], issuer)
-
-
-if __name__ == "__main__":
-    unittest.main()

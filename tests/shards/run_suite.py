@@ -3,7 +3,7 @@
 
     run_suite.py --server BINARY --served CreateQueue=a,b,main --served StreamingPull=a -- COMMAND...
 
-COMMAND gets stand_in.py as its server: in SLUICE_BINARY, and for each argument {server}. Clients know only the shard
+COMMAND gets stand_in.py as its server: in SLUICE_BINARY, and in place of {server}. Clients know only the shard
 `main`, so what `a` and `b` serve was forwarded.
 """
 
@@ -59,7 +59,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="sluice-test-") as folder:
         environment = {**os.environ, "SLUICE_BINARY": server, "SLUICE_SHARD_METRICS": folder,
                        "SLUICE_SHARD_BINARY": os.path.abspath(options.server)}
-        code = subprocess.call([server if each == "{server}" else each for each in options.command], env=environment)
+        code = subprocess.call([each.replace("{server}", server) for each in options.command], env=environment)
         problems = find_problems({shard: metrics_of(folder, shard) for shard in stand_in.SHARDS}, options.served)
     if code == 0 and problems:
         sys.exit("\n".join(problems))

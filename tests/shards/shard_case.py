@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The base of the tests of shards. SLUICE_BINARY is the server."""
+"""The base of the tests of shards."""
 
 import json
-import os
 import time
 import unittest
 
 from google.cloud import tasks_v2, tasks_v2beta3
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 from google.cloud.tasks_v2beta3.services.cloud_tasks.transports import CloudTasksGrpcTransport as BetaTransport
+
+from options import BINARY
 from pubsub import SOON, Clients
 from server import wait_until
 from shards import Shards
 
-BINARY = os.environ["SLUICE_BINARY"]
 PROJECT = "projects/p"
 LOCATION = PROJECT + "/locations/l"
 # In the project p, an id that ends in -a or -b belongs to that shard.

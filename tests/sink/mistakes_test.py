@@ -1,18 +1,11 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Mistyped options, odd files and restarts make `sluice sink` neither lose records nor send wrong requests.
-
-    tests/sink/mistakes_test.py --server build/sluice
-"""
+"""Mistyped options, odd files and restarts make `sluice sink` neither lose records nor send wrong requests."""
 
 import gzip
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from commands import NOWHERE, CommandTest  # noqa: E402
-from pubsub import SOON, main  # noqa: E402
-from server import stop_gracefully, wait_until  # noqa: E402
+from commands import NOWHERE, CommandTest
+from pubsub import SOON
+from server import stop_gracefully, wait_until
 
 
 def records(count, first=0):
@@ -142,7 +135,3 @@ class Subscriptions(SinkTest):
         wait_until(lambda: len(self.tasks("q")) > 1, SOON, lambda: self.read("out"))
         self.assertEqual(stop_gracefully([process]), [0])
         self.assertEqual((len(self.tasks("q")) + self.backlog("jobs"), self.retried()), (900, 0))
-
-
-if __name__ == "__main__":
-    main(CommandTest)

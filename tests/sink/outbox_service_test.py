@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """`sluice sink` as a service on a table, beside an application, its migrations and outages.
-
-    tests/sink/outbox_service_test.py --server build/sluice
 
 SLUICE_SOAK_ROUNDS sets the length of the random test, and SLUICE_SEED repeats its sequence of events.
 """
@@ -15,16 +12,14 @@ import pathlib
 import random
 import re
 import signal
-import sys
 import time
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import sink  # noqa: E402
-from outbox_case import ROUNDS, OutboxTestCase  # noqa: E402
-from server import READY_SECONDS, wait_until  # noqa: E402
+import sink
+from outbox_case import ROUNDS, OutboxTestCase
+from server import READY_SECONDS, wait_until
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"
 # The sink's transactions end within five seconds. The rest is for busy machines.
@@ -325,7 +320,3 @@ class RandomTest(OutboxTestCase):
         wait_until(is_drained, 2 * READY_SECONDS, self.log)
         self.check()
         self.assertGreater(len(self.letters()), 0)
-
-
-if __name__ == "__main__":
-    sink.main()

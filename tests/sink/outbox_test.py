@@ -1,9 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""`sluice sink` with a table in PostgreSQL as its source.
-
-    tests/sink/outbox_test.py --server build/sluice
-"""
+"""`sluice sink` with a table in PostgreSQL as its source."""
 
 import base64
 import collections
@@ -17,16 +13,14 @@ import os
 import pathlib
 import random
 import subprocess
-import sys
 import threading
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import sink  # noqa: E402
-from outbox_case import ROUNDS, OutboxTestCase  # noqa: E402
-from pgbouncer import pgbouncer  # noqa: E402
-from postgres import JOURNAL_USER, PASSWORD_USER, Postgres  # noqa: E402
-from server import READY_SECONDS, wait_until  # noqa: E402
+import sink
+from outbox_case import ROUNDS, OutboxTestCase
+from pgbouncer import pgbouncer
+from postgres import JOURNAL_USER, PASSWORD_USER, Postgres
+from server import READY_SECONDS, wait_until
 
 
 class OutboxTest(OutboxTestCase):
@@ -258,7 +252,3 @@ class OutboxTest(OutboxTestCase):
 
     def test_tasks_equal_the_committed_rows_through_pgbouncer(self):
         self.check_kills(self.enterContext(pgbouncer(self.database, "transaction")))
-
-
-if __name__ == "__main__":
-    sink.main()

@@ -1,22 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests `sluice sink` from Pub/Sub to Cloud Tasks with a real server: the tasks for messages, the time of the
 acknowledgement, and dead letters that are published as messages.
-
-Run: pubsub_sink_test.py --server BINARY [unittest arguments]
 """
 
 import json
 import pathlib
 import signal
-import sys
 import tempfile
 
 from google.cloud import tasks_v2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import pubsub  # noqa: E402
-import sink  # noqa: E402
-from server import Server, scratch, wait_until  # noqa: E402
+import pubsub
+import sink
+from server import Server, scratch, wait_until
 
 SOON = 30
 TOO_LATE = "250000000000"  # a schedule time that only the service refuses
@@ -369,7 +365,3 @@ class ForgottenNamesTest(SinkFixture):
         self.wait_backlog(0)
         self.assertIn("1 record, 50 duplicate messages, 1 task created", self.stop_sink(process))
         self.assertEqual(sink.bodies(self.api, self.queue), {'{"new":1}': 1})
-
-
-if __name__ == "__main__":
-    pubsub.main()

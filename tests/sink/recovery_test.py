@@ -1,18 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the recovery of `sluice sink` from a checkpoint with exactly-once tasks that were not created.
-
-Run: recovery_test.py --server BINARY [unittest arguments]
-"""
+"""Tests the recovery of `sluice sink` from a checkpoint with exactly-once tasks that were not created."""
 
 import pathlib
 import shutil
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import sink  # noqa: E402
-from pubsub import metric  # noqa: E402
-from server import wait_until  # noqa: E402
+import sink
+from pubsub import metric
+from server import wait_until
 
 WINDOW = ("--sink.staged.name-retention", "600ms", "--sink.staged.clock-skew-allowance", "0s",
           "--sink.staged.request-timeout", "100ms")
@@ -171,7 +166,3 @@ class RecoveryTest(sink.SinkTestCase):
             self.assertEqual(sink.bodies(self.api, self.queue), {'{"a":1}': tasks})
             self.assertEqual(self.known() - before, 2 - tasks)
             shutil.rmtree(self.checkpoints)
-
-
-if __name__ == "__main__":
-    sink.main()

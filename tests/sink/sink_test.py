@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests `sluice sink` with a real server: the tasks for records, and invalid input.
-
-Run: sink_test.py --server BINARY [unittest arguments]
-"""
+"""Tests `sluice sink` with a real server: the tasks for records, and invalid input."""
 
 import base64
 import gzip
@@ -13,18 +10,16 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
 from google.cloud import tasks_v2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-import sink  # noqa: E402
-from certificates import Authority  # noqa: E402
-from server import Server, Target, scratch, wait_until  # noqa: E402
-from tokens import claims_of  # noqa: E402
+import sink
+from certificates import Authority
+from server import Server, Target, scratch, wait_until
+from tokens import claims_of
 
 TOO_LATE = "250000000000"  # a schedule time that only the service refuses
 
@@ -519,7 +514,3 @@ class TlsTest(unittest.TestCase):
             self.assertEqual(code, 1, output)
             self.assertIn("UNAVAILABLE", output)
         self.assertEqual(sum(sink.bodies(self.api, queue).values()), 0)
-
-
-if __name__ == "__main__":
-    sink.main()

@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
+from options import BINARY
 from pubsub import SOON, http_call
 from server import Server, wait_until
 
@@ -17,7 +18,7 @@ NOWHERE = "http://paused.test"  # the target of tasks in paused queues
 
 
 class CommandTest(unittest.TestCase):
-    BINARY = None
+    BINARY = BINARY
 
     def setUp(self):
         self.binary = os.path.abspath(self.BINARY)

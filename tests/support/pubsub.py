@@ -4,9 +4,7 @@
 import http.client
 import json
 import os
-import pathlib
 import queue
-import sys
 import threading
 import types
 import unittest
@@ -21,8 +19,8 @@ from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransp
 from google.pubsub_v1.types import StreamingPullRequest
 from google.rpc import error_details_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from server import Server, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, scratch, wait_until
 
 SOON = 20  # seconds; the limit for waiting
 PROJECT = "projects/p"
@@ -45,7 +43,7 @@ class Clients:
 class PubsubTest(unittest.TestCase):
     """Starts one server for a test class. Each test has its own topic and subscriptions."""
 
-    BINARY = None
+    BINARY = BINARY
     ARGUMENTS = ()
 
     @classmethod
@@ -270,13 +268,3 @@ def metric_of_all_shards(server, name, label=None):
 def backlog(server, subscription):
     """The number of unacknowledged messages, including leased ones."""
     return metric(server, "sluice_subscription_backlog_messages", subscription)
-
-
-def main(test_case=PubsubTest):
-    """Runs the tests of the calling file: FILE --server BINARY [unittest arguments]."""
-    import argparse
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    options, rest = parser.parse_known_args()
-    test_case.BINARY = options.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

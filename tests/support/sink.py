@@ -8,7 +8,6 @@ import json
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.request
@@ -17,10 +16,10 @@ import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from options import BINARY
 from server import Server, scratch
 
 PARENT = "projects/p/locations/l"
-BINARY = None  # set by main
 
 
 def client(server, roots=None):
@@ -128,11 +127,3 @@ class SinkTestCase(unittest.TestCase):
         counts = bodies(self.api, self.queue)
         self.assertEqual(set(counts), set(lines))
         self.assertEqual(set(counts.values()), {1})
-
-
-def main():
-    """Runs the tests of the calling file: FILE --server BINARY [unittest arguments]."""
-    assert sys.argv[1] == "--server", __doc__
-    global BINARY
-    BINARY = sys.argv[2]
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]], verbosity=2)

@@ -2,11 +2,9 @@
 """OpenTofu with Google's provider creates, changes, imports and destroys resources, and then plans nothing.
 
 Everything runs in a network namespace that has only loopback, so nothing can reach Google or a registry.
-Run: terraform_test.py --server BINARY --tofu PREFIX --mode default|strict
-`tools/bootstrap terraform` installs the prefix .deps/tofu. Exit code 77: it is missing, or namespaces are not allowed.
+`tools/bootstrap terraform` installs OpenTofu. SLUICE_STRICT=true tests the strict mode.
 """
 
-import argparse
 import json
 import os
 import pathlib
@@ -14,21 +12,32 @@ import re
 import shutil
 import socket
 import subprocess
-import sys
 import unittest
 import urllib.request
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "support"))
-from loopback import restart_with_only_loopback  # noqa: E402
-from server import Server, scratch  # noqa: E402
+import pytest
 
-OPTIONS = None
-SKIPPED = 77
+from loopback import ONLY_LOOPBACK, enable_loopback
+from options import BINARY, DEPS
+from server import Server, scratch
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOFU = DEPS / "tofu"
+IS_STRICT = os.environ.get("SLUICE_STRICT") == "true"
 COMMAND_SECONDS = 240
 PAGE = HERE.parents[1] / "docs/operations/terraform.md"
 COLLECTIONS = {"queues": "v2/projects/shop/locations/europe-west1", "topics": "v1/projects/shop",
                "subscriptions": "v1/projects/shop", "schemas": "v1/projects/shop", "jobs": "v1/projects/shop/locations/europe-west1"}
+
+pytestmark = pytest.mark.unshare(*ONLY_LOOPBACK)
+
+
+def setUpModule():
+    if not (TOFU / "bin/tofu").exists():
+        pytest.skip("OpenTofu is not installed; run tools/bootstrap terraform")
+    if [name for _, name in socket.if_nameindex()] != ["lo"]:
+        pytest.skip("the network namespace has other interfaces than loopback")
+    enable_loopback()
 
 
 def import_id(kind, attributes):
@@ -42,8 +51,8 @@ def import_id(kind, attributes):
 class Terraform(unittest.TestCase):
     def setUp(self):
         data = self.enterContext(scratch())
-        strict = ["--strict"] if OPTIONS.mode == "strict" else []
-        self.server = Server(OPTIONS.server, data, "--pubsub-accept-exports", *strict).start()
+        strict = ["--strict"] if IS_STRICT else []
+        self.server = Server(BINARY, data, "--pubsub-accept-exports", *strict).start()
         self.addCleanup(self.server.stop)
         self.folder = pathlib.Path(data).with_name("module")
         self.folder.mkdir()
@@ -56,14 +65,14 @@ class Terraform(unittest.TestCase):
         shutil.copy(HERE / configuration, self.folder)
         # conda-forge installs the provider under the name of Terraform's registry.
         plugins = self.folder.with_name("plugins")
-        shutil.copytree(OPTIONS.tofu / "plugins/registry.terraform.io", plugins / "registry.opentofu.org",
+        shutil.copytree(TOFU / "plugins/registry.terraform.io", plugins / "registry.opentofu.org",
                         copy_function=os.symlink)
         self.tofu("init", f"-plugin-dir={plugins}")
 
     def tofu(self, *arguments, changed=False, code=0):
         environment = {"PATH": os.defpath, "HOME": str(self.folder), "CHECKPOINT_DISABLE": "1", "TF_INPUT": "0",
                        "TF_CLI_ARGS": "-no-color", "TF_VAR_changed": json.dumps(changed)}
-        done = subprocess.run([OPTIONS.tofu / "bin/tofu", *arguments], cwd=self.folder, env=environment, text=True,
+        done = subprocess.run([TOFU / "bin/tofu", *arguments], cwd=self.folder, env=environment, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=COMMAND_SECONDS)
         self.assertEqual(done.returncode, code, f"tofu {' '.join(arguments)}:\n{done.stdout}")
         return done.stdout
@@ -113,29 +122,9 @@ class Terraform(unittest.TestCase):
 
     def test_a_condition_is_kept_or_in_strict_mode_refused(self):
         self.init("condition.tf")
-        if OPTIONS.mode == "strict":
+        if IS_STRICT:
             self.assertRegex(self.tofu("apply", "-auto-approve", code=1), r"cannot\s+have\s+conditions")
         else:
             self.converge("2 added, 0 changed, 0 destroyed")
         self.tofu("destroy", "-auto-approve")
         self.assertEqual(self.names_on_server(), set())
-
-
-def skip(reason):
-    print(f"skipped: {reason}")
-    sys.exit(SKIPPED)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--tofu", required=True, type=lambda text: pathlib.Path(text).resolve())
-    parser.add_argument("--mode", required=True, choices=["default", "strict"])
-    OPTIONS, rest = parser.parse_known_args()
-    if not (OPTIONS.tofu / "bin/tofu").exists():
-        skip("OpenTofu is not installed; run tools/bootstrap terraform")
-    if not restart_with_only_loopback():
-        skip("this user cannot create a network namespace")
-    if [name for _, name in socket.if_nameindex()] != ["lo"]:
-        skip("the network namespace has other interfaces than loopback")
-    unittest.main(argv=[sys.argv[0], *rest])

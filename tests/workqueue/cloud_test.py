@@ -4,28 +4,25 @@
 The commands run against a strict server of our own, which fails some requests; against fake-gcs-server, for the
 form of requests, which ignores most preconditions; and against Google's service with SLUICE_GOOGLE_BUCKET, an empty
 bucket, and application default credentials.
-
-Run: cloud_test.py --server BINARY --cloud-server BINARY --fake-gcs-server BINARY [unittest arguments]
 """
 
-import argparse
 import json
 import os
 import pathlib
 import socket
 import subprocess
-import sys
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import end_with_the_test, wait_until  # noqa: E402
+from options import BINARY, BUILD, DEPS
+from server import end_with_the_test, wait_until
 
 BUCKET = "bucket-1"  # of the strict server, too
 READY_SECONDS = 30
-OPTIONS = argparse.Namespace()
+
+FAKE_GCS_SERVER = DEPS / "go/bin/fake-gcs-server"
 
 
 class Commands(unittest.TestCase):
@@ -35,7 +32,7 @@ class Commands(unittest.TestCase):
     store = f"gs://{BUCKET}"
 
     def work(self, command: str, *arguments: str, code: int = 0, text: str | None = None) -> str:
-        done = subprocess.run([OPTIONS.server, "work", command, "--store", self.store, *arguments], input=text,
+        done = subprocess.run([BINARY, "work", command, "--store", self.store, *arguments], input=text,
                               capture_output=True, text=True, timeout=120, env=os.environ | self.environment)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.errors = done.stderr
@@ -67,7 +64,7 @@ class Commands(unittest.TestCase):
 
 class StrictServerTest(Commands):
     def start(self, faults: int) -> None:
-        server = subprocess.Popen([OPTIONS.cloud_server, str(faults), "7"], stdin=subprocess.PIPE,
+        server = subprocess.Popen([BUILD / "tests/workqueue_cloud_server", str(faults), "7"], stdin=subprocess.PIPE,
                                   stdout=subprocess.PIPE, text=True)
         end_with_the_test(server)
         assert server.stdin and server.stdout
@@ -88,7 +85,7 @@ class StrictServerTest(Commands):
             runs = pathlib.Path(folder) / "runs"
             runs.touch()
             runners = [subprocess.Popen(
-                [OPTIONS.server, "work", "run", "--store", self.store, "--concurrency", "4", "--lease", "5s",
+                [BINARY, "work", "run", "--store", self.store, "--concurrency", "4", "--lease", "5s",
                  "--", "sh", "-c", f'echo "$1" >>{runs}', "sh"], env=os.environ | self.environment)
                 for _ in range(2)]
             for runner in runners:
@@ -110,13 +107,13 @@ class StrictServerTest(Commands):
 
 class FakeGcsServerTest(Commands):
     def setUp(self) -> None:
-        if not os.access(OPTIONS.fake_gcs_server, os.X_OK):
+        if not os.access(FAKE_GCS_SERVER, os.X_OK):
             self.skipTest("fake-gcs-server is not installed: Go is too old")
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{free.getsockname()[1]}"
         server = subprocess.Popen(
-            [OPTIONS.fake_gcs_server, "-scheme", "http", "-backend", "memory", "-host", "127.0.0.1",
+            [FAKE_GCS_SERVER, "-scheme", "http", "-backend", "memory", "-host", "127.0.0.1",
              "-port", address.rsplit(":", 1)[1], "-public-host", address, "-log-level", "error"])
         end_with_the_test(server)
         self.addCleanup(server.wait)
@@ -144,11 +141,3 @@ class GoogleTest(Commands):
     def test_life_of_keys(self) -> None:
         self.assertEqual(self.listed(), [], "the bucket must be empty")
         self.check_the_life_of_keys()
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    for program in ("--server", "--cloud-server", "--fake-gcs-server"):
-        parser.add_argument(program, required=True, type=os.path.abspath)
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest])

@@ -3,13 +3,12 @@
 
 Runs the tests of races without one kind of condition at a time. The tests that are named for it must fail, and with
 all conditions they must pass.
-
-Run: conditions_test.py --tests BINARY
 """
 
-import argparse
 import os
 import subprocess
+
+from options import BUILD
 
 NOTICED_BY = {
     "copy-source-generation": ["RacesTest.ListedKeyThatRanMeanwhileIsNotStarted",
@@ -33,16 +32,10 @@ def passes(binary: str, test: str, dropped: str) -> bool:
     return done.returncode == 0
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--tests", required=True)
-    binary = parser.parse_args().tests
+def test_each_dropped_condition_is_noticed() -> None:
+    binary = str(BUILD / "lib/workqueue/workqueue_test")
     for condition, tests in NOTICED_BY.items():
         for test in tests:
             assert passes(binary, test, dropped=""), f"{test} fails with all conditions"
             assert not passes(binary, test, dropped=condition), f"{test} passes without {condition}"
             print(f"{condition}: {test} fails without it")
-
-
-if __name__ == "__main__":
-    main()

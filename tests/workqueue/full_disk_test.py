@@ -2,27 +2,27 @@
 """Tests `sluice work` on a small file system that fills up.
 
 The test mounts a tmpfs in namespaces of its own, and is skipped where the system does not allow that.
-
-Run: full_disk_test.py --server BINARY [unittest arguments]
 """
 
 import contextlib
-import os
 import pathlib
 import re
 import sqlite3
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import wait_until  # noqa: E402
+import pytest
 
-SLUICE = None
-SKIPPED = 77
-UNSHARE = ["unshare", "--map-root-user", "--mount"]
-IS_UNSHARED = "--unshared"
+from options import BINARY, NAMESPACE_FOLDER
+from server import wait_until
+
+pytestmark = pytest.mark.unshare("--map-root-user", "--mount")
+
+
+def setUpModule():
+    if subprocess.call(["mount", "-t", "tmpfs", "none", NAMESPACE_FOLDER]) != 0:
+        pytest.skip("this user cannot mount a tmpfs")
 
 
 def keys(count, length=900):
@@ -44,7 +44,7 @@ class FullDiskTest(unittest.TestCase):
                 filler.write(bytes(4096))
 
     def work(self, command, *arguments, code=0, text=None):
-        done = subprocess.run([SLUICE, "work", command, "--store", self.store, *arguments], input=text,
+        done = subprocess.run([BINARY, "work", command, "--store", self.store, *arguments], input=text,
                               capture_output=True, text=True, timeout=60)
         self.assertEqual(done.returncode, code, done.stderr[:2000])
         self.errors = done.stderr
@@ -90,7 +90,7 @@ class FullDiskTest(unittest.TestCase):
 
     def test_disk_that_fills_while_the_keys_are_only_in_the_log(self):
         self.mount("4m")
-        producer = subprocess.Popen([SLUICE, "work", "enqueue", "--store", self.store, "-"], stdin=subprocess.PIPE,
+        producer = subprocess.Popen([BINARY, "work", "enqueue", "--store", self.store, "-"], stdin=subprocess.PIPE,
                                     text=True)
         self.addCleanup(producer.communicate)
         self.addCleanup(producer.kill)
@@ -109,15 +109,3 @@ class FullDiskTest(unittest.TestCase):
         self.fill()
         self.work("depth", code=1)
         self.assertIn("the disk is full", self.errors)
-
-
-if __name__ == "__main__":
-    if IS_UNSHARED not in sys.argv:
-        if subprocess.run([*UNSHARE, "mount", "-t", "tmpfs", "none", tempfile.gettempdir()]).returncode != 0:
-            sys.exit(SKIPPED)
-        os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, *sys.argv, IS_UNSHARED])
-    sys.argv.remove(IS_UNSHARED)
-    position = sys.argv.index("--server")
-    SLUICE = os.path.abspath(sys.argv[position + 1])
-    del sys.argv[position:position + 2]
-    unittest.main(verbosity=2)

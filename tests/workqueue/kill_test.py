@@ -4,21 +4,19 @@
 Checks that every key whose producer reported success ran, that no two runs of a key overlapped, and that a key
 that always fails became a dead letter at its limit. The queue is in a folder, or with --cloud-server in a bucket whose
 server also fails some requests.
-
-Run: kill_test.py --server BINARY [--cloud-server BINARY] [--rounds N] [--seed S]
 """
 
-import argparse
 import json
 import os
 import pathlib
 import random
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import end_with_the_test, stop_gracefully, wait_until  # noqa: E402
+import pytest
+
+from options import BINARY, BUILD, SEED
+from server import end_with_the_test, stop_gracefully, wait_until
 
 RUNNERS = 3
 KEYS_A_ROUND = 150
@@ -110,24 +108,21 @@ def run_round(queue, chance, number, runners):
     return accepted
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--cloud-server", type=os.path.abspath)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "3")))
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
-    args = parser.parse_args()
-    print(f"seed {args.seed}", flush=True)
-    chance = random.Random(args.seed)
+@pytest.mark.parametrize("store", ["folder", "cloud"])
+def test_kills(store):
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "3"))
+    seed = SEED or random.SystemRandom().randrange(1 << 32)
+    print(f"seed {seed}", flush=True)
+    chance = random.Random(seed)
     with tempfile.TemporaryDirectory(prefix="sluice-work-kill-") as folder:
-        queue = Queue(os.path.abspath(args.server), folder)
-        if args.cloud_server:
-            queue.use_bucket(args.cloud_server, args.seed)
-        poison = f"poison-{args.seed}"
+        queue = Queue(BINARY, folder)
+        if store == "cloud":
+            queue.use_bucket(str(BUILD / "tests/workqueue_cloud_server"), seed)
+        poison = f"poison-{seed}"
         assert queue.start("enqueue", poison).wait() == 0
         accepted = [poison]
         runners = [queue.start_runner() for _ in range(RUNNERS)]
-        for number in range(args.rounds):
+        for number in range(rounds):
             accepted += run_round(queue, chance, number, runners)
         wait_until(lambda: all(row["state"] == "dead-letter" for row in queue.rows()), END_SECONDS,
                    lambda: f"keys are left: {queue.rows()[:10]}")
@@ -143,7 +138,3 @@ def main():
         # A key that was running whenever its process was killed reaches the limit, too.
         assert len(dead) <= 3, dead
         print(f"{len(accepted)} keys accepted, {len(runs)} runs, none lost")
-
-
-if __name__ == "__main__":
-    main()

@@ -3,23 +3,18 @@
 
 Checks that every key that the receiver accepted ran, that no two runs of a key overlapped, that fencing tokens
 grew, and that keys became dead letters exactly at their limit.
-
-Run: services_kill_test.py --server BINARY --worker BINARY [--rounds N] [--seed S]
 """
 
-import argparse
 import collections
 import os
-import pathlib
 import random
 import signal
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import wait_until  # noqa: E402
-from workqueue import Deployment, Producer  # noqa: E402
+from options import BINARY, BUILD, SEED
+from server import wait_until
+from workqueue import Deployment, Producer
 
 PAIRS = 2  # a dispatcher and its worker
 KEYS_A_ROUND = 100
@@ -73,33 +68,25 @@ def check(deployment, accepted, poison):
     print(f"{len(accepted)} keys accepted, {len(runs)} runs, {len(dead)} dead letters, none lost")
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--worker", required=True)
-    parser.add_argument("--rounds", type=int, default=int(os.environ.get("SLUICE_SOAK_ROUNDS", "3")))
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 32))
-    args = parser.parse_args()
-    print(f"seed {args.seed}", flush=True)
-    chance = random.Random(args.seed)
+def test_killed_services_lose_no_key():
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "3"))
+    seed = SEED or random.SystemRandom().randrange(1 << 32)
+    print(f"seed {seed}", flush=True)
+    chance = random.Random(seed)
     with tempfile.TemporaryDirectory(prefix="sluice-work-services-kill-") as folder:
-        deployment = Deployment(args.server, args.worker, folder)
+        deployment = Deployment(BINARY, str(BUILD / "tests/workqueue_recording_worker"), folder)
         receiver = deployment.start_receiver()
         workers = [deployment.start_worker() for _ in range(PAIRS)]
         dispatchers = [deployment.start_dispatcher(worker, *FLAGS) for worker in workers]
         producer = Producer(receiver.address)
-        poison = f"poison-{args.seed}"
+        poison = f"poison-{seed}"
         accepted = producer.enqueue_all([poison], timeout=30)
         assert accepted == [poison]
-        for number in range(args.rounds):
+        for number in range(rounds):
             accepted += run_round(number, chance, producer, [receiver, *workers, *dispatchers])
-        assert len(accepted) > KEYS_A_ROUND * args.rounds / 2, f"only {len(accepted)} keys were accepted"
+        assert len(accepted) > KEYS_A_ROUND * rounds / 2, f"only {len(accepted)} keys were accepted"
         wait_until(lambda: all(row["state"] == "dead-letter" for row in deployment.rows()), END_SECONDS,
                    lambda: f"keys are left: {deployment.rows()[:10]}\n{deployment.errors.read_text()[-2000:]}")
         codes = [process.stop() for process in [*dispatchers, *workers, receiver]]
         assert codes == [0] * len(codes), codes
         check(deployment, accepted, poison)
-
-
-if __name__ == "__main__":
-    main()

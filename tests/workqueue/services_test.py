@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests receiver, dispatcher and worker as processes that speak over gRPC.
+"""Tests receiver, dispatcher and worker as processes that speak over gRPC."""
 
-Run: services_test.py --server BINARY --worker BINARY --example BINARY [unittest arguments]
-"""
-
-import argparse
 import base64
 import http.server
 import json
@@ -12,7 +8,6 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -27,12 +22,11 @@ from google.protobuf import any_pb2
 from google.rpc import error_details_pb2, status_pb2
 from grpc_status import rpc_status
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from certificates import Authority  # noqa: E402
-from server import wait_until  # noqa: E402
-from workqueue import SERVICE, Deployment, Process, Producer  # noqa: E402
+from certificates import Authority
+from options import BINARY, BUILD
+from server import wait_until
+from workqueue import SERVICE, Deployment, Process, Producer
 
-OPTIONS = None
 SOON = 30  # seconds, for busy machines
 
 
@@ -76,7 +70,7 @@ class ServicesTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="sluice-work-services-")
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
-        self.deployment = Deployment(OPTIONS.server, OPTIONS.worker, folder.name)
+        self.deployment = Deployment(BINARY, str(BUILD / "tests/workqueue_recording_worker"), folder.name)
 
     def started(self, process):
         self.addCleanup(process.kill)
@@ -136,7 +130,7 @@ class ServicesTest(unittest.TestCase):
                           ["dispatch", *store, "--target", "http://127.0.0.1:1", "--owner-concurrency", "1"],
                           ["receive", *store, "--listen", "nowhere"],
                           ["receive", *store, "--listen", "127.0.0.1:0", "--tls-cert", "a.pem"]):
-            done = subprocess.run([OPTIONS.server, "work", *arguments], capture_output=True, text=True, timeout=SOON)
+            done = subprocess.run([BINARY, "work", *arguments], capture_output=True, text=True, timeout=SOON)
             self.assertEqual(done.returncode, 2, f"{arguments}: {done.stdout}{done.stderr}")
 
     def test_https_worker_gets_an_id_token(self):
@@ -163,7 +157,7 @@ class ServicesTest(unittest.TestCase):
                                      "private_key_id": "1", "private_key": account_key,
                                      "token_uri": endpoint.url}))
         self.deployment.work("enqueue", "a")
-        subprocess.run([OPTIONS.server, "work", "dispatch", "--store", self.deployment.store, "--max", "1",
+        subprocess.run([BINARY, "work", "dispatch", "--store", self.deployment.store, "--max", "1",
                         "--target", f"https://localhost:{port}", "--tls-ca", authority.certificate], check=True,
                        env={**os.environ, "GOOGLE_APPLICATION_CREDENTIALS": str(login)}, timeout=SOON)
         self.assertEqual(seen, [f"Bearer {token}"])
@@ -187,7 +181,7 @@ class ServicesTest(unittest.TestCase):
         token.write_text("secret\n")
         own_certificate, own_key = authority.sign("dispatcher", "DNS:dispatcher")
         self.deployment.work("enqueue", "a")
-        subprocess.run([OPTIONS.server, "work", "dispatch", "--store", self.deployment.store, "--max", "1",
+        subprocess.run([BINARY, "work", "dispatch", "--store", self.deployment.store, "--max", "1",
                         "--target", f"https://localhost:{port}", "--tls-ca", authority.certificate, "--no-id-tokens"],
                        env={**os.environ, "SLUICE_TOKEN_FILE": token, "SLUICE_CLIENT_CERTIFICATE": own_certificate,
                             "SLUICE_CLIENT_KEY": own_key}, check=True, timeout=SOON)
@@ -227,14 +221,14 @@ class ServicesTest(unittest.TestCase):
         target = f"http://127.0.0.1:{self.serve_python_worker(process)}"
         for key in [*responses, *details]:
             producer.call("Process", key=key)
-        subprocess.run([OPTIONS.server, "work", "dispatch", "--store", self.deployment.store, "--max", "5",
+        subprocess.run([BINARY, "work", "dispatch", "--store", self.deployment.store, "--max", "5",
                         "--target", target], check=True, stderr=subprocess.DEVNULL, timeout=SOON)
         self.assertEqual(sorted((row["state"], row["key"], row["attempts"]) for row in self.deployment.rows()),
                          [("dead-letter", "dead", 1), ("queued", "fail", 1), ("queued", "later", 0),
                           ("queued", "next", 0)])
 
     def test_example_of_the_manual(self):
-        worker = self.started(Process(self.deployment.errors, OPTIONS.example, "{address}"))
+        worker = self.started(Process(self.deployment.errors, str(BUILD / "tests/workqueue_example_worker"), "{address}"))
         self.deployment.work("enqueue", "https://example.com", "http://example.com")
         events = JsonEndpoint("{}")
         self.addCleanup(events.close)
@@ -247,11 +241,3 @@ class ServicesTest(unittest.TestCase):
         self.assertEqual(self.deployment.rows(), [])
         worker.process.send_signal(signal.SIGTERM)
         self.assertEqual(worker.process.wait(SOON), 0)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    for name in ("--server", "--worker", "--example"):
-        parser.add_argument(name, required=True, type=os.path.abspath)
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

@@ -1,32 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """Kills a worker and a dispatcher in the middle of a run: the keys must run again within their lease and ten
 seconds, and not before the first runs can have ended.
-
-Run: takeover_test.py --server BINARY --worker BINARY [--lease SECONDS]
 """
 
-import argparse
-import pathlib
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import wait_until  # noqa: E402
-from workqueue import Deployment  # noqa: E402
+from options import BINARY, BUILD, SIZE
+from server import wait_until
+from workqueue import Deployment
 
 SOON = 30  # seconds, for busy machines
 LATEST_AFTER_LEASE = 10
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--worker", required=True)
-    parser.add_argument("--lease", type=int, default=5)
-    args = parser.parse_args()
+def test_keys_run_again_after_their_lease():
+    lease = SIZE or 5  # seconds, set by --size
     with tempfile.TemporaryDirectory(prefix="sluice-work-takeover-") as folder:
-        deployment = Deployment(args.server, args.worker, folder)
+        deployment = Deployment(BINARY, str(BUILD / "tests/workqueue_recording_worker"), folder)
 
         def attempts(key):
             return [attempt for other, attempt, _ in deployment.runs() if other == key]
@@ -34,7 +25,7 @@ def main():
         def start_run(key, worker):
             """Starts a dispatcher that has this key."""
             deployment.work("enqueue", key)
-            dispatcher = deployment.start_dispatcher(worker, "--lease", f"{args.lease}s", "--max", "1")
+            dispatcher = deployment.start_dispatcher(worker, "--lease", f"{lease}s", "--max", "1")
             wait_until(lambda: attempts(key) == [1], SOON, deployment.errors.read_text)
             return dispatcher
 
@@ -45,18 +36,14 @@ def main():
         dispatcher.kill()
         begin = time.monotonic()
         # Its first pass finds both keys in progress.
-        deployment.start_dispatcher(workers[2], "--lease", f"{args.lease}s", "--concurrency", "2")
+        deployment.start_dispatcher(workers[2], "--lease", f"{lease}s", "--concurrency", "2")
         keys = ["slow-of-killed-worker", "slow-of-killed-dispatcher"]
-        limit = args.lease + LATEST_AFTER_LEASE
+        limit = lease + LATEST_AFTER_LEASE
         wait_until(lambda: all(attempts(key) == [1, 2] for key in keys), limit,
                    lambda: f"after {limit} s: {deployment.runs()}\n{deployment.errors.read_text()}")
         seconds = time.monotonic() - begin
-        assert seconds > args.lease / 2, f"after {seconds:.1f} s the first runs could still be in progress"
+        assert seconds > lease / 2, f"after {seconds:.1f} s the first runs could still be in progress"
         tokens = {key: [token for other, _, token in deployment.runs() if other == key] for key in keys}
         assert all(first < second for first, second in tokens.values()), tokens
         assert not (deployment.folder / "overlaps").read_text()
-        print(f"lease {args.lease} s: both keys ran again after {seconds:.1f} s")
-
-
-if __name__ == "__main__":
-    main()
+        print(f"lease {lease} s: both keys ran again after {seconds:.1f} s")

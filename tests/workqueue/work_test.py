@@ -1,25 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests `sluice work` as scripts use it: commands, exit codes, output, signals, bad input.
-
-Run: work_test.py --server BINARY [unittest arguments]
-"""
+"""Tests `sluice work` as scripts use it: commands, exit codes, output, signals, bad input."""
 
 import datetime
 import json
-import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from server import wait_until  # noqa: E402
-from terminal import Terminal  # noqa: E402
+from options import BINARY
+from server import wait_until
+from terminal import Terminal
 
-SLUICE = None
 FAST = ("--backoff", "1s", "--later", "1s", "--lease", "5s")
 
 
@@ -41,7 +35,7 @@ class WorkTest(unittest.TestCase):
     def work(self, *arguments, code=0, text=None, timeout=60):
         """Runs a command and returns its standard output; `arguments` begin with the subcommand."""
         command, *rest = arguments
-        done = subprocess.run([SLUICE, "work", command, "--store", str(self.store), *rest], input=text,
+        done = subprocess.run([BINARY, "work", command, "--store", str(self.store), *rest], input=text,
                               capture_output=True, text=True, timeout=timeout)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         self.errors = done.stderr
@@ -60,7 +54,7 @@ class WorkTest(unittest.TestCase):
         return sorted((row["state"], row["key"]) for row in rows)
 
     def start(self, *arguments):
-        process = subprocess.Popen([SLUICE, "work", "run", "--store", str(self.store), *arguments],
+        process = subprocess.Popen([BINARY, "work", "run", "--store", str(self.store), *arguments],
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
@@ -69,7 +63,7 @@ class WorkTest(unittest.TestCase):
         return process
 
     def on_terminal(self, *arguments, **options):
-        terminal = Terminal([SLUICE, "work", "run", "--store", str(self.store), *arguments], **options)
+        terminal = Terminal([BINARY, "work", "run", "--store", str(self.store), *arguments], **options)
         self.addCleanup(terminal.close)
         return terminal
 
@@ -295,7 +289,7 @@ class WorkTest(unittest.TestCase):
         self.assertEqual(cursor, "")
 
     def test_no_progress_is_drawn_in_a_pipeline_or_in_the_background(self):
-        run = f"{SLUICE} work run --store {self.store} --until-empty -- {self.script('sleep 0.3; echo $1')}"
+        run = f"{BINARY} work run --store {self.store} --until-empty -- {self.script('sleep 0.3; echo $1')}"
         for suffix, is_drawn in (("", True), ("| cat", False), ("& wait", False)):
             self.work("enqueue", "k")
             terminal = Terminal(["sh", "-c", f"exec setsid --ctty sh -mc '{run} {suffix}' <&2"])
@@ -329,10 +323,3 @@ class WorkTest(unittest.TestCase):
                   "--task-attempts-threshold", "0", "--metrics-file", str(file), "--", "true")
         self.assertRegex(self.errors, "event=workqueue_scheduled_wait_high scheduled_wait_seconds=.* tenant=acme\n")
         self.assertRegex(file.read_text(), 'workqueue_task_max_attempts{.*task_id="queued/acme/a"} 1\n')
-
-
-if __name__ == "__main__":
-    position = sys.argv.index("--server")
-    SLUICE = os.path.abspath(sys.argv[position + 1])
-    del sys.argv[position:position + 2]
-    unittest.main(verbosity=2)

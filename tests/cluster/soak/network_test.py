@@ -13,15 +13,17 @@ import itertools
 import os
 import pathlib
 import shlex
-import sys
 import threading
 import time
 import unittest
+
+import pytest
 
 import namespaces
 from cluster import Cluster, Node
 from kafka import Brokers
 from namespaces import HUB
+from options import BINARY
 from postgres import Postgres
 from server import READY_SECONDS, wait_until
 
@@ -30,6 +32,13 @@ QUEUE = "/v2/projects/p/locations/l/queues/held"
 LARGE_BODY = base64.b64encode(os.urandom(90_000)).decode()
 EVERYTHING = "meta l4proto tcp"
 Write = collections.namedtuple("Write", "name node began")
+
+pytestmark = pytest.mark.unshare("--net", "--mount")
+
+
+def setUpModule():
+    global NETWORK
+    NETWORK = namespaces.Network()
 
 
 class RemoteNode(Node):
@@ -117,7 +126,7 @@ class Partitions:
     def test_nothing_acknowledged_is_lost(self):
         url, ports = self.start_journal()
         self.from_journal, self.to_journal = (f"tcp {end} {{ {', '.join(map(str, ports))} }}" for end in ("sport", "dport"))
-        self.cluster = cluster = Cluster(os.environ["SLUICE_BINARY"], url, size=0)
+        self.cluster = cluster = Cluster(BINARY, url, size=0)
         self.addCleanup(cluster.close)
         cluster.nodes = [RemoteNode(cluster.binary, f"{cluster.folder}/node{number}", url,
                                     self.enterContext(NETWORK.add_machine())) for number in range(3)]
@@ -165,11 +174,3 @@ class KafkaTest(Partitions, unittest.TestCase):
         brokers = self.enterContext(Brokers(host=HUB))
         brokers.create_topic("journal")
         return brokers.url("journal"), [each.rsplit(":")[1] for each in brokers.address.split(",")]
-
-
-if __name__ == "__main__":
-    if not namespaces.can_create():
-        print("network namespaces need root")
-        sys.exit(77)
-    NETWORK = namespaces.Network()
-    unittest.main()

@@ -10,6 +10,7 @@ import unittest
 from cluster import Cluster
 from kafka import WAIT_SECONDS
 from kafka_partition import PartitionableBrokers
+from options import BINARY
 from server import READY_SECONDS, wait_until
 
 TOPIC = "journal"
@@ -49,7 +50,7 @@ class PartitionTest(unittest.TestCase):
     def test_service_resumes_soon_after_the_election(self):
         brokers = self.enterContext(PartitionableBrokers())
         brokers.create_topic(TOPIC)
-        cluster = self.enterContext(Cluster(os.environ["SLUICE_BINARY"], brokers.url(TOPIC)))
+        cluster = self.enterContext(Cluster(BINARY, brokers.url(TOPIC)))
         self.acknowledged, stop = [], threading.Event()
         self.addCleanup(stop.set)
         for node in cluster.nodes:
@@ -74,7 +75,3 @@ class PartitionTest(unittest.TestCase):
         cluster.owner().kill()
         owner = cluster.owner()
         self.assertEqual([name for name, *_ in list(self.acknowledged) if owner.http("GET", name)[0] != 200], [])
-
-
-if __name__ == "__main__":
-    unittest.main()

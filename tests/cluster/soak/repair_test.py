@@ -11,7 +11,6 @@ import random
 import shutil
 import tempfile
 import time
-import unittest
 
 import kill_test
 from cluster_case import NodeCase
@@ -100,7 +99,3 @@ class RepairTest(kill_test.Kills, NodeCase):
         sources = self.await_states(owner, *["AHEAD"] * 3)
         best = next(each["name"] for each in sources if each["loses"] == [])
         self.command(random.choice(self.cluster.nodes), "cluster", "recover", "--from", best)
-
-
-if __name__ == "__main__":
-    unittest.main()

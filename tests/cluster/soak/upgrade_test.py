@@ -9,10 +9,11 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
-import unittest
+
+import pytest
 
 from cluster_case import QUEUE, ClusterCase, NodeClients
+from options import BINARY
 
 PREVIOUS, PREVIOUS_FORMAT = "64691f4", 4
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
@@ -20,18 +21,22 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def build_previous():
-    folder = pathlib.Path(os.environ["SLUICE_BINARY"]).resolve().parent / f"release-{PREVIOUS}"
+    folder = pathlib.Path(BINARY).resolve().parent / f"release-{PREVIOUS}"
     if not (folder / ".deps").exists():
         archive = subprocess.run(["git", "-C", ROOT, "archive", PREVIOUS], stdout=subprocess.PIPE)
         if archive.returncode != 0:
-            print(f"skipped: this clone lacks {PREVIOUS}; set SLUICE_PREVIOUS_BINARY")
-            sys.exit(77)
+            pytest.skip(f"this clone lacks {PREVIOUS}; set SLUICE_PREVIOUS_BINARY")
         folder.mkdir(exist_ok=True)
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
         (folder / ".deps").symlink_to(ROOT / ".deps")
     subprocess.run(["cmake", "--preset", "server"], cwd=folder, check=True)
     subprocess.run(["cmake", "--build", "build", "--target", "sluice", "-j", str(os.cpu_count())], cwd=folder, check=True)
     return str(folder / "build/sluice")
+
+
+def setUpModule():
+    if "SLUICE_PREVIOUS_BINARY" not in os.environ:
+        os.environ["SLUICE_PREVIOUS_BINARY"] = build_previous()
 
 
 class UpgradeTest(ClusterCase):
@@ -126,9 +131,3 @@ class UpgradeTest(ClusterCase):
         self.assert_refused(late, "format version 2; this build reads version 1")
         self.cluster.start()
         self.check_every_node()
-
-
-if __name__ == "__main__":
-    if "SLUICE_PREVIOUS_BINARY" not in os.environ:
-        os.environ["SLUICE_PREVIOUS_BINARY"] = build_previous()
-    unittest.main()

@@ -1,28 +1,26 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests gcloud over REST with the real binary.
 
-Run: gcloud_test.py --server BINARY. Exits with 77 (skipped) if gcloud is not on the PATH. Uses a temporary
-configuration folder, not that of the user.
+It is skipped if gcloud is not on the PATH, and uses a temporary configuration folder, not that of the user.
 """
 
-import argparse
 import json
 import os
-import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+import pytest
 
-BINARY = None
-SKIPPED = 77
+from options import BINARY
+from server import Server, Target, scratch, wait_until
+
 SOON = 20
 LOCATION = "us-central1"
 PARENT = f"projects/p/locations/{LOCATION}"
+
+pytestmark = pytest.mark.skipif(not shutil.which("gcloud"), reason="gcloud is not on the PATH")
 
 
 class Gcloud(unittest.TestCase):
@@ -162,14 +160,3 @@ class Gcloud(unittest.TestCase):
 class GcloudBeta(Gcloud):
     """The same commands with v2beta3."""
     release = ["beta"]
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    if shutil.which("gcloud") is None:
-        print("skipped: gcloud is not on the PATH", file=sys.stderr)
-        sys.exit(SKIPPED)
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

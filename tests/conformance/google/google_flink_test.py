@@ -1,31 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the sink for Apache Flink with Google's service: in both modes, each row becomes one task, also when the job
-runs again.
-
-    google_flink_test.py --build DIR --repository DIR            uses your project; exits with 77 (skipped) without one
-    google_flink_test.py --build DIR --repository DIR --sluice   the same test with Sluice
+runs again. Without --google, the test uses Sluice.
 
 For Google: SLUICE_GOOGLE_PROJECT, SLUICE_GOOGLE_LOCATION, and application default credentials,
 which may see whole tasks (cloudtasks.tasks.fullView). The queues are paused, named sluice-check-*
 and deleted at the end.
 """
 
-import argparse
 import os
 import pathlib
-import sys
 import uuid
 
+import pytest
 from google.cloud import tasks_v2
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "flink")]
-import examples  # noqa: E402
-import maven  # noqa: E402
-import sink  # noqa: E402
-from server import Server, scratch  # noqa: E402
+import examples
+import maven
+import sink
+from options import BINARY, BUILD, DEPS, GOOGLE
+from server import Server, scratch
 
-SKIPPED = 77
 ROWS = 50
 STATEMENTS = """
 CREATE TABLE orders (id BIGINT) WITH (
@@ -57,21 +51,15 @@ def check(flink, classpath, api, project, location, mode, folder, more):
         api.delete_queue(name=queue)
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--build", type=pathlib.Path, required=True)
-    parser.add_argument("--repository", type=pathlib.Path, required=True)
-    parser.add_argument("--sluice", action="store_true")
-    options = parser.parse_args()
+def test_each_row_becomes_one_task():
     project, location = (os.environ.get(f"SLUICE_GOOGLE_{what}") for what in ("PROJECT", "LOCATION"))
-    if not options.sluice and not (project and location):
-        print("skipped: SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set", file=sys.stderr)
-        return SKIPPED
-    flink = maven.Sink("2", options.build, options.repository)
+    if GOOGLE and not (project and location):
+        pytest.skip("SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set")
+    flink = maven.Sink("2", BUILD, DEPS / "flink/repository")
     with scratch() as folder:
         os.makedirs(folder)
-        if options.sluice:
-            server = Server(options.build / "sluice", f"{folder}/data").start()
+        if not GOOGLE:
+            server = Server(BINARY, f"{folder}/data").start()
             place = sink.client(server), "p", "l", f", 'endpoint' = '{server.address}'"
         else:
             place = tasks_v2.CloudTasksClient(), project, location, ""
@@ -79,11 +67,6 @@ def main():
         classpath = flink.classpath(is_sql=True)
         for mode in ("at-least-once", "exactly-once"):
             check(flink, classpath, api, project, location, mode, folder, more)
-        if options.sluice:
+        if not GOOGLE:
             server.stop()
     print(f"{ROWS} rows, two jobs, two modes: each is one task")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

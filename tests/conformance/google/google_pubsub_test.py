@@ -2,32 +2,28 @@
 """Tests of undocumented behaviour of Pub/Sub, to be run against Google's service: the order of errors, the limit on
 the size of acknowledgement requests, and rules of strict mode.
 
-    google_pubsub_test.py                     uses your project; exits with 77 (skipped) without one
-    google_pubsub_test.py --server BINARY     uses Sluice, where all tests must pass
+Without --google, the suite runs against Sluice, where all tests must pass.
 
 For Google: SLUICE_GOOGLE_PROJECT, and application default credentials. Topics and subscriptions are
 named sluice-check-* and deleted at the end.
 """
 
-import argparse
 import os
-import pathlib
-import sys
 import unittest
 import uuid
 
+import pytest
 from google.api_core import exceptions
 from google.pubsub_v1 import PublisherClient, SubscriberClient
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import Clients, Stream, google_info  # noqa: E402
-from server import Server, scratch  # noqa: E402
+from options import BINARY, GOOGLE
+from pubsub import Clients, Stream, google_info
+from server import Server, scratch
 
-SKIPPED = 77
 PROJECT = None
 PUBLISHER = None
 SUBSCRIBER = None
-IS_PERMISSIVE = False  # Sluice without strict mode
+IS_PERMISSIVE = not GOOGLE and os.environ.get("SLUICE_STRICT") != "true"  # Sluice without strict mode
 LIMIT = 524_288
 
 
@@ -111,29 +107,20 @@ class Google(unittest.TestCase):
             exceptions.FailedPrecondition, lambda: PUBLISHER.publish(topic=self.topic, messages=messages))
 
 
-def main():
-    global PROJECT, PUBLISHER, SUBSCRIBER, IS_PERMISSIVE
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server")
-    known, rest = parser.parse_known_args()
-    arguments = [sys.argv[0], *rest]
-    if known.server:
-        PROJECT = "projects/p"
-        IS_PERMISSIVE = os.environ.get("SLUICE_STRICT") != "true"
-        with scratch() as data:
-            server = Server(known.server, data, "--pubsub-ack-failure-status", "INVALID_ARGUMENT").start()
-            clients = Clients(server.address)
-            PUBLISHER, SUBSCRIBER = clients.publisher, clients.subscriber
-            program = unittest.main(argv=arguments, verbosity=2, exit=False)
-            server.stop()
-            return 0 if program.result.wasSuccessful() else 1
-    if not os.environ.get("SLUICE_GOOGLE_PROJECT"):
-        print("skipped: SLUICE_GOOGLE_PROJECT is not set", file=sys.stderr)
-        return SKIPPED
-    PROJECT = f"projects/{os.environ['SLUICE_GOOGLE_PROJECT']}"
-    PUBLISHER, SUBSCRIBER = PublisherClient(), SubscriberClient()
-    unittest.main(argv=arguments, verbosity=2)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.fixture(autouse=True, scope="module")
+def service():
+    global PROJECT, PUBLISHER, SUBSCRIBER
+    if GOOGLE:
+        if not os.environ.get("SLUICE_GOOGLE_PROJECT"):
+            pytest.skip("SLUICE_GOOGLE_PROJECT is not set")
+        PROJECT = f"projects/{os.environ['SLUICE_GOOGLE_PROJECT']}"
+        PUBLISHER, SUBSCRIBER = PublisherClient(), SubscriberClient()
+        yield
+        return
+    PROJECT = "projects/p"
+    with scratch() as data:
+        server = Server(BINARY, data, "--pubsub-ack-failure-status", "INVALID_ARGUMENT").start()
+        clients = Clients(server.address)
+        PUBLISHER, SUBSCRIBER = clients.publisher, clients.subscriber
+        yield
+        server.stop()

@@ -1,28 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests `sluice sink` with Google's service: in both modes, each record becomes one task, also after a
-restart.
-
-    google_sink_test.py --sink BINARY            uses your project; exits with 77 (skipped) without one
-    google_sink_test.py --sink BINARY --sluice   the same test with Sluice
+restart. Without --google, the test uses Sluice.
 
 For Google: SLUICE_GOOGLE_PROJECT, SLUICE_GOOGLE_LOCATION, and application default credentials,
 which may see whole tasks (cloudtasks.tasks.fullView). The queues are paused, named sluice-check-*
 and deleted at the end.
 """
 
-import argparse
 import os
-import pathlib
-import sys
 import uuid
 
+import pytest
 from google.cloud import tasks_v2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-import sink  # noqa: E402
-from server import Server, scratch  # noqa: E402
-
-SKIPPED = 77
+import sink
+from options import BINARY, GOOGLE
+from server import Server, scratch
 
 
 def check(binary, api, parent, mode, folder, *more):
@@ -43,30 +36,20 @@ def check(binary, api, parent, mode, folder, *more):
         api.delete_queue(name=queue)
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--sink", required=True)
-    parser.add_argument("--sluice", action="store_true")
-    options = parser.parse_args()
+def test_each_record_becomes_one_task():
     project, location = (os.environ.get(f"SLUICE_GOOGLE_{what}") for what in ("PROJECT", "LOCATION"))
-    if not options.sluice and not (project and location):
-        print("skipped: SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set", file=sys.stderr)
-        return SKIPPED
+    if GOOGLE and not (project and location):
+        pytest.skip("SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set")
     with scratch() as folder:
         os.makedirs(folder, exist_ok=True)
-        if options.sluice:
-            server = Server(options.sink, f"{folder}/data").start()
+        if not GOOGLE:
+            server = Server(BINARY, f"{folder}/data").start()
             place = sink.client(server), "projects/p/locations/l", ("--endpoint", server.address)
         else:
             place = tasks_v2.CloudTasksClient(), f"projects/{project}/locations/{location}", ()
         api, parent, more = place
         for mode in ("at-least-once", "exactly-once"):
-            check(options.sink, api, parent, mode, folder, *more)
-        if options.sluice:
+            check(BINARY, api, parent, mode, folder, *more)
+        if not GOOGLE:
             server.stop()
     print("50 records, two starts, two modes: each is one task")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -3,10 +3,7 @@
 
 Each test asserts the behaviour of Sluice. tools/differences.py generates a page from the docstrings. A
 failure against Google is a difference, which belongs into tests/conformance/python/differences_test.py.
-Every test run also runs the suite against Sluice (--server), where all tests must pass.
-
-    google_test.py                     a project of yours; exits 77 (skipped) without
-    google_test.py --server BINARY     Sluice, with the settings Google is said to have
+Without --google, the suite runs against Sluice with the settings that Google is said to have, and all tests must pass.
 
 For Google: SLUICE_GOOGLE_PROJECT, SLUICE_GOOGLE_LOCATION, and application default
 credentials. SLUICE_GOOGLE_APP_ENGINE=1 says that the project has an App Engine
@@ -15,7 +12,6 @@ long. Queues are named sluice-check-* and deleted at the end; tasks are an hour 
 go to SLUICE_GOOGLE_TARGET (an address that answers 200; the search needs one).
 """
 
-import argparse
 import datetime
 import os
 import pathlib
@@ -25,19 +21,18 @@ import unittest
 import uuid
 
 import grpc
+import pytest
 from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 from google.iam.v1 import iam_policy_pb2, policy_pb2
 from google.protobuf import duration_pb2, field_mask_pb2, timestamp_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, scratch  # noqa: E402
+from options import BINARY, GOOGLE
+from server import Server, scratch
 
-SKIPPED = 77
 CLIENT = None
 PARENT = None
-IS_GOOGLE = True
 STORED_BYTES_MAX = 1_048_569
 # Google is said to keep the name of a deleted queue for days; Sluice's default is not to.
 SETTINGS = "limits:\n  queue_name_reservation: 72h\n"
@@ -76,7 +71,7 @@ class Google(unittest.TestCase):
             call(*arguments, **named)
 
     def app_engine(self, **request):
-        if IS_GOOGLE and not os.environ.get("SLUICE_GOOGLE_APP_ENGINE"):
+        if GOOGLE and not os.environ.get("SLUICE_GOOGLE_APP_ENGINE"):
             self.skipTest("SLUICE_GOOGLE_APP_ENGINE is not set")
         try:
             return CLIENT.create_task(parent=self.queue, task={
@@ -162,7 +157,7 @@ class Open(Google):
         Sluice: one hour, or the `tombstone_ttl` of the queue.
         """
         hours, target = os.environ.get("SLUICE_GOOGLE_HOURS"), os.environ.get("SLUICE_GOOGLE_TARGET")
-        if not (IS_GOOGLE and hours and target):
+        if not (GOOGLE and hours and target):
             self.skipTest("SLUICE_GOOGLE_HOURS and SLUICE_GOOGLE_TARGET are not set")
         name = f"{self.queue}/tasks/window"
         self.create({"url": target}, name=name, schedule_time=seconds_ahead(0))
@@ -312,32 +307,23 @@ class Recorded(Google):
             self.create(name=name)
 
 
-def main():
-    global CLIENT, PARENT, IS_GOOGLE
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server")
-    known, rest = parser.parse_known_args()
-    arguments = [sys.argv[0], *rest]
-    if known.server:
-        IS_GOOGLE = False
-        PARENT = "projects/p/locations/us-central1"
-        with scratch() as data:
-            config = pathlib.Path(data + ".yaml")
-            config.write_text(SETTINGS)
-            server = Server(known.server, data, "--config", str(config)).start()
-            CLIENT = tasks_v2.CloudTasksClient(
-                transport=CloudTasksGrpcTransport(channel=grpc.insecure_channel(server.address)))
-            program = unittest.main(argv=arguments, verbosity=2, exit=False)
-            server.stop()
-            return 0 if program.result.wasSuccessful() else 1
-    project, location = (os.environ.get(f"SLUICE_GOOGLE_{what}") for what in ("PROJECT", "LOCATION"))
-    if not project or not location:
-        print("skipped: SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set", file=sys.stderr)
-        return SKIPPED
-    PARENT = f"projects/{project}/locations/{location}"
-    CLIENT = tasks_v2.CloudTasksClient()
-    unittest.main(argv=arguments, verbosity=2)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.fixture(autouse=True, scope="module")
+def service():
+    global CLIENT, PARENT
+    if GOOGLE:
+        project, location = (os.environ.get(f"SLUICE_GOOGLE_{what}") for what in ("PROJECT", "LOCATION"))
+        if not project or not location:
+            pytest.skip("SLUICE_GOOGLE_PROJECT and SLUICE_GOOGLE_LOCATION are not set")
+        PARENT = f"projects/{project}/locations/{location}"
+        CLIENT = tasks_v2.CloudTasksClient()
+        yield
+        return
+    PARENT = "projects/p/locations/us-central1"
+    with scratch() as data:
+        config = pathlib.Path(data + ".yaml")
+        config.write_text(SETTINGS)
+        server = Server(BINARY, data, "--config", str(config)).start()
+        CLIENT = tasks_v2.CloudTasksClient(
+            transport=CloudTasksGrpcTransport(channel=grpc.insecure_channel(server.address)))
+        yield
+        server.stop()

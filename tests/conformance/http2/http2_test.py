@@ -1,19 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""h2spec, the conformance tests of HTTP/2 and HPACK, against src/net.
+"""h2spec, the conformance tests of HTTP/2 and HPACK, against src/net."""
 
-Run: http2_test.py --server BINARY --h2spec BINARY
-"""
-
-import argparse
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from transport import transport_server  # noqa: E402
+import pytest
+
+from options import BUILD, DEPS
+from transport import transport_server
 
 CASES_MIN = 145
 # Frames for closed streams, which src/net ignores (src/net/http2_endpoint.h). h2spec tests RFC 7540, where they
@@ -30,15 +27,19 @@ EXCEPTED = {
     # A stream that was never open, and is closed since a later one was opened.
     ("http2/5.1.1", "Sends stream identifier that is numerically smaller than previous"),
 }
-OPTIONS = None
+
+INTEROP_SERVER = str(BUILD / "tests/sluice_interop_server")
+H2SPEC = DEPS / "go/bin/h2spec"
+
+pytestmark = pytest.mark.skipif(not H2SPEC.exists(), reason=f"tools/bootstrap found no Go that can build {H2SPEC}")
 
 
 class Http2(unittest.TestCase):
     def test_h2spec_finds_no_other_faults(self):
-        with tempfile.TemporaryDirectory() as folder, transport_server(OPTIONS.server) as port:
+        with tempfile.TemporaryDirectory() as folder, transport_server(INTEROP_SERVER) as port:
             report = pathlib.Path(folder) / "report.xml"
             done = subprocess.run(
-                [OPTIONS.h2spec, "--host", "127.0.0.1", "--port", str(port), "--timeout", "5",
+                [H2SPEC, "--host", "127.0.0.1", "--port", str(port), "--timeout", "5",
                  "--junit-report", str(report)],
                 capture_output=True, text=True, timeout=240, check=False)
             self.assertTrue(report.exists(), done.stdout + done.stderr)
@@ -46,14 +47,3 @@ class Http2(unittest.TestCase):
         self.assertGreaterEqual(len(cases), CASES_MIN)
         failed = {(case.get("package"), case.get("classname")) for case in cases if len(case) > 0}
         self.assertEqual(failed - EXCEPTED, set(), done.stdout[done.stdout.find("Failures:"):])
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--h2spec", required=True)
-    OPTIONS, rest = parser.parse_known_args()
-    if not pathlib.Path(OPTIONS.h2spec).exists():
-        print("skipped: tools/bootstrap has found no Go that is new enough for", OPTIONS.h2spec)
-        sys.exit(77)
-    unittest.main(argv=[sys.argv[0], *rest])

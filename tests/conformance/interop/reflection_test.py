@@ -1,24 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """gRPC's own reflection client for Python, unmodified: a tool that knows nothing of a server finds its services
 and calls them.
-
-Run: reflection_test.py --server BINARY --sluice BINARY
 """
 
-import argparse
-import pathlib
-import sys
 import unittest
 
 import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, scratch  # noqa: E402
-from transport import transport_server  # noqa: E402
+from options import BINARY, BUILD
+from server import Server, scratch
+from transport import transport_server
 
-OPTIONS = None
+INTEROP_SERVER = str(BUILD / "tests/sluice_interop_server")
 
 
 class Reflection(unittest.TestCase):
@@ -33,7 +28,7 @@ class Reflection(unittest.TestCase):
         return entered
 
     def test_all_services_of_sluice_are_described(self):
-        server = Server(OPTIONS.sluice, self.enterContext(scratch())).start()
+        server = Server(BINARY, self.enterContext(scratch())).start()
         self.addCleanup(server.stop)
         self.connect(server.port)
         services = self.database.get_services()
@@ -44,13 +39,13 @@ class Reflection(unittest.TestCase):
                 self.assertTrue(self.pool.FindServiceByName(name).methods)
 
     def test_services_are_listed(self):
-        self.connect(self.enterContext(transport_server(OPTIONS.server)))
+        self.connect(self.enterContext(transport_server(INTEROP_SERVER)))
         self.assertEqual(sorted(self.database.get_services()), [
             "grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection",
             "grpc.reflection.v1alpha.ServerReflection", "grpc.testing.TestService", "test"])
 
     def test_a_method_is_called_with_nothing_but_its_description(self):
-        self.connect(self.enterContext(transport_server(OPTIONS.server)))
+        self.connect(self.enterContext(transport_server(INTEROP_SERVER)))
         method = self.pool.FindServiceByName("grpc.testing.TestService").FindMethodByName("UnaryCall")
         request = message_factory.GetMessageClass(method.input_type)(response_size=5)
         response = message_factory.GetMessageClass(method.output_type)
@@ -60,14 +55,6 @@ class Reflection(unittest.TestCase):
         self.assertEqual(call(request, timeout=30).payload.body, bytes(5))
 
     def test_unknown_names_are_not_found(self):
-        self.connect(self.enterContext(transport_server(OPTIONS.server)))
+        self.connect(self.enterContext(transport_server(INTEROP_SERVER)))
         with self.assertRaises(KeyError):
             self.pool.FindServiceByName("grpc.testing.OtherService")
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--sluice", required=True)
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[sys.argv[0], *rest])

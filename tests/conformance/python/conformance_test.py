@@ -1,13 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests Google's Python client over gRPC or REST with the real binary.
-Run: conformance_test.py --server BINARY [--transport grpc|rest]
-"""
+"""Tests Google's Python client over gRPC or REST with the real binary."""
 
-import argparse
 import datetime
 import os
-import pathlib
-import sys
 import time
 import unittest
 from concurrent import futures
@@ -20,12 +15,10 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import (
     CloudTasksGrpcTransport, CloudTasksRestTransport)
 from google.protobuf import duration_pb2, field_mask_pb2, timestamp_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY, TRANSPORT
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
-TRANSPORT = "grpc"
 
 
 class Codes:
@@ -41,6 +34,9 @@ class Codes:
         cls.FailedPrecondition = exceptions.BadRequest
         cls.AlreadyExists = exceptions.Conflict
 
+
+if TRANSPORT == "rest":
+    Codes.use_http_statuses()
 
 PARENT = "projects/p/locations/l"
 SOON = 20  # seconds; the limit for waiting
@@ -471,15 +467,3 @@ def wait_for_others(target):
     except AssertionError:
         pass
     return 200
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--transport", choices=("grpc", "rest"), default="grpc")
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    TRANSPORT = known.transport
-    if TRANSPORT == "rest":
-        Codes.use_http_statuses()
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

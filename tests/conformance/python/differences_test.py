@@ -6,15 +6,10 @@ docstring of a test has a title, the behaviour of Google's service as documented
 the behaviour of Sluice, which the test verifies. After a change:
 
     tools/differences.py --write
-
-Run: differences_test.py --server BINARY
 """
 
-import argparse
 import contextlib
 import json
-import pathlib
-import sys
 import unittest
 import urllib.error
 import urllib.request
@@ -29,11 +24,10 @@ from google.cloud.tasks_v2beta3.services.cloud_tasks.transports import (
 from google.iam.v1 import policy_pb2
 from google.protobuf import field_mask_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
-from tokens import claims_of  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
+from tokens import claims_of
 
-BINARY = None
 PARENT = "projects/p/locations/l"
 SOON = 20  # seconds within which something that should happen must have happened
 ACCOUNT = "nobody@p.iam.gserviceaccount.com"
@@ -410,11 +404,3 @@ class Rest(Difference):
         self.assertEqual(json.load(refused.exception)["error"]["status"], "PERMISSION_DENIED")
         with other_server("--http-allowed-origins", page) as (server, _):
             self.assertEqual(ask(server), page)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests requests, tokens and throttling with Google's Python client and a real HTTP target.
-Run: dispatch_test.py --server BINARY
-"""
+"""Tests requests, tokens and throttling with Google's Python client and a real HTTP target."""
 
-import argparse
 import json
 import os
 import pathlib
 import stat
-import sys
 import unittest
 import urllib.error
 import urllib.request
@@ -20,11 +16,10 @@ from google.cloud.tasks_v2beta3.services.cloud_tasks.transports import (
     CloudTasksGrpcTransport as BetaGrpcTransport)
 from google.protobuf import duration_pb2, field_mask_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
-from tokens import claims_of, fetch  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
+from tokens import claims_of, fetch
 
-BINARY = None
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
 PARENT = "projects/p/locations/l"
 SOON = 20  # seconds; the limit for waiting
@@ -268,11 +263,3 @@ class Dispatch(unittest.TestCase):
         self.server.start()
         type(self).connect()
         self.assertEqual(fetch(self.issuer + "/jwks"), keys)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reproduces each error in docs/reference/errors.md with the official client library, over gRPC and
 REST, and compares it with the page.
-
-Run: errors_test.py --server BINARY
 """
 
-import argparse
 import pathlib
 import re
-import sys
 import unittest
 import uuid
 
@@ -19,10 +15,9 @@ from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import (
     CloudTasksGrpcTransport, CloudTasksRestTransport)
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch
 
-BINARY = None
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/errors.md"
 PARENT = "projects/p/locations/l"
 QUEUE = f"{PARENT}/queues/q"
@@ -170,11 +165,3 @@ class Errors(unittest.TestCase):
         for name in ELSEWHERE.values():
             suite, _, test = name.rpartition(".")
             self.assertIn(f"({suite}, {test})" if suite else f"def {test}(", text)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

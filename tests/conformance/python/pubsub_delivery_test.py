@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests leases, exactly-once delivery, ordering, retries and dead letters with unary calls of Google's
 generated Python client and virtual time.
-
-Run: pubsub_delivery_test.py --server BINARY
 """
 
 import os
-import pathlib
-import sys
 
 from google.api_core import exceptions
 from google.protobuf import duration_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PubsubTest, failed_ids, google_info, ids, main, texts  # noqa: E402
+from pubsub import PubsubTest, failed_ids, google_info, ids, texts
 
 PERMANENT = "PERMANENT_FAILURE_INVALID_ACK_ID"
 UNORDERED = "TRANSIENT_FAILURE_UNORDERED_ACK_ID"
@@ -427,7 +422,3 @@ class Filters(VirtualTime):
         self.publish({"data": b"1", "attributes": {"a key": 'a"b'}}, {"data": b"2", "attributes": {"k": "A"}})
         self.assertEqual(texts(self.pull_until(1, quoted)), ["1"])
         self.assertEqual(texts(self.pull_until(1, escaped)), ["2"])
-
-
-if __name__ == "__main__":
-    main()

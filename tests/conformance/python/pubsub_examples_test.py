@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the programs in docs/examples/pubsub: each must print the output in its docstring and delete its resources.
-
-Run: pubsub_examples_test.py --server BINARY
-"""
+"""Tests the programs in docs/examples/pubsub: each must print the output in its docstring and delete its resources."""
 
 import ast
 import pathlib
@@ -10,10 +7,9 @@ import subprocess
 import sys
 import textwrap
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests" / "support"))
-from pubsub import PubsubTest, main  # noqa: E402
+from pubsub import PubsubTest
 
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "docs" / "examples" / "pubsub"
 RUN_SECONDS = 60
 
@@ -41,7 +37,3 @@ class Examples(PubsubTest):
                     *self.subscriber.list_subscriptions(project=project),
                     *self.subscriber.list_snapshots(project=project)]
             self.assertEqual(left, [])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,11 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests publishing and unary pulls with Google's Python clients.
-Run: pubsub_publish_test.py --server BINARY
-"""
+"""Tests publishing and unary pulls with Google's Python clients."""
 
 import datetime
-import pathlib
-import sys
 import time
 from concurrent import futures
 
@@ -13,8 +9,7 @@ from google.api_core import exceptions
 from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PubsubMessage
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PROJECT, Clients, HandWritten, PubsubTest, ids, main, texts  # noqa: E402
+from pubsub import PROJECT, Clients, HandWritten, PubsubTest, ids, texts
 
 
 class Publish(PubsubTest):
@@ -220,7 +215,3 @@ class Pull(PubsubTest):
         got = self.pull_until(4)
         self.assertEqual({each.message.data[:1] for each in got}, {b"a", b"b", b"c", b"d"})
         self.assertLess(max(PubsubMessage.pb(each.message).ByteSize() for each in got), 10 << 20)
-
-
-if __name__ == "__main__":
-    main()

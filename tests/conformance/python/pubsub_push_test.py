@@ -1,22 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests push delivery to a real HTTP endpoint with Google's generated Python client.
-Run: pubsub_push_test.py --server BINARY
-"""
+"""Tests push delivery to a real HTTP endpoint with Google's generated Python client."""
 
 import base64
 import json
-import pathlib
 import socket
-import sys
 import threading
 
 from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PushConfig
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import SOON, PubsubTest, main, texts  # noqa: E402
-from server import Target, wait_until  # noqa: E402
-from tokens import claims_of  # noqa: E402
+from pubsub import SOON, PubsubTest, texts
+from server import Target, wait_until
+from tokens import claims_of
 
 ACCOUNT = "push@p.iam.gserviceaccount.com"
 QUICK = {"minimum_backoff": duration_pb2.Duration(nanos=10_000_000),
@@ -161,7 +156,3 @@ class Push(PubsubTest):
         [post] = self.wait_posts(1)
         token = post.header("Authorization").split(" ")[1]
         self.assertEqual(claims_of(token, f"http://{self.server.address}")["aud"], self.target.url + "/hook")
-
-
-if __name__ == "__main__":
-    main()

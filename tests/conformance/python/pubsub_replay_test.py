@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests seeks, snapshots and schemas with Google's generated Python client and virtual time.
-Run: pubsub_replay_test.py --server BINARY
-"""
+"""Tests seeks, snapshots and schemas with Google's generated Python client and virtual time."""
 
 import json
-import pathlib
-import sys
 
 from google.api_core import exceptions
 from google.protobuf import duration_pb2
 from google.pubsub_v1.types import Encoding, Schema, SchemaView
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PROJECT, SOON, PubsubTest, main, texts  # noqa: E402
-from server import wait_until  # noqa: E402
+from pubsub import PROJECT, SOON, PubsubTest, texts
+from server import wait_until
 
 DAY = 86400
 
@@ -367,7 +362,3 @@ class Schemas(PubsubTest):
         self.create()
         with self.refused(exceptions.InvalidArgument):
             self.use(Encoding.ENCODING_UNSPECIFIED)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests topics, subscriptions and access policies with Google's generated Python client.
-Run: pubsub_resources_test.py --server BINARY
-"""
+"""Tests topics, subscriptions and access policies with Google's generated Python client."""
 
 import os
-import pathlib
-import sys
 
 from google.api_core import exceptions
 from google.iam.v1 import iam_policy_pb2, policy_pb2
 from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PushConfig
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PROJECT, PubsubTest, http_call, main, texts  # noqa: E402
+from pubsub import PROJECT, PubsubTest, http_call, texts
 
 DAY = 86400
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
@@ -374,7 +369,3 @@ class InactiveSettings(PubsubTest):
         self.ok("PATCH", f"/v1/{self.topic}?updateMask=ingestionDataSourceSettings", {"topic": {}})
         self.ok("PATCH", f"/v1/{self.subscription}?updateMask=cloudStorageConfig", {"subscription": {}})
         self.assertEqual(self.warnings(self.topic) + self.warnings(self.subscription), [])
-
-
-if __name__ == "__main__":
-    main()

@@ -1,14 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests Pub/Sub over REST with plain HTTP calls: routes, JSON and errors.
-Run: pubsub_rest_test.py --server BINARY
-"""
+"""Tests Pub/Sub over REST with plain HTTP calls: routes, JSON and errors."""
 
 import os
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import PROJECT, PubsubTest, http_call, main  # noqa: E402
+from pubsub import PROJECT, PubsubTest, http_call
 
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
 
@@ -184,7 +179,3 @@ class Rest(PubsubTest):
         self.assert_error(400, "INVALID_ARGUMENT", "POST", f"/v1/{PROJECT}/schemas:validateMessage",
                           {"name": name, "message": "eyJhIjogIngifQ==", "encoding": "JSON"})
         self.assertEqual(self.ok("DELETE", f"/v1/{name}"), {})
-
-
-if __name__ == "__main__":
-    main()

@@ -1,21 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests StreamingPull with Google's generated Python client and with the subscriber client that has callbacks.
-Run: pubsub_stream_test.py --server BINARY
-"""
+"""Tests StreamingPull with Google's generated Python client and with the subscriber client that has callbacks."""
 
-import pathlib
-import sys
 import threading
 
 from google.api_core import exceptions
 from google.cloud import pubsub_v1
 from google.cloud.pubsub_v1.subscriber import exceptions as subscriber_exceptions
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from pubsub import (  # noqa: E402
-    SOON, Clients, HandWritten, PubsubTest, Stream, ids, main, metric_of_all_shards, texts)
-from relay import Relay  # noqa: E402
-from server import wait_until  # noqa: E402
+from pubsub import SOON, Clients, HandWritten, PubsubTest, Stream, ids, metric_of_all_shards, texts
+from relay import Relay
+from server import wait_until
 
 STREAMS = 32
 INVALID = exceptions.InvalidArgument
@@ -454,7 +448,3 @@ class HandWrittenSubscriber(PubsubTest):
         type(self).server.arguments = []
         self.publish("after")
         wait_until(lambda: "after" in got, 60, lambda: f"{got} came")
-
-
-if __name__ == "__main__":
-    main()

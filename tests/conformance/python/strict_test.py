@@ -4,15 +4,11 @@
 Like differences_test.py, this file is a source of docs/reference/differences-tasks.md. After a change:
 
     tools/differences.py --write
-
-Run: strict_test.py --server BINARY
 """
 
-import argparse
 import contextlib
 import dataclasses
 import pathlib
-import sys
 import unittest
 
 import grpc
@@ -22,10 +18,9 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpc
 from google.iam.v1 import policy_pb2
 from google.protobuf import field_mask_pb2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
-from server import Server, Target, scratch, wait_until  # noqa: E402
+from options import BINARY
+from server import Server, Target, scratch, wait_until
 
-BINARY = None
 PARENT = "projects/p/locations/l"
 SOON = 20
 ACCOUNT = {"service_account_email": "worker@p.iam.gserviceaccount.com"}
@@ -389,11 +384,3 @@ class SameInBothModes(BothModes):
             self.assertEqual(mode.client.get_operation({"name": operation.name}), operation)
             with self.assertRaises(exceptions.PermissionDenied):
                 mode.client.transport.operations_client.delete_operation(operation.name)
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    known, rest = parser.parse_known_args()
-    BINARY = known.server
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests Google's Python client for v2beta3, together with that for v2, with the real binary.
-Run: v2beta3_test.py --server BINARY [--transport grpc|rest]
-"""
+"""Tests Google's Python client for v2beta3, together with that for v2, with the real binary."""
 
-import argparse
-import sys
 import unittest
 import uuid
 
@@ -19,13 +15,14 @@ from google.protobuf import duration_pb2, field_mask_pb2
 
 import conformance_test as v2
 from conformance_test import Codes, PARENT, SOON, timestamp_in
+from options import BINARY, TRANSPORT
 from server import Server, Target, scratch, wait_until
 
 DAY = 86400
 
 
 def client_of(server):
-    if v2.TRANSPORT == "rest":
+    if TRANSPORT == "rest":
         return tasks_v2beta3.CloudTasksClient(transport=CloudTasksRestTransport(
             host=server.address, credentials=AnonymousCredentials(), url_scheme="http"))
     return tasks_v2beta3.CloudTasksClient(
@@ -44,7 +41,7 @@ class V2Beta3(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.scratch = scratch()
-        cls.server = Server(v2.BINARY, cls.scratch.__enter__()).start()
+        cls.server = Server(BINARY, cls.scratch.__enter__()).start()
         cls.client = client_of(cls.server)
         cls.client_v2 = v2.client_of(cls.server)
 
@@ -122,7 +119,7 @@ class V2Beta3(unittest.TestCase):
         self.assertEqual(queue.retry_config.max_attempts, 100)
         self.assertEqual(queue.retry_config.max_doublings, 3)
         self.assertEqual(queue.state, tasks_v2beta3.Queue.State.RUNNING)
-        if v2.TRANSPORT == "grpc":  # the REST client does not support this mask
+        if TRANSPORT == "grpc":  # the REST client does not support this mask
             with self.assertRaises(Codes.InvalidArgument):
                 self.update_queue("nonsense")
 
@@ -284,12 +281,12 @@ class Restart(unittest.TestCase):
             {"parent": name, "task": {"http_request": {"url": "http://h/"}, "schedule_time": timestamp_in(3600)}}
             for _ in range(100)]}
         with scratch() as data:
-            server = Server(v2.BINARY, data).start()
+            server = Server(BINARY, data).start()
             client = client_of(server)
             client.create_queue(parent=PARENT, queue={"name": name})
             created = client.batch_create_tasks(request=request).result(timeout=SOON).tasks
             server.kill()
-            server = Server(v2.BINARY, data).start()
+            server = Server(BINARY, data).start()
             client = client_of(server)
             try:
                 if v2.STRICT:
@@ -304,7 +301,7 @@ class Restart(unittest.TestCase):
     def test_what_v2beta3_sets_survives_a_kill(self):
         name = f"{PARENT}/queues/q"
         with scratch() as data:
-            server = Server(v2.BINARY, data).start()
+            server = Server(BINARY, data).start()
             client = client_of(server)
             client.create_queue(parent=PARENT, queue={
                 "name": name, "rate_limits": {"max_burst_size": 7},
@@ -313,22 +310,10 @@ class Restart(unittest.TestCase):
                 bindings=[policy_pb2.Binding(role="roles/viewer", members=["user:a@b.c"])])})
             before = client.get_queue(name=name)
             server.kill()
-            server = Server(v2.BINARY, data).start()
+            server = Server(BINARY, data).start()
             client = client_of(server)
             try:
                 self.assertEqual(client.get_queue(name=name), before)
                 self.assertEqual(client.get_iam_policy(request={"resource": name}), policy)
             finally:
                 server.stop()
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--server", required=True)
-    parser.add_argument("--transport", choices=("grpc", "rest"), default="grpc")
-    known, rest = parser.parse_known_args()
-    v2.BINARY = known.server
-    v2.TRANSPORT = known.transport
-    if v2.TRANSPORT == "rest":
-        Codes.use_http_statuses()
-    unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

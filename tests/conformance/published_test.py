@@ -3,19 +3,18 @@
 for the same APIs: every message, field, enum, service and HTTP rule.
 
 Not compared are the options that only describe an API to generators and readers, which the definitions lack.
-
-Run: published_test.py --built SET --published SET   (both from tools/fetch-protos)
 """
 
-import argparse
 import pathlib
+import subprocess
 import typing
 import unittest
 
 from google.api import annotations_pb2
 from google.protobuf import descriptor_pb2
 
-OPTIONS = argparse.Namespace()
+from options import BUILD, DEPS, ROOT
+
 PREFIXES = ("google/cloud/tasks/", "google/pubsub/", "grpc/health/", "grpc/reflection/")
 
 
@@ -66,18 +65,11 @@ class Definitions(unittest.TestCase):
     maxDiff = None
 
     def test_each_file_says_what_is_published(self) -> None:
-        built, published = read(OPTIONS.built), read(OPTIONS.published)
+        fetched = subprocess.check_output([ROOT / "tools/fetch-protos", "--deps", DEPS], text=True).strip()
+        built, published = read(pathlib.Path(fetched)), read(BUILD / "proto/test.protoset")
         names = [name for name in published if name.startswith(PREFIXES)]
         self.assertEqual(sorted(names), sorted(name for name in built if name.startswith(PREFIXES)))
         self.assertTrue(names)
         for name in names:
             with self.subTest(name):
                 self.assertEqual(compared(built[name]), compared(published[name]))
-
-
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--built", type=pathlib.Path, required=True)
-    parser.add_argument("--published", type=pathlib.Path, required=True)
-    OPTIONS, rest = parser.parse_known_args()
-    unittest.main(argv=[__file__, *rest])

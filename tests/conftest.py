@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The options of the Python tests, and what pytest needs to run them by hand and under ctest."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+from collections.abc import Iterator
+
+import options
+import pytest
+
+SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    def path(text: str) -> pathlib.Path:
+        return pathlib.Path(text).resolve()
+
+    add = parser.getgroup("sluice").addoption
+    add("--build", dest="BUILD", type=path, help="the folder with the programs under test (default: build)")
+    add("--deps", dest="DEPS", type=path, help="the folder that tools/bootstrap fills (default: .deps)")
+    add("--server", dest="BINARY", type=os.path.abspath, help="test this binary instead of BUILD/sluice")
+    add("--clock-shift", dest="CLOCK_SHIFT", type=os.path.abspath, help="replaces BUILD/tests/libclock_shift.so")
+    add("--dist", dest="DIST", type=path, help="test the packages in this folder instead of building them")
+    add("--transport", dest="TRANSPORT", choices=("grpc", "rest"), help="that of the Cloud Tasks client (default: grpc)")
+    add("--google", dest="GOOGLE", action="store_true", help="run tests/conformance/google against Google's service")
+    add("--soak", dest="SOAK", action="store_true", help="include the slow cases and sections of the manual")
+    add("--seed", dest="SEED", type=int, help="repeat the random choices of a kill test")
+    add("--size", dest="SIZE", type=int, help="the size of a test that scales; its file states the unit")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    vars(options).update({name: value for name, value in vars(config.option).items() if name.isupper() and value})
+    options.BINARY = options.BINARY or str(options.BUILD / "sluice")
+    options.CLOCK_SHIFT = options.CLOCK_SHIFT or str(options.BUILD / "tests/libclock_shift.so")
+    # Google's clients are in this environment, so any other pytest hands over to the one there.
+    venv = options.DEPS / "venv"
+    if venv.exists() and not venv.samefile(sys.prefix):
+        os.execv(venv / "bin/python", [venv / "bin/python", "-m", "pytest", *config.invocation_params.args])
+
+
+def pytest_sessionstart(session: pytest.Session) -> None:
+    # Not every test needs the server, so a build folder or packages that were named may lack it.
+    is_optional = session.config.option.BUILD or options.DIST
+    for needed in [options.DEPS / "venv", *([] if is_optional else [options.BINARY])]:
+        if not os.path.exists(needed):
+            raise pytest.UsageError(f"{needed} does not exist; run `make build`")
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Starts pytest again in new namespaces if the selected file has the marker `unshare`."""
+    marked = {item: marker for item in items for marker in item.iter_markers("unshare")}
+    if not marked or options.NAMESPACE_FOLDER or config.option.collectonly:
+        return
+    marker = next(iter(marked.values()))
+    unshare = ["unshare", *marker.args]
+    if len({item.path for item in items}) > 1:
+        reason = "this file needs namespaces of its own; run it alone"
+    elif subprocess.call([*unshare, "true"]) == 0:
+        with tempfile.TemporaryDirectory(prefix="sluice-test-") as folder:
+            code = subprocess.call([*unshare, sys.executable, "-m", "pytest", *config.invocation_params.args],
+                                   env={**os.environ, "TEST_NAMESPACE_FOLDER": folder})
+        os._exit(code)  # The other process has printed the report.
+    elif marker.kwargs.get("optional"):
+        return
+    else:
+        reason = f"this user may not run {' '.join(unshare)}"
+    for item in marked:
+        item.add_marker(pytest.mark.skip(reason))
+
+
+@pytest.fixture(autouse=True, scope="module")
+def module_cleanups() -> Iterator[None]:
+    """pytest calls setUpModule, but not the functions that it passes to addModuleCleanup."""
+    yield
+    unittest.case.doModuleCleanups()
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> Iterator[None]:
+    """Reports a run in which every test was skipped to ctest. tools/test-report takes the reason from the last line."""
+    yield
+    stats = session.config.pluginmanager.get_plugin("terminalreporter").stats
+    if session.exitstatus == pytest.ExitCode.OK and "skipped" in stats and "passed" not in stats:
+        print("skipped:", stats["skipped"][0].longrepr[2].removeprefix("Skipped: "))
+        session.exitstatus = SKIPPED
